@@ -239,9 +239,6 @@ fn on_core(core: u32, program: &Path) -> Command {
 
 /// Builds the native host as it is used.
 fn build_host() -> Result<PathBuf> {
-    if !paths::root().join("tests/server/Cargo.toml").is_file() {
-        bail!("there is nothing to measure yet: the native host (tests/server) is not in the workspace");
-    }
     progress::note("building the native host …");
     let mut cargo = process::command("cargo");
     cargo.args(["build", "--release", "--package", "vitrine-server"]).current_dir(paths::root());

@@ -96,7 +96,7 @@ fn without_a_password_other_machines_are_turned_away() {
 #[test]
 fn libraries_of_functions_stay_in_the_dump() {
     let dir = folder("functions");
-    let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../corpus/rdb/function.rdb");
+    let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/corpus/rdb/function.rdb");
     std::fs::copy(corpus, dir.join("dump.rdb")).unwrap();
     let server = start(&dir, &["--rdbcompression", "no"]);
     assert_eq!(ask(&server, "127.0.0.1", "SET a 1"), "+OK\r\n+OK\r\n");

@@ -36,7 +36,7 @@ fn a_directive_that_nothing_reads_is_documented() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut text = String::new();
     code(&root.join("core/src"), &mut text);
-    code(&root.join("tests/server/src"), &mut text);
+    code(&root.join("core/server/src"), &mut text);
     let docs = fs::read_to_string(root.join("docs/SERVER.md")).unwrap();
     let section = docs.split(HEADING).nth(1).unwrap_or_else(|| panic!("{HEADING} is missing"));
     let section = section.split("\n## ").next().unwrap();
