@@ -14,7 +14,7 @@ impl World {
 
     /// The number of the node that is reached at a port of a host, which is a name or an address.
     pub fn node_of_address(&self, host: &str, port: u16) -> Option<u32> {
-        self.net.reach(host, port).filter(|&index| (index as usize) < self.procs.len())
+        self.net.reach(host, port).filter(|&index| self.program_of(index).is_some())
     }
 
     /// Whether a node's host can have this address.

@@ -263,7 +263,7 @@ impl World {
             Target::Node(name) => self.procs.iter().find(|p| &p.name == name).map(address),
             Target::Cluster => None,
         };
-        let terminal = Terminal::new(own, self.procs.iter().map(address).collect());
+        let terminal = Terminal::new(own, self.data_procs().map(address).collect());
         let name = format!("terminal-{}", self.clients.len());
         self.add_client(name, Kind::Terminal(Box::new(terminal)))
     }

@@ -38,9 +38,10 @@ impl World {
     pub fn hand_over(&self, name: &str, wall_us: u64) -> Result<Handover, String> {
         let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
         let process = &self.procs[index];
+        process.must_hold_data()?;
         let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();
         let conf = String::from_utf8_lossy(&conf).into_owned();
-        let mut node = match &process.node {
+        let mut node = match process.node() {
             Some(node) if !node.loading() => Node::clone(node),
             _ => from_files(process, &conf, process.clock.now(self.now_us()).wall_us)?,
         };

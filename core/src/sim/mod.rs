@@ -1,6 +1,6 @@
 //! The simulator: a deterministic world that runs many [`Node`](crate::node::Node)s in virtual time.
 //!
-//! [`world::World`] is the whole of it: a queue of events ([`queue`]), processes with clocks ([`process`], [`clock`]), disks with a page
+//! [`world::World`] is the whole of it: a queue of events ([`queue`]), processes with their [`program`]s and clocks ([`process`], [`clock`]), disks with a page
 //! cache ([`disk`]), a network with TCP ([`net`], [`tcp`]), clients ([`client`]: plain ones, [`terminal`]s, the operator that
 //! [`form`]s a cluster), what can be done to it ([`fault`]), what happened ([`trace`]), how it looks ([`view`]), where every
 //! acknowledged write is ([`ledger`]) and whether what must hold does ([`check`]). A [`timeline::Timeline`] owns a world and can
@@ -30,6 +30,7 @@ pub mod ledger;
 pub mod net;
 mod peek;
 pub mod process;
+pub mod program;
 mod queue;
 pub mod recorder;
 pub mod scenario;
@@ -52,6 +53,7 @@ pub use disk::{ChangeKind, DurableChange, Unsynced};
 pub use fault::{
     Action, ActionRecord, Delay, Direction, EioOn, Fault, FaultEntry, Link, Scope, Shape, Target,
 };
+pub use program::ProgramKind;
 pub use scenario::Scenario;
 pub use setup::{NodeSetup, Setup};
 pub use terminal::{TermKind, TermLine};

@@ -22,11 +22,12 @@ impl World {
     pub fn peek<A: AsRef<[u8]>>(&self, name: &str, lines: &[Vec<A>]) -> Result<Vec<Value>, String> {
         let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
         let process = &self.procs[index];
-        let shared = process.node.as_ref().ok_or_else(|| format!("{name} is off. Start it first."))?;
+        process.must_hold_data()?;
+        let shared = process.node().ok_or_else(|| format!("{name} is off. Start it first."))?;
         if shared.is_stalled() {
             return Err(format!("{name} is waiting for its disk."));
         }
-        let mut node = (**shared).clone();
+        let mut node = shared.clone();
         let now = process.clock.now(self.now_us());
         let peer = format!("{}:0", process.ip);
         let local = format!("{}:{}", process.ip, process.port);

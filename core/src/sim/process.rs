@@ -1,4 +1,4 @@
-//! A process on a host: a node, its life, its clock, its disk and its log.
+//! A process on a host: its program, its life, its clock, its disk and its log.
 
 use crate::cluster::peers::Name;
 use crate::host::{ConnId, Input, LogLevel, Output};
@@ -7,6 +7,7 @@ use crate::sim::chunks::Chunks;
 use crate::sim::clock::Clock;
 use crate::sim::disk::Disk;
 use crate::sim::fault::active::Restart;
+use crate::sim::program::{ProgramKind, Running};
 use crate::sim::trace::Life;
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
@@ -46,8 +47,9 @@ pub(crate) struct Process {
     /// How often it was started.
     pub starts: u32,
     pub pid: u32,
-    /// Shared with the checkpoints of the world until its next turn.
-    pub node: Option<Rc<Node>>,
+    pub kind: ProgramKind,
+    /// `None` while there is no process, and during its turn.
+    pub program: Option<Running>,
     /// The node id that it last had in its cluster.
     pub last_id: Option<Name>,
     /// While somebody listens: how many outputs there were after each input of the turn that begins, and what caused the input.
@@ -80,9 +82,34 @@ pub(crate) struct Process {
 }
 
 impl Process {
+    /// The Redis server, if the process is there and is one.
+    pub fn node(&self) -> Option<&Node> {
+        self.shared_node().map(Rc::as_ref)
+    }
+
+    /// The Redis server as checkpoints share it.
+    pub fn shared_node(&self) -> Option<&Rc<Node>> {
+        self.program.as_ref()?.node()
+    }
+
+    /// The Redis server, to be changed.
+    pub fn node_mut(&mut self) -> Option<&mut Node> {
+        self.program.as_mut()?.node_mut()
+    }
+
+    /// Refuses what is about keys, slots or roles, if its program has none.
+    pub fn must_hold_data(&self) -> Result<(), String> {
+        self.kind.must_hold_data(&self.name)
+    }
+
+    /// The virtual instant at which its program wants to be woken.
+    pub fn due_us(&self) -> Option<u64> {
+        self.clock.virtual_us(self.program.as_ref()?.poll_timeout()?)
+    }
+
     /// Its node id in its cluster, or the one that it had when it ran last.
     pub fn cluster_id(&self) -> Option<Name> {
-        let cluster = self.node.as_ref().and_then(|node| node.cluster());
+        let cluster = self.node().and_then(|node| node.cluster());
         cluster.map(|cluster| cluster.myself().name).or(self.last_id)
     }
 
@@ -93,12 +120,12 @@ impl Process {
 
     /// Whether an input is one that it takes in even while it is stalled.
     pub fn waits_for(&self, input: &Input) -> bool {
-        self.node.as_ref().is_some_and(|node| node.waits_for(input))
+        self.program.as_ref().is_some_and(|program| program.waits_for(input))
     }
 
     /// Whether it waits for its disk, or for another server, and does nothing else.
     pub fn stalled(&self) -> bool {
-        self.node.as_ref().is_some_and(|node| node.is_stalled())
+        self.program.as_ref().is_some_and(|program| program.is_stalled())
     }
 
     /// Forgets everything that a process has in hand.

@@ -1,10 +1,10 @@
 //! What a world is made of: a value that can be kept, sent and compared.
 
-use crate::config::Config;
 use crate::cost::CpuCosts;
 use crate::sim::disk::DiskSetup;
 use crate::sim::form::Formation;
 use crate::sim::net::NetSetup;
+use crate::sim::program::ProgramKind;
 use serde::{Deserialize, Serialize};
 
 /// How many nodes a world can have.
@@ -25,6 +25,17 @@ pub struct NodeSetup {
     pub ip: String,
     /// The text of its redis.conf.
     pub conf: String,
+}
+
+impl NodeSetup {
+    /// What it runs.
+    pub fn program(&self) -> ProgramKind {
+        ProgramKind::of_conf(&self.conf)
+    }
+
+    fn port(&self) -> u16 {
+        (self.program().executable().ports)(&self.conf).unwrap_or_default().client
+    }
 }
 
 /// A world before it begins.
@@ -116,6 +127,11 @@ impl Setup {
         }
     }
 
+    /// The nodes whose programs have keys.
+    pub fn data_nodes(&self) -> impl Iterator<Item = &NodeSetup> {
+        self.nodes.iter().filter(|node| node.program().holds_data())
+    }
+
     /// Whether a world can be made of it.
     ///
     /// # Errors
@@ -133,20 +149,22 @@ impl Setup {
                 return Err(format!("{}: `{}` is no IP address", node.name, node.ip));
             }
             let address = match is_shared(&node.ip) {
-                true => format!("{}:{}", node.ip, Config::parse(&node.conf).map_or(0, |config| config.port)),
+                true => format!("{}:{}", node.ip, node.port()),
                 false => node.ip.clone(),
             };
             if !seen.insert(node.name.to_ascii_lowercase()) || !seen.insert(address) {
                 return Err(format!("{}: another node has the same name or address", node.name));
             }
         }
-        let mut free: std::collections::BTreeSet<&str> = self.nodes.iter().map(|n| n.name.as_str()).collect();
+        let mut free: std::collections::BTreeMap<&str, ProgramKind> =
+            self.nodes.iter().map(|node| (node.name.as_str(), node.program())).collect();
         for member in self.formation.iter().flat_map(|f| &f.shards).flat_map(|s| &s.nodes) {
-            if !free.remove(member.as_str()) {
+            let Some(program) = free.remove(member.as_str()) else {
                 return Err(format!(
                     "the formation names `{member}`, which is no node or in a shard already"
                 ));
-            }
+            };
+            program.must_hold_data(member)?;
         }
         Ok(())
     }

@@ -300,7 +300,7 @@ impl Testbed {
         let mut at = match server {
             Some(name) => name.to_owned(),
             None => {
-                let running = self.world.procs.iter().find(|process| process.life == Life::Running);
+                let running = self.world.data_procs().find(|process| process.life == Life::Running);
                 running.ok_or("no server is running")?.name.clone()
             }
         };

@@ -1,4 +1,4 @@
-//! A node's turn in the world: what comes for a node is handed to it or waits, its outputs are taken, and they are carried out once
+//! A program's turn in the world: what comes for a process is handed to it or waits, its outputs are taken, and they are carried out once
 //! the time that the turn took has passed.
 //!
 //! A turn is what an event loop does with all that is there. The work takes time ([`crate::cost`]): the processor is busy until then, the
@@ -11,11 +11,11 @@ use crate::sim::client::ClientEvent;
 use crate::sim::disk;
 use crate::sim::net::{Mail, Notice, Owner};
 use crate::sim::process::PENDING_LEN_MAX;
+use crate::sim::program::Running;
 use crate::sim::queue::Ev;
 use crate::sim::trace::{Life, Tag, TraceKind};
 use crate::sim::world::World;
 use std::collections::{BTreeMap, VecDeque};
-use std::rc::Rc;
 
 /// How many bytes a process reads from one connection in one turn (`PROTO_IOBUF_LEN`, server.h 7.0.15).
 const READ_LEN_MAX: usize = 16 << 10;
@@ -94,12 +94,11 @@ impl World {
         let now = process.clock.now(self.s.now_us);
         let speed =
             CpuSpeed { slow_factor: process.cpu_slow_factor, clock_rate_ppm: process.clock.rate_ppm() };
-        if let Some(node) = &mut process.node {
-            let node = Rc::make_mut(node);
-            node.set_cpu_speed(speed);
-            node.handle(now, input);
+        if let Some(program) = process.program.as_deref_mut() {
+            program.set_cpu_speed(speed);
+            program.handle(now, input);
             if self.s.trace.capacity() > 0 {
-                process.turn_causes.push((node.outputs_waiting(), self.s.trace.cause));
+                process.turn_causes.push((program.outputs_waiting(), self.s.trace.cause));
             }
         }
     }
@@ -208,53 +207,13 @@ impl World {
         if process.busy(self.s.now_us) {
             return self.set_timer(index);
         }
-        let Some(mut shared) = process.node.take() else { return };
-        let node = Rc::make_mut(&mut shared);
-        let now = process.clock.now(self.s.now_us);
-        let mut outputs = Vec::new();
-        let mut causes = std::mem::take(&mut process.turn_causes).into_iter().peekable();
-        let mut taken = 0;
+        let Some(mut program) = process.program.take() else { return };
         let cause = self.s.trace.cause;
-        while let Some(output) = node.poll_output(now) {
-            // Inputs that share a turn each have what they gave; what the end of the turn gives is the last one's.
-            while causes.next_if(|&(until, _)| until <= taken).is_some() {}
-            self.s.trace.cause = causes.peek().map_or(cause, |&(_, cause)| cause);
-            taken += 1;
-            self.watch_notes(index, node, false);
-            match output {
-                Output::Log { level, text } => self.log(index, level, text),
-                Output::Event(event) if event.is_observation() => self.watch_change(index, node, &event),
-                Output::Event(event) => {
-                    if self.watch.on() {
-                        self.watch_event(index, node, &event);
-                    }
-                    self.know_id(index, node);
-                    self.node_event(index, event);
-                }
-                output => {
-                    if self.watch.on() {
-                        match &output {
-                            Output::Disk { op, request } => self.watch_disk(index, *op, request),
-                            Output::Send { conn, bytes } => self.watch_answer(index, *conn, bytes.len()),
-                            _ => {}
-                        }
-                    }
-                    let last = matches!(output, Output::Exit { .. });
-                    outputs.push(output);
-                    if last {
-                        break;
-                    }
-                }
-            }
-        }
-        if self.watch.on() {
-            self.watch_notes(index, node, true);
-            self.watch_turn(index, node);
-        }
+        let outputs = self.take_outputs(index, &mut program);
         self.s.trace.cause = cause;
-        let took_us = node.take_cpu_us();
+        let took_us = program.take_cpu_us();
         let process = &mut self.procs[index as usize];
-        process.node = Some(shared);
+        process.program = Some(program);
         if took_us == 0 {
             self.carry_out_turn(index, outputs);
         } else {
@@ -269,6 +228,47 @@ impl World {
         if process.life == Life::Running && !process.pending.is_empty() && !process.stalled() {
             self.plan_free(index);
         }
+    }
+
+    /// What a turn asks its host to do. Log lines and events are passed on at once.
+    fn take_outputs(&mut self, index: u32, program: &mut Running) -> Vec<Output> {
+        let process = &mut self.procs[index as usize];
+        let now = process.clock.now(self.s.now_us);
+        let mut causes = std::mem::take(&mut process.turn_causes).into_iter().peekable();
+        let (mut outputs, mut taken) = (Vec::new(), 0);
+        let cause = self.s.trace.cause;
+        while let Some(output) = program.poll_output(now) {
+            // Inputs that share a turn each have what they gave; what the end of the turn gives is the last one's.
+            while causes.next_if(|&(until, _)| until <= taken).is_some() {}
+            self.s.trace.cause = causes.peek().map_or(cause, |&(_, cause)| cause);
+            taken += 1;
+            if self.watch.on()
+                && let Some(node) = program.node_mut()
+            {
+                self.watch_output(index, node, &output);
+            }
+            match output {
+                Output::Log { level, text } => self.log(index, level, text),
+                Output::Event(event) if event.is_observation() => {}
+                Output::Event(event) => {
+                    if let Some(node) = program.node() {
+                        self.know_id(index, node);
+                    }
+                    self.node_event(index, event);
+                }
+                Output::Exit { .. } => {
+                    outputs.push(output);
+                    break;
+                }
+                output => outputs.push(output),
+            }
+        }
+        if self.watch.on()
+            && let Some(node) = program.node_mut()
+        {
+            self.watch_turn(index, node);
+        }
+        outputs
     }
 
     fn carry_out_turn(&mut self, index: u32, outputs: Vec<Output>) {
@@ -387,15 +387,13 @@ impl World {
         if process.life != Life::Running {
             return false;
         }
-        let due = process.node.as_ref().and_then(|node| node.poll_timeout());
-        let due = due.and_then(|mono| process.clock.virtual_us(mono));
-        if process.busy(now_us) || due.is_none_or(|due| due > now_us) {
+        if process.busy(now_us) || process.due_us().is_none_or(|due| due > now_us) {
             self.set_timer(index);
             return false;
         }
         // A script wants to go on at once, every time: what came meanwhile takes this turn, or it would wait until the script ends.
-        let runs_script = process.node.as_ref().is_some_and(|node| node.scripts.is_running());
-        if runs_script && !process.pending.is_empty() && !process.stalled() {
+        let works_on = process.program.as_ref().is_some_and(|program| program.works_on());
+        if works_on && !process.pending.is_empty() && !process.stalled() {
             self.plan_free(index);
             return false;
         }
@@ -408,8 +406,7 @@ impl World {
     /// Puts a node's timer into the queue, unless an earlier one is there: that one will look again.
     pub(crate) fn set_timer(&mut self, index: u32) {
         let process = &mut self.procs[index as usize];
-        let due = process.node.as_ref().and_then(|n| n.poll_timeout());
-        let Some(at) = due.and_then(|mono| process.clock.virtual_us(mono)) else { return };
+        let Some(at) = process.due_us() else { return };
         // A node that always wants another turn at once does not stop the world.
         let at = at.max(self.s.now_us + 1).max(process.busy_until_us);
         if process.wake_at_us.is_none_or(|set| set > at) {

@@ -226,7 +226,7 @@ impl World {
 
     /// As [`World::node`], by number.
     pub fn node_at(&self, node: u32) -> Option<&Node> {
-        self.procs.get(node as usize)?.node.as_deref()
+        self.procs.get(node as usize)?.node()
     }
 
     /// What the clocks of a node show.

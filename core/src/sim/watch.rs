@@ -4,16 +4,16 @@
 //! part of the trace, and the hash is the same whether they are there or not.
 
 use crate::event::Event;
-use crate::host::{ConnId, DiskRequest, OpId};
+use crate::host::{ConnId, DiskRequest, OpId, Output};
 use crate::node::Node;
 use crate::note::Note;
 use crate::rng::Rng;
 use crate::sim::check::{Checker, Checks, Violation};
 use crate::sim::disk::{Completion, Disk};
 use crate::sim::ledger::{End, Ledger};
+use crate::sim::process::Process;
 use crate::sim::queue::ConnRef;
 use crate::sim::world::World;
-use std::rc::Rc;
 
 /// What watches a world.
 #[derive(Clone, Default)]
@@ -44,10 +44,10 @@ impl World {
         if !on {
             self.watch.ledger = None;
         } else if self.watch.ledger.is_none() {
-            let mut ledger = Ledger::new(self.procs.len());
+            let mut ledger = Ledger::new(&self.procs);
             ledger.at(self.s.now_us, self.s.trace.last_id());
             for (index, process) in self.procs.iter().enumerate() {
-                if let Some(node) = &process.node {
+                if let Some(node) = process.node() {
                     ledger.started(index as u32, node, self.master_of(node));
                 }
             }
@@ -75,8 +75,7 @@ impl World {
     /// Checks at once what is only sampled otherwise: replicas at their master's offset have its data, and files that are
     /// complete bring back what is in memory.
     pub fn check_now(&mut self) {
-        let masters: Vec<Option<u32>> =
-            self.procs.iter().map(|p| self.master_of(p.node.as_deref()?)).collect();
+        let masters: Vec<Option<u32>> = self.procs.iter().map(|p| self.master_of(p.node()?)).collect();
         if let Some(checker) = &mut self.watch.checker {
             checker.at(self.s.now_us, self.s.trace.last_id());
             checker.now(&self.procs, &masters);
@@ -87,14 +86,14 @@ impl World {
     #[cfg(feature = "planted")]
     pub fn plant(&mut self, bug: crate::planted::Bug) {
         self.watch.planted = crate::planted::Planted::with(bug);
-        for node in self.procs.iter_mut().filter_map(|process| process.node.as_mut()) {
-            Rc::make_mut(node).planted = self.watch.planted;
+        for node in self.procs.iter_mut().filter_map(Process::node_mut) {
+            node.planted = self.watch.planted;
         }
     }
 
     pub(crate) fn tell_nodes(&mut self) {
-        for node in self.procs.iter_mut().filter_map(|process| process.node.as_mut()) {
-            self.watch.ask(Rc::make_mut(node));
+        for node in self.procs.iter_mut().filter_map(Process::node_mut) {
+            self.watch.ask(node);
         }
     }
 
@@ -111,15 +110,27 @@ impl World {
         Some(ledger)
     }
 
+    /// A Redis server has given an output.
+    pub(crate) fn watch_output(&mut self, index: u32, node: &mut Node, output: &Output) {
+        self.watch_notes(index, node, false);
+        match output {
+            Output::Event(event) if event.is_observation() => self.watch_change(index, node, event),
+            Output::Event(event) => self.watch_event(index, node, event),
+            Output::Disk { op, request } => self.watch_disk(index, *op, request),
+            Output::Send { conn, bytes } => self.watch_answer(index, *conn, bytes.len()),
+            _ => {}
+        }
+    }
+
     /// A node has told of a change of data.
-    pub(crate) fn watch_change(&mut self, index: u32, node: &Node, event: &Event) {
+    fn watch_change(&mut self, index: u32, node: &Node, event: &Event) {
         if let (Some(checker), Event::Executed(executed)) = (&mut self.watch.checker, event) {
             checker.executed(index, node, &self.procs[index as usize].disk, executed);
         }
     }
 
     /// Gives the ledger what a node has noted before its last output; with `all`, up to now.
-    pub(crate) fn watch_notes(&mut self, index: u32, node: &mut Node, all: bool) {
+    fn watch_notes(&mut self, index: u32, node: &mut Node, all: bool) {
         let Some(ledger) = &mut self.watch.ledger else { return };
         while let Some(note) = node.poll_note(all) {
             let end = match &note {
@@ -132,7 +143,7 @@ impl World {
         }
     }
 
-    pub(crate) fn watch_event(&mut self, index: u32, node: &Node, event: &Event) {
+    fn watch_event(&mut self, index: u32, node: &Node, event: &Event) {
         let now = (self.s.now_us, self.s.trace.last_id());
         if let Some(checker) = &mut self.watch.checker {
             checker.at(now.0, now.1);
@@ -143,7 +154,9 @@ impl World {
     /// Bytes leave a node.
     pub(crate) fn watch_send(&mut self, index: u32, reference: ConnRef, side: usize, bytes: &[u8]) {
         let now = (self.s.now_us, self.s.trace.last_id());
-        if let Some(checker) = &mut self.watch.checker {
+        if let Some(checker) = &mut self.watch.checker
+            && self.procs[index as usize].kind.holds_data()
+        {
             checker.at(now.0, now.1);
             let to = self.net.host_at(reference, 1 - side).unwrap_or(u32::MAX);
             checker.sent(&self.procs, index, to, bytes);
@@ -152,7 +165,7 @@ impl World {
 
     /// A node gives out bytes for a connection. They leave at the end of the turn, but which writes they answer is told by what the node
     /// has executed by now: later in the turn it may go on with the same client's next write.
-    pub(crate) fn watch_answer(&mut self, index: u32, conn: ConnId, len: usize) {
+    fn watch_answer(&mut self, index: u32, conn: ConnId, len: usize) {
         let now = (self.s.now_us, self.s.trace.last_id());
         if let Some(checker) = &mut self.watch.checker {
             checker.at(now.0, now.1);
@@ -173,7 +186,7 @@ impl World {
         }
     }
 
-    pub(crate) fn watch_disk(&mut self, index: u32, op: OpId, request: &DiskRequest) {
+    fn watch_disk(&mut self, index: u32, op: OpId, request: &DiskRequest) {
         let process = self.procs[index as usize].starts;
         if let Some(ledger) = self.ledger_now() {
             ledger.asked(index, (process, op), request);
@@ -195,7 +208,8 @@ impl World {
     }
 
     /// A node's turn is over.
-    pub(crate) fn watch_turn(&mut self, index: u32, node: &Node) {
+    pub(crate) fn watch_turn(&mut self, index: u32, node: &mut Node) {
+        self.watch_notes(index, node, true);
         let follows = self.master_of(node);
         let now = (self.s.now_us, self.s.trace.last_id());
         if let Some(checker) = &mut self.watch.checker {
@@ -216,8 +230,7 @@ impl World {
 
     /// A process begins.
     pub(crate) fn watch_start(&mut self, index: u32) {
-        if let Some(node) = &mut self.procs[index as usize].node {
-            let node = Rc::make_mut(node);
+        if let Some(node) = self.procs[index as usize].node_mut() {
             self.watch.ask(node);
             node.planted = self.watch.planted;
             if let Some(ledger) = &mut self.watch.ledger {

@@ -19,7 +19,7 @@ const QUEUE_ENTRY_LEN: usize = 40;
 
 impl Process {
     fn unshared(&self, other: Option<&Process>) -> usize {
-        let nodes = (self.node.as_deref(), other.and_then(|other| other.node.as_deref()));
+        let other_program = other.and_then(|other| other.program.as_ref());
         let pending = self.pending.iter().map(|(input, _)| match input {
             Input::Received { bytes, .. } => ENTRY_LEN + bytes.len(),
             _ => ENTRY_LEN,
@@ -27,7 +27,7 @@ impl Process {
         let none = crate::sim::chunks::Chunks::default();
         let log = self.log.unshared(other.map_or(&none, |other| &other.log));
         size_of::<Process>()
-            + nodes.0.map_or(0, |node| node.unshared(nodes.1))
+            + self.program.as_ref().map_or(0, |program| program.unshared(other_program))
             + self.disk.unshared(other.map(|other| &other.disk))
             + pending.sum::<usize>()
             + log.map(|line| size_of_val(line) + line.text.len()).sum::<usize>()

@@ -8,10 +8,9 @@
 //! What a node does in between is its turn: see `turn.rs`.
 
 use crate::cluster::standing::Standing;
-use crate::config::Config;
 use crate::event::Event;
 use crate::host::Listener;
-use crate::node::{Node, NodeOptions};
+use crate::node::Node;
 use crate::sim::chunks::Chunks;
 use crate::sim::client::{Client, ClientEvent, Io};
 use crate::sim::clock::Clock;
@@ -22,6 +21,7 @@ use crate::sim::formed::Formed;
 use crate::sim::ledger::End;
 use crate::sim::net::Net;
 use crate::sim::process::{LogLine, Process};
+use crate::sim::program::{Launch, Ports, ProgramKind};
 use crate::sim::queue::{Ev, Sched};
 use crate::sim::recorder::Recording;
 use crate::sim::setup::{CONF_PATH, Setup};
@@ -208,7 +208,8 @@ impl World {
                 since_us: 0,
                 starts: 0,
                 pid: 0,
-                node: None,
+                kind: node.program(),
+                program: None,
                 last_id: None,
                 turn_causes: Vec::new(),
                 clock: Clock::new(0, setup.wall_us),
@@ -467,41 +468,24 @@ impl World {
         process.pid = self.next_pid;
         process.clear_work();
         process.since_us = now;
-        let ports = Config::parse(&conf_text).map(|c| (c.port, c.cluster_enabled.then(|| c.bus_port())));
-        let guarded = conf_text.lines().any(|line| {
-            let mut words = line.split_ascii_whitespace();
-            words.next().is_some_and(|word| word.eq_ignore_ascii_case("protected-mode"))
-        });
-        let options = NodeOptions {
-            conf_text,
-            conf_path: Some(CONF_PATH.to_string()),
-            seed,
-            pid: process.pid,
-            executable: "/usr/bin/redis-server".to_string(),
-            os: "Linux 6.1.0 x86_64".to_string(),
-        };
-        let life = match Node::new(process.clock.now(now), options) {
-            Ok(mut node) => {
-                node.set_cpu_costs(&self.setup.cpu);
-                if guarded {
-                    node.guard();
-                }
-                if let Some(standing) = standing {
-                    node.take_over_bus(standing);
-                }
-                process.node = Some(Rc::new(node));
+        let executable = process.kind.executable();
+        let ports = (executable.ports)(&conf_text);
+        let was_connected = standing.is_some();
+        let (now, pid, costs) = (process.clock.now(now), process.pid, &self.setup.cpu);
+        let life = match (executable.start)(Launch { now, conf_text, seed, pid, costs, standing }) {
+            Ok(program) => {
+                process.program = Some(program);
                 Life::Running
             }
             Err(reason) => {
-                if standing.is_some() {
+                if was_connected {
                     self.net.process_ended(&mut self.s, index, false);
                 }
                 Life::Refused { reason }
             }
         };
         let mut listening = Vec::new();
-        if let (Life::Running, Ok((port, bus))) = (&life, ports) {
-            let bus = bus.and_then(|b| u16::try_from(b).ok()).unwrap_or(0);
+        if let (Life::Running, Some(Ports { client: port, bus })) = (&life, ports) {
             (process.port, process.bus_port) = (port, bus);
             listening
                 .extend([(port, Listener::Client), (bus, Listener::Bus)].into_iter().filter(|l| l.0 != 0));
@@ -540,7 +524,7 @@ impl World {
         self.record_end(index);
         let power_lost = life == Life::PowerLost;
         let process = &mut self.procs[index as usize];
-        process.node = None;
+        process.program = None;
         process.clear_work();
         if !power_lost {
             process.disk.process_ended(self.s.now_us);
@@ -588,14 +572,24 @@ impl World {
         self.procs.iter().position(|p| p.name == name).map(|i| i as u32)
     }
 
-    /// The node itself, to look at. `None` while its process is not there.
+    /// What the host of this number runs; `None` for the host of a client.
+    pub fn program_of(&self, host: u32) -> Option<ProgramKind> {
+        self.procs.get(host as usize).map(|process| process.kind)
+    }
+
+    /// The processes whose programs have keys, running or not.
+    pub(crate) fn data_procs(&self) -> impl Iterator<Item = &Process> {
+        self.procs.iter().filter(|process| process.kind.holds_data())
+    }
+
+    /// The Redis server itself, to look at. `None` while its process is not there, and if the node runs another program.
     pub fn node(&self, name: &str) -> Option<&Node> {
-        self.procs[self.node_index(name)? as usize].node.as_deref()
+        self.procs[self.node_index(name)? as usize].node()
     }
 
     /// As [`World::node`], of all nodes in the order of the setup.
     pub fn nodes(&self) -> impl Iterator<Item = Option<&Node>> {
-        self.procs.iter().map(|p| p.node.as_deref())
+        self.procs.iter().map(|p| p.node())
     }
 
     /// The number of the node that has a 40-character node id, or had it when it ran last.

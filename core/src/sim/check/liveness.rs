@@ -22,9 +22,11 @@ pub fn whole_within_us(node_timeout_ms: u64) -> u64 {
 
 /// What keeps a node from being a whole member of a whole cluster (or a replica in sync, outside of clusters).
 fn trouble_of(process: &Process, node: Option<&Node>) -> Option<String> {
-    let Some(node) = node.filter(|_| process.life == Life::Running) else {
+    if process.life != Life::Running {
         return Some(format!("{}: {:?}", process.name, process.life));
-    };
+    }
+    // Of other programs no more is asked than that they run.
+    let node = node?;
     if node.loading() {
         return Some(format!("{} is loading", process.name));
     }
@@ -45,7 +47,7 @@ fn trouble_of(process: &Process, node: Option<&Node>) -> Option<String> {
 
 /// What keeps a world from being whole; `None` if nothing does.
 pub fn trouble(world: &World) -> Option<String> {
-    world.procs.iter().find_map(|process| trouble_of(process, process.node.as_deref()))
+    world.procs.iter().find_map(|process| trouble_of(process, process.node()))
 }
 
 /// Until when a process is held up by what it began under a fault, if one is: a turn is computed at its beginning, so one that began on
@@ -89,7 +91,7 @@ impl Watchdog {
         self.look_at_us = now_us + LOOK_PERIOD_US;
         let nodes = procs.iter().enumerate();
         let mut troubles = nodes.filter_map(|(i, process)| {
-            trouble_of(process, if i == index as usize { Some(node) } else { process.node.as_deref() })
+            trouble_of(process, if i == index as usize { Some(node) } else { process.node() })
         });
         let first = troubles.next()?;
         self.reported = true;

@@ -311,7 +311,7 @@ impl Checker {
         } else if bytes.starts_with(b"*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n") {
             let text = String::from_utf8_lossy(&bytes[b"*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n".len()..]);
             let acknowledged = text.split("\r\n").nth(1).and_then(|number| number.parse::<i64>().ok());
-            let has = procs[index as usize].node.as_ref().map(|node| node.repl.offset);
+            let has = procs[index as usize].node().map(|node| node.repl.offset);
             if let (Some(acknowledged), Some(has)) = (acknowledged, has)
                 && acknowledged > has
             {
@@ -517,7 +517,7 @@ impl Checker {
     /// Checks everything that is sampled now, where it can be.
     pub(crate) fn now(&mut self, procs: &[Process], masters: &[Option<u32>]) {
         for (index, process) in procs.iter().enumerate() {
-            let Some(node) = process.node.as_deref().filter(|node| !node.loading()) else { continue };
+            let Some(node) = process.node().filter(|node| !node.loading()) else { continue };
             let number = index as u32;
             if node.repl.link_up()
                 && let Some(Some(text)) = replica_differs(procs, number, node, masters[index])
@@ -542,7 +542,7 @@ fn replica_differs(
 ) -> Option<Option<String>> {
     let master = master.filter(|&master| master != index)?;
     let of = procs.get(master as usize)?;
-    let theirs = of.node.as_deref().filter(|theirs| !theirs.loading())?;
+    let theirs = of.node().filter(|theirs| !theirs.loading())?;
     let equal = node.repl.replid == theirs.repl.replid && node.repl.offset == theirs.repl.offset;
     if !equal || !node.config().replica_read_only {
         return None;

@@ -57,7 +57,7 @@ impl World {
         let mut masters = Vec::new();
         let mut slots = Vec::new();
         for (index, process) in self.procs.iter().enumerate() {
-            let Some(node) = &process.node else { continue };
+            let Some(node) = process.node() else { continue };
             if node.status().master.is_some() {
                 continue;
             }

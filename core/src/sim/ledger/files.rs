@@ -56,6 +56,8 @@ struct Remembered {
 /// What the ledger knows of one disk.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Files {
+    /// The node runs a program without keys, so a dump on its disk is only a backup.
+    pub never_loaded: bool,
     /// By the number of the file.
     marks: BTreeMap<u32, Rc<Marks>>,
     /// Files that were cut while the device had more of them: what it had, and the marks for that. A loss of power undoes such a cut.
@@ -197,6 +199,9 @@ impl Files {
 
     /// The redis.conf of the next start.
     pub fn conf(&self, disk: &Disk, view: View) -> Option<Rc<Conf>> {
+        if self.never_loaded {
+            return None;
+        }
         let number = disk.inode(CONF_PATH, view == View::Durable);
         let mut remembered = self.remembered[view as usize].borrow_mut();
         let bytes = number.map(|number| disk.read_inode(number, view == View::Durable)).unwrap_or_default();

@@ -268,7 +268,7 @@ impl Ledger {
     /// A slot was taken from the node with this id.
     fn took_slot(&mut self, procs: &[Process], slot: u16, from: &str) {
         for (known, process) in self.nodes.iter().zip(procs) {
-            let Some(node) = process.node.as_deref() else { continue };
+            let Some(node) = process.node() else { continue };
             let Some(me) =
                 node.cluster().map(|cluster| cluster.myself()).filter(|me| me.name.as_str() == from)
             else {

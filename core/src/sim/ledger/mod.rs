@@ -76,8 +76,12 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    pub(crate) fn new(nodes: usize) -> Ledger {
-        Ledger { nodes: vec![Known::default(); nodes], lines: Lines::new(nodes), ..Ledger::default() }
+    pub(crate) fn new(procs: &[Process]) -> Ledger {
+        let mut nodes = vec![Known::default(); procs.len()];
+        for (known, process) in nodes.iter_mut().zip(procs) {
+            known.files.never_loaded = !process.kind.holds_data();
+        }
+        Ledger { nodes, lines: Lines::new(procs.len()), ..Ledger::default() }
     }
 
     /// The instant of what comes next, and the number of the trace's last record.

@@ -17,7 +17,7 @@ pub(super) struct Serving {
 
 /// The nodes that run as masters and have their data.
 pub(super) fn masters(procs: &[Process]) -> impl Iterator<Item = (u32, &Node)> {
-    let nodes = (0..).zip(procs).filter_map(|(index, process)| Some((index, process.node.as_deref()?)));
+    let nodes = (0..).zip(procs).filter_map(|(index, process)| Some((index, process.node()?)));
     nodes.filter(|(_, node)| {
         let is_master = node.cluster().map_or(!node.config().cluster_enabled, |cluster| cluster.is_master());
         is_master && !node.is_replica() && !node.loading()

@@ -149,7 +149,7 @@ impl Survey<'_> {
     fn real_datasets(&self) -> Vec<((u32, Holds), Vec<Db>)> {
         let mut all = Vec::new();
         for (index, (process, known)) in (0..).zip(self.procs.iter().zip(&self.ledger.nodes)) {
-            match process.node.as_deref() {
+            match process.node() {
                 Some(node) if node.loading() || node.is_within_change() => {}
                 node => {
                     all.push(((index, Holds::Memory), node.map(|node| node.dbs.clone()).unwrap_or_default()))

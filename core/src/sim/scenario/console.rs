@@ -120,7 +120,7 @@ impl Console {
         let line = expand(host.world(), line)?;
         let whose = match whom {
             Whom::Each => {
-                let running = host.world().procs.iter().filter(|p| p.life == Life::Running);
+                let running = host.world().data_procs().filter(|p| p.life == Life::Running);
                 running.map(|p| Whom::Node(p.name.clone())).collect()
             }
             one => vec![one.clone()],
@@ -216,10 +216,10 @@ fn placeholder(from: &str) -> Option<(&str, &str, &str)> {
 /// The node id: by the node's own word or, if it does not run, by that of another.
 fn id_of(world: &World, index: u32) -> Result<String, String> {
     let process = &world.procs[index as usize];
-    if let Some(cluster) = process.node.as_ref().and_then(|n| n.cluster()) {
+    if let Some(cluster) = process.node().and_then(|n| n.cluster()) {
         return Ok(cluster.myself().name.to_string());
     }
-    let views = world.procs.iter().filter_map(|p| p.node.as_ref()?.cluster_view());
+    let views = world.procs.iter().filter_map(|p| p.node()?.cluster_view());
     let mut nodes = views.flat_map(|view| view.nodes);
     let known = nodes.find(|n| n.ip == process.ip && n.port == process.port);
     known.map(|n| n.name).ok_or_else(|| format!("nobody knows the id of {}", process.name))

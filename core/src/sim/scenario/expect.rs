@@ -829,8 +829,9 @@ fn slots_of(world: &World, node: &str) -> Result<u64, String> {
 
 fn whole(world: &World) -> Found {
     for name in world.setup().nodes.iter().map(|n| n.name.as_str()) {
-        let node = world.node(name).ok_or_else(|| format!("{name} does not run"))?;
         found(facts::process(world, name)?.life == Life::Running, || format!("{name} does not run"))?;
+        // Of other programs no more is asked than that they run.
+        let Some(node) = world.node(name) else { continue };
         let status = node.status();
         let view = node.cluster_view();
         found(view.is_some() || !node.config().cluster_enabled, || {

@@ -17,7 +17,7 @@ pub(super) fn process<'a>(world: &'a World, node: &str) -> Result<&'a Process, S
 pub(super) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> {
     let slot = key_slot(key.as_bytes());
     let claim = |process: &'a Process| {
-        let node = process.node.as_ref()?;
+        let node = process.node()?;
         let Some(view) = node.cluster_view() else {
             return node.status().master.is_none().then_some((0, process));
         };
@@ -67,14 +67,14 @@ pub(super) fn key_state(world: &World, key: &str, node: Option<&str>) -> Result<
 pub(super) fn known_to(world: &World, node: &str) -> Result<u64, String> {
     let about = process(world, node)?;
     let others = world.procs.iter().filter(|other| other.name != about.name);
-    let views = others.filter_map(|other| other.node.as_ref()?.cluster_view());
+    let views = others.filter_map(|other| other.node()?.cluster_view());
     let knows = views.filter(|view| view.nodes.iter().any(|n| n.ip == about.ip && n.port == about.port));
     Ok(knows.count() as u64)
 }
 
 /// A directive, as CONFIG GET gives it.
 pub(super) fn directive(world: &World, node: &str, name: &str) -> Result<String, String> {
-    let running = process(world, node)?.node.as_ref().ok_or_else(|| format!("{node} does not run"))?;
+    let running = process(world, node)?.node().ok_or_else(|| format!("{node} does not run"))?;
     let found = crate::config::get(running.config(), &[name.as_bytes()]);
     let (_, value) = found.first().ok_or_else(|| format!("there is no directive `{name}`"))?;
     Ok(String::from_utf8_lossy(value).into_owned())

@@ -541,7 +541,9 @@ impl Building {
         self.need_nodes();
         let nodes = &mut self.setup.nodes;
         let mut total: usize = nodes.iter().map(|n| n.conf.len()).sum();
-        for at in nodes.iter_mut().filter(|n| node.is_none_or(|name| name == n.name)) {
+        for at in
+            nodes.iter_mut().filter(|n| node.map_or_else(|| n.program().holds_data(), |name| name == n.name))
+        {
             if !add {
                 at.conf.clear();
             } else if !at.conf.is_empty() && !at.conf.ends_with('\n') {

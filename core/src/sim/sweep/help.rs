@@ -73,7 +73,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
         }
     }
     let stuck = world.procs.iter().filter(|process| {
-        let node = process.node.as_deref().filter(|node| !node.is_replica());
+        let node = process.node().filter(|node| !node.is_replica());
         node.is_some_and(|node| node.aof.is_settled() && node.aof.write_error().is_some())
     });
     for node in stuck.map(|process| process.name.clone()).collect::<Vec<_>>() {
@@ -82,7 +82,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
         }
     }
     let unsaved = world.procs.iter().filter(|process| {
-        let node = process.node.as_deref().filter(|node| !node.is_replica());
+        let node = process.node().filter(|node| !node.is_replica());
         node.is_some_and(|node| node.saves.stops_writes(node.config()))
     });
     for node in unsaved.map(|process| process.name.clone()).collect::<Vec<_>>() {
@@ -92,7 +92,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
         }
     }
     let importing = world.procs.iter().filter_map(|process| {
-        let slots: Vec<u16> = process.node.as_deref()?.cluster()?.importing().collect();
+        let slots: Vec<u16> = process.node()?.cluster()?.importing().collect();
         (!slots.is_empty()).then(|| (process.name.clone(), slots))
     });
     for (name, slots) in importing.collect::<Vec<_>>() {
@@ -109,12 +109,12 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
 /// What to type at a node that looks for others where they are not.
 fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
     let process = &world.procs[index];
-    let Some(node) = process.node.as_deref() else { return Vec::new() };
+    let Some(node) = process.node() else { return Vec::new() };
     let at = |host: &str, port: u16| {
         world.node_of_address(host, port).map(|at| at as usize).filter(|&at| world.procs[at].port == port)
     };
     let master_of = |&index: &usize| {
-        world.procs[index].node.as_ref()?.repl.master.as_ref().and_then(|link| at(&link.host, link.port))
+        world.procs[index].node()?.repl.master.as_ref().and_then(|link| at(&link.host, link.port))
     };
     let calls_nobody = node.is_replica() && master_of(&index).is_none();
     let mut lines = Vec::new();

@@ -96,7 +96,7 @@ pub struct Comparison {
 
 fn facts(world: &World, index: usize) -> NodeFacts {
     let process = &world.procs[index];
-    let node = process.node.as_deref();
+    let node = process.node();
     let status = node.map(|node| node.status());
     let cluster = node.and_then(|node| node.cluster());
     let replica = status.as_ref().map(|s| s.master.is_some());
@@ -118,7 +118,7 @@ fn facts(world: &World, index: usize) -> NodeFacts {
 /// The keys of all masters with their digests, the database first.
 fn keys(world: &World) -> BTreeMap<(usize, Vec<u8>), [u8; 20]> {
     let mut all = BTreeMap::new();
-    for node in world.procs.iter().filter_map(|p| p.node.as_deref()).filter(|node| !node.is_replica()) {
+    for node in world.procs.iter().filter_map(|p| p.node()).filter(|node| !node.is_replica()) {
         for db in 0..node.dbs.len() {
             all.extend(node.key_digests(db).into_iter().map(|(key, digest)| ((db, key), digest)));
         }

@@ -21,19 +21,20 @@ pub(super) struct Packed {
 impl Packed {
     /// Packs a state; `before` is another one of the same run, the nearest at best.
     pub fn new(mut world: World, before: Option<&Packed>) -> Packed {
-        let nodes: Vec<Option<Rc<Node>>> = world.procs.iter().map(|process| process.node.clone()).collect();
+        let nodes: Vec<Option<Rc<Node>>> =
+            world.procs.iter().map(|process| process.shared_node().cloned()).collect();
         let lenders = lenders(&nodes);
         let mut patches = Vec::new();
         for (at, process) in world.procs.iter_mut().enumerate() {
             patches.push(Vec::new());
-            let base = before.and_then(|before| before.world.procs.get(at)?.node.as_ref());
-            let (Some(node), Some(base)) = (&mut process.node, base) else { continue };
+            let base = before.and_then(|before| before.world.procs.get(at)?.shared_node());
+            let (Some(node), Some(base)) = (process.shared_node(), base) else { continue };
             if Rc::ptr_eq(node, base) || node.dbs.iter().all(|db| db.is_empty()) {
                 continue;
             }
             let lender = lenders[at].and_then(|lender| nodes[lender].as_ref());
-            for (number, db) in Rc::make_mut(node).dbs.iter_mut().enumerate().filter(|(_, db)| !db.is_empty())
-            {
+            let Some(node) = process.node_mut() else { continue };
+            for (number, db) in node.dbs.iter_mut().enumerate().filter(|(_, db)| !db.is_empty()) {
                 let Some(base) = base.dbs.get(number) else { continue };
                 let known = before.and_then(|before| before.patch(at, number));
                 let patch = db.pack((base, known), lender.and_then(|lender| lender.dbs.get(number)));
@@ -52,9 +53,10 @@ impl Packed {
     /// The state as it was.
     pub fn unpack(&self) -> World {
         let mut world = self.world.clone();
-        for (process, patches) in world.procs.iter_mut().zip(&self.patches) {
-            let Some(node) = process.node.as_mut().filter(|_| !patches.is_empty()) else { continue };
-            let node = Rc::make_mut(node);
+        for (process, patches) in
+            world.procs.iter_mut().zip(&self.patches).filter(|(_, patches)| !patches.is_empty())
+        {
+            let Some(node) = process.node_mut() else { continue };
             for (number, patch) in patches {
                 if let Some(db) = node.dbs.get_mut(*number) {
                     db.unpack(patch);
@@ -99,7 +101,8 @@ fn lenders(nodes: &[Option<Rc<Node>>]) -> Vec<Option<usize>> {
 impl World {
     /// Lets nodes with the same replication stream keep its bytes once.
     pub(super) fn share_streams(&mut self) {
-        let nodes: Vec<Option<Rc<Node>>> = self.procs.iter().map(|process| process.node.clone()).collect();
+        let nodes: Vec<Option<Rc<Node>>> =
+            self.procs.iter().map(|process| process.shared_node().cloned()).collect();
         let lent = lenders(&nodes).into_iter().enumerate().filter_map(|(at, lender)| {
             let backlog = |at: usize| nodes[at].as_ref()?.repl.backlog.as_ref();
             Some((at, backlog(at)?.lendable(backlog(lender?)?)))
@@ -107,8 +110,8 @@ impl World {
         let lent: Vec<_> = lent.filter(|(_, blocks)| !blocks.is_empty()).collect();
         drop(nodes);
         for (at, blocks) in lent {
-            if let Some(node) = &mut self.procs[at].node
-                && let Some(backlog) = &mut Rc::make_mut(node).repl.backlog
+            if let Some(node) = self.procs[at].node_mut()
+                && let Some(backlog) = &mut node.repl.backlog
             {
                 backlog.borrow(blocks);
             }

@@ -65,11 +65,10 @@ impl World {
         match ev {
             Ev::Wake { node } => {
                 let process = &self.procs[node as usize];
-                let due = process.node.as_ref().and_then(|n| n.poll_timeout());
                 process.wake_at_us != Some(at_us)
                     || process.life != Life::Running
                     || process.busy(at_us)
-                    || due.and_then(|mono| process.clock.virtual_us(mono)).is_none_or(|due| due > at_us)
+                    || process.due_us().is_none_or(|due| due > at_us)
             }
             Ev::Free { node } => {
                 let process = &self.procs[node as usize];

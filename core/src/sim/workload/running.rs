@@ -66,8 +66,9 @@ impl World {
     }
 
     pub(crate) fn begin_workload(&mut self, name: String, workload: Workload) -> u32 {
-        let known =
-            |p: &&crate::sim::process::Process| workload.seeds.is_empty() || workload.seeds.contains(&p.name);
+        let known = |p: &&crate::sim::process::Process| {
+            workload.seeds.is_empty() && p.kind.holds_data() || workload.seeds.contains(&p.name)
+        };
         let mut seeds: Vec<(usize, String, u16)> = self
             .procs
             .iter()
@@ -168,7 +169,7 @@ impl World {
     /// The nodes that the clients of a workload ask first, by name.
     pub fn workload_seeds(&self, name: &str) -> Option<Vec<String>> {
         let load = self.loads().find(|load| load.name() == name)?;
-        let all = || self.setup().nodes.iter().map(|node| node.name.clone()).collect();
+        let all = || self.setup().data_nodes().map(|node| node.name.clone()).collect();
         Some(if load.workload.seeds.is_empty() { all() } else { load.workload.seeds.clone() })
     }
 
