@@ -15,7 +15,6 @@ mod complete;
 mod console;
 mod error;
 mod expect;
-mod facts;
 mod file;
 pub(crate) mod grammar;
 mod head;

@@ -11,7 +11,8 @@ const LIST_WORDS: [&str; 4] = ["|", "-", "none", "for"];
 /// All rows, in the order of the reference.
 pub fn rows() -> impl Iterator<Item = &'static Verb> {
     let faults = DECLARED.iter().flat_map(|fault| fault.rows);
-    head::ROWS.iter().chain(faults).chain(verbs::ROWS).chain(workload::ROWS).chain(expect::ROWS)
+    let conditions = expect::ROWS.iter().copied().flatten();
+    head::ROWS.iter().chain(faults).chain(verbs::ROWS).chain(workload::ROWS).chain(conditions)
 }
 
 /// The row with a key.

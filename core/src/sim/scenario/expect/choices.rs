@@ -1,0 +1,175 @@
+//! The arguments of conditions that are one of a few words.
+
+use super::declare::{Field, choice};
+use crate::event::Opinion;
+use crate::sim::ledger::CauseKind;
+use crate::sim::scenario::args::Args;
+use crate::sim::scenario::grammar::{Kind, Part};
+use crate::sim::trace::Life;
+use Part::{Arg, Opt, Word};
+use serde::{Deserialize, Serialize};
+
+// For fields that are `bool`: the first word is true.
+pub(super) const ROLE: Part =
+    Arg("role", Kind::Choice(&[("master", "it is a master"), ("replica", "it is a replica")]));
+pub(super) const CLUSTER_STATE: Part =
+    Arg("state", Kind::Choice(&[("ok", "all slots are served"), ("fail", "some slots are not served")]));
+pub(super) const LINK_STATE: Part =
+    Arg("state", Kind::Choice(&[("up", "the link is up"), ("down", "the link is down")]));
+pub(super) const WITH: Part =
+    Arg("with", Kind::Choice(&[("with", "it is one of them"), ("without", "it is none of them")]));
+
+choice! {
+    /// What can be said of a process.
+    pub enum ProcessState as PROCESS_STATE("state") {
+        Running = "running": "it runs",
+        Paused = "paused": "it stands still",
+        Killed = "killed": "it was killed",
+        NoPower = "no-power": "its host has no power",
+        Ended = "ended": "it ended by itself",
+        Refused = "refused": "it refused to start",
+    }
+}
+
+impl ProcessState {
+    /// The state of a process that has come to this.
+    pub fn of(life: &Life) -> ProcessState {
+        match life {
+            Life::Running => ProcessState::Running,
+            Life::Paused => ProcessState::Paused,
+            Life::Killed => ProcessState::Killed,
+            Life::PowerLost => ProcessState::NoPower,
+            Life::Exited { .. } => ProcessState::Ended,
+            Life::Refused { .. } => ProcessState::Refused,
+        }
+    }
+}
+
+choice! {
+    /// What can be said of a key.
+    pub enum KeyState as KEY_STATE("state") {
+        Exists = "exists": "it is there",
+        Missing = "missing": "it is not there",
+        Expires = "expires": "it is there, and will expire",
+    }
+}
+
+choice! {
+    /// A count of a workload.
+    pub enum Figure as FIGURE("figure") {
+        Acknowledged = "acknowledged": "operations that were acknowledged",
+        Errors = "errors": "operations that were refused or given up, and not executed",
+        Unknown = "unknown": "operations of which nobody can say whether they were executed",
+    }
+}
+
+choice! {
+    /// Which of many latencies.
+    pub enum Quantile as QUANTILE("quantile") {
+        P50 = "p50": "half of them are no greater",
+        P99 = "p99": "99 of 100 are no greater",
+        P999 = "p99.9": "999 of 1000 are no greater",
+        Max = "max": "the greatest",
+    }
+}
+
+choice! {
+    impl Opinion as OPINION("opinion") {
+        Ok = "ok": "it answers",
+        Suspected = "pfail": "it does not answer this node",
+        Failed = "fail": "most masters say that it does not answer",
+    }
+}
+
+choice! {
+    impl CauseKind as CAUSE("cause") {
+        AsyncReplication = "asynchronous": "the master ended before the replica that took over had received them",
+        MinorityMaster = "minority": "a master that others had replaced went on accepting them",
+        StaleReplica = "stale-replica": "the replica that took over had lost them in a restart of its own",
+        UnsyncedTail = "unsynced": "the power went before the append-only file was synced",
+        TornTail = "torn": "the same, and the disk kept a part of the unsynced pages",
+        FailedFsync = "failed-fsync": "the power went after an fsync had failed",
+        LyingDisk = "lying-disk": "the disk did not have what it had said was durable",
+        RefusedWrite = "refused-write": "the disk had refused to write the append-only file",
+        Unwritten = "unwritten": "the process was killed while they were in its own buffer",
+        OldSnapshot = "old-snapshot": "there is no append-only file, and the last snapshot is older",
+        NoFiles = "no-files": "there is neither an append-only file nor a snapshot",
+        WipedDisk = "wiped": "the disk was wiped",
+        NeverSynced = "never-synced": "the replica that took over had not synchronised with the master yet",
+        Unknown = "unknown": "the ledger cannot tell",
+        OtherFiles = "other-files": "the node loaded files without them: a copied file, another redis.conf, DEBUG RELOAD",
+        DamagedFile = "damaged-file": "Redis refuses the file that had them, or reads something else from it",
+        IdleAof = "idle-aof": "the append-only file was off, or its first rewrite had not ended",
+        Discarded = "discarded": "the node became a stranger's replica, was reset, or lost a slot whose keys were not moved",
+    }
+}
+
+/// How a number is compared.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Compare {
+    /// It is the same.
+    #[default]
+    Exactly,
+    /// It is the same or more.
+    AtLeast,
+    /// It is the same or less.
+    AtMost,
+}
+
+impl Compare {
+    pub(super) fn holds(self, is: u64, wanted: u64) -> bool {
+        match self {
+            Compare::Exactly => is == wanted,
+            Compare::AtLeast => is >= wanted,
+            Compare::AtMost => is <= wanted,
+        }
+    }
+}
+
+const BOUND: Part =
+    Arg("compare", Kind::Choice(&[("at-least", "so many or more"), ("at-most", "so many or fewer")]));
+/// Without a word a number is meant exactly.
+pub(super) const COMPARE: Part = Opt(&[BOUND]);
+
+impl Field for Compare {
+    fn read(args: &Args, _: Part) -> Compare {
+        match Option::<bool>::read(args, BOUND) {
+            None => Compare::Exactly,
+            Some(true) => Compare::AtLeast,
+            Some(false) => Compare::AtMost,
+        }
+    }
+
+    fn write(&self, args: Args, _: Part) -> Args {
+        (*self != Compare::Exactly).then_some(*self == Compare::AtLeast).write(args, BOUND)
+    }
+}
+
+/// What can be said of acknowledged writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WriteStatus {
+    /// No single failure takes them.
+    Safe,
+    /// One would be enough.
+    AtRisk,
+    /// They are gone.
+    Lost,
+}
+
+/// For a field that is no argument: each of its values has a row of its own, whose key is the row's first word.
+pub(super) const KEY_OF_ROW: Part = Word("");
+
+const STATUSES: [(WriteStatus, &str); 3] =
+    [(WriteStatus::Safe, "safe"), (WriteStatus::AtRisk, "at-risk"), (WriteStatus::Lost, "lost")];
+
+impl Field for WriteStatus {
+    fn read(args: &Args, _: Part) -> WriteStatus {
+        STATUSES.into_iter().find(|(_, word)| args.has(word)).unwrap_or(STATUSES[0]).0
+    }
+
+    fn write(&self, args: Args, _: Part) -> Args {
+        STATUSES.into_iter().fold(args, |args, (status, word)| args.flag(word, status == *self))
+    }
+}

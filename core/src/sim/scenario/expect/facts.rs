@@ -1,0 +1,199 @@
+//! Facts about a world that expectations ask for: what keys hold, who serves them, what nodes know of each other, and what is on
+//! their disks. Nothing of the run changes.
+
+use super::{Found, KeyState, found};
+use crate::cluster::view::ClusterView;
+use crate::event::Opinion;
+use crate::node::Node;
+use crate::resp::Value;
+use crate::sim::ledger::Summary;
+use crate::sim::process::Process;
+use crate::sim::trace::Life;
+use crate::sim::world::World;
+use crate::store::slot::key_slot;
+
+/// The process of a node.
+pub(super) fn process<'a>(world: &'a World, node: &str) -> Result<&'a Process, String> {
+    let index = world.node_index(node).ok_or_else(|| format!("there is no node `{node}`"))?;
+    Ok(&world.procs[index as usize])
+}
+
+/// A Redis server that runs.
+pub(super) fn node<'a>(world: &'a World, name: &str) -> Result<&'a Node, String> {
+    let process = process(world, name)?;
+    process.must_hold_data()?;
+    process.node().ok_or_else(|| format!("{name} does not run"))
+}
+
+/// What a node knows of its cluster.
+fn cluster_view(world: &World, name: &str) -> Result<ClusterView, String> {
+    let process = process(world, name)?;
+    process.must_hold_data()?;
+    process
+        .node()
+        .and_then(Node::cluster_view)
+        .ok_or_else(|| format!("{name} is in no cluster or does not run"))
+}
+
+/// The master that serves a key's slot. Of two that claim it, the one with the later epoch. Outside of a cluster it is the first master.
+pub(super) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> {
+    let slot = key_slot(key.as_bytes());
+    let claim = |process: &'a Process| {
+        let node = process.node()?;
+        let Some(view) = node.cluster_view() else {
+            return node.status().master.is_none().then_some((0, process));
+        };
+        let own = view.nodes.into_iter().find(|other| other.myself && !other.replica)?;
+        let serves = own.slots.iter().any(|(first, last)| (*first..=*last).contains(&slot));
+        serves.then_some((own.config_epoch, process))
+    };
+    let claims = world.procs.iter().filter_map(claim);
+    let latest = claims.reduce(|best, other| if other.0 > best.0 { other } else { best });
+    latest
+        .map(|(_, process)| process.name.as_str())
+        .ok_or_else(|| format!("no node serves the slot of {key}"))
+}
+
+/// What a command with this key as its only argument gives: on a node, or on the key's master.
+fn ask(world: &World, command: &str, key: &str, node: Option<&str>) -> Result<Value, String> {
+    let node = match node {
+        Some(node) => node,
+        None => owner(world, key)?,
+    };
+    // A replica in a cluster gives its copy only to those who ask for it.
+    let replies = world.peek(node, &[vec!["READONLY"], vec![command, key]])?;
+    match replies.into_iter().nth(1) {
+        Some(Value::Error(error)) => Err(format!("{node} says: {}", String::from_utf8_lossy(&error))),
+        reply => reply.ok_or_else(|| format!("{node} does not answer")),
+    }
+}
+
+/// What a string holds.
+pub(super) fn value(world: &World, key: &str, node: Option<&str>) -> Result<String, String> {
+    match ask(world, "GET", key, node)? {
+        Value::Bulk(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        _ => Err(format!("there is no key {key}")),
+    }
+}
+
+/// Whether a key is there.
+pub(super) fn key_state(world: &World, key: &str, node: Option<&str>) -> Result<KeyState, String> {
+    Ok(match ask(world, "PTTL", key, node)? {
+        Value::Integer(-2) => KeyState::Missing,
+        Value::Integer(-1) => KeyState::Exists,
+        _ => KeyState::Expires,
+    })
+}
+
+/// How many of the other nodes that run have this one in their list.
+pub(super) fn known_to(world: &World, node: &str) -> Result<u64, String> {
+    let about = process(world, node)?;
+    let others = world.procs.iter().filter(|other| other.name != about.name);
+    let views = others.filter_map(|other| other.node()?.cluster_view());
+    let knows = views.filter(|view| view.nodes.iter().any(|n| n.ip == about.ip && n.port == about.port));
+    Ok(knows.count() as u64)
+}
+
+/// A directive, as CONFIG GET gives it.
+pub(super) fn directive(world: &World, node: &str, name: &str) -> Result<String, String> {
+    let running = self::node(world, node)?;
+    let found = crate::config::get(running.config(), &[name.as_bytes()]);
+    let (_, value) = found.first().ok_or_else(|| format!("there is no directive `{name}`"))?;
+    Ok(String::from_utf8_lossy(value).into_owned())
+}
+
+/// How many bytes the files have whose paths are wanted.
+pub(super) fn files_len(world: &World, node: &str, wanted: impl Fn(&str) -> bool) -> Result<u64, String> {
+    let files = process(world, node)?.disk.shares();
+    Ok(files.iter().filter(|file| wanted(&file.path)).map(|file| file.len).sum())
+}
+
+/// Whether a node is a master by its own word.
+pub(super) fn is_master(node: &Node) -> bool {
+    node.cluster().map_or_else(|| node.status().master.is_none(), |cluster| cluster.is_master())
+}
+
+/// Whether one node, or else every node that runs, says this of the cluster.
+pub(super) fn cluster_is(world: &World, ok: bool, node: Option<&str>) -> Found {
+    let mut asked = false;
+    for process in world.procs.iter().filter(|process| node.is_none_or(|name| name == process.name)) {
+        let Some(cluster) = process.node().and_then(Node::cluster) else { continue };
+        asked = true;
+        found(cluster.is_ok() == ok, || {
+            format!("{} says that the cluster is {}", process.name, if ok { "not ok" } else { "ok" })
+        })?;
+    }
+    found(asked, || "no node that runs is part of a cluster".to_string())
+}
+
+/// Whether the operator has formed the cluster.
+pub(super) fn formed(world: &World) -> Found {
+    let status = world.formation().ok_or("no cluster is being formed")?;
+    found(status.done_at_us.is_some(), || {
+        let obstacle = status.obstacle.map(|why| format!(" ({why})")).unwrap_or_default();
+        status.error.unwrap_or_else(|| format!("the operator is still {}{obstacle}", status.phase))
+    })
+}
+
+/// The counts of the ledger, in words.
+pub(super) fn writes(ledger: &Summary) -> String {
+    let losses: Vec<String> =
+        ledger.losses.iter().map(|loss| format!("{} by {}", loss.count, loss.cause.kind.word())).collect();
+    let by = if losses.is_empty() { String::new() } else { format!(" ({})", losses.join(", ")) };
+    format!("{} are safe, {} at risk, {} lost{by}", ledger.safe, ledger.at_risk, ledger.lost)
+}
+
+/// An opinion as Redis's documents name it.
+pub(super) fn flag(opinion: Opinion) -> &'static str {
+    match opinion {
+        Opinion::Ok => "ok",
+        Opinion::Suspected => "PFAIL",
+        Opinion::Failed => "FAIL",
+    }
+}
+
+/// What a node thinks of another, which it knows by the address.
+pub(super) fn opinion_of(world: &World, node: &str, other: &str) -> Result<Opinion, String> {
+    let about = process(world, other)?;
+    let view = cluster_view(world, node)?;
+    let known = view.nodes.iter().find(|n| n.ip == about.ip && n.port == about.port);
+    known.map(|n| n.opinion).ok_or_else(|| format!("{node} does not know {other}"))
+}
+
+/// How many slots a node serves by its own word.
+pub(super) fn slots_of(world: &World, node: &str) -> Result<u64, String> {
+    let view = cluster_view(world, node)?;
+    let mine = view.nodes.iter().filter(|n| n.myself).flat_map(|n| &n.slots);
+    Ok(mine.map(|(first, last)| u64::from(last - first) + 1).sum())
+}
+
+/// Whether every process runs, and no node finds anything wrong.
+pub(super) fn whole(world: &World) -> Found {
+    for name in world.setup().nodes.iter().map(|n| n.name.as_str()) {
+        found(process(world, name)?.life == Life::Running, || format!("{name} does not run"))?;
+        // Of other programs no more is asked than that they run.
+        let Some(node) = world.node(name) else { continue };
+        let status = node.status();
+        let view = node.cluster_view();
+        found(view.is_some() || !node.config().cluster_enabled, || {
+            format!("{name} has not read its nodes.conf")
+        })?;
+        if let Some(view) = view {
+            found(view.ok, || format!("{name} says that the cluster is not ok"))?;
+            // It has read in nodes.conf whom it follows, and has not begun to.
+            let follows = view.nodes.iter().any(|own| own.myself && own.replica);
+            found(!follows || status.master.is_some(), || format!("{name} has no link to its master"))?;
+            if let Some(other) = view.nodes.iter().find(|n| n.opinion != Opinion::Ok) {
+                return Err(format!(
+                    "{name} thinks that {}:{} is {}",
+                    other.ip,
+                    other.port,
+                    flag(other.opinion)
+                ));
+            }
+        }
+        found(!status.loading, || format!("{name} is loading"))?;
+        found(status.master.is_none_or(|m| m.up), || format!("{name} has no link to its master"))?;
+    }
+    Ok(())
+}

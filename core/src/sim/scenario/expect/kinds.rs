@@ -1,0 +1,329 @@
+//! The conditions, each declared once. The parser, the printer, the help and docs/SCENARIO.md read this file.
+//! [`conditions!`](super::declare) says what an entry is.
+
+use super::choices::*;
+use super::declare::{Field, Look, conditions, expect, of_answer, of_ledger, of_world};
+use super::{facts, found, short};
+use crate::event::Opinion;
+use crate::sim::ledger::CauseKind;
+use crate::sim::process::LOG_LINES_MAX;
+use crate::sim::scenario::Command;
+use crate::sim::scenario::args::Args;
+use crate::sim::scenario::grammar::{Group, Kind, Part, Verb, row};
+use crate::sim::scenario::parts::{FOR, NODE};
+use crate::sim::scenario::units::show_time;
+use crate::store::glob;
+use Part::{Arg, Opt, Word};
+use serde::{Deserialize, Serialize};
+
+const WITHIN: Part = Opt(&[Word("within"), Arg("WITHIN", Kind::Time)]);
+const ON: Part = Opt(&[Word("on"), NODE]);
+const OTHER: Part = Arg("OTHER", Kind::Node);
+const COUNT: Part = Arg("COUNT", Kind::Number(u64::MAX));
+const LATENCY: Part = Arg("LATENCY", Kind::Time);
+const SIZE: Part = Arg("SIZE", Kind::Size);
+const HASH: Part = Arg("HASH", Kind::Hash);
+const KEY: Part = Arg("KEY", Kind::Text);
+const NAME: Part = Arg("NAME", Kind::Text);
+const TEXT: Part = Arg("TEXT", Kind::Text);
+const PATTERN: Part = Arg("PATTERN", Kind::Text);
+const DIRECTIVE: Part = Arg("DIRECTIVE", Kind::Text);
+const VALUE: Part = Arg("VALUE", Kind::Text);
+
+conditions! {
+    /// The last line that was typed got no error.
+    Ok => {
+        row "ok": [Word("ok"), WITHIN],
+            "The last line that was typed gets an answer, and no error. An answer is waited for, 10 s if nothing else is said.",
+            "expect ok";
+        holds: of_answer(move |answer| !answer.error),
+    }
+
+    /// The last line got an error, like this pattern.
+    Error { pattern: Option<String> = PATTERN } => {
+        row "error": [Word("error"), Opt(&[Word("like"), PATTERN]), WITHIN],
+            "The last line gets an error, like a pattern of KEYS if one is given.",
+            r#"expect error like "*CLUSTERDOWN*""#;
+        holds: of_answer(move |answer| answer.error && pattern.as_ref().is_none_or(|pattern| like(pattern, &answer.text))),
+    }
+
+    /// The last line got something like this pattern.
+    ReplyLike { pattern: String = PATTERN } => {
+        row "reply-like": [Word("reply"), Word("like"), PATTERN, WITHIN],
+            "The last line gets an answer like a pattern.",
+            r#"expect reply like "*role:master*""#;
+        holds: of_answer(move |answer| like(pattern, &answer.text)),
+    }
+
+    /// The last line got exactly this, as redis-cli prints it.
+    Reply { text: String = TEXT } => {
+        row "reply": [Word("reply"), TEXT, WITHIN],
+            "The last line gets exactly this answer, as redis-cli prints it.",
+            r#"expect reply "(integer) 1""#;
+        holds: of_answer(move |answer| answer.text == *text),
+    }
+
+    /// A node is a master, or a replica.
+    Role { node: String = NODE, master: bool = ROLE } => {
+        row "role": [Word("role"), NODE, ROLE, WITHIN, FOR],
+            "A node is a master or a replica, by its own word.",
+            "expect role A2 master within 15s";
+        holds: of_world(move |world| {
+            let is = facts::is_master(facts::node(world, node)?);
+            found(is == *master, || format!("{node} is a {}", if is { "master" } else { "replica" }))
+        }),
+    }
+
+    /// A process is so.
+    Process { node: String = NODE, state: ProcessState = PROCESS_STATE } => {
+        row "process": [Word("process"), NODE, PROCESS_STATE, WITHIN, FOR],
+            "A node's process is so.",
+            "expect process A1 running";
+        holds: of_world(move |world| {
+            let is = ProcessState::of(&facts::process(world, node)?.life);
+            found(is == *state, || format!("{node} is {}", is.word()))
+        }),
+    }
+
+    /// The cluster serves all slots or not, as one node says, or every node that runs.
+    Cluster { ok: bool = CLUSTER_STATE, node: Option<String> = NODE } => {
+        row "cluster": [Word("cluster"), CLUSTER_STATE, ON, WITHIN, FOR],
+            "The cluster serves all slots or not: as one node says, or every node that runs.",
+            "expect cluster ok within 20s";
+        holds: of_world(move |world| facts::cluster_is(world, *ok, node.as_deref())),
+    }
+
+    /// The operator has formed the cluster.
+    Formed => {
+        row "formed": [Word("formed"), WITHIN],
+            "The operator has formed the cluster.",
+            "expect formed within 30s";
+        holds: of_world(facts::formed),
+    }
+
+    /// Every process runs, every node says that the cluster is ok and suspects nobody, and every replica's link is up.
+    Whole => {
+        row "whole": [Word("whole"), WITHIN, FOR],
+            "Every process runs, every node says that the cluster is ok and suspects nobody, and every replica's link is up.",
+            "expect whole within 60s";
+        holds: of_world(facts::whole),
+    }
+
+    /// A replica's link to its master is up or not.
+    Link { node: String = NODE, up: bool = LINK_STATE } => {
+        row "link": [Word("link"), NODE, LINK_STATE, WITHIN, FOR],
+            "A replica's link to its master is up or down.",
+            "expect link A2 up within 5s";
+        holds: of_world(move |world| {
+            let link = facts::node(world, node)?.status().master.ok_or_else(|| format!("{node} is a master"))?;
+            found(link.up == *up, || format!("it is {}", if link.up { "up" } else { "down" }))
+        }),
+    }
+
+    /// What one node thinks of another.
+    Sees { node: String = NODE, other: String = OTHER, opinion: Opinion = OPINION } => {
+        row "sees": [Word("sees"), NODE, OTHER, OPINION, WITHIN, FOR],
+            "What one node thinks of another.",
+            "expect sees B1 A1 fail within 10s";
+        holds: of_world(move |world| {
+            let is = facts::opinion_of(world, node, other)?;
+            found(is == *opinion, || format!("{node} thinks that {other} is {}", facts::flag(is)))
+        }),
+    }
+
+    /// How many keys a node has.
+    Keys { node: String = NODE, compare: Compare = COMPARE, count: u64 = COUNT } => {
+        row "keys": [Word("keys"), NODE, COMPARE, COUNT, WITHIN, FOR],
+            "How many keys a node has.",
+            "expect keys A1 at-least 100";
+        holds: of_world(move |world| {
+            let is = facts::node(world, node)?.status().keys;
+            found(compare.holds(is, *count), || format!("{node} has {is} keys"))
+        }),
+    }
+
+    /// How many slots a node serves by its own word.
+    Slots { node: String = NODE, compare: Compare = COMPARE, count: u64 = COUNT } => {
+        row "slots": [Word("slots"), NODE, COMPARE, COUNT, WITHIN, FOR],
+            "How many slots a node serves, by its own word.",
+            "expect slots A1 5461";
+        holds: of_world(move |world| {
+            let is = facts::slots_of(world, node)?;
+            found(compare.holds(is, *count), || format!("{node} serves {is} slots"))
+        }),
+    }
+
+    /// How many acknowledged writes are so; of the lost ones, those that were lost for one reason.
+    Writes { status: WriteStatus = KEY_OF_ROW, compare: Compare = COMPARE, count: u64 = COUNT, cause: Option<CauseKind> = CAUSE } => {
+        row "lost": [Word("lost"), COMPARE, COUNT, Opt(&[Word("by"), CAUSE]), WITHIN, FOR],
+            "How many acknowledged writes are lost, in all or by one cause.",
+            "expect lost at-least 1 by minority";
+        row "at-risk": [Word("at-risk"), COMPARE, COUNT, WITHIN, FOR],
+            "How many acknowledged writes a single failure would take.",
+            "expect at-risk 0 within 5s";
+        row "safe": [Word("safe"), COMPARE, COUNT, WITHIN, FOR],
+            "How many acknowledged writes no single failure takes.",
+            "expect safe at-least 1";
+        holds: of_ledger(move |ledger| {
+            let is = match (*status, *cause) {
+                (WriteStatus::Safe, _) => ledger.safe,
+                (WriteStatus::AtRisk, _) => ledger.at_risk,
+                (WriteStatus::Lost, None) => ledger.lost,
+                (WriteStatus::Lost, Some(cause)) => ledger.losses.iter().filter(|loss| loss.cause.kind == cause).map(|loss| loss.count).sum(),
+            };
+            found(compare.holds(is, *count), || facts::writes(ledger))
+        }),
+    }
+
+    /// How long the acknowledged operations of a workload took, since it was started.
+    Latency { name: String = NAME, quantile: Quantile = QUANTILE, compare: Compare = COMPARE, us: u64 = LATENCY } => {
+        row "latency": [Word("latency"), NAME, QUANTILE, COMPARE, LATENCY, WITHIN, FOR],
+            "How long the acknowledged operations of a workload took, since it was started.",
+            "expect latency app p99 at-most 5ms";
+        holds: of_world(move |world| {
+            let latency = world.workload_stats(name).ok_or_else(|| no_workload(name))?.run.latency;
+            let is = match *quantile {
+                Quantile::P50 => latency.p50_us,
+                Quantile::P99 => latency.p99_us,
+                Quantile::P999 => latency.p999_us,
+                Quantile::Max => latency.max_us,
+            };
+            found(latency.count > 0 && compare.holds(is, *us), || format!("it is {} of {} operations", show_time(is), latency.count))
+        }),
+    }
+
+    /// How many operations of a workload ended so.
+    Load { name: String = NAME, figure: Figure = FIGURE, compare: Compare = COMPARE, count: u64 = COUNT } => {
+        row "workload": [Word("workload"), NAME, FIGURE, COMPARE, COUNT, WITHIN, FOR],
+            "How many operations of a workload ended so, since it was started.",
+            "expect workload app errors 0";
+        holds: of_world(move |world| {
+            let run = world.workload_stats(name).ok_or_else(|| no_workload(name))?.run;
+            let is = match *figure {
+                Figure::Acknowledged => run.ok,
+                Figure::Errors => run.errors,
+                Figure::Unknown => run.unknown,
+            };
+            found(compare.holds(is, *count), || format!("{} are acknowledged, {} errors, {} unknown", run.ok, run.errors, run.unknown))
+        }),
+    }
+
+    /// A line of a node's log is like this pattern.
+    Log { node: String = NODE, pattern: String = PATTERN } => {
+        row "log": [Word("log"), NODE, PATTERN, WITHIN],
+            "A line of a node's log is like a pattern.",
+            r#"expect log A2 "*Failover election won*" within 15s"#;
+        holds: of_world(move |world| {
+            let is = world.log_after(node, 0).any(|line| like(pattern, &line.text));
+            found(is, || format!("the last {LOG_LINES_MAX} lines of the log of {node} are not like it"))
+        }),
+    }
+
+    /// The text that a key holds is like a pattern.
+    ValueLike { key: String = KEY, pattern: String = PATTERN, node: Option<String> = NODE } => {
+        row "value-like": [Word("value"), KEY, Word("like"), PATTERN, ON, WITHIN, FOR],
+            "What a string holds is like a pattern.",
+            r#"expect value color like "b*""#;
+        holds: of_world(move |world| {
+            let is = facts::value(world, key, node.as_deref())?;
+            found(like(pattern, &is), || format!("{key} holds {:?}", short(&is)))
+        }),
+    }
+
+    /// The text that a key holds: on its master, or on one node.
+    Value { key: String = KEY, text: String = TEXT, node: Option<String> = NODE } => {
+        row "value": [Word("value"), KEY, TEXT, ON, WITHIN, FOR],
+            "What a string holds: on the master that serves its slot or, with `on`, on one node, which may be a replica.",
+            "expect value color blue on A2 within 5s";
+        holds: of_world(move |world| {
+            let is = facts::value(world, key, node.as_deref())?;
+            found(is == *text, || format!("{key} holds {:?}", short(&is)))
+        }),
+    }
+
+    /// Whether a key is there: on its master, or on one node.
+    Key { key: String = KEY, state: KeyState = KEY_STATE, node: Option<String> = NODE } => {
+        row "key": [Word("key"), KEY, KEY_STATE, ON, WITHIN, FOR],
+            "Whether a key is there, of any type: on the master that serves its slot, or on one node.",
+            "expect key color missing within 10s";
+        holds: of_world(move |world| {
+            let is = facts::key_state(world, key, node.as_deref())?;
+            found(is == *state || (*state, is) == (KeyState::Exists, KeyState::Expires), || match is {
+                KeyState::Missing => format!("there is no key {key}"),
+                KeyState::Exists => format!("{key} is there, and does not expire"),
+                KeyState::Expires => format!("{key} is still there"),
+            })
+        }),
+    }
+
+    /// The master that serves a key's slot.
+    Owner { key: String = KEY, node: String = NODE } => {
+        row "owner": [Word("owner"), KEY, NODE, WITHIN, FOR],
+            "A node is the master that serves a key's slot.",
+            "expect owner color A2 within 15s";
+        holds: of_world(move |world| {
+            let is = facts::owner(world, key)?;
+            found(is == *node, || format!("{is} serves the slot of {key}"))
+        }),
+    }
+
+    /// How many of the other nodes that run have a node in their list.
+    Known { node: String = NODE, compare: Compare = COMPARE, count: u64 = COUNT } => {
+        row "known": [Word("known"), NODE, COMPARE, COUNT, WITHIN, FOR],
+            "How many of the other nodes that run have a node in their list.",
+            "expect known A1 0 within 10s";
+        holds: of_world(move |world| {
+            let is = facts::known_to(world, node)?;
+            found(compare.holds(is, *count), || format!("{is} other nodes know {node}"))
+        }),
+    }
+
+    /// Whether a node is one of those that a workload's clients ask first.
+    Seeds { name: String = NAME, with: bool = WITH, node: String = NODE } => {
+        row "seeds": [Word("seeds"), NAME, WITH, NODE, WITHIN, FOR],
+            "Whether a node is one of those that the clients of a workload ask first.",
+            "expect seeds app without A1";
+        holds: of_world(move |world| {
+            let seeds = world.workload_seeds(name).ok_or_else(|| no_workload(name))?;
+            found(seeds.contains(node) == *with, || format!("the seeds of {name} are {}", seeds.join(" ")))
+        }),
+    }
+
+    /// A directive of a node, as CONFIG GET gives it.
+    Config { node: String = NODE, directive: String = DIRECTIVE, value: String = VALUE } => {
+        row "config": [Word("config"), NODE, DIRECTIVE, VALUE, WITHIN, FOR],
+            "The value of a directive, as CONFIG GET gives it.",
+            "expect config A1 appendonly yes";
+        holds: of_world(move |world| {
+            let is = facts::directive(world, node, directive)?;
+            found(is == *value, || format!("{directive} is {:?}", short(&is)))
+        }),
+    }
+
+    /// How many bytes a node's files have whose paths are like a pattern.
+    Files { node: String = NODE, pattern: String = PATTERN, compare: Compare = COMPARE, bytes: u64 = SIZE } => {
+        row "files": [Word("files"), NODE, PATTERN, COMPARE, SIZE, WITHIN, FOR],
+            "How large the files of a node are whose paths are like a pattern; 0B if there are none.",
+            "expect files A1 dump.rdb at-least 1B";
+        holds: of_world(move |world| {
+            let is = facts::files_len(world, node, |path| like(pattern, path))?;
+            found(compare.holds(is, *bytes), || format!("they have {is} bytes"))
+        }),
+    }
+
+    /// The trace hash of the run so far.
+    Hash { hash: u64 = HASH } => {
+        row "hash": [Word("hash"), HASH],
+            "The run so far is the same to the last byte as one that had this trace hash.",
+            "expect hash 0123456789abcdef";
+        holds: of_world(move |world| found(world.hash() == *hash, || format!("it is {:016x}: this is another run", world.hash()))),
+    }
+}
+
+fn like(pattern: &str, text: &str) -> bool {
+    glob::matches(pattern.as_bytes(), text.as_bytes(), false)
+}
+
+fn no_workload(name: &str) -> String {
+    format!("there is no workload `{name}`")
+}

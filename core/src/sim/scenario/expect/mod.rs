@@ -1,0 +1,104 @@
+//! Expectations: what a scenario says about the world, and whether it is so.
+//!
+//! A condition looks at a world and changes nothing. An expectation holds at once, or `within` a time (the run waits for it), or
+//! throughout a time (`for`).
+
+mod choices;
+mod declare;
+mod facts;
+mod kinds;
+
+pub use choices::{Compare, KeyState, ProcessState};
+pub use kinds::Condition;
+pub(crate) use kinds::ROWS;
+
+use super::Console;
+use super::args::Args;
+use crate::sim::terminal::Answer;
+use crate::sim::world::World;
+use declare::Look;
+use serde::{Deserialize, Serialize};
+
+/// How long an answer is waited for where no time is given, in microseconds.
+pub const ANSWER_WITHIN_US: u64 = 10_000_000;
+
+/// An expectation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Expect {
+    /// What is expected.
+    pub what: Condition,
+    /// It may take so long to become true, in microseconds.
+    #[serde(default)]
+    pub within_us: Option<u64>,
+    /// It has to stay true for so long, in microseconds.
+    #[serde(default)]
+    pub for_us: Option<u64>,
+}
+
+/// The row and the arguments of an expectation.
+pub(crate) fn line_of_expect(expect: &Expect) -> (&'static str, Args) {
+    let Expect { what, within_us, for_us } = expect;
+    let (key, args) = what.line();
+    (key, args.opt_num("WITHIN", *within_us).opt_num("TIME", *for_us))
+}
+
+/// Whether something is so; if not, what is so instead.
+pub(crate) type Found = Result<(), String>;
+
+fn found(holds: bool, instead: impl FnOnce() -> String) -> Found {
+    if holds { Ok(()) } else { Err(instead()) }
+}
+
+impl Condition {
+    /// Whether it is about the answer to the last line, which has to be waited for.
+    pub fn is_about_answer(&self) -> bool {
+        matches!(self.how_to_look(), Look::Answer(_))
+    }
+
+    /// Whether the world has to keep a ledger of its writes for it.
+    pub fn needs_ledger(&self) -> bool {
+        matches!(self.how_to_look(), Look::Ledger(_))
+    }
+
+    /// Whether an answer to a line is as expected.
+    ///
+    /// # Errors
+    /// What it is instead.
+    pub fn judge(&self, answer: &Answer) -> Result<(), String> {
+        let holds = match self.how_to_look() {
+            Look::Answer(holds) => holds(answer),
+            _ => !answer.error,
+        };
+        found(holds, || format!("the answer is {:?}", short(&answer.text)))
+    }
+
+    /// Whether it is so in this world now. What is about an answer is judged by [`Condition::judge`].
+    ///
+    /// # Errors
+    /// What is so instead.
+    pub fn holds(&self, world: &World) -> Result<(), String> {
+        self.look(world, &Console::new())
+    }
+
+    /// Whether it is so in this world now.
+    ///
+    /// # Errors
+    /// What is so instead.
+    pub(crate) fn look(&self, world: &World, console: &Console) -> Found {
+        match self.how_to_look() {
+            Look::Answer(_) => self.judge(&console.answer(world).ok_or("there is no answer yet")?),
+            Look::Ledger(holds) => {
+                holds(&world.ledger_counts().ok_or("no ledger of the writes is kept here")?)
+            }
+            Look::World(holds) => holds(world),
+        }
+    }
+}
+
+fn short(text: &str) -> String {
+    let mut shown: String = text.chars().take(200).collect();
+    if shown.len() < text.len() {
+        shown.push('…');
+    }
+    shown
+}
