@@ -243,7 +243,7 @@ fn show_small(seed: u64, minutes: u64) {
                 Err(error) => println!("--- no link: {error}"),
             }
             println!(
-                "--- test (tests/sim_sweep.rs)\n#[test]\nfn seed_{seed}() {{\n    judge(include_str!(\"corpus/scenarios/sweep-{seed}.vitrine\"));\n}}"
+                "--- test (tests/sim/sweep.rs)\n#[test]\nfn seed_{seed}() {{\n    judge(include_str!(\"../corpus/scenarios/sweep-{seed}.vitrine\"));\n}}"
             );
         }
         Err(error) => println!("it makes no scenario: {error}"),

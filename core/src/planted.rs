@@ -1,7 +1,7 @@
 //! Bugs on purpose, to try the checkers of the simulator ([`crate::sim::check`]).
 //!
 //! A checker that never found anything may be blind. Each bug here switches one rule of the engine off, and a test shows that the
-//! checker of that rule finds it (tests/sim_planted.rs). Without the feature `planted`, which only tests turn on, a
+//! checker of that rule finds it (tests/sim/planted.rs). Without the feature `planted`, which only tests turn on, a
 //! [`Planted`] is empty and says no to every question at compile time: no build that anybody uses has these bugs.
 //! They are in the engine because no fault at its boundary could have the same effect.
 

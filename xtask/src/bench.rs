@@ -7,7 +7,7 @@
 //! The servers share core 0 and redis-benchmark has core 1, so neither server ever waits for a core that the load has.
 //!
 //! `bench sim` runs the simulator's benchmark of the core crate, `bench travel` that of time travel; `bench travel --browser` does that in
-//! headless Chromium's worker (tests/sim_bench.rs). `bench sim --browser` measures the engine of the page as it is published, beside the
+//! headless Chromium's worker (tests/sim/bench.rs). `bench sim --browser` measures the engine of the page as it is published, beside the
 //! native one, and `bench page` how long a visitor waits for a cluster that serves, and how smoothly the page draws under
 //! load (tests/browser/src/bench).
 
@@ -348,10 +348,10 @@ fn of_core(name: &'static str) -> Result<()> {
     Step { name, limit: Duration::from_secs(30 * 60), by_hand: "What cargo printed says why." }.openly(cargo)
 }
 
-/// The same in a tab, as a test of tests/sim_bench.rs.
+/// The same in a tab, as a test of tests/sim/bench.rs.
 fn in_browser(test: &'static str) -> Result<()> {
     let by_hand = "What cargo and the browser printed says why; without --browser it runs natively.";
-    InBrowser { suite: "sim_bench", test, release: true, limit_s: BROWSER_LIMIT_S, by_hand }.run()
+    InBrowser { test, release: true, limit_s: BROWSER_LIMIT_S, by_hand }.run()
 }
 
 /// What is measured of the page in a real Chromium: `page` or `sim`, see tests/browser/src/bench.

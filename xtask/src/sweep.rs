@@ -1,5 +1,5 @@
 //! `cargo xtask sweep`: the simulator's sweep over many seeds, on all cores (core/examples/sweep.rs), and with `--hashes --browser` the
-//! hundred seeds whose hashes are written down, in Chromium (tests/sim_sweep.rs).
+//! hundred seeds whose hashes are written down, in Chromium (tests/sim/sweep.rs).
 
 use crate::paths;
 use crate::process::{self, Step};
@@ -22,14 +22,7 @@ pub fn run(args: &[&str]) -> Result<()> {
         }
         let by_hand =
             "The hashes that differ are printed above; `cargo xtask sweep --hashes` compares natively.";
-        return InBrowser {
-            suite: "sim_sweep",
-            test: ALL_HASHES,
-            release: false,
-            limit_s: ALL_HASHES_S,
-            by_hand,
-        }
-        .run();
+        return InBrowser { test: ALL_HASHES, release: false, limit_s: ALL_HASHES_S, by_hand }.run();
     }
     let mut cargo = process::command("cargo");
     cargo.args(["run", "--quiet", "--release", "--package", "vitrine-core", "--example", "sweep", "--"]);

@@ -4,7 +4,7 @@
 //! - `oldest`: `cargo check` with the oldest Rust that Cargo.toml promises.
 //! - `native`: all tests of all crates that build natively: the engine, the simulator, the native host, this program.
 //!   One build serves them all, and the end-to-end tests too: to compile the engine takes longer than most tests.
-//! - `wasm`: the same suites of `tests/*.rs` once more, compiled to wasm32 and run in headless Chromium by wasm-pack.
+//! - `wasm`: the suites of `tests/sim` once more, compiled to wasm32 and run in headless Chromium by wasm-pack.
 //! - `page`: the page, built by Trunk as it is published, and the npm package with it.
 //! - `browser`: the end-to-end tests, which drive that page in Chromium through WebDriver; the story and storage in Firefox and WebKit too.
 //!
@@ -293,11 +293,8 @@ pub fn webdriver_json(tools: &Tools) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// One test of a dual-target suite, compiled to WebAssembly, in headless Chromium. Cargo itself is asked for it, with wasm-pack's runner:
-/// wasm-pack would build all the other suites first.
+/// One test of tests/sim, compiled to WebAssembly, in headless Chromium. Cargo itself is asked for it, with wasm-pack's runner.
 pub struct InBrowser {
-    /// The suite, a file of tests/.
-    pub suite: &'static str,
     /// The test; it is run though it may be ignored where nobody asks for it by name.
     pub test: &'static str,
     /// Optimised as a release is, for what measures.
@@ -312,7 +309,7 @@ impl InBrowser {
     pub fn run(&self) -> Result<()> {
         let tools = setup::ensure(Needs { wasm_tests: true, browser: true, ..Needs::default() })?;
         let mut cargo = tools.wasm_command("cargo");
-        cargo.args(["test", "--target", "wasm32-unknown-unknown", "--test", self.suite]);
+        cargo.args(["test", "--target", "wasm32-unknown-unknown", "--test", "sim"]);
         if self.release {
             cargo.arg("--release");
         }
@@ -324,7 +321,7 @@ impl InBrowser {
         cargo.env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", webdriver_json(&tools)?);
         cargo.env("WASM_BINDGEN_TEST_TIMEOUT", self.limit_s.to_string());
         let limit = Duration::from_secs(u64::from(self.limit_s) + BUILD_LIMIT_S);
-        Step { name: &format!("{} in Chromium", self.suite), limit, by_hand: self.by_hand }.openly(cargo)
+        Step { name: &format!("{} in Chromium", self.test), limit, by_hand: self.by_hand }.openly(cargo)
     }
 }
 

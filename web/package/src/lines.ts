@@ -1,4 +1,4 @@
-// The lines of docs/SCENARIO.md that do something to servers, as methods. Written by tests/sim_scenario.rs: VITRINE_BLESS=1 writes it anew.
+// The lines of docs/SCENARIO.md that do something to servers, as methods. Written by tests/sim/scenario.rs: VITRINE_BLESS=1 writes it anew.
 
 /** What follows the first word of a line: `"A1"`, `"for 20s"`, `3`. */
 export type Words = (string | number)[];

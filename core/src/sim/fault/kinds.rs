@@ -3,7 +3,7 @@
 //!
 //! A fault is a value that says what is wrong and where. When it began and when it ends is the world's to keep.
 //!
-//! To add one: write its entry and a test of what it does, run `VITRINE_BLESS=1 cargo test --test sim_scenario reference` for
+//! To add one: write its entry and a test of what it does, run `VITRINE_BLESS=1 cargo test --test sim reference` for
 //! docs/SCENARIO.md, and draw an icon in static/index.html if none there fits.
 
 use super::check::{self, CPU_FACTOR_MAX, SLOW_FACTOR_MAX, asked};

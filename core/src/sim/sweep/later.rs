@@ -1,4 +1,4 @@
-//! Faults that are drawn since the results of the first seeds were written down (tests/corpus/sweep_hashes.txt, tests/sim_sweep.rs).
+//! Faults that are drawn since the results of the first seeds were written down (tests/corpus/sweep_hashes.txt, tests/sim/sweep.rs).
 //!
 //! Those seeds go without, and each such fault has a generator of its own: one that is added changes the cases that it comes in, and no
 //! others.

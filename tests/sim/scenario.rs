@@ -1,25 +1,20 @@
 //! Scenarios from text to outcome: the example files and what they expect, the documentation's examples, and that a run, its
-//! scenario, its text and its link are the same run to the last byte. Runs natively and in a browser.
+//! scenario, its text and its link are the same run to the last byte.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::sim::fault::Fault;
 use vitrine_core::sim::scenario::{Console, Outcome, line_of, parse_line, table};
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::{Scenario, Setup, Target, World};
 
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
-
 /// More than any scenario here needs.
 const EVENTS_MAX: u64 = 20_000_000;
 
 macro_rules! corpus {
-    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("corpus/scenarios/", $name, ".vitrine")))),*] };
+    ($($name:literal),* $(,)?) => { &[$(($name, include_str!(concat!("../corpus/scenarios/", $name, ".vitrine")))),*] };
 }
 
 /// All example files.
@@ -350,7 +345,7 @@ fn a_world_from_files_has_no_scenario() {
     assert!(Scenario::of(&restored).unwrap_err().contains("from the files"));
 }
 
-const DOCS: &str = include_str!("../docs/SCENARIO.md");
+const DOCS: &str = include_str!("../../docs/SCENARIO.md");
 
 /// The code blocks of the documentation of one kind.
 fn blocks(kind: &str) -> Vec<(usize, String)> {
@@ -415,7 +410,7 @@ fn reference() -> String {
 
 #[test]
 fn the_reference_of_the_documentation_is_the_table() {
-    const MARK: &str = "<!-- reference: made of the table by tests/sim_scenario.rs -->\n";
+    const MARK: &str = "<!-- reference: made of the table by tests/sim/scenario.rs -->\n";
     let (before, after) = DOCS.split_once(MARK).unwrap();
     let wanted = reference();
     #[cfg(not(target_arch = "wasm32"))]
@@ -431,7 +426,7 @@ fn the_reference_of_the_documentation_is_the_table() {
 fn methods() -> String {
     use vitrine_core::sim::scenario::Group as G;
     let mut out = String::from(
-        "// The lines of docs/SCENARIO.md that do something to servers, as methods. Written by tests/sim_scenario.rs: VITRINE_BLESS=1 writes it anew.\n\n\
+        "// The lines of docs/SCENARIO.md that do something to servers, as methods. Written by tests/sim/scenario.rs: VITRINE_BLESS=1 writes it anew.\n\n\
          /** What follows the first word of a line: `\"A1\"`, `\"for 20s\"`, `3`. */\n\
          export type Words = (string | number)[];\n\n\
          /** See docs/SCENARIO.md. */\n\
@@ -468,7 +463,7 @@ fn the_methods_of_the_package_are_the_table() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/web/package/src/lines.ts");
         return std::fs::write(path, wanted).unwrap();
     }
-    assert_eq!(include_str!("../web/package/src/lines.ts"), wanted, "VITRINE_BLESS=1 writes it anew");
+    assert_eq!(include_str!("../../web/package/src/lines.ts"), wanted, "VITRINE_BLESS=1 writes it anew");
 }
 
 #[test]

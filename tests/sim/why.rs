@@ -1,19 +1,13 @@
-//! The trace says why: every fact of a failover walks back along its causes to what was done, also where there is no single cause. Runs
-//! natively and in a browser.
+//! The trace says why: every fact of a failover walks back along its causes to what was done, also where there is no single cause.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::fault::{Fault, Shape};
 use vitrine_core::sim::trace::{BusKind, Question, TraceClass, TraceFilter, Why};
 use vitrine_core::sim::{Action, Setup, Target, TraceKind, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn formed(seed: u64) -> World {
     let mut world = World::new(Setup::six_nodes(seed)).unwrap();

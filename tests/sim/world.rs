@@ -1,16 +1,11 @@
 //! What a world promises whatever its nodes do: the same run for the same seed and actions, TCP that keeps its order,
-//! faults and clocks. Runs natively and in a browser.
+//! faults and clocks.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::sim::{Action, Delay, Fault, Life, Link, Scope, Unsynced, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn some_run(seed: u64, listen: bool) -> World {
     let mut world = World::new(setup(seed, "appendonly yes\nappendfsync everysec")).unwrap();

@@ -1,13 +1,10 @@
-//! The crate `redis` with servers in the test's own process. Runs natively and in a browser.
+//! The crate `redis` with servers in the test's own process.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use redis::{Commands, ErrorKind, ServerErrorKind};
 use vitrine_core::sim::testbed::redis_rs::Servers;
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 #[test]
 fn a_cluster_answers_and_survives_a_master() {

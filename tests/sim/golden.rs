@@ -2,21 +2,16 @@
 //! its healing give the same run to the last byte natively and in a browser.
 //!
 //! The hash changes whenever what a node sends, writes or logs changes, and has to be written down anew then:
-//! `VITRINE_BLESS=1 cargo test --test sim_golden` does it. What it must never do is differ between two platforms.
+//! `VITRINE_BLESS=1 cargo test --test sim golden::` does it. What it must never do is differ between two platforms.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::sim::{Action, Fault, Link, Scope, Setup, Shape, Target, Unsynced, World};
 
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
-
 /// The hash of [`drill`] with seed 7.
-const GOLDEN: &str = include_str!("corpus/sim_golden.txt");
+const GOLDEN: &str = include_str!("../corpus/sim_golden.txt");
 
 fn drill(seed: u64) -> World {
     let mut world = World::new(Setup::six_nodes(seed)).unwrap();

@@ -1,16 +1,10 @@
-//! What of a node's data survives which end: the simulated disks under a real append-only file. Runs natively and in a
-//! browser.
+//! What of a node's data survives which end: the simulated disks under a real append-only file.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::sim::{Action, Fault, Unsynced, World, world};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 /// Writes for a while, ends the process in some way, starts it again and gives (acknowledged, found).
 fn write_and_end(fsync: &str, end: Action) -> (i64, i64) {

@@ -1,5 +1,4 @@
 //! Terminals print what redis-cli prints: sessions of the real one (7.0.15), recorded in tests/transcripts, are typed again.
-//! Runs natively and in a browser.
 //!
 //! In a transcript `<…>` is what was typed behind a prompt, `$` begins a command line of `redis-cli --cluster`, `#` a command on a node (`# 3 …`)
 //! or through the cluster (`# 1c …`), and `@3` is the id of the node on port 7003. The order in which a node lists the others is its own
@@ -11,9 +10,6 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use vitrine_core::sim::setup::{NodeSetup, Setup};
 use vitrine_core::sim::{Action, Scenario, Target, TermKind, TermLine, World};
 use vitrine_core::store::slot::key_slot;
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 const SECOND_US: u64 = 1_000_000;
 const NODES: usize = 8;
@@ -61,7 +57,7 @@ fn session(world: &mut World, terminal: u32, lines: &[String]) -> String {
 
 #[test]
 fn a_session_prints_as_in_redis_cli() {
-    let recorded = include_str!("transcripts/redis_cli.txt");
+    let recorded = include_str!("../transcripts/redis_cli.txt");
     let mut world = strangers(1, "save \"\"\nenable-debug-command yes\n");
     let terminal = world.terminal(Target::Node("N1".into())).unwrap();
     let is_typed = |line: &&str| line.starts_with("10.0.0.1:7001") && line.ends_with('>');
@@ -123,7 +119,7 @@ fn normal(text: &str) -> String {
 
 #[test]
 fn the_cluster_manager_prints_and_does_what_redis_cli_does() {
-    let recorded = include_str!("transcripts/redis_cli_cluster.txt");
+    let recorded = include_str!("../transcripts/redis_cli_cluster.txt");
     let conf = "cluster-enabled yes\ncluster-node-timeout 2000\nsave \"\"\n";
     let mut world = strangers(NODES, conf);
     let ids: Vec<String> = (1..=NODES)

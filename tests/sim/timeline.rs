@@ -1,12 +1,10 @@
 //! Time travel: going back and forth gives the same states to the last byte, whatever happened; acting in the past begins a
-//! branch and leaves the old run as it was; and what it costs stays within its limits. Runs natively and in a browser.
+//! branch and leaves the old run as it was; and what it costs stays within its limits.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use std::collections::BTreeMap;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::rng::Rng;
@@ -15,9 +13,6 @@ use vitrine_core::sim::timeline::{Limits, Timeline};
 use vitrine_core::sim::trace::{Question, TraceClass, TraceFilter};
 use vitrine_core::sim::workload::{Sizes, Workload};
 use vitrine_core::sim::{Action, Setup, Target, TraceKind, Unsynced, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 const NAMES: [&str; 6] = ["A1", "B1", "C1", "A2", "B2", "C2"];
 

@@ -4,9 +4,7 @@
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::{console_log as println, wasm_bindgen_test as test};
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use std::collections::BTreeSet;
 use vitrine_core::rng::Rng;
 use vitrine_core::sim::check::Checks;
@@ -20,9 +18,6 @@ use vitrine_core::sim::{
     Action, Delay, Direction, EioOn, Fault, Life, Link, Scenario, Scope, Setup, Shape, Target, Unsynced,
     World,
 };
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 /// The cluster is whole again after this at the latest. The sum of what may follow each other: a connection's last
 /// retransmission, a validity check, an election that is tried again, a resynchronisation.
@@ -354,20 +349,20 @@ fn judge(text: &str) {
 /// Found by the check of reloads: what came in the turn in which a rewrite began was in no file.
 #[test]
 fn seed_77() {
-    judge(include_str!("corpus/scenarios/sweep-77.vitrine"));
+    judge(include_str!("../corpus/scenarios/sweep-77.vitrine"));
 }
 
 /// Found by the ledger, which had no cause for a loss: the writes of a deposed master were kept one by one no more when its data
 /// went for another's snapshot.
 #[test]
 fn seed_158() {
-    judge(include_str!("corpus/scenarios/sweep-158.vitrine"));
+    judge(include_str!("../corpus/scenarios/sweep-158.vitrine"));
 }
 
 /// Found by the ledger, which had no cause for a loss: a small snapshot was loaded within one turn, and nobody saw the old data go.
 #[test]
 fn seed_139() {
-    judge(include_str!("corpus/scenarios/sweep-139.vitrine"));
+    judge(include_str!("../corpus/scenarios/sweep-139.vitrine"));
 }
 
 /// A replica that was never synchronised takes over with another shard's data, and is started again with it: it holds that shard's slots for
@@ -511,7 +506,7 @@ fn seed_8013667() {
 
 /// Runs of the sweep are the same to the last byte on every platform: of the seeds whose hashes are written down, every so many are run.
 fn has_hashes(step: usize) {
-    let known: Vec<&str> = include_str!("corpus/sweep_hashes.txt").lines().step_by(step).collect();
+    let known: Vec<&str> = include_str!("../corpus/sweep_hashes.txt").lines().step_by(step).collect();
     let other = |line: &&str| {
         let (seed, _) = line.split_once(' ').unwrap();
         let verdict = draw(seed.parse().unwrap(), 1).run().unwrap().1;

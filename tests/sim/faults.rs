@@ -1,18 +1,13 @@
 //! Every family of faults as processes and clients see it: what begins, what it does, what ends it, and that the end of one is not the
-//! end of another. Runs natively and in a browser.
+//! end of another.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::sim::{
     Action, Delay, Direction, EioOn, Fault, Life, Link, Scope, Setup, Shape, Unsynced, World,
 };
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn begin(world: &mut World, fault: Fault) -> u32 {
     world.act(fault.now()).unwrap().unwrap()

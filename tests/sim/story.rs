@@ -1,20 +1,15 @@
 //! The story that the page tells, as one test each: six nodes become a cluster, it serves, a master dies and is replaced, comes back
-//! as a replica, and the whole survives a loss of power. Runs natively and in a browser.
+//! as a replica, and the whole survives a loss of power.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::view::TapeKind;
 use vitrine_core::sim::{
     Action, Fault, Scenario, Scope, Setup, Shape, Target, TermKind, Unsynced, World, world,
 };
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 /// Six nodes whose cluster is formed.
 fn formed(setup: Setup) -> World {

@@ -1,7 +1,5 @@
 //! What the suites of the simulator share.
 
-#![allow(dead_code)] // each suite uses its part
-
 use vitrine_core::sim::{Action, Setup, Target, TermKind, World};
 
 pub const SECOND: u64 = 1_000_000;

@@ -1,20 +1,15 @@
 //! The checkers find nothing wrong with runs under random faults, and they do not change them. (That they find what is wrong is
-//! tested with bugs that are planted: sim_planted.rs.) Runs natively and in a browser.
+//! tested with bugs that are planted: sim_planted.rs.)
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::resp::Value;
 use vitrine_core::rng::Rng;
 use vitrine_core::sim::check::linear::{self, Did, Op, Verdict};
 use vitrine_core::sim::check::{Checks, whole_within_us};
 use vitrine_core::sim::{Action, EioOn, Fault, Link, Scope, Setup, Shape, Target, Unsynced, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 const NAMES: [&str; 6] = ["A1", "B1", "C1", "A2", "B2", "C2"];
 

@@ -1,11 +1,9 @@
-//! Many clients at once, and processors that take time: what workloads do, measure and remember. Runs natively and in a browser.
+//! Many clients at once, and processors that take time: what workloads do, measure and remember.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::cost::CpuCosts;
 use vitrine_core::sim::workload::draw::Op;
@@ -13,9 +11,6 @@ use vitrine_core::sim::workload::history::{OpRecord, Outcome, Seen};
 use vitrine_core::sim::workload::traffic::Way;
 use vitrine_core::sim::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use vitrine_core::sim::{Action, Fault, Scope, Setup, Shape, Target, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn formed(setup: Setup) -> World {
     let mut world = World::new(setup).unwrap();

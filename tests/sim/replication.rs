@@ -1,18 +1,12 @@
-//! A replica as its clients see it, while it loads what its master sent and after it comes back. Runs natively and in a
-//! browser.
+//! A replica as its clients see it, while it loads what its master sent and after it comes back.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::check::Checks;
 use vitrine_core::sim::{Action, Fault, Setup, Target, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 /// A1 and A2, which no cluster joins. Their disks take `disk_us` for each operation.
 fn pair_setup(conf: &str, disk_us: u64) -> Setup {

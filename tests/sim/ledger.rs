@@ -1,12 +1,10 @@
 //! What the ledger says of every write is true: each that it calls safe is on its owner, each that it calls lost is not, and
-//! each loss has the cause that was staged. Runs natively and in a browser.
+//! each loss has the cause that was staged.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use std::collections::BTreeSet;
 use vitrine_core::resp::{self, Value};
 use vitrine_core::rng::Rng;
@@ -16,9 +14,6 @@ use vitrine_core::sim::{
     Action, Delay, EioOn, Fault, Link, Scenario, Scope, Setup, Shape, Target, Unsynced, World,
 };
 use vitrine_core::store::slot::key_slot;
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn cluster(seed: u64, conf: &str) -> World {
     let mut setup = Setup::six_nodes(seed);

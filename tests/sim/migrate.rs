@@ -1,16 +1,11 @@
 //! A slot moves between two masters of a simulated cluster, key by key, while clients ask for its keys: MIGRATING and
-//! IMPORTING, ASK and ASKING, TRYAGAIN, MIGRATE and what it does to the node that sends. Runs natively and in a browser.
+//! IMPORTING, ASK and ASKING, TRYAGAIN, MIGRATE and what it does to the node that sends.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::sim::{Action, Fault, Setup, Target, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 struct Shop {
     world: World,

@@ -1,21 +1,16 @@
 //! The checkers are not blind: each finds the bug that is planted for it (core/src/planted.rs), in the first seed or, where two
 //! elections must meet, within 19. Nor is the sweep: from what it draws by itself it finds each within a stated number of seeds.
-//! Needs the feature `planted`: cargo test --features planted --test sim_planted. Runs natively and in a browser.
+//! Needs the feature `planted`: cargo test --features planted --test sim planted::.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-mod sim_common;
-
-use sim_common::*;
+use crate::common::*;
 use vitrine_core::planted::Bug;
 use vitrine_core::sim::check::{Checks, Rule, whole_within_us};
 use vitrine_core::sim::sweep::draw::draw;
 use vitrine_core::sim::sweep::{Complaint, Deed};
 use vitrine_core::sim::{Action, Delay, Fault, Link, Scope, Setup, Shape, Target, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn strict() -> Checks {
     let whole_within_us = whole_within_us(5000);

@@ -1,14 +1,11 @@
 //! The ledger is right about data that takes an unusual way: it agrees with a search at every line of the scenarios in corpus/ledger, and in
-//! worlds of the sweep. Runs natively and in a browser.
+//! worlds of the sweep.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use vitrine_core::sim::sweep::draw::draw;
 use vitrine_core::sim::{Action, Scenario};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 /// Plays a scenario, and gives the causes of what is lost at its end.
 fn causes(text: &str) -> Vec<String> {
@@ -32,7 +29,7 @@ macro_rules! scenarios {
         #[test]
         fn $test() {
             let expected: &[&str] = &$causes;
-            assert_eq!(causes(include_str!(concat!("corpus/ledger/", $file, ".vitrine"))), expected);
+            assert_eq!(causes(include_str!(concat!("../corpus/ledger/", $file, ".vitrine"))), expected);
         }
     )*};
 }
@@ -69,10 +66,10 @@ scenarios! {
 #[test]
 fn flushes_new_names_functions_and_shards_without_a_master_are_judged_right() {
     for text in [
-        include_str!("corpus/ledger/flushall.vitrine"),
-        include_str!("corpus/ledger/renamed.vitrine"),
-        include_str!("corpus/ledger/function.vitrine"),
-        include_str!("corpus/ledger/no-owner.vitrine"),
+        include_str!("../corpus/ledger/flushall.vitrine"),
+        include_str!("../corpus/ledger/renamed.vitrine"),
+        include_str!("../corpus/ledger/function.vitrine"),
+        include_str!("../corpus/ledger/no-owner.vitrine"),
     ] {
         let (_, outcome) = Scenario::parse(text).unwrap().run(u64::MAX).unwrap();
         assert!(outcome.is_ok(), "{text}{outcome:#?}");

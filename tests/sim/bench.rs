@@ -2,16 +2,12 @@
 //! (core/benches/measured), from a release build for wasm32. Nothing is asserted of times: it prints what was found beside what is wanted.
 //! It takes a minute or two, so it is run where somebody asks for it by name.
 
-#![cfg(target_arch = "wasm32")]
-
-#[path = "../core/benches/measured/mod.rs"]
+#[path = "../../core/benches/measured/mod.rs"]
 mod measured;
 
 use js_sys::{Function, Reflect};
 use measured::Place;
-use wasm_bindgen_test::{console_log, wasm_bindgen_test, wasm_bindgen_test_configure};
-
-wasm_bindgen_test_configure!(run_in_dedicated_worker);
+use wasm_bindgen_test::{console_log, wasm_bindgen_test};
 
 /// How long the run is that is gone back in, in virtual seconds.
 const TRAVEL_S: u64 = 600;

@@ -1,5 +1,4 @@
-//! Looking into a node: what a peek replies is what a client would be replied, and the run goes on as if nobody had looked. Runs
-//! natively and in a browser.
+//! Looking into a node: what a peek replies is what a client would be replied, and the run goes on as if nobody had looked.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -8,9 +7,6 @@ use vitrine_core::resp::Value;
 use vitrine_core::sim::fault::{Fault, Target};
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::world::World;
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn words(line: &str) -> Vec<String> {
     line.split(' ').map(str::to_owned).collect()

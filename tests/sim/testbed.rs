@@ -1,4 +1,4 @@
-//! Servers for the tests of other programs. Runs natively and in a browser.
+//! Servers for the tests of other programs.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -6,9 +6,6 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::Scenario;
 use vitrine_core::sim::testbed::{Options, Shape, Testbed};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 fn cluster() -> Testbed {
     Testbed::new(&Options::new(Shape::Cluster { shards: 3, replicas: 1 })).expect("it forms")

@@ -1,5 +1,5 @@
 //! A world with a program that is not Redis (core/src/sim/program/ping.rs). It is the first node, where code that takes any process for a
-//! Redis server meets it at once. Runs natively and in a browser.
+//! Redis server meets it at once.
 
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
@@ -7,9 +7,6 @@ use wasm_bindgen_test::wasm_bindgen_test as test;
 use vitrine_core::sim::check::Checks;
 use vitrine_core::sim::scenario::Outcome;
 use vitrine_core::sim::{ProgramKind, Scenario, Timeline, World};
-
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
 
 const HEAD: &str = r##"vitrine 1
 nodes P A1

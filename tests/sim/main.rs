@@ -1,0 +1,32 @@
+//! The simulator's tests. They run natively (`cargo test`) and in a browser (`wasm-pack test`).
+//!
+//! They are one program, because each program would link the engine, and have a browser started that compiles it again.
+
+#[cfg(target_arch = "wasm32")]
+mod bench;
+mod check;
+mod common;
+mod durability;
+mod faults;
+mod golden;
+mod ledger;
+mod migrate;
+mod peek;
+#[cfg(feature = "planted")]
+mod planted;
+mod program;
+mod redis_rs;
+mod replication;
+mod scenario;
+mod search;
+mod story;
+mod sweep;
+mod terminal;
+mod testbed;
+mod timeline;
+mod why;
+mod workload;
+mod world;
+
+#[cfg(target_arch = "wasm32")]
+wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
