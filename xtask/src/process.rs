@@ -137,7 +137,10 @@ impl Step<'_> {
     }
 
     /// Runs with the program's own output on the screen.
-    pub fn openly(&self, command: Command) -> Result<()> {
+    pub fn openly(&self, mut command: Command) -> Result<()> {
+        if let Some(log) = progress::diverted_to() {
+            command.stdout(log.try_clone()?).stderr(log);
+        }
         let shown = show(&command);
         let status = self.silently(command)?;
         if status.is_some_and(|status| status.success()) {
@@ -239,6 +242,21 @@ mod tests {
         let step = Step { name: "failing", limit: Duration::from_secs(10), by_hand: "Do it by hand." };
         let error = step.quietly(sh("echo no >&2; exit 3")).unwrap_err().to_string();
         assert!(error.contains("exit status: 3") && error.contains("Do it by hand."), "{error}");
+    }
+
+    #[test]
+    fn a_thread_that_is_diverted_has_all_its_lines_in_order_and_still_fails() {
+        let path = paths::log_file("diverted").unwrap();
+        let log = File::create(&path).unwrap();
+        let ended = std::thread::spawn(|| {
+            progress::divert_to(log);
+            progress::say("one");
+            Step { name: "aside", limit: Duration::from_secs(60), by_hand: "" }
+                .openly(sh("echo two; echo three >&2; exit 3"))
+        });
+        assert!(ended.join().unwrap().is_err());
+        progress::say("another thread's");
+        assert_eq!(std::fs::read_to_string(path).unwrap(), "one\ntwo\nthree\n");
     }
 
     #[test]

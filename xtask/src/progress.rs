@@ -3,6 +3,8 @@
 //! Everything goes to standard error, so that `cargo xtask env` can be evaluated by a shell and test output stays clean.
 //! No colours and no cursor tricks but one: on a terminal the heartbeat of a long step overwrites its own line.
 
+use std::cell::RefCell;
+use std::fs::File;
 use std::io::{IsTerminal, Write};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -13,16 +15,31 @@ pub fn elapsed() -> Duration {
     START.get_or_init(Instant::now).elapsed()
 }
 
+thread_local! {
+    static DIVERTED_TO: RefCell<Option<File>> = const { RefCell::new(None) };
+}
+
+/// From now on this thread and the programs that it runs write into a file, so that their lines do not mix with another thread's.
+pub fn divert_to(log: File) {
+    DIVERTED_TO.set(Some(log));
+}
+
+/// The file that this thread writes to in place of the screen.
+pub fn diverted_to() -> Option<File> {
+    DIVERTED_TO.with_borrow(|log| log.as_ref()?.try_clone().ok())
+}
+
 /// A plain line, without a time.
 pub fn say(line: &str) {
-    clear_heartbeat();
-    eprintln!("{line}");
+    if diverted_to().is_none_or(|mut log| writeln!(log, "{line}").is_err()) {
+        clear_heartbeat();
+        eprintln!("{line}");
+    }
 }
 
 /// A line with the time since the command began: `[  12.3 s] line`.
 pub fn note(line: &str) {
-    clear_heartbeat();
-    eprintln!("[{:6.1} s] {line}", elapsed().as_secs_f64());
+    say(&format!("[{:6.1} s] {line}", elapsed().as_secs_f64()));
 }
 
 /// How often a long step shows that it lives: every second where it can overwrite its line, rarely where it cannot.
@@ -72,6 +89,10 @@ pub struct Summary {
 impl Summary {
     pub fn push(&mut self, name: &str, outcome: Outcome, took: Duration) {
         self.rows.push((name.to_owned(), outcome, took));
+    }
+
+    pub fn append(&mut self, other: Summary) {
+        self.rows.extend(other.rows);
     }
 
     /// Whether the step of this name was run and passed.

@@ -16,7 +16,8 @@ use crate::progress::{self, Outcome, Summary};
 use crate::setup::{self, Needs, Tools, oldest_rust};
 use crate::{package, page, paths};
 use anyhow::{Context, Result, bail};
-use std::path::{Path, PathBuf};
+use std::fs::File;
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -24,8 +25,6 @@ const LAYERS: [&str; 6] = ["lint", "oldest", "native", "wasm", "page", "browser"
 
 /// The end-to-end tests, apart from the native ones because they need the page.
 const BROWSER_TESTS: &str = "end_to_end";
-/// The page, whose programs are built for wasm32. What has no browser in it is tested natively too.
-const WEB: &str = "web";
 
 /// The tests that need redis-server 7.0.15 stand in modules of this name; see [`vitrine_launch::redis`].
 const LIVE: &str = "live::";
@@ -64,20 +63,11 @@ pub fn run(args: &[&str]) -> Result<()> {
     let tools = setup::ensure(needs)?;
 
     let mut steps = Steps { summary: Summary::default(), tools: &tools };
-    if wanted("lint") {
-        steps.lint();
-    }
-    if wanted("oldest") {
-        steps.oldest();
-    }
-    if wanted("native") {
-        steps.native();
-    }
-    if wanted("wasm") {
-        steps.wasm();
-    }
-    if wanted("page") || wanted("browser") {
-        steps.page();
+    if args.is_empty() {
+        steps.side_by_side()?;
+    } else {
+        steps.for_this_machine(wanted);
+        steps.for_wasm(wanted);
     }
     if wanted("browser") {
         steps.browser();
@@ -96,6 +86,46 @@ struct Steps<'a> {
 }
 
 impl Steps<'_> {
+    fn for_this_machine(&mut self, wanted: impl Fn(&str) -> bool) {
+        if wanted("lint") {
+            self.lint();
+        }
+        if wanted("oldest") {
+            self.oldest();
+        }
+        if wanted("native") {
+            self.native();
+        }
+    }
+
+    fn for_wasm(&mut self, wanted: impl Fn(&str) -> bool) {
+        if wanted("page") || wanted("browser") {
+            self.page();
+        }
+        if wanted("wasm") {
+            self.wasm();
+        }
+    }
+
+    /// Does both at once. They build in different folders, and most of what is done for wasm32 keeps only one core busy.
+    fn side_by_side(&mut self) -> Result<()> {
+        let path = paths::log_file("wasm32")?;
+        let log = File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;
+        progress::note(&format!("the steps for wasm32 run meanwhile, and write to {}", path.display()));
+        let mut beside = Steps { summary: Summary::default(), tools: self.tools };
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                progress::divert_to(log);
+                beside.for_wasm(|_| true);
+            });
+            self.for_this_machine(|_| true);
+            progress::note("waiting for the steps for wasm32 …");
+        });
+        progress::say(&String::from_utf8_lossy(&std::fs::read(&path)?));
+        self.summary.append(beside.summary);
+        Ok(())
+    }
+
     fn step(&mut self, name: &str, step: impl FnOnce(&Tools) -> Result<()>) {
         progress::say("");
         progress::note(&format!("==> {name}"));
@@ -173,7 +203,7 @@ impl Steps<'_> {
                 Some(Ok(folder)) => drop(cargo.env(vitrine_launch::redis::FOLDER, folder)),
                 _ => drop(cargo.args(["--", "--skip", LIVE])),
             }
-            run_step("cargo test", 40, "`cargo xtask test native` runs this step alone.", cargo)
+            run_step("cargo test", 60, "`cargo xtask test native` runs this step alone.", cargo)
         });
         if let Some(Err(why)) = &redis {
             self.left_out(native_tests(), LIVE, "tests beside a real redis-server", why);
@@ -192,36 +222,22 @@ impl Steps<'_> {
     }
 
     fn wasm(&mut self) {
-        for (name, dir) in [("dual-target tests in Chromium", "."), ("web's own tests in Chromium", WEB)] {
-            // Without a test in the folder, wasm-pack would build everything to run nothing.
-            if !has_tests(dir) {
-                if dir == "." {
-                    self.skip(name, "there is no test in tests/*.rs");
-                }
-                continue;
+        self.step("the simulator's tests in Chromium", |tools| {
+            let mut wasm_pack = tools.wasm_command("wasm-pack");
+            wasm_pack.args(["test", "--headless", "--chrome", "--mode", "no-install"]);
+            if let Some(driver) = &tools.chromedriver {
+                wasm_pack.arg("--chromedriver").arg(driver);
             }
-            self.step(name, |tools| {
-                let mut wasm_pack = tools.wasm_command("wasm-pack");
-                wasm_pack.args(["test", "--headless", "--chrome", "--mode", "no-install"]);
-                if let Some(driver) = &tools.chromedriver {
-                    wasm_pack.arg("--chromedriver").arg(driver);
-                }
-                wasm_pack.arg(dir);
-                wasm_pack.env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", webdriver_json(tools)?);
-                if std::env::var_os("WASM_BINDGEN_TEST_TIMEOUT").is_none() {
-                    // Seconds for a whole suite; the default of 20 is for unit tests.
-                    wasm_pack.env("WASM_BINDGEN_TEST_TIMEOUT", "600");
-                }
-                run_step("wasm-pack test", 40, "`cargo xtask test wasm` runs this step alone.", wasm_pack)
-            });
-        }
+            wasm_pack.arg(".").env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", webdriver_json(tools)?);
+            if std::env::var_os("WASM_BINDGEN_TEST_TIMEOUT").is_none() {
+                // Seconds for all of them; the default of 20 is for unit tests.
+                wasm_pack.env("WASM_BINDGEN_TEST_TIMEOUT", "1800");
+            }
+            run_step("wasm-pack test", 60, "`cargo xtask test wasm` runs this step alone.", wasm_pack)
+        });
     }
 
     fn page(&mut self) {
-        if !paths::root().join("Trunk.toml").is_file() {
-            self.skip("page", "there is no Trunk.toml");
-            return;
-        }
         self.step("page", |tools| page::build(tools, true));
         if self.summary.passed("page") {
             self.step("npm package", |tools| {
@@ -361,15 +377,6 @@ fn native_tests() -> Command {
     let mut cargo = native_cargo("test");
     cargo.args(["--workspace", "--features", "vitrine/planted"]);
     cargo
-}
-
-/// Whether the package in this folder has test suites (`lib.rs` in there is the root package's empty library).
-fn has_tests(dir: &str) -> bool {
-    let entries = std::fs::read_dir(paths::root().join(dir).join("tests")).into_iter().flatten().flatten();
-    entries.map(|entry| entry.path()).any(|path| {
-        path.extension().is_some_and(|ext| ext == "rs")
-            && path.file_name() != Some(Path::new("lib.rs").as_os_str())
-    })
 }
 
 #[cfg(test)]

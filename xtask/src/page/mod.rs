@@ -44,7 +44,7 @@ pub fn build(tools: &Tools, release: bool) -> Result<()> {
     }
     let step = Step {
         name: "trunk build",
-        limit: Duration::from_secs(30 * 60),
+        limit: Duration::from_secs(60 * 60),
         by_hand: "What Trunk printed says why; `cargo xtask setup` checks the tools.",
     };
     step.openly(trunk)?;
