@@ -21,6 +21,15 @@ const PLAIN_HOST: &str = "classroom.test";
 /// How long a driver may take to listen.
 const DRIVER_START_MAX: Duration = Duration::from_secs(20);
 
+/// A script that has Chromium draw up to ten times a second. Without a graphics card, sixty frames take a whole core from the test.
+const FEW_FRAMES: &str = "{ const next = requestAnimationFrame, steps = new CSSStyleSheet();\
+    self.requestAnimationFrame = draw => setTimeout(() => next(draw), 90);\
+    steps.replaceSync('* { animation-timing-function: steps(4) !important }');\
+    document.adoptedStyleSheets = [steps]; }";
+/// Parts of Chromium's own window that are web pages, and take it seconds to load at each start.
+const OWN_PAGES: &str =
+    "WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton,PreloadTopChromeWebUI";
+
 /// Which browser. Only Chromium's driver has a log of the console and developer tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
@@ -91,6 +100,8 @@ pub struct Options {
     pub trace: Option<Trace>,
     /// Whether the page begins with the welcome, as for a newcomer, and not with free play.
     pub welcome: bool,
+    /// Whether Chromium draws as often as for a visitor: for benchmarks, and for tests of what drawing could disturb.
+    pub every_frame: bool,
 }
 
 /// A trace of Chromium's: what it keeps, for how long from its start, and the file that it writes then, as JSON. (A driver would hand
@@ -114,6 +125,7 @@ impl Default for Options {
             settle: Duration::ZERO,
             trace: None,
             welcome: false,
+            every_frame: false,
         }
     }
 }
@@ -247,6 +259,9 @@ impl Bench {
             page.prelude = webkit::FEW_FRAMES;
             client.set_window_size(options.size.0, options.size.1).await.expect("the window takes its size");
         }
+        if self.kind == Kind::Chromium && !options.every_frame {
+            page.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": FEW_FRAMES })).await;
+        }
         sleep(options.settle).await;
         page.goto(&if options.welcome { self.url.clone() } else { self.free_play() }).await;
         Browser { driver, page }
@@ -277,6 +292,7 @@ impl Bench {
             "--disable-component-update".to_owned(),
             "--disable-sync".to_owned(),
             "--force-device-scale-factor=1".to_owned(),
+            format!("--disable-features={OWN_PAGES}"),
             format!("--host-resolver-rules=MAP {PLAIN_HOST} 127.0.0.1"),
             format!("--window-size={},{}", options.size.0, options.size.1),
             format!("--user-data-dir={}", self.profile.path().display()),

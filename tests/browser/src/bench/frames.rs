@@ -37,7 +37,13 @@ pub async fn measure() -> bool {
         file: file.clone(),
     };
     let bench = Bench::new().await;
-    let options = Options { size: (1920, 1080), settle: SETTLE, trace: Some(trace), ..Options::default() };
+    let options = Options {
+        size: (1920, 1080),
+        settle: SETTLE,
+        every_frame: true,
+        trace: Some(trace),
+        ..Options::default()
+    };
     let browser = bench.open_with(options).await;
     let page = &browser.page;
     page.ready().await;

@@ -42,12 +42,16 @@ pub async fn measure(rounds: usize) -> bool {
         let site = Site { codings: &[("gzip", "gz")], ..Site::new(dist()) };
         let line = Line { mbit_s: 20.0, round_trip: Duration::from_millis(40) };
         let bench = Bench::behind(line, site);
-        let browser = bench.open_with(Options { settle: SETTLE, welcome: true, ..Options::default() }).await;
+        let browser = bench
+            .open_with(Options { settle: SETTLE, every_frame: true, welcome: true, ..Options::default() })
+            .await;
         visits[0].ready_ms.push(browser.page.ready_ms().await);
         browser.close().await;
 
         let bench = Bench::new().await;
-        let browser = bench.open_with(Options { settle: SETTLE, welcome: true, ..Options::default() }).await;
+        let browser = bench
+            .open_with(Options { settle: SETTLE, every_frame: true, welcome: true, ..Options::default() })
+            .await;
         visits[1].ready_ms.push(browser.page.ready_ms().await);
         // Something to come back to, and the time to commit it.
         let set = browser.page.command("cluster", &["SET", "name", "vitrine"]).await;

@@ -48,7 +48,8 @@ pub async fn measure(rounds: usize) -> bool {
     ];
     for round in 1..=rounds {
         let bench = Bench::new().await;
-        let browser = bench.open_with(Options { settle: SETTLE, ..Options::default() }).await;
+        let browser =
+            bench.open_with(Options { settle: SETTLE, every_frame: true, ..Options::default() }).await;
         browser.page.ready().await;
         for world in &mut worlds {
             world.native.push(native(world.name));

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 use std::io::Write as _;
-use vitrine_browser_tests::browser::{Bench, Kind, page_with_script};
+use vitrine_browser_tests::browser::{Bench, Kind, Options, page_with_script};
 use vitrine_browser_tests::in_every_browser;
 use vitrine_browser_tests::page::Page;
 use vitrine_browser_tests::webkit::{FEW_FRAMES, Undriven};
@@ -41,7 +41,7 @@ async fn master_and_replica(page: &Page) -> (String, String) {
 
 async fn a_cluster_forms_serves_fails_over_and_survives_a_reload(kind: Kind) {
     let bench = Bench::new().await.using(kind);
-    let browser = bench.open().await;
+    let browser = bench.open_with(Options { every_frame: true, ..Options::default() }).await;
     let page = &browser.page;
     page.ready().await;
     // A figure for whoever reads along, past the capture of a passing test's output; `cargo xtask bench page` judges it.

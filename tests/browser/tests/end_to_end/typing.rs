@@ -2,7 +2,7 @@
 
 use crate::opening::{DUMP, drop_files};
 use serde_json::{Value, json};
-use vitrine_browser_tests::browser::Bench;
+use vitrine_browser_tests::browser::{Bench, Options};
 use vitrine_browser_tests::page::Page;
 
 /// Types a character into each field within an element, and waits until the clock has been drawn for 300 ms and at least three times. Gives
@@ -35,7 +35,7 @@ async fn losing(page: &Page, field: &str, within: &str) -> Vec<Value> {
 #[tokio::test]
 async fn fields_keep_what_is_typed_while_time_runs() {
     let bench = Bench::new().await;
-    let browser = bench.open().await;
+    let browser = bench.open_with(Options { every_frame: true, ..Options::default() }).await;
     let page = &browser.page;
     page.ready().await;
     // Two runs to compare, and numbers that change.
