@@ -21,7 +21,7 @@ mod script;
 #[path = "differential/servers.rs"]
 mod servers;
 
-use recorded::{Recording, Step};
+use recorded::{Exchange, Recording};
 use script::Judge;
 use servers::{Ours, Real};
 use std::path::{Path, PathBuf};
@@ -67,7 +67,7 @@ fn against_recording(name: &str, text: &str) {
     let said = std::fs::read_to_string(recording(name)).unwrap_or_else(|error| {
         panic!("{}: {error}; see tests/differential.rs for how it is made", recording(name).display())
     });
-    same(name, text, &mut Judge::Recorded(Recording::parse(&said), Step::default()));
+    same(name, text, &mut Judge::Recorded(Recording::parse(&said), Exchange::default()));
 }
 
 macro_rules! scripts {

@@ -229,7 +229,7 @@ const KEYS: &[&str] = &[
     "x2", "x3", "p1", "p2", "y1",
 ];
 
-/// splitmix64.
+/// Random numbers from a seed, by splitmix64.
 struct Draw(u64);
 
 impl Draw {

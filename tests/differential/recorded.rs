@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 
 /// A step of a script, and what it was answered.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Step {
+pub struct Exchange {
     /// The line of the script.
     line: String,
     /// The client that was answered, and the reply.
@@ -19,7 +19,7 @@ pub struct Step {
 
 /// The steps that are still to come, or those that have been recorded so far.
 #[derive(Debug, Default)]
-pub struct Recording(VecDeque<Step>);
+pub struct Recording(VecDeque<Exchange>);
 
 impl Recording {
     /// Reads a recording.
@@ -27,10 +27,10 @@ impl Recording {
     /// # Panics
     /// When the file is damaged.
     pub fn parse(text: &str) -> Recording {
-        let mut steps: VecDeque<Step> = VecDeque::new();
+        let mut steps: VecDeque<Exchange> = VecDeque::new();
         for line in text.lines().filter(|line| !line.starts_with('#')) {
             if let Some(line) = line.strip_prefix("> ") {
-                steps.push_back(Step { line: line.to_owned(), replies: Vec::new() });
+                steps.push_back(Exchange { line: line.to_owned(), replies: Vec::new() });
                 continue;
             }
             let (client, bytes) = line.split_once(' ').expect("a client and a reply");
@@ -46,7 +46,7 @@ impl Recording {
     /// The text that [`Recording::parse`] reads.
     pub fn text(&self) -> String {
         let mut text = String::new();
-        for Step { line, replies } in &self.0 {
+        for Exchange { line, replies } in &self.0 {
             writeln!(text, "> {line}").unwrap();
             for (client, tree) in replies {
                 writeln!(text, "{client} {}", escape(&tree.bytes())).unwrap();
@@ -57,7 +57,7 @@ impl Recording {
 
     /// Begins the next step of a recording that is being made.
     pub fn begin(&mut self, line: &str) {
-        self.0.push_back(Step { line: line.to_owned(), replies: Vec::new() });
+        self.0.push_back(Exchange { line: line.to_owned(), replies: Vec::new() });
     }
 
     /// Notes what a client was answered in this step.
@@ -70,7 +70,7 @@ impl Recording {
     ///
     /// # Panics
     /// When it is of another script.
-    pub fn next(&mut self, line: &str) -> Step {
+    pub fn next(&mut self, line: &str) -> Exchange {
         let step = self.0.pop_front().unwrap_or_default();
         assert_eq!(
             step.line, line,
@@ -80,7 +80,7 @@ impl Recording {
     }
 }
 
-impl Step {
+impl Exchange {
     /// What a client was answered.
     pub fn of(&self, client: u32) -> Vec<Tree> {
         self.replies.iter().filter(|(to, _)| *to == client).map(|(_, tree)| tree.clone()).collect()
@@ -140,5 +140,5 @@ fn a_recording_is_read_as_it_was_written() {
     for (client, bytes) in replies.into_iter().enumerate() {
         assert_eq!(step.of(client as u32)[0].bytes(), bytes);
     }
-    assert_eq!(read.next("QUIT"), Step { line: "QUIT".into(), replies: Vec::new() });
+    assert_eq!(read.next("QUIT"), Exchange { line: "QUIT".into(), replies: Vec::new() });
 }

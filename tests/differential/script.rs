@@ -7,7 +7,7 @@
 //! all). Alone on a line: `@client N` goes on over connection N,
 //! `@sleep MS` waits, `@repeat N command …` sends a command N times.
 
-use super::recorded::{Recording, Step};
+use super::recorded::{Exchange, Recording};
 use super::resp::{Tree, shown};
 use super::servers::{Ours, Real, Side, request};
 use std::collections::BTreeSet;
@@ -114,7 +114,7 @@ pub enum Judge {
     /// redis-server, and what it says.
     Live(Real, Recording),
     /// What redis-server said when the script was recorded, and the step that the script is at.
-    Recorded(Recording, Step),
+    Recorded(Recording, Exchange),
 }
 
 impl Judge {

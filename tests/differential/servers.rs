@@ -156,7 +156,7 @@ pub struct Ours {
 }
 
 impl Ours {
-    /// Starts one.
+    /// Starts a node with this redis.conf.
     pub fn start(conf: &str) -> Ours {
         let started = Instant::now();
         let mut ours = Ours {

@@ -45,7 +45,7 @@ pub(crate) enum ClientEvent {
 
 /// A client's end of things.
 #[derive(Clone)]
-pub(crate) struct Link {
+pub(crate) struct Endpoint {
     pub client: u32,
     pub host: u32,
     pub conn: Option<ConnRef>,
@@ -56,7 +56,7 @@ pub(crate) struct Link {
     command: u64,
 }
 
-impl Link {
+impl Endpoint {
     pub fn timer_is(&self, generation: u32) -> bool {
         self.timer == generation
     }
@@ -66,7 +66,7 @@ impl Link {
 pub(crate) struct Io<'a> {
     pub s: &'a mut Sched,
     pub net: &'a mut Net,
-    pub link: &'a mut Link,
+    pub link: &'a mut Endpoint,
 }
 
 impl Io<'_> {
@@ -220,7 +220,7 @@ impl Plain {
 /// A client.
 #[derive(Clone)]
 pub(crate) struct Client {
-    pub link: Link,
+    pub link: Endpoint,
     pub kind: Kind,
 }
 
@@ -248,7 +248,7 @@ impl World {
         self.s.trace.name_host(&name);
         let host = self.net.add_host(name, ip);
         let link =
-            Link { client, host, conn: None, up: false, decoder: Decoder::new(), timer: 0, command: 0 };
+            Endpoint { client, host, conn: None, up: false, decoder: Decoder::new(), timer: 0, command: 0 };
         self.clients.push(Client { link, kind });
         client
     }

@@ -9,7 +9,8 @@
 //!
 //! Faults act on the boundary of a node alone ([`crate::host`]): on messages, disk operations, time and process life.
 
-/// Whether this build has what studies a world ([`workload`], [`ledger`], [`check`]): every build has. It stays for programs that ask.
+// A released name. Every build has workloads, ledger and checkers.
+#[doc(hidden)]
 pub const LAB: bool = true;
 
 mod act;

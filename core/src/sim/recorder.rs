@@ -1,13 +1,13 @@
 //! Notes that a program takes of a run, kept inside the world.
 //!
 //! What a program remembers beside a world depends on when it looked, and is wrong after a travel in time. A [`Recorder`] is called at
-//! fixed steps of the run and is part of every checkpoint, so its notes at a step are the same however the world got there.
+//! fixed steps of the run and is part of every checkpoint, so what it has at a step is the same however the world got there.
 
 use crate::sim::world::World;
 use std::any::Any;
 use std::rc::Rc;
 
-/// Takes notes of a run. It only reads the world.
+/// Remembers things about a run. It only reads the world.
 pub trait Recorder: Any {
     /// Called after each step in which the tape grew or nodes wrote to their logs; `logged` has those nodes. Returns a virtual instant
     /// in microseconds: it is also called after the first step at or after that.
@@ -47,22 +47,22 @@ impl Recording {
 }
 
 impl World {
-    /// Lets a recorder take notes from now on. Never changes the run.
+    /// Lets a recorder watch from now on. Never changes the run.
     pub fn record_with(&mut self, recorder: Rc<dyn Recorder>) {
-        self.notes = Some(Recording { recorder, due_us: 0, seen: 0, logged: Vec::new() });
+        self.recording = Some(Recording { recorder, due_us: 0, seen: 0, logged: Vec::new() });
         self.let_recorder_look();
     }
 
     /// The recorder, if the world has one of this type.
     pub fn recorder<R: Recorder>(&self) -> Option<&R> {
-        let recorder: &dyn Any = &*self.notes.as_ref()?.recorder;
+        let recorder: &dyn Any = &*self.recording.as_ref()?.recorder;
         recorder.downcast_ref()
     }
 
     /// A copy without recorder, trace and ledger, to find out quickly what happens next.
     pub fn unobserved(&self) -> World {
         let mut copy = self.clone();
-        copy.notes = None;
+        copy.recording = None;
         copy.listen(0);
         copy.keep_ledger(false);
         copy.record_durable_changes(false);
@@ -72,24 +72,25 @@ impl World {
     /// A step is over.
     pub(crate) fn let_recorder_look(&mut self) {
         let (now_us, last) = (self.s.now_us, self.tape.last());
-        let due =
-            |notes: &mut Recording| now_us >= notes.due_us || notes.seen != last || !notes.logged.is_empty();
-        let Some(mut notes) = self.notes.take_if(due) else { return };
-        let mut logged = std::mem::take(&mut notes.logged);
+        let due = |recording: &mut Recording| {
+            now_us >= recording.due_us || recording.seen != last || !recording.logged.is_empty()
+        };
+        let Some(mut recording) = self.recording.take_if(due) else { return };
+        let mut logged = std::mem::take(&mut recording.logged);
         logged.dedup();
-        if let Some(recorder) = notes.own() {
-            notes.due_us = recorder.look(self, &logged);
+        if let Some(recorder) = recording.own() {
+            recording.due_us = recorder.look(self, &logged);
         }
-        notes.seen = last;
-        self.notes = Some(notes);
+        recording.seen = last;
+        self.recording = Some(recording);
     }
 
     /// The process of a node is about to end.
     pub(crate) fn record_end(&mut self, node: u32) {
-        let Some(mut notes) = self.notes.take() else { return };
-        if let Some(recorder) = notes.own() {
+        let Some(mut recording) = self.recording.take() else { return };
+        if let Some(recorder) = recording.own() {
             recorder.process_ends(self, node);
         }
-        self.notes = Some(notes);
+        self.recording = Some(recording);
     }
 }

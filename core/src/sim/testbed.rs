@@ -11,7 +11,9 @@ use crate::host::NetError;
 use crate::resp::{Decoder, Value, encode_command};
 use crate::sim::fault::Action;
 use crate::sim::process::Process;
-use crate::sim::scenario::{Command, Console, Expect, Scenario, Script, Step, TimeCommand, When, parse_line};
+use crate::sim::scenario::{
+    Command, Console, Expect, Scenario, Script, TimeCommand, TimedCommand, When, parse_line,
+};
 use crate::sim::setup::{NODES_MAX, NodeSetup, Setup};
 use crate::sim::terminal::{TermKind, TermLine};
 use crate::sim::trace::Life;
@@ -155,7 +157,7 @@ impl Socket {
     }
 }
 
-/// See the module.
+/// Simulated servers inside a test's own process, with the sockets that lead to them.
 pub struct Testbed {
     world: World,
     console: Console,
@@ -504,7 +506,8 @@ impl Task {
         }
         let help = command.help_text();
         let is_typed = matches!(command, Command::Say { .. });
-        let steps = if help.is_some() { Vec::new() } else { vec![Step { when: When::Next, what: command }] };
+        let steps =
+            if help.is_some() { Vec::new() } else { vec![TimedCommand { when: When::Next, what: command }] };
         let script = Script::new(&Scenario { steps, ..Scenario::new(Setup::six_nodes(1)) });
         Ok(Task { script, help, is_typed, reply_until_us: 0 })
     }

@@ -44,12 +44,12 @@ pub enum TapeKind {
     },
     /// A node said something about itself.
     Node {
-        /// What.
+        /// The event as the node reported it.
         event: Event,
     },
     /// Something was done from outside.
     Action {
-        /// What.
+        /// The action as it was carried out.
         action: Action,
     },
     /// A fault ended by itself.
@@ -195,7 +195,7 @@ pub struct WorldView {
     pub in_flight: Vec<InFlight>,
     /// How far the forming of the cluster is.
     pub formation: Option<FormationStatus>,
-    /// Totals.
+    /// How much has happened since the beginning.
     pub counters: Counters,
 }
 

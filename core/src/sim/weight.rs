@@ -55,7 +55,7 @@ impl World {
             + self.clients.iter().map(|client| client.weight()).sum::<usize>()
             + self.ledger().map_or(0, |ledger| LEDGER_LEN + ledger.unshared(other.and_then(World::ledger)))
             + actions
-            + self.notes.as_ref().map_or(0, |notes| notes.copy_len())
+            + self.recording.as_ref().map_or(0, |recording| recording.copy_len())
             + tape * (size_of::<TapeChange>() + ENTRY_LEN)
             + records * (size_of::<TraceRecord>() + ENTRY_LEN / 2)
     }

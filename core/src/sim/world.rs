@@ -42,7 +42,7 @@ const PID_FIRST: u32 = 1000;
 pub struct Step {
     /// When, in virtual microseconds.
     pub at_us: u64,
-    /// What.
+    /// The kind of event, and whom it concerned.
     pub what: StepKind,
 }
 
@@ -106,7 +106,7 @@ pub struct World {
     /// The memory that they take, in bytes.
     pub(crate) actions_len: usize,
     pub(crate) tape: Tape,
-    pub(crate) notes: Option<Recording>,
+    pub(crate) recording: Option<Recording>,
     pub(crate) events: u64,
     pub(crate) next_pid: u32,
     pub(crate) log_lines: u64,
@@ -115,7 +115,7 @@ pub struct World {
     pub(crate) watch: Watch,
     restored: bool,
     pub(crate) recording_history: bool,
-    recording: bool,
+    recording_changes: bool,
     changes: Vec<DurableChange>,
 }
 
@@ -167,7 +167,7 @@ impl World {
             actions: Chunks::default(),
             actions_len: 0,
             tape: Tape::default(),
-            notes: None,
+            recording: None,
             events: 0,
             next_pid: PID_FIRST,
             log_lines: 0,
@@ -176,7 +176,7 @@ impl World {
             watch: Watch::default(),
             restored: false,
             recording_history: false,
-            recording: false,
+            recording_changes: false,
             changes: Vec::new(),
             setup,
         };
@@ -418,8 +418,8 @@ impl World {
         self.s.trace.fold_bytes(text.as_bytes());
         self.s.trace.note(now, || TraceKind::Log { node: index, level, text: trace::cut(text.clone()) });
         self.log_lines += 1;
-        if let Some(notes) = &mut self.notes {
-            notes.logged.push(index);
+        if let Some(recording) = &mut self.recording {
+            recording.logged.push(index);
         }
         let process = &mut self.procs[index as usize];
         let wall_us = process.clock.now(now).wall_us;
@@ -606,7 +606,7 @@ impl World {
 
     /// Begins or ceases to note every change of what is durable. Files that are there already are in [`World::durable_image`].
     pub fn record_durable_changes(&mut self, on: bool) {
-        self.recording = on;
+        self.recording_changes = on;
         self.changes.clear();
         for process in &mut self.procs {
             process.disk.record_changes(on);
@@ -615,7 +615,7 @@ impl World {
 
     /// Whether it does.
     pub fn records_durable_changes(&self) -> bool {
-        self.recording
+        self.recording_changes
     }
 
     /// What became durable since the last call, on all disks, in order: applied to what was there before, it gives what a loss
@@ -625,7 +625,7 @@ impl World {
     }
 
     pub(crate) fn collect_changes(&mut self, index: u32) {
-        if !self.recording {
+        if !self.recording_changes {
             return;
         }
         let process = &mut self.procs[index as usize];

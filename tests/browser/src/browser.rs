@@ -3,7 +3,7 @@
 //! A driver starts the browser in a process group of its own, so ending the driver does not end the browser. Whatever way
 //! a test ends, by a panic too, [`Driver`]'s drop finds every process of the driver and of the profile and kills it.
 
-use crate::line::Line;
+use crate::line::SlowLine;
 use crate::page::{PATIENCE, Page};
 use crate::webkit::{self, Screen};
 use fantoccini::ClientBuilder;
@@ -190,7 +190,7 @@ impl Bench {
     }
 
     /// The same for another site at the other end of a line.
-    pub fn behind(line: Line, site: Site) -> Bench {
+    pub fn behind(line: SlowLine, site: Site) -> Bench {
         let url = site.on_free_port().expect("no loopback port for the page");
         let mut url = url::Url::parse(&url).expect("a site has an address");
         let server = url.socket_addrs(|| None).expect("it is on this machine")[0];

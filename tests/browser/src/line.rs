@@ -16,14 +16,14 @@ const PIECES_ON_THE_WAY_MAX: usize = 24;
 
 /// How fast a line is.
 #[derive(Clone, Copy, Debug)]
-pub struct Line {
+pub struct SlowLine {
     /// What all downloads get together, in megabits a second.
     pub mbit_s: f64,
     /// From a request to the first byte of its answer at the least; a new connection takes as long before it.
     pub round_trip: Duration,
 }
 
-impl Line {
+impl SlowLine {
     /// Puts the line before a server, until the process ends. Gives the address at its other end.
     ///
     /// # Errors
@@ -95,7 +95,7 @@ mod tests {
             stream.read_exact(&mut [0]).unwrap();
             stream.write_all(&vec![7; LEN]).unwrap();
         });
-        let line = Line { mbit_s: 20.0, round_trip: Duration::from_millis(40) };
+        let line = SlowLine { mbit_s: 20.0, round_trip: Duration::from_millis(40) };
         let begin = Instant::now();
         let mut stream = TcpStream::connect(line.before(server).unwrap()).unwrap();
         stream.write_all(b"?").unwrap();

@@ -78,7 +78,7 @@ pub enum Rule {
 /// A rule that was broken.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
-    /// Which.
+    /// The rule that was broken.
     pub rule: Rule,
     /// The node it showed at.
     pub node: String,
@@ -147,7 +147,7 @@ struct Seen {
 /// A node and the slots that it claims, as ranges.
 type Claim = (u32, Vec<(u16, u16)>);
 
-/// See the module.
+/// Watches every turn of every Redis server, and keeps the violations that it finds.
 #[derive(Clone, Debug, Default)]
 pub struct Checker {
     checks: Checks,

@@ -85,7 +85,7 @@ pub(crate) struct Begun {
 /// What is wrong with a process that is there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ProcessTrouble {
-    /// SIGSTOP.
+    /// Whether it stands still, as after SIGSTOP.
     pub stopped: bool,
     /// What it computes takes this many times as long.
     pub slow_factor: u32,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EioOn {
-    /// Reads.
+    /// Whether reads fail.
     pub read: bool,
     /// Writes to the page cache. (A file system that has shut itself down fails these; a bad sector shows in an fsync.)
     pub write: bool,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Direction {
-    /// Both.
+    /// From either host to the other.
     #[default]
     Both,
     /// From the first host named to the second.
@@ -85,7 +85,7 @@ fn unit(rng: &mut Rng) -> f64 {
 }
 
 impl Delay {
-    /// Draws one.
+    /// Draws the delay of one segment, in microseconds.
     pub fn draw(self, rng: &mut Rng) -> u64 {
         let us = match self {
             Delay::Fixed { us } => us,

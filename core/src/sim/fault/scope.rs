@@ -17,7 +17,7 @@ pub enum Scope {
     Link {
         /// A host.
         a: String,
-        /// Another.
+        /// The host at the other end.
         b: String,
     },
     /// A node: its process, its clocks, its disk.

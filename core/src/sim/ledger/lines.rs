@@ -108,7 +108,7 @@ impl Block {
 
 /// The changes of one node under one replication id, or outside of any stream.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Line {
+pub(super) struct WriteLine {
     /// The node that writes on it.
     pub node: u32,
     /// Whether that was a node of a cluster.
@@ -122,7 +122,7 @@ pub(super) struct Line {
     old: usize,
 }
 
-impl Line {
+impl WriteLine {
     /// Adds a write behind all others.
     pub fn push(&mut self, write: Write, detail: Detail) {
         if self.blocks.last().is_none_or(|block| block.writes.len() == BLOCK_LEN) {
@@ -172,19 +172,19 @@ impl Line {
 /// All lines. The first ones are the nodes' own, in the order of the nodes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Lines {
-    pub all: Vec<Line>,
+    pub all: Vec<WriteLine>,
     by_replid: BTreeMap<Rc<str>, LineId>,
 }
 
 impl Lines {
     pub fn new(nodes: usize) -> Lines {
-        Lines { all: vec![Line::default(); nodes], by_replid: BTreeMap::new() }
+        Lines { all: vec![WriteLine::default(); nodes], by_replid: BTreeMap::new() }
     }
 
     /// The line of a replication id.
     pub fn named(&mut self, replid: &Rc<str>) -> LineId {
         *self.by_replid.entry(Rc::clone(replid)).or_insert_with(|| {
-            self.all.push(Line::default());
+            self.all.push(WriteLine::default());
             self.all.len() - 1
         })
     }
@@ -218,7 +218,7 @@ impl Lines {
 
     /// Counts by key what is older than the newest `writes_max` writes. No count spans one of the `borders`.
     pub fn age(&mut self, writes_max: usize, borders: impl FnOnce() -> BTreeSet<Pos>, moves: &Moves) {
-        let full = |line: &Line| (line.blocks.len() - line.old).saturating_sub(1);
+        let full = |line: &WriteLine| (line.blocks.len() - line.old).saturating_sub(1);
         let too_many = self.all.iter().map(full).sum::<usize>().saturating_sub(writes_max / BLOCK_LEN);
         for _ in 0..too_many {
             let lines = self.all.iter_mut().filter(|line| full(line) > 0);

@@ -24,7 +24,7 @@ pub enum Risk {
     Failover,
     /// A loss of power of the owner's host, if it comes back before a replica takes over.
     PowerLoss,
-    /// Either.
+    /// A failover could take it, and so could a loss of power.
     FailoverOrPowerLoss,
     /// Nothing more needs to fail: it stands where the owner's data will replace it.
     Stranded,
@@ -78,7 +78,7 @@ pub struct Loss {
     pub first_us: u64,
     /// When the last was.
     pub last_us: u64,
-    /// Why.
+    /// What took these writes.
     pub cause: Cause,
     /// The first of them, as far as they are kept one by one.
     pub writes: Vec<WriteView>,
@@ -95,7 +95,7 @@ pub struct Summary {
     pub at_risk: u64,
     /// The same by what it is.
     pub risks: BTreeMap<Risk, u64>,
-    /// Gone.
+    /// How many are in no memory and on no disk.
     pub lost: u64,
     /// The lost ones with their causes, oldest first.
     pub losses: Vec<Loss>,

@@ -26,7 +26,7 @@ const DIFFERENCES_MAX: usize = 10;
 
 /// What a write found in its key, and what it left.
 #[derive(Clone, Copy, Debug)]
-struct Step {
+struct ValueChange {
     pos: Pos,
     found: Value,
     left: Value,
@@ -36,7 +36,7 @@ struct Step {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Values {
     /// Oldest first.
-    steps: BTreeMap<Option<DbKey>, Vec<Step>>,
+    steps: BTreeMap<Option<DbKey>, Vec<ValueChange>>,
     pub acknowledged: BTreeSet<Pos>,
     /// Keys that a node has loaded with a value that nobody wrote.
     pub spoiled: BTreeSet<KeyId>,
@@ -47,7 +47,7 @@ pub(super) struct Values {
 impl Values {
     pub fn record(&mut self, pos: Pos, change: &Change) {
         let [found, left] = change.values.unwrap_or_default();
-        self.steps.entry(change.key.clone()).or_default().push(Step { pos, found, left });
+        self.steps.entry(change.key.clone()).or_default().push(ValueChange { pos, found, left });
     }
 }
 
@@ -89,7 +89,7 @@ impl World {
         let (mut searched, mut counts) = (Searched::default(), BTreeMap::new());
         for (key, steps) in &values.steps {
             let id = key.as_ref().map_or(KeyId::NONE, KeyId::of);
-            let mut chains: BTreeMap<(u32, Holds), Vec<&Step>> = BTreeMap::new();
+            let mut chains: BTreeMap<(u32, Holds), Vec<&ValueChange>> = BTreeMap::new();
             let owners = survey.real_owners(id);
             for step in steps {
                 let route = survey.ledger.moves.route(step.pos, id);
@@ -192,7 +192,7 @@ impl Survey<'_> {
 }
 
 /// Whether these writes, out of `all` writes to a key, lead to its value.
-fn check_chain(chain: &[&Step], value: Value, all: &[Step]) -> Result<(), String> {
+fn check_chain(chain: &[&ValueChange], value: Value, all: &[ValueChange]) -> Result<(), String> {
     let writer =
         |value: Value| all.iter().rfind(|step| step.left == value && value != NO_VALUE).map(|step| step.pos);
     let first = chain.first().map_or(value, |step| step.found);
@@ -221,14 +221,15 @@ mod tests {
     #[test]
     fn only_the_writes_that_led_to_a_value_are_its_chain() {
         // The third write was lost, and the fourth found what the second had left.
-        let all = [(0, 1), (1, 2), (2, 3), (2, 4)].map(|(found, left)| Step {
+        let all = [(0, 1), (1, 2), (2, 3), (2, 4)].map(|(found, left)| ValueChange {
             pos: Pos { line: 0, at: left.into() },
             found: [found; 20],
             left: [left; 20],
         });
         for (value, right) in [(0, 0b0000), (1, 0b0001), (3, 0b0111), (4, 0b1011)] {
             for chosen in 0..16 {
-                let chain: Vec<&Step> = (0..4).filter(|n| chosen >> n & 1 == 1).map(|n| &all[n]).collect();
+                let chain: Vec<&ValueChange> =
+                    (0..4).filter(|n| chosen >> n & 1 == 1).map(|n| &all[n]).collect();
                 assert_eq!(
                     check_chain(&chain, [value; 20], &all).is_ok(),
                     chosen == right,

@@ -16,7 +16,7 @@ const NODES_SHOWN_MAX: usize = 12;
 /// The names that a world has.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
-    /// Nodes.
+    /// The names of the nodes, in the order of the setup.
     pub nodes: Vec<String>,
     /// Clients and terminals, by number.
     pub clients: Vec<(u32, String)>,

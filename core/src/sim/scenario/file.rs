@@ -3,7 +3,8 @@
 use super::error::{ScenarioError, nearest, shown};
 use super::head::{self, Building, Head};
 use super::{
-    Command, EVERY_US_MIN, STEPS_MAX, Scenario, Step, TIME_US_MAX, TimeCommand, VERSION, When, YEAR_US, parse,
+    Command, EVERY_US_MIN, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, VERSION, When,
+    YEAR_US, parse,
 };
 use crate::sim::fault::Action;
 use crate::sim::setup::NODES_MAX;
@@ -70,7 +71,7 @@ struct Reader<'a> {
     head_lines: usize,
     repeats: usize,
     versioned: bool,
-    steps: Vec<Step>,
+    steps: Vec<TimedCommand>,
     numbers: Vec<u32>,
 }
 
@@ -147,7 +148,7 @@ impl Scenario {
         if !self.steps.is_empty() {
             out.push('\n');
         }
-        for Step { when, what } in &self.steps {
+        for TimedCommand { when, what } in &self.steps {
             let when = Command::When(*when).to_string();
             let blank = if when.is_empty() { "" } else { " " };
             out.push_str(&format!("{when}{blank}{what}\n"));
@@ -250,10 +251,11 @@ impl Reader<'_> {
                     )));
                 }
                 if let Some(when) = first {
-                    self.steps.push(Step { when, what: Command::Time(TimeCommand::RunFor { us: 0 }) });
+                    self.steps
+                        .push(TimedCommand { when, what: Command::Time(TimeCommand::RunFor { us: 0 }) });
                     self.numbers.push(self.at as u32 + 1);
                 }
-                self.steps.push(Step { when, what });
+                self.steps.push(TimedCommand { when, what });
                 self.numbers.push(self.at as u32 + 1);
             }
         }

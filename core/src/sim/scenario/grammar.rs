@@ -121,23 +121,23 @@ pub enum Group {
     When,
     /// Redis commands and clients.
     Clients,
-    /// Processes.
+    /// Killing, pausing and starting processes.
     Process,
     /// The network.
     Network,
-    /// Disks.
+    /// Faults of disks, and what is done to files.
     Disk,
-    /// Clocks.
+    /// Clocks that jump or drift.
     Clock,
     /// Ending faults.
     Healing,
-    /// Workloads.
+    /// Starting and stopping simulated applications.
     Workload,
     /// Virtual time.
     Time,
-    /// Expectations.
+    /// The lines that begin with `expect`.
     Checks,
-    /// Help.
+    /// The line that explains the others.
     Help,
 }
 

@@ -67,7 +67,7 @@ pub enum LinkError {
     },
     /// The link was made by another version of the format.
     Version {
-        /// Which.
+        /// The version that the link names.
         version: u32,
     },
     /// The link is cut short or changed.

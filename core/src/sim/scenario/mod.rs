@@ -153,9 +153,9 @@ pub enum Command {
     Act(Action),
     /// A line is typed into somebody's terminal.
     Say {
-        /// Whose.
+        /// Who owns the terminal.
         whom: Whom,
-        /// What.
+        /// The line for redis-cli.
         line: String,
     },
     /// Something is expected.
@@ -187,13 +187,17 @@ impl From<Action> for Command {
 
 /// One timed line of a scenario.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Step {
-    /// When.
+pub struct TimedCommand {
+    /// The time in front of the line.
     #[serde(default)]
     pub when: When,
     /// What: an action, a line for a terminal, an expectation, or time that passes.
     pub what: Command,
 }
+
+// Its released name.
+#[doc(hidden)]
+pub use TimedCommand as Step;
 
 /// A whole run to be: what the world is made of, and what happens in it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -208,7 +212,7 @@ pub struct Scenario {
     pub setup: Setup,
     /// What happens.
     #[serde(default)]
-    pub steps: Vec<Step>,
+    pub steps: Vec<TimedCommand>,
 }
 
 impl Scenario {
@@ -229,16 +233,16 @@ impl Scenario {
                     .into(),
             );
         }
-        let record = |record: &crate::sim::ActionRecord| Step {
+        let record = |record: &crate::sim::ActionRecord| TimedCommand {
             when: When::Exact { us: record.at_us, after_events: record.after_events },
             what: Command::Act(record.action.clone()),
         };
-        let mut steps: Vec<Step> = world.actions().iter().map(record).collect();
+        let mut steps: Vec<TimedCommand> = world.actions().iter().map(record).collect();
         let end = TimeCommand::RunUntil { us: world.now_us(), event: Some(world.events()) };
         let hash = Condition::Hash { hash: world.hash() };
         let last =
             [Command::Time(end), Command::Expect(Expect { what: hash, within_us: None, for_us: None })];
-        steps.extend(last.map(|what| Step { when: When::Next, what }));
+        steps.extend(last.map(|what| TimedCommand { when: When::Next, what }));
         let engine = Some(engine_hash());
         let scenario = Scenario { title: String::new(), engine, setup: world.setup().clone(), steps };
         scenario.check()?;

@@ -5,7 +5,7 @@
 //! world too. Both can be driven in slices, of events and of time: how they are cut changes nothing.
 
 use super::expect::{ANSWER_WITHIN_US, Expect};
-use super::{Command, Console, Host, Scenario, Step, TIME_US_MAX, TimeCommand, When, Whom, YEAR_US};
+use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
 use crate::sim::fault::{Action, Target};
 use crate::sim::trace::TraceHash;
 use crate::sim::world::{Progress, World};
@@ -29,7 +29,7 @@ pub struct Remark {
     pub line: String,
     /// When, in virtual microseconds.
     pub at_us: u64,
-    /// What.
+    /// What was so instead, or why the line was refused.
     pub why: String,
 }
 
@@ -83,7 +83,7 @@ enum Stage {
 /// What happens in a scenario, on its way in a world that somebody else owns.
 #[derive(Clone)]
 pub struct Script {
-    steps: std::rc::Rc<[Step]>,
+    steps: std::rc::Rc<[TimedCommand]>,
     at: usize,
     stage: Stage,
     repeats: Vec<Repeat>,
@@ -126,7 +126,7 @@ impl Scenario {
     pub fn play_in<H: Host>(&self, make: impl FnOnce(World) -> H) -> Result<Player<H>, String> {
         self.check()?;
         let mut world = World::new(self.setup.clone())?;
-        let needs = |step: &Step| matches!(&step.what, Command::Expect(e) if e.what.needs_ledger());
+        let needs = |step: &TimedCommand| matches!(&step.what, Command::Expect(e) if e.what.needs_ledger());
         if self.steps.iter().any(needs) {
             world.keep_ledger(true);
         }
@@ -244,7 +244,7 @@ impl Script {
     }
 
     /// All its steps.
-    pub fn steps(&self) -> &[Step] {
+    pub fn steps(&self) -> &[TimedCommand] {
         &self.steps
     }
 
@@ -448,7 +448,7 @@ impl Script {
     }
 
     fn carry_out<H: Host>(&mut self, drive: &mut Drive<'_, H>) {
-        let Some(Step { what, .. }) = self.steps.get(self.at).cloned() else { return };
+        let Some(TimedCommand { what, .. }) = self.steps.get(self.at).cloned() else { return };
         let now = drive.host.world().now_us();
         match what {
             Command::Time(TimeCommand::RunFor { us }) => {

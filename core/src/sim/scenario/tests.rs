@@ -175,7 +175,7 @@ proptest! {
     }
 }
 
-fn any_step(rng: &mut Rng, rows: &[&'static Verb], names: &[String]) -> Step {
+fn any_step(rng: &mut Rng, rows: &[&'static Verb], names: &[String]) -> TimedCommand {
     let when = match rng.below(5) {
         0 => When::Next,
         1 => When::At { us: any_number(rng, TIME_US_MAX) },
@@ -193,7 +193,7 @@ fn any_step(rng: &mut Rng, rows: &[&'static Verb], names: &[String]) -> Step {
         let line = what.to_string();
         let nodes = parse(&line, 0, None, false).map(|(_, args)| args.nodes).unwrap_or_default();
         if nodes.iter().all(|(_, n)| names.contains(n)) && file::check_step(&when, &what).is_ok() {
-            return Step { when, what };
+            return TimedCommand { when, what };
         }
     }
 }
@@ -305,7 +305,7 @@ proptest! {
             if let Command::Say { line, .. } = &mut step.what {
                 *line = format!("SET k{i} 1");
             }
-            let lone = Scenario { steps: vec![Step { when: When::After { us: 10_000_000 }, what: step.what.clone() }, step], ..scenario.clone() };
+            let lone = Scenario { steps: vec![TimedCommand { when: When::After { us: 10_000_000 }, what: step.what.clone() }, step], ..scenario.clone() };
             let mut player = lone.play().unwrap();
             player.go_on(3_000);
             let mut world = player.into_host();
@@ -477,7 +477,7 @@ fn what_is_too_large_is_refused_on_both_sides() {
     let mut rng = Rng::new(1);
     let mut noisy = Scenario::new(Setup::six_nodes(1));
     noisy.steps = (0..2_000)
-        .map(|_| Step {
+        .map(|_| TimedCommand {
             when: When::Next,
             what: parse_line(&format!("cluster> SET {} 1", rng.hex(64))).unwrap(),
         })

@@ -16,9 +16,9 @@ pub enum Family {
     Process,
     /// Links and partitions.
     Network,
-    /// Disks.
+    /// Tools for disks and their files.
     Disk,
-    /// Clocks.
+    /// Tools that make a clock jump or drift.
     Clock,
     /// Several at once.
     Compound,
@@ -46,7 +46,7 @@ pub enum On {
 /// Which nodes a tool fits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fit {
-    /// All.
+    /// Every node, whatever its state.
     Any,
     /// Those whose process runs.
     Up,

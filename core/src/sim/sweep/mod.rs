@@ -51,7 +51,7 @@ const SEARCHES: usize = 3;
 pub struct Deed {
     /// When, in virtual microseconds.
     pub at_us: u64,
-    /// What.
+    /// What is done to the world.
     pub action: Action,
 }
 
@@ -100,7 +100,7 @@ pub enum Complaint {
 /// One of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// What.
+    /// The kind of check that failed.
     pub what: Complaint,
     /// When, in virtual microseconds.
     pub at_us: u64,

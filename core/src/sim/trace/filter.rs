@@ -32,7 +32,7 @@ pub enum TraceClass {
     Report,
     /// Asking for votes, giving and receiving them.
     Vote,
-    /// Epochs.
+    /// An epoch of a node has changed.
     Epoch,
     /// Slots change their owner.
     Slots,

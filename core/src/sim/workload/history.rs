@@ -76,7 +76,7 @@ pub enum Outcome {
 pub struct OpRecord {
     /// Who wanted it; a write's value begins with this.
     pub id: WriteId,
-    /// What.
+    /// The kind of operation.
     pub op: Op,
     /// Its key (or channel).
     pub key: Rc<str>,
@@ -101,7 +101,7 @@ pub struct OpRecord {
 pub struct PendingOp {
     /// Who wanted it.
     pub id: WriteId,
-    /// What.
+    /// The kind of operation.
     pub op: Op,
     /// Its key.
     pub key: Rc<str>,

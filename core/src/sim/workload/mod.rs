@@ -163,9 +163,9 @@ pub struct Mix {
     pub multi_keys: u32,
     /// MULTI, SET of two such keys, EXEC; read by GETs of both in one.
     pub transactions: u32,
-    /// PUBLISH.
+    /// PUBLISH of a message to one of the channels.
     pub publish: u32,
-    /// SPUBLISH.
+    /// SPUBLISH of a message to one of the shard channels.
     pub shard_publish: u32,
     /// SET NX PX, and if that took the lock, a script that releases it a few milliseconds later. None of these is a read.
     pub locks: u32,

@@ -8,7 +8,7 @@
 use std::path::Path;
 use std::time::Duration;
 use vitrine_browser_tests::browser::{Bench, Options, dist};
-use vitrine_browser_tests::line::Line;
+use vitrine_browser_tests::line::SlowLine;
 use vitrine_browser_tests::page::Page;
 use vitrine_core::sim::scenario::text_to_link;
 use xtask::site::Site;
@@ -40,7 +40,7 @@ pub async fn measure(rounds: usize) -> bool {
     for round in 1..=rounds {
         // Over plain http, browsers take gzip at the most from another machine.
         let site = Site { codings: &[("gzip", "gz")], ..Site::new(dist()) };
-        let line = Line { mbit_s: 20.0, round_trip: Duration::from_millis(40) };
+        let line = SlowLine { mbit_s: 20.0, round_trip: Duration::from_millis(40) };
         let bench = Bench::behind(line, site);
         let browser = bench
             .open_with(Options { settle: SETTLE, every_frame: true, welcome: true, ..Options::default() })
