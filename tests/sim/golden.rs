@@ -1,4 +1,4 @@
-//! One drill whose trace hash is written down here: forming, writing, a loss of power, a failover, a return, a partition and
+//! One drill whose trace hash names the engine in links: forming, writing, a loss of power, a failover, a return, a partition and
 //! its healing give the same run to the last byte natively and in a browser.
 //!
 //! The hash changes whenever what a node sends, writes or logs changes, and has to be written down anew then:
@@ -8,10 +8,8 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use crate::common::*;
+use vitrine_core::sim::scenario::engine_hash;
 use vitrine_core::sim::{Action, Fault, Link, Scope, Setup, Shape, Target, Unsynced, World};
-
-/// The hash of [`drill`] with seed 7.
-const GOLDEN: &str = include_str!("../corpus/sim_golden.txt");
 
 fn drill(seed: u64) -> World {
     let mut world = World::new(Setup::six_nodes(seed)).unwrap();
@@ -48,12 +46,12 @@ fn the_drill_is_the_same_everywhere() {
     let hash = format!("{:016x}", world.hash());
     #[cfg(not(target_arch = "wasm32"))]
     if std::env::var_os("VITRINE_BLESS").is_some() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/corpus/sim_golden.txt");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/core/src/sim/scenario/engine_hash.txt");
         return std::fs::write(path, hash + "\n").unwrap();
     }
     assert_eq!(
         hash,
-        GOLDEN.trim(),
+        format!("{:016x}", engine_hash()),
         "after {} events; VITRINE_BLESS=1 writes the new hash down",
         world.events()
     );

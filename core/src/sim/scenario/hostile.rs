@@ -156,7 +156,7 @@ fn link_of(version: u8, text: &[u8], sum: Option<u32>) -> String {
     bytes.extend([0; 4]);
     bytes.extend(sum.unwrap_or(hash.value() as u32).to_le_bytes());
     bytes.extend(miniz_oxide::deflate::compress_to_vec(text, 9));
-    link::encode(&bytes)
+    base64url::encode(&bytes)
 }
 
 #[test]
@@ -182,9 +182,9 @@ fn links_that_mean_harm_are_refused() {
     let mut rng = Rng::new(9);
     for _ in 0..2_000 {
         let noise: Vec<u8> = (0..rng.below(200)).map(|_| rng.next_u64() as u8).collect();
-        let _ = Scenario::from_link(&link::encode(&noise));
+        let _ = Scenario::from_link(&base64url::encode(&noise));
         let mut headed = vec![1u8];
         headed.extend(noise);
-        let _ = Scenario::from_link(&link::encode(&headed));
+        let _ = Scenario::from_link(&base64url::encode(&headed));
     }
 }

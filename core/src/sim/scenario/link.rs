@@ -3,12 +3,9 @@
 //! Unpadded base64url (RFC 4648) of: one byte for the version of the format, four for the engine, four for a checksum of the
 //! text, then the text (without its `engine` line) as a raw DEFLATE stream. The text is the value: there is no second
 //! form of a scenario that could differ from it.
-//!
-//! The engine is named by what it does: [`engine_hash`] is the hash of the golden run (tests/corpus/sim_golden.txt), a drill that forms a
-//! cluster, writes, loses power, fails over, is parted and healed. It changes when the engine behaves in another way, and not
-//! when a comment is mended. A link of another engine opens, with a warning: its run may differ. A scenario that
-//! was made of a run ends in `expect hash`, so a run that does differ is found out in any case.
 
+use super::base64url::{decode, encode};
+use super::engine::{OtherEngine, engine_hash, mark, other};
 use super::{Scenario, ScenarioError, VERSION};
 use crate::sim::trace::TraceHash;
 use miniz_oxide::deflate::compress_to_vec;
@@ -24,24 +21,6 @@ const LINK_TEXT_LEN_MAX: usize = 4 << 20;
 const HEADER_LEN: usize = 9;
 /// DEFLATE's highest level.
 const LEVEL: u8 = 9;
-
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-/// The hash of the golden run, as the test of it writes it down.
-const GOLDEN: &str = include_str!("../../../../tests/corpus/sim_golden.txt");
-
-/// What this engine does, as a number: engines with the same number run a scenario alike, as far as the golden run tells.
-pub fn engine_hash() -> u64 {
-    u64::from_str_radix(GOLDEN.trim(), 16).unwrap_or_default()
-}
-
-fn mark(hash: u64) -> u32 {
-    (hash >> 32) as u32 ^ hash as u32
-}
-
-fn other(made_with: u32) -> Option<OtherEngine> {
-    let here = mark(engine_hash());
-    (made_with != here).then_some(OtherEngine { made_with, here })
-}
 
 fn checksum(text: &str) -> u32 {
     let mut hash = TraceHash::new(u64::from(VERSION));
@@ -106,25 +85,6 @@ impl fmt::Display for LinkError {
 }
 
 impl std::error::Error for LinkError {}
-
-/// A scenario was made with an engine that behaves in another way: the run may differ.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct OtherEngine {
-    /// The mark of the engine that it was made with.
-    pub made_with: u32,
-    /// The mark of this engine.
-    pub here: u32,
-}
-
-impl fmt::Display for OtherEngine {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "this scenario was made with another version of the engine ({:08x}, here {:08x}): it may run differently",
-            self.made_with, self.here
-        )
-    }
-}
 
 /// A scenario that came by a link.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -212,40 +172,4 @@ fn unpack(link: &str) -> Result<(String, u32), LinkError> {
     })?;
     let text = String::from_utf8(text).map_err(|_| LinkError::Damaged)?;
     if checksum(&text) != sum { Err(LinkError::Damaged) } else { Ok((text, made_with)) }
-}
-
-pub(crate) fn encode(bytes: &[u8]) -> String {
-    let mut out = String::with_capacity(bytes.len().div_ceil(3) * 4);
-    for chunk in bytes.chunks(3) {
-        let byte = |i: usize| u32::from(chunk.get(i).copied().unwrap_or(0));
-        let group = byte(0) << 16 | byte(1) << 8 | byte(2);
-        for i in 0..=chunk.len() {
-            out.push(char::from(ALPHABET[(group >> (18 - 6 * i)) as usize & 63]));
-        }
-    }
-    out
-}
-
-fn decode(text: &str) -> Result<Vec<u8>, LinkError> {
-    let mut out = Vec::with_capacity(text.len() / 4 * 3 + 2);
-    let (mut group, mut bits) = (0u32, 0u32);
-    for (at, b) in text.bytes().enumerate() {
-        let digit = match b {
-            b'A'..=b'Z' => b - b'A',
-            b'a'..=b'z' => b - b'a' + 26,
-            b'0'..=b'9' => b - b'0' + 52,
-            b'-' => 62,
-            b'_' => 63,
-            _ => return Err(LinkError::Character { at }),
-        };
-        group = group << 6 | u32::from(digit);
-        bits += 6;
-        if bits >= 8 {
-            bits -= 8;
-            out.push((group >> bits) as u8);
-            group &= (1 << bits) - 1;
-        }
-    }
-    // What is left over is less than a byte, and all zeros.
-    if bits >= 6 || group != 0 { Err(LinkError::Damaged) } else { Ok(out) }
 }

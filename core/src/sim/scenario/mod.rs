@@ -11,8 +11,10 @@
 //! time, and what does not fit is refused with its line and column.
 
 pub(crate) mod args;
+mod base64url;
 mod complete;
 mod console;
+mod engine;
 mod error;
 mod expect;
 mod file;
@@ -36,13 +38,14 @@ mod tests;
 
 pub use complete::{Candidate, Completion, Names, complete, help};
 pub use console::{Answer, Console, Done, Host, expand};
+pub use engine::{OtherEngine, engine_hash};
 pub use error::ScenarioError;
 pub use expect::{ANSWER_WITHIN_US, Compare, Condition, Expect, KeyState, ProcessState};
 pub use file::{HEAD_LINES_MAX, LINES_MAX, REPEATS_MAX, TEXT_LEN_MAX, TITLE_LEN_MAX};
 pub use grammar::{Group, Kind, Part, Verb, show_name};
 pub use head::{CONF_LEN_MAX, Head};
 pub use lex::comment;
-pub use link::{LINK_LEN_MAX, LinkError, Opened, OtherEngine, engine_hash, text_from_link, text_to_link};
+pub use link::{LINK_LEN_MAX, LinkError, Opened, text_from_link, text_to_link};
 pub use play::{Outcome, Player, Remark, Script};
 
 use crate::sim::fault::Action;
