@@ -247,9 +247,9 @@ fn the_sweep_finds_a_second_vote_where_links_are_slow() {
     first_seed(40, Bug::VotesTwice, Complaint::Rule(Rule::Votes), &[slow]); // 10
 }
 
-/// In what is drawn alone, two of the first 700 seeds show it, the first of them 466.
+/// In what is drawn alone, only one of some hundred seeds shows it. If a change of the engine takes it from this one, `first_seed` finds the next.
 #[test]
-#[ignore = "takes minutes"]
 fn the_sweep_finds_a_second_vote() {
-    first_seed(700, Bug::VotesTwice, Complaint::Rule(Rule::Votes), &[]);
+    assert!(swept(197, Some(Bug::VotesTwice), &[]).contains(&Complaint::Rule(Rule::Votes)));
+    assert_eq!(swept(197, None, &[]), []);
 }
