@@ -57,7 +57,7 @@ pub static TERMS: [(&str, &str); 45] = [
     ("lost", "Acknowledged, but no node can serve it any more."),
     ("p99", "99 % of the operations were faster than this."),
     ("p50", "Half of the operations were faster than this."),
-    ("ops/s", "Acknowledged operations per second of virtual time, averaged over the last ten seconds."),
+    ("ops/s", "Acknowledged operations per second of virtual time."),
     ("seeds", "The nodes that a client knows at first. It learns about the others from them."),
     ("seed", "The start of the random numbers: the same seed and the same actions give the same run."),
     (

@@ -8,6 +8,7 @@ use crate::worker::engine::Engine;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use vitrine_core::sim::ledger::{Entry, Holds, Risk, Status, Summary};
+use vitrine_core::sim::workload::stats::Measured;
 use vitrine_core::sim::world::World;
 
 /// How many ticks the ribbon has.
@@ -63,13 +64,15 @@ pub struct Counts {
     pub each: u64,
     /// The ribbon, oldest first.
     pub ribbon: Vec<Class>,
-    /// What all workloads together do now; none without a workload.
+    /// What all workloads together did in the last whole second, as the clients' cards count; none without a workload.
+    pub last_second: Option<Load>,
+    /// The same over the last ten seconds, for `vitrine.ledger()`.
     pub load: Option<Load>,
     /// Their last acknowledged operations a second, oldest first, and the last 99th percentiles of their latency in microseconds.
     pub recent: (Vec<f64>, Vec<f64>),
 }
 
-/// What all workloads do together, over the last ten seconds.
+/// What all workloads do together.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Load {
     /// Acknowledged operations a second.
@@ -174,10 +177,10 @@ impl Question for Ledger {
         let none = || "The engine keeps no ledger of this run.".to_owned();
         let counts = world.ledger_counts().ok_or_else(none)?;
         let ribbon = world.ledger_ribbon(TICKS, WINDOW_US).ok_or_else(none)?;
-        let load = (!world.workloads().is_empty()).then(|| {
-            let now = world.workload_totals().window;
-            Load { per_second: now.per_second, p99_us: now.latency.p99_us }
-        });
+        let has_workload = !world.workloads().is_empty();
+        let load = |of: Measured| {
+            has_workload.then_some(Load { per_second: of.per_second, p99_us: of.latency.p99_us })
+        };
         Ok(Counts {
             warning: warning(world, &counts),
             pending: counts.pending,
@@ -186,7 +189,8 @@ impl Question for Ledger {
             lost: counts.lost,
             each: ribbon.each,
             ribbon: ribbon.ticks.into_iter().map(Class::of).collect(),
-            load,
+            last_second: load(world.workload_second((world.now_us() / 1_000_000).saturating_sub(1))),
+            load: load(world.workload_totals().window),
             recent: engine.samples().sparks(),
         })
     }
@@ -251,4 +255,29 @@ fn held(entry: &Entry) -> Vec<Held> {
         }
     };
     nodes.into_iter().map(held).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::panels::stage::question::Around;
+    use crate::panels::tests::{formed, told};
+    use crate::protocol::ToWorker;
+
+    #[test]
+    fn the_bar_shows_the_sum_of_the_rates_on_the_cards() {
+        let mut engine = formed();
+        for line in ["workload few clients 2 rate 20", "workload many clients 5 rate 300"] {
+            engine.handle(ToWorker::Line { id: 1, line: line.into() });
+            engine.handle(ToWorker::RunUntil { id: 0, until_us: 2_500_000, relative: true });
+            while engine.advance(&|| 0.0, 1.0) {}
+        }
+        // The rate drops, so that an average over more seconds would differ.
+        engine.handle(ToWorker::Line { id: 1, line: "workload many stop".into() });
+        engine.handle(ToWorker::RunUntil { id: 0, until_us: 2_500_000, relative: true });
+        while engine.advance(&|| 0.0, 1.0) {}
+        let cards: u64 = told(&mut engine, Around).unwrap().clients.iter().map(|card| card.per_second).sum();
+        assert!(cards > 0);
+        assert_eq!(told(&mut engine, Ledger).unwrap().last_second.unwrap().per_second, cards as f64);
+    }
 }

@@ -78,7 +78,7 @@ pub fn Ledger(props: &Props) -> Html {
     let alarm = (counts.lost > 0).then_some("al");
     let gauge = |title: &'static str, value: String, line: &[f64]| {
         html! {
-            <button class="gauge" title="Open the charts" onclick={open.reform(|_| Some(Tab::Charts))}>
+            <button class="gauge" title="In the last whole second. Opens the charts" onclick={open.reform(|_| Some(Tab::Charts))}>
                 <span><small>{ title }</small>{ " " }<b>{ value }</b></span>{ spark(line) }</button>
         }
     };
@@ -96,7 +96,7 @@ pub fn Ledger(props: &Props) -> Html {
                     <button class="btn btn--sm" id="compare-losses" title="Repeat the run with another setting, and see whether the writes survive"
                         onclick={act.reform(|_: MouseEvent| Act::Compare(true))}>{ icon("i-fork") }<span>{ "Compare" }</span></button>
                 }
-                { match counts.load {
+                { match counts.last_second {
                     Some(load) => html! { <>
                         { gauge("ops/s", words::thousands(load.per_second.round() as u64), &counts.recent.0) }
                         { gauge("p99", words::latency(load.p99_us), &counts.recent.1) }</> },

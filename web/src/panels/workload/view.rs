@@ -139,7 +139,7 @@ fn table(workloads: &[Workload], edit: &Callback<Form>, act: &Callback<Act>) -> 
         ["Workload", "State", "ops/s", "p50", "p99", "p99.9", "Acknowledged", "Errors", "Retries", "Line"];
     html! {
         <table class="table" id="workloads">
-            <caption class="sr">{ "Workloads: rates and latencies over the last ten seconds" }</caption>
+            <caption>{ "Workloads: rates and latencies over the last ten seconds" }</caption>
             <thead><tr>{ for HEAD.iter().map(|name| html! { <th scope="col">{ *name }</th> }) }<th scope="col"><span class="sr">{ "Edit, stop" }</span></th></tr></thead>
             <tbody>{ for workloads.iter().map(|workload| row(workload, edit, act)) }</tbody>
         </table>
