@@ -24,6 +24,14 @@ pub struct Stop {
     pub addr: String,
     /// The slot for which it sent the client elsewhere.
     pub slot: Option<u16>,
+    /// Whether the terminal gave up on it: no connection, or no answer.
+    pub silent: bool,
+}
+
+impl Stop {
+    fn at(addr: &str) -> Stop {
+        Stop { addr: addr.to_owned(), slot: None, silent: false }
+    }
 }
 
 /// How a command ended.
@@ -45,14 +53,16 @@ pub fn follow(route: &mut Option<Route>, entries: &[TermEntry]) {
             TermKind::Redirect => {
                 if let (Some(route), Some((slot, addr))) = (route.as_mut(), redirection(&entry.text)) {
                     if let Some(last) = route.stops.last_mut() {
-                        last.slot = Some(slot);
+                        (last.slot, last.silent) = (slot, slot.is_none());
                     }
-                    route.stops.push(Stop { addr: addr.to_owned(), slot: None });
+                    route.stops.push(Stop::at(addr));
                 }
             }
+            // redis-cli refused the line itself, and sent nothing.
+            TermKind::Error if entry.from.is_none() && entry.text.starts_with("Invalid ") => *route = None,
             TermKind::Reply | TermKind::Error => {
                 let Some(route) = route.as_mut() else { continue };
-                // A terminal that could not reach its node has asked another: only who answered is certain.
+                // A node can have got another address since the prompt: only who answered is certain.
                 if let (Some(last), Some(from)) = (route.stops.last_mut(), &entry.from) {
                     last.addr.clone_from(from);
                 }
@@ -61,6 +71,9 @@ pub fn follow(route: &mut Option<Route>, entries: &[TermEntry]) {
                     (_, Some(_)) => End::Refused,
                     (_, None) => End::Lost,
                 });
+                if let Some(last) = route.stops.last_mut() {
+                    last.silent = route.end == Some(End::Lost);
+                }
             }
             // The terminal's own words, before a node said any: it answered by itself, as `help` does, and nothing went anywhere. A
             // subscription announces itself so too, and its replies follow.
@@ -93,16 +106,16 @@ fn begin(prompt: &str, line: &str) -> Option<Route> {
             None => words.push_str(word),
         }
     }
-    let stops = vec![Stop { addr: addr.to_owned(), slot: None }];
+    let stops = vec![Stop::at(addr)];
     (!words.is_empty()).then_some(Route { words, stops, end: None })
 }
 
-/// `-> Redirected to slot [5798] located at 10.0.0.2:7002`
-fn redirection(text: &str) -> Option<(u16, &str)> {
-    let (_, rest) = text.split_once("slot [")?;
-    let (slot, rest) = rest.split_once(']')?;
-    let addr = rest.rsplit(' ').next()?;
-    Some((slot.parse().ok()?, addr))
+/// The slot and the next address in `-> Redirected to slot [5798] located at 10.0.0.2:7002`. There is no slot in
+/// `-> Error: Connection reset by peer. Asking 10.0.0.2:7002`.
+fn redirection(text: &str) -> Option<(Option<u16>, &str)> {
+    let (why, addr) = text.rsplit_once(' ')?;
+    let slot = why.split_once("slot [").and_then(|(_, rest)| rest.split_once(']')?.0.parse().ok());
+    Some((slot, addr))
 }
 
 #[cfg(test)]
@@ -130,7 +143,7 @@ mod tests {
             ],
         );
         let route = route.unwrap();
-        let stop = |addr: &str, slot| Stop { addr: addr.into(), slot };
+        let stop = |addr: &str, slot| Stop { slot, ..Stop::at(addr) };
         assert_eq!(route.stops, [stop("10.0.0.1:7001", Some(5798)), stop("10.0.0.2:7002", None)]);
         assert_eq!(route.end, Some(End::Replied));
     }
@@ -174,6 +187,38 @@ mod tests {
         follow(&mut route, &[typed("10.0.0.1:7001>", "  ")]);
         assert_eq!(route, None);
         follow(&mut route, &[entry(TermKind::Reply, "OK", None)]);
+        assert_eq!(route, None);
+    }
+
+    #[test]
+    fn a_node_that_reset_the_connection_is_not_the_one_that_redirected() {
+        let mut route = None;
+        follow(
+            &mut route,
+            &[
+                typed("10.0.0.1:7001>", "GET a"),
+                entry(TermKind::Redirect, "-> Error: Connection reset by peer. Asking 10.0.0.2:7002", None),
+                entry(TermKind::Redirect, "-> Redirected to slot [15495] located at 10.0.0.3:7003", None),
+                entry(TermKind::Reply, "(nil)", Some("10.0.0.3:7003")),
+            ],
+        );
+        assert_eq!(
+            route.unwrap().stops,
+            [
+                Stop { silent: true, ..Stop::at("10.0.0.1:7001") },
+                Stop { slot: Some(15495), ..Stop::at("10.0.0.2:7002") },
+                Stop::at("10.0.0.3:7003")
+            ]
+        );
+    }
+
+    #[test]
+    fn a_line_with_an_open_quote_went_nowhere() {
+        let mut route = None;
+        follow(
+            &mut route,
+            &[typed("10.0.0.1:7001>", "GET 'a"), entry(TermKind::Error, "Invalid argument(s)", None)],
+        );
         assert_eq!(route, None);
     }
 }

@@ -1,6 +1,6 @@
 //! The terminal on the stage: a card, and the way of its last command to the node that answered it.
 
-use crate::panels::stage::command_route::{End, Route};
+use crate::panels::stage::command_route::{End, Route, Stop};
 use crate::panels::stage::way::Way;
 use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Layout, Point, Size};
@@ -16,10 +16,9 @@ pub fn view(c: &Cluster, l: &Layout, route: &Route) -> Html {
         return Html::default();
     }
     let at = |addr: &str| c.nodes.iter().position(|n| n.addr == addr).filter(|&i| i < l.seats.len());
-    let stops: Vec<(usize, Option<u16>)> =
-        route.stops.iter().filter_map(|s| Some((at(&s.addr)?, s.slot))).collect();
+    let stops: Vec<(usize, &Stop)> = route.stops.iter().filter_map(|s| Some((at(&s.addr)?, s))).collect();
     let (left, low) = (l.centre.x - CARD.0 / 2.0, CARD_Y + CARD.1);
-    let legs = stops.iter().enumerate().map(|(n, &(node, slot))| {
+    let legs = stops.iter().map(|&(node, stop)| {
         let seat = &l.seats[node];
         let side = seat.at.x - l.centre.x;
         let (out, back) = match side {
@@ -28,14 +27,10 @@ pub fn view(c: &Cluster, l: &Layout, route: &Route) -> Html {
             _ => (-20.0, 8.0),
         };
         let card = |dx: f64| Point { x: l.centre.x + dx, y: low };
-        let last = n + 1 == stops.len();
-        let class = match route.end {
-            Some(End::Lost) if last => "leg leg--lost",
-            _ => "leg",
-        };
+        let class = if stop.silent { "leg leg--lost" } else { "leg" };
         let node = (seat.at, seat.r + 13.0);
         let there = Way::new(l, (card(out), 0.0), node, 0.0);
-        let again = slot.map(|slot| {
+        let again = stop.slot.map(|slot| {
             let aside = if side.abs() > 40.0 { side.signum() * 24.0 } else { 0.0 };
             (slot, Way::new(l, node, (card(back), 4.0), aside))
         });
@@ -47,7 +42,7 @@ pub fn view(c: &Cluster, l: &Layout, route: &Route) -> Html {
             }
         </> }
     });
-    let fate = match (route.end, stops.len()) {
+    let fate = match (route.end, route.stops.len()) {
         (None, _) => ("t t--dim", "waits".to_owned()),
         (Some(End::Refused), _) => ("t t--alert", "error".to_owned()),
         (Some(End::Lost), _) => ("t t--alert", "no answer".to_owned()),
@@ -71,13 +66,13 @@ pub fn view(c: &Cluster, l: &Layout, route: &Route) -> Html {
     }
 }
 
-/// With what a node sent the client elsewhere, beside the way back and towards the middle.
+/// The slot for which a node sent the client elsewhere, beside the way back. redis-cli does not say whether that was MOVED or ASK.
 fn moved_label(slot: u16, way: &Way, side: f64) -> Html {
     // From the sides it stands above the ring's first border.
     let at = way.at(if side.abs() > 40.0 { 0.82 } else { 0.62 });
     let (dx, anchor) = if side < -40.0 { (9.0, "start") } else { (-9.0, "end") };
     html! {
         <text class="t lbl" x={format!("{:.1}", at.x + dx)} y={format!("{:.1}", at.y + 4.0)} text-anchor={anchor}>
-            { format!("MOVED {slot}") }</text>
+            { format!("slot {slot}") }</text>
     }
 }
