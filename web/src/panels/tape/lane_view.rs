@@ -95,22 +95,58 @@ pub fn mark_key(mark: &Mark) -> String {
 /// The marks within a part of the run, in a window that begins somewhere and has a length.
 pub fn marks(marks: &[Mark], (begin, until): (f64, f64), (from, span): (f64, f64)) -> Html {
     let (begin, until) = (begin.max(from), until.min(from + span));
-    // Marks that would hide one another stand side by side, as long as that is about where they belong.
-    let wide = flag_percent() * 0.15;
-    let mut free = 0.0;
+    let percent = |us: f64| (us - from) / span * 100.0;
+    let shown: Vec<&Mark> = marks.iter().filter(|m| (begin..=until).contains(&(m.at_us as f64))).collect();
+    // Votes are small, and stay at their instant.
+    let large: Vec<f64> =
+        shown.iter().filter(|m| m.mark != TapeMark::Vote).map(|m| percent(m.at_us as f64)).collect();
+    let mut places =
+        side_by_side(&large, flag_percent() * 0.15, (percent(begin), percent(until))).into_iter();
     html! {
-        { for marks.iter().filter(|m| (m.at_us as f64) >= begin && (m.at_us as f64) <= until).map(|m| {
-            let mut x = (m.at_us as f64 - from) / span * 100.0;
+        { for shown.into_iter().map(|m| {
             let vote = m.mark == TapeMark::Vote;
-            if !vote {
-                x = x.max(free).min(x + wide * SIDE_BY_SIDE_MAX);
-                free = x + wide;
-            }
+            let moved = if vote { None } else { places.next() };
+            let x = moved.unwrap_or(percent(m.at_us as f64));
             let (icon, alarm) = symbol(m.mark);
             let title = format!("{} {}", words::clock_short(m.at_us), m.text);
             html! { <svg class={classes!("ev", alarm.then_some("ev--a"), vote.then_some("ev--vote"))} x={format!("{x:.3}%")} y="50%" overflow="visible" data-ev={mark_key(m)}>
                 <title>{ title }</title><rect class="ev__bg" x="-7" y="-7" width="14" height="14" rx="2" />
                 <use href={format!("#{icon}")} x="-5.5" y="-5.5" width="11" height="11" /></svg> }
         }) }
+    }
+}
+
+/// Moves marks apart that would hide one another, as long as they stay about where they belong. None leaves the part between `left`
+/// and `right`: what has happened never stands after the head, and what is to come never before it.
+fn side_by_side(exact: &[f64], wide: f64, (left, right): (f64, f64)) -> Vec<f64> {
+    let reach = wide * SIDE_BY_SIDE_MAX;
+    let mut places = exact.to_vec();
+    let mut free = left;
+    for x in &mut places {
+        *x = x.max(free).min(*x + reach);
+        free = *x + wide;
+    }
+    let mut free = right;
+    for (x, exact) in places.iter_mut().zip(exact).rev() {
+        if *x <= free {
+            break;
+        }
+        *x = free.max(exact - reach).max(left).min(*x);
+        free = *x - wide;
+    }
+    places
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn marks_make_room_for_each_other_on_their_side_of_the_head() {
+        let election = [10.0, 49.5, 50.0];
+        assert_eq!(side_by_side(&election, 2.0, (0.0, 100.0)), [10.0, 49.5, 51.5]);
+        assert_eq!(side_by_side(&election, 2.0, (0.0, 50.0)), [10.0, 48.0, 50.0]);
+        assert_eq!(side_by_side(&[50.0; 3], 2.0, (50.0, 51.0)), [50.0, 50.0, 51.0]);
+        assert_eq!(side_by_side(&[50.0; 7], 2.0, (0.0, 50.0)), [40.0, 40.0, 42.0, 44.0, 46.0, 48.0, 50.0]);
     }
 }
