@@ -4,6 +4,7 @@
 
 use crate::panels::charts::samples::Samples;
 use crate::panels::tape::lanes::Lanes;
+use crate::panels::why::answer::{Subject, takeover};
 use crate::panels::why::manual::ManualFailovers;
 use crate::protocol::model::{Cluster, NodeIndex, TapeItem};
 use crate::worker::cluster_snapshot::{Gatherer, walls};
@@ -116,6 +117,10 @@ impl Recorder for Memory {
         let mut new = Vec::new();
         for change in world.tape_after(self.lanes.after()) {
             self.follow(world, change, &mut new);
+        }
+        for &index in logged {
+            let stands = || takeover::kind(Subject { world, index }).is_some();
+            self.lanes.check_candidate(index as usize, stands, world.now_us(), &mut new);
         }
         let due_us = self.failovers.look(world, logged, &mut new);
         for item in new {

@@ -118,6 +118,20 @@ impl Lanes {
         self.show(node, at_us, out);
     }
 
+    /// Ends a node's candidacy unless it still `stands`. No event says that a replica has given up, or that its master is back.
+    pub fn check_candidate(
+        &mut self,
+        node: usize,
+        stands: impl FnOnce() -> bool,
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        if self.facts[node].candidate && !stands() {
+            self.facts[node].candidate = false;
+            self.show(node, at_us, out);
+        }
+    }
+
     fn show(&mut self, i: usize, at_us: u64, out: &mut Vec<TapeItem>) {
         let Some(f) = self.facts.get_mut(i) else { return };
         let state = f.state();
@@ -178,8 +192,11 @@ impl Lanes {
             Life::Killed | Life::PowerLost | Life::Exited { .. } | Life::Refused { .. } => {
                 (f.down, f.paused, f.loading, f.candidate) = (true, false, false, false);
                 // A process that is gone thinks nothing.
-                for other in &mut self.facts {
-                    other.set_opinion(i, Opinion::Ok);
+                for other in 0..self.facts.len() {
+                    if self.facts[other].opinions.contains_key(&i) {
+                        self.facts[other].set_opinion(i, Opinion::Ok);
+                        self.show(other, at_us, out);
+                    }
                 }
             }
         }

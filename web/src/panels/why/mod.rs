@@ -1,6 +1,6 @@
 //! "Why?": the answer in a sentence, and the events that led there.
 
-mod answer;
+pub mod answer;
 pub mod manual;
 pub mod question;
 #[cfg(test)]

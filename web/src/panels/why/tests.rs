@@ -3,7 +3,7 @@
 use super::question::{Because, Fact, Why};
 use crate::panels::stage::headline::remark;
 use crate::panels::tests::told;
-use crate::protocol::model::{TapeItem, TapeMark};
+use crate::protocol::model::{LaneState, TapeItem, TapeMark};
 use crate::protocol::{FromWorker, ToWorker};
 use crate::worker::engine::Engine;
 use crate::worker::memory::Memory;
@@ -47,6 +47,16 @@ impl Run {
 
     fn remark(&self) -> String {
         remark(&Memory::cluster(self.0.world())).unwrap_or_default()
+    }
+
+    /// How the tape draws a node now.
+    fn lane(&self, name: &str) -> LaneState {
+        let index = self.0.world().node_index(name).unwrap();
+        let state = |item: &TapeItem| match *item {
+            TapeItem::Lane { node, state, .. } if u32::from(node) == index => Some(state),
+            _ => None,
+        };
+        Memory::of(self.0.world()).tape_after(0).filter_map(state).last().unwrap()
     }
 
     fn marks(&self) -> Vec<(Option<u16>, u64, TapeMark, String)> {
@@ -226,4 +236,23 @@ fn other_manual_failovers_that_wait_or_fail_are_explained() {
     has(&run.pass(6000).remark(), &["A1's failover was given up", "ignores the request"]);
     run.line("B1> SET c 1").line("kill B2").line("start B2").pass(3000).line("B2> CLUSTER FAILOVER");
     has(&run.pass(4000).remark(), &["B2's failover took", "`repl-diskless-sync-delay 5`"]);
+}
+
+#[test]
+fn an_election_that_is_given_up_ends_on_the_tape() {
+    let mut run = Run::of(SIX);
+    run.line("pause B1").line("pause C1").line("A2> CLUSTER FAILOVER FORCE");
+    assert_eq!(run.pass(2000).lane("A2"), LaneState::Election);
+    assert_eq!(run.pass(4000).lane("A2"), LaneState::Replica);
+}
+
+#[test]
+fn the_tape_shows_no_suspicion_that_nobody_has() {
+    let mut run = Run::of(SIX);
+    assert_eq!(run.line("crash A2").pass(12_000).lane("A2"), LaneState::Fail);
+    for node in ["A1", "B1", "C1", "B2", "C2"] {
+        run.line(&format!("crash {node}"));
+    }
+    run.pass(100).says(Fact::Failing, "A2", &["Nobody suspects A2"]);
+    assert_eq!(run.lane("A2"), LaneState::Down);
 }
