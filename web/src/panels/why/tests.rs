@@ -256,3 +256,11 @@ fn the_tape_shows_no_suspicion_that_nobody_has() {
     run.pass(100).says(Fact::Failing, "A2", &["Nobody suspects A2"]);
     assert_eq!(run.lane("A2"), LaneState::Down);
 }
+
+#[test]
+fn a_node_that_answers_reads_is_not_said_to_refuse_every_key() {
+    let mut run = Run::of(SIX);
+    run.line("B1> CONFIG SET cluster-allow-reads-when-down yes").pass(10);
+    run.line("crash A1").line("crash C1").pass(12_000);
+    run.says(Fact::State, "B1", &["refuses every write", "still answers reads"]);
+}

@@ -21,6 +21,7 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
         silent.iter().filter_map(|peer| it.with_id(peer.name.as_str())).min_by_key(|other| other.index);
     let cause = first_silent.map_or_else(String::new, |other| it.silence_of(other));
     let needs_all = node.config().cluster_require_full_coverage;
+    let serves_reads = node.config().cluster_allow_reads_when_down;
     let rule = match uncovered(cluster) {
         _ if all == 0 => {
             return format!(
@@ -46,8 +47,9 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
         }
         _ if reached * 2 <= all => format!(
             "{it} gets no answer from {}{cause}, which leaves {reached} of {all} masters, and a node \
-             refuses every key until it reaches a majority.",
-            it.names_of(&silent)
+             refuses every {} until it reaches a majority.",
+            it.names_of(&silent),
+            if serves_reads { "write" } else { "key" }
         ),
         Some(slots) if needs_all => format!(
             "{slots} no master{cause}, and `cluster-require-full-coverage yes` makes every node refuse \
@@ -62,7 +64,12 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
              whether it was replaced."
         ),
     };
-    format!("{rule} {}", end(it, &silent, reached * 2 > all))
+    let reads = if serves_reads {
+        " With `cluster-allow-reads-when-down yes` this node still answers reads."
+    } else {
+        ""
+    };
+    format!("{rule}{reads} {}", end(it, &silent, reached * 2 > all))
 }
 
 fn is_ok(node: &Node) -> bool {
