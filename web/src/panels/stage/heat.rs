@@ -7,7 +7,7 @@ use super::heat_marks::{cross, marks, outline, square};
 use super::heat_scale::Scale;
 use super::{press, zoom};
 use crate::panels::faults::menu;
-use crate::panels::stage::heat_layout::{Cell, FIELD, LEVEL_MAX, Metric, Way, bars, cells, label, neighbour};
+use crate::panels::stage::heat_layout::{Cell, FIELD, Metric, Way, bars, cells, label, neighbour};
 use crate::panels::stage::viewport::View;
 use crate::protocol::model::{Cluster, DENSITY_PARTS, NodeIndex, Process};
 use crate::shared::snapshot::Shared;
@@ -200,7 +200,10 @@ fn slots(c: &Cluster, act: &Callback<Act>) -> Html {
 
 /// The scale, and what the marks mean.
 fn key_to_it(scale: &Scale) -> Html {
-    let (low, high) = scale.ends();
+    let shade = |(i, (level, values)): (usize, (u8, String))| {
+        html! { <g class="hshade" transform={format!("translate({} 482)", FIELD.0 + i as f64 * 47.0)}>
+        <rect class={format!("hm l{level}")} width="46" height="16" /><text class={format!("on{level}")} x="23" y="12">{ values }</text></g> }
+    };
     let sample = Cell { x: 0.0, y: 0.0, w: 22.0, h: 16.0, wide: true };
     let mark = |x: u32, class: &'static str, d: String, name: &'static str| {
         html! { <g transform={format!("translate({x} 482)")}><rect class="hm l1" width="22" height="16" />
@@ -208,10 +211,7 @@ fn key_to_it(scale: &Scale) -> Html {
     };
     html! {
         <g aria-hidden="true">
-            <text class="t" x="164" y="494" text-anchor="end">{ low }</text>
-            { for (1..=LEVEL_MAX).map(|l| html! {
-                <rect class={format!("hm l{l}")} x={(150 + u32::from(l) * 22).to_string()} y="484" width="20" height="12" /> }) }
-            <text class="t" x="312" y="494">{ high }</text>
+            { for scale.shades().into_iter().enumerate().map(shade) }
             { mark(408, "hx", cross(&sample), "FAIL") }{ mark(486, "hp", outline(&sample, -0.75), "PFAIL") }
             { mark(572, "he", square(&sample), "election") }{ mark(678, "hi", outline(&sample, 2.5), "isolated") }
             <text class="t t--side heat__s" x="778" y="518" text-anchor="end">{ format!("Strongest shade: {}.", scale.meaning) }</text>

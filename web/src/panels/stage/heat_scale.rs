@@ -2,7 +2,6 @@
 //! are alike and well, the map is calm.
 
 use super::heat_layout::{LEVEL_MAX, Metric};
-use crate::shared::words;
 
 /// Replies that take so long are slow for Redis, in microseconds: the default of `slowlog-log-slower-than`.
 const SLOW_US: f64 = 10_000.0;
@@ -52,14 +51,40 @@ impl Scale {
         1 + (share.clamp(0.0, 1.0) * f64::from(LEVEL_MAX - 1)).ceil() as u8
     }
 
-    /// What is written at the faint and at the strong end.
-    pub fn ends(&self) -> (String, String) {
-        let strong = match self.metric {
-            Metric::Written | Metric::Behind => words::bytes(self.strong as u64),
-            metric => metric.number(self.strong),
-        };
-        (words::thousands(self.faint as u64), strong)
+    /// Each shade that a value can have, with the values that it stands for.
+    pub fn shades(&self) -> Vec<(u8, String)> {
+        if self.metric == Metric::Epoch {
+            let shade = |epoch: u64| {
+                let or_less = if epoch > 0 && epoch == self.strong as u64 { "≤" } else { "" };
+                (self.level(epoch as f64), format!("{or_less}{epoch}"))
+            };
+            return (self.strong as u64..=self.faint as u64).rev().map(shade).collect();
+        }
+        let mut tops: Vec<(u8, u64)> = (1..=LEVEL_MAX).map(|level| (level, self.top(level))).collect();
+        tops.dedup_by_key(|(_, top)| *top);
+        let units: &[&str] =
+            if self.metric == Metric::Slow { &["µs", "ms", "s"] } else { &["", "k", "M", "G"] };
+        let text = |top| if top == 0 { "0".to_owned() } else { format!("≤{}", short(top, units)) };
+        tops.into_iter().map(|(level, top)| (level, text(top))).collect()
     }
+
+    /// The greatest whole value that has no stronger shade than this. It is searched for, so that the legend cannot differ from the cells.
+    fn top(&self, level: u8) -> u64 {
+        let (mut low, mut high) = (0, self.strong as u64);
+        while low < high {
+            let middle = high - (high - low) / 2;
+            if self.level(middle as f64) <= level { low = middle } else { high = middle - 1 }
+        }
+        low
+    }
+}
+
+/// A number rounded up to three characters and one of `units`, of which each is a thousand times the one before.
+fn short(number: u64, units: &[&str]) -> String {
+    let power = (number.max(1).ilog10() / 3).min(units.len() as u32 - 1);
+    let tenths = number.saturating_mul(10).div_ceil(1000_u64.pow(power));
+    let rounded = if tenths < 100 { tenths as f64 / 10.0 } else { tenths.div_ceil(10) as f64 };
+    format!("{rounded}{}", units[power as usize])
 }
 
 #[cfg(test)]
@@ -86,5 +111,19 @@ mod tests {
         assert_eq!(levels(Metric::Keys, &[0.0, 3.0, 100.0]), [1, 2, LEVEL_MAX]);
         assert_eq!(levels(Metric::Slow, &[0.0, 400.0, 80_000.0]), [1, 2, LEVEL_MAX]);
         assert_eq!(levels(Metric::Epoch, &[20.0, 19.0, 3.0]), [1, 2, LEVEL_MAX]);
+    }
+
+    #[test]
+    fn every_shade_has_its_numbers() {
+        let legend = |metric, value, nodes| {
+            let shades = Scale::new(metric, &[value], nodes).shades();
+            shades.iter().map(|(level, text)| format!("{level}:{text}")).collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(legend(Metric::Doubts, 1.0, 100), "1:0 2:≤1 3:≤5 4:≤14 5:≤38 6:≤99");
+        assert_eq!(legend(Metric::Doubts, 1.0, 3), "1:0 5:≤1 6:≤2");
+        assert_eq!(legend(Metric::Slow, 400.0, 6), "1:0 2:≤2ms 3:≤4ms 4:≤6ms 5:≤8ms 6:≤10ms");
+        assert_eq!(legend(Metric::Behind, 0.0, 6), "1:0 2:≤210k 3:≤420k 4:≤630k 5:≤839k 6:≤1.1M");
+        assert_eq!(legend(Metric::Epoch, 20.0, 6), "1:20 2:19 3:18 4:17 5:16 6:≤15");
+        assert_eq!(legend(Metric::Keys, 0.0, 6), "1:0");
     }
 }
