@@ -18,6 +18,11 @@ pub fn thousands(n: u64) -> String {
     out
 }
 
+/// `1 key`, `12 000 keys`: for counts that can be large.
+pub fn amount(n: u64, one: &str, many: &str) -> String {
+    format!("{} {}", thousands(n), if n == 1 { one } else { many })
+}
+
 /// Virtual time as `00:01:42` and `.318`.
 pub fn clock(us: u64) -> (String, String) {
     let s = us / 1_000_000;

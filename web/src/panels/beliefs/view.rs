@@ -77,7 +77,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
         let ((on, row), (sn, column)) = (&parts[o], &parts[s]);
         let cut = wall_after(s).then_some("cut-r");
         let (belief, count) = worst(c, row, column);
-        let times = if by_shard { format!(" ({count} times)") } else { String::new() };
+        let times = if by_shard && count > 1 { format!(" ({count} times)") } else { String::new() };
         let (class, icon, says) = match belief {
             _ if o == s && !by_shard => ("self", "", "itself".to_owned()),
             Some(Belief::Ok | Belief::Own) => ("d", "i-dot", format!("{on} says {sn} is ok")),

@@ -340,7 +340,8 @@ fn section(c: &mut Cursor<'_>) -> Option<String> {
             opcode::EOF => return Some("end".to_owned()),
             opcode::SELECTDB => return Some(format!("db {}", c.length().ok()?)),
             opcode::RESIZEDB => {
-                return Some(format!("{} keys, {} expire", c.length().ok()?, c.length().ok()?));
+                let keys = crate::shared::words::amount(c.length().ok()?, "key", "keys");
+                return Some(format!("{keys}, {} with an expiry", c.length().ok()?));
             }
             opcode::AUX => return Some(format!("aux {} {}", text(c)?, text(c)?)),
             opcode::FUNCTION2 => return text(c).map(|code| format!("function {code}")),

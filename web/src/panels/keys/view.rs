@@ -66,11 +66,7 @@ fn Keys(props: &Props) -> Html {
     let question = filter.question(&props.node);
     let told = use_answer(question.clone().ok(), props.beat / SLOWLY, &props.act);
     let here = matches!(told.as_deref(), Some(Ok(_)));
-    let total = match props.total {
-        _ if !here => String::new(),
-        1 => "1 key".to_owned(),
-        n => format!("{} keys", words::thousands(n)),
-    };
+    let total = if here { words::amount(props.total, "key", "keys") } else { String::new() };
     html! {
         <>
         { fields(&filter, total) }

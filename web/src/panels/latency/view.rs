@@ -81,7 +81,8 @@ fn chart(waits: &Waits) -> Html {
         if x < WIDTH / 3 { told(x + 4, y, "start", text) } else { told(x - 4, y, "end", text) }
     };
     let (half, most) = (words::latency(waits.p50_us), words::latency(waits.p99_us));
-    let says = format!("{total} replies, half within {half}, 99 % within {most}");
+    let says =
+        format!("{}, half within {half}, 99 % within {most}", words::amount(total, "reply", "replies"));
     let lines = format!("M0 {GROUND}H{WIDTH}M{p50} 2V82M{p99} 2V82");
     html! {
         <>

@@ -36,7 +36,7 @@ impl Class {
 
 /// `1 write`, `2 writes`.
 pub fn writes(n: u64) -> String {
-    format!("{} {}", words::thousands(n), if n == 1 { "write" } else { "writes" })
+    words::amount(n, "write", "writes")
 }
 
 /// What is to be said first.

@@ -109,12 +109,13 @@ fn head(props: &Props, shown: usize) -> Html {
 fn ending(props: &Props) -> Html {
     let act = &props.act;
     let actions = props.state.as_ref().map_or(0, |state| state.actions);
+    let taken = crate::shared::words::amount(actions.into(), "action", "actions");
     html! {
         <div class="lesson__end">
             if props.of.lesson.is_challenge() {
                 <p role="status">{ match props.fewest.filter(|fewest| *fewest < actions) {
-                    Some(fewest) => format!("Done with {actions} actions. Your best is {fewest}."),
-                    None => format!("Done with {actions} actions: your best so far."),
+                    Some(fewest) => format!("Done with {taken}. Your best is {fewest}."),
+                    None => format!("Done with {taken}: your best so far."),
                 } }</p>
             }
             <div class="row">

@@ -52,7 +52,7 @@ pub fn headline(props: &Props) -> (String, String, bool) {
         if down + paused > 0 && c.beliefs.doubts().next().is_none() {
             aside.push("not noticed yet".to_owned());
         }
-        return (format!("{} slots {text}", words::thousands(gone)), aside.join(", "), true);
+        return (format!("{} {text}", words::amount(gone, "slot", "slots")), aside.join(", "), true);
     }
     if !c.ok {
         return ("Cluster down".into(), aside.join(", "), true);
@@ -79,8 +79,23 @@ pub fn spoken_summary(what: &str, c: &Cluster) -> String {
     let down: Vec<&str> = c.nodes.iter().filter(|n| !n.process.is_up()).map(|n| n.name.as_str()).collect();
     let down = if down.is_empty() { String::new() } else { format!(" Down: {}.", down.join(", ")) };
     format!(
-        "{what}: {} nodes, {masters} of them masters, {} of {SLOTS} slots served.{down}",
-        c.nodes.len(),
+        "{what}: {}, {}, {} of {SLOTS} slots served.{down}",
+        words::amount(c.nodes.len() as u64, "node", "nodes"),
+        words::amount(masters as u64, "master", "masters"),
         c.slots_served()
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_node_is_spoken_of_in_the_singular() {
+        let mut c = Cluster::six();
+        c.nodes.truncate(1);
+        c.claims.truncate(1);
+        let spoken = spoken_summary("Ring", &c);
+        assert!(spoken.starts_with("Ring: 1 node, 1 master, "), "{spoken}");
+    }
 }

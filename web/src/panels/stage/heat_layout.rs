@@ -155,6 +155,8 @@ impl Metric {
         let unit = match self {
             Metric::Slow if value == 0.0 => return "no recent replies".to_owned(),
             Metric::Keys if value == 1.0 => "key",
+            Metric::Written if value == 1.0 => "byte written a second",
+            Metric::Behind if value == 1.0 => "byte behind the master",
             Metric::Doubts if value == 1.0 => "node suspected",
             Metric::Slow => "for 99 % of replies",
             _ => self.name(),

@@ -153,7 +153,8 @@ pub fn spoken(index: usize, c: &Cluster, jury: &Jury) -> String {
         format!("master{epoch}, {}", keys(n.keys))
     } else {
         let of = n.replica_of.and_then(|m| c.nodes.get(usize::from(m))).map_or("nobody", |m| &m.name);
-        let lag = n.lag_bytes.map_or(String::new(), |l| format!(", lag {l} bytes"));
+        let lag =
+            n.lag_bytes.map_or(String::new(), |l| format!(", lag {}", words::amount(l, "byte", "bytes")));
         format!("replica of {of}{lag}")
     };
     let state = match n.process {
@@ -169,8 +170,9 @@ pub fn spoken(index: usize, c: &Cluster, jury: &Jury) -> String {
         (0, s) => format!(", suspected by {s} of {}", jury.verdicts.len()),
         (f, _) => format!(", flagged FAIL by {f} of {}", jury.verdicts.len()),
     };
-    let vote =
-        n.candidate.map_or(String::new(), |v| format!(", candidate with {} of {} votes", v.votes, v.needed));
+    let vote = n.candidate.map_or(String::new(), |v| {
+        format!(", candidate with {} of {}", v.votes, words::amount(v.needed.into(), "vote", "votes"))
+    });
     let given = voted(index, c).map_or(String::new(), |voted| format!(", {voted}"));
     let cut = if n.isolated { ", isolated" } else { "" };
     format!("{}, {role}{state}{opinion}{vote}{given}{cut}", n.name)

@@ -2,6 +2,7 @@
 
 use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Layout, WALL_WIDTH};
+use crate::shared::words::amount;
 use crate::shell::ui::Act;
 use yew::prelude::*;
 
@@ -10,7 +11,8 @@ pub fn view(c: &Cluster, l: &Layout, act: &Callback<Act>) -> Html {
     let Some(x) = l.wall_x else { return Html::default() };
     let side = |bay: bool| c.masters_seen_from(|node| l.seats[node as usize].in_bay == bay);
     let words = |(some, all): (usize, usize)| {
-        (format!("sees {some} of {all} masters"), if some * 2 > all { "majority" } else { "no majority" })
+        let masters = amount(all as u64, "master", "masters");
+        (format!("sees {some} of {masters}"), if some * 2 > all { "majority" } else { "no majority" })
     };
     let (here, there) = (words(side(false)), words(side(true)));
     let behind: Vec<&str> = c

@@ -159,7 +159,7 @@ pub fn dial(c: &Cluster, l: &Layout) -> Html {
     if c.nodes.iter().any(|n| n.process.is_up()) && c.is_outside() {
         let keys = c.nodes.iter().filter(|n| n.master).map(|n| n.keys).sum();
         return html! {
-            <g class="dial" id="dial">{ line(-2.0, "dial__n", words::thousands(keys)) }{ line(16.0, "t", "keys".into()) }</g>
+            <g class="dial" id="dial">{ line(-2.0, "dial__n", words::thousands(keys)) }{ line(16.0, "t", if keys == 1 { "key" } else { "keys" }.into()) }</g>
         };
     }
     let ok = c.slots_served();

@@ -3,6 +3,7 @@
 use super::{Subject, takeover};
 use crate::protocol::model::SLOTS;
 use crate::shared::join_names::spell;
+use crate::shared::words::amount;
 use vitrine_core::cluster::Cluster;
 use vitrine_core::cluster::peers::ClusterNode;
 use vitrine_core::node::Node;
@@ -17,6 +18,7 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
         cluster.nodes().iter().map(|(_, peer)| peer).filter(|peer| !peer.slots.is_empty()).collect();
     let silent: Vec<_> = masters.iter().copied().filter(|peer| peer.failed() || peer.timed_out()).collect();
     let (all, reached) = (masters.len(), masters.len() - silent.len());
+    let of_all = amount(all as u64, "master", "masters");
     let first_silent =
         silent.iter().filter_map(|peer| it.with_id(peer.name.as_str())).min_by_key(|other| other.index);
     let cause = first_silent.map_or_else(String::new, |other| it.silence_of(other));
@@ -40,13 +42,13 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
                 .when(|node| !is_ok(node))
                 .map_or_else(String::new, |when| format!(" It will find the cluster down {when}."));
             return format!(
-                "As far as {it} knows, every slot has a master and {reached} of {all} masters answer, so \
+                "As far as {it} knows, every slot has a master and it reaches {reached} of {of_all}, so \
                  it serves until {}it loses the majority.{end}",
                 if needs_all { "a master is flagged FAIL or " } else { "" }
             );
         }
         _ if reached * 2 <= all => format!(
-            "{it} gets no answer from {}{cause}, which leaves {reached} of {all} masters, and a node \
+            "{it} gets no answer from {}{cause}, which leaves {reached} of {of_all}, and a node \
              refuses every {} until it reaches a majority.",
             it.names_of(&silent),
             if serves_reads { "write" } else { "key" }

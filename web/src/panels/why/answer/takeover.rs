@@ -1,6 +1,7 @@
 //! What a replica waits for before it takes over, and why nodes vote (`clusterHandleSlaveFailover`).
 
 use super::{Subject, link, node_timeout, seconds};
+use crate::shared::words::amount;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::event::Event;
 use vitrine_core::node::Node;
@@ -49,7 +50,8 @@ pub fn reason(it: Subject<'_>) -> Option<String> {
                 .into()
         }
         TakeoverWait::Votes { got, needed } => format!(
-            "it has {got} of the {needed} votes that it needs, and asks only once in an election{}",
+            "it has {got} of the {} that it needs, and asks only once in an election{}",
+            amount(needed.into(), "vote", "votes"),
             refusal(it, node).unwrap_or_default()
         ),
     })
@@ -78,10 +80,10 @@ pub fn vote(it: Subject<'_>, node: &Node) -> String {
     let masters = node.cluster().map_or(0, |cluster| cluster.masters());
     let sentence = |(_, event): (u64, &Event)| match event {
         Event::Candidate { epoch, .. } => Some(format!(
-            "{it} asks for votes for epoch {epoch} because {}, and takes over as soon as {} of the \
-             {masters} masters have voted for it.",
+            "{it} asks for votes for epoch {epoch} because {}, and takes over as soon as it has {}, a \
+             majority of the masters.",
             occasion(Some(it)),
-            masters / 2 + 1
+            amount((masters / 2 + 1).into(), "vote", "votes")
         )),
         Event::Voted { epoch, candidate } => Some(format!(
             "{it} votes for {} because {}, and a master gives its one vote of epoch {epoch} to the first \
