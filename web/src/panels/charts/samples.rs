@@ -173,7 +173,11 @@ fn names(world: &World) -> Vec<(Quantity, String)> {
         if nodes.len() <= NODES_MAX {
             names.extend(nodes.iter().map(|node| (what, node.name.clone())));
         } else {
-            let all = if what == Quantity::Memory { "of all nodes" } else { "furthest behind" };
+            let all = match what {
+                Quantity::Memory => "of all nodes",
+                Quantity::Offset => "highest",
+                _ => "furthest behind",
+            };
             names.push((what, all.to_owned()));
         }
     }
@@ -199,5 +203,20 @@ fn of_nodes(world: &World, values: &mut Vec<f64>) {
     } else {
         let most = |of: &[f64]| of.iter().copied().fold(0.0, f64::max);
         values.extend([memory.iter().sum(), most(&offset), most(&lag)]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_many_nodes_each_line_says_which_value_it_draws() {
+        let engine =
+            crate::worker::engine::Engine::open("vitrine 1\ncluster shards 7 replicas 1\nformed\n", true)
+                .unwrap();
+        let names: Vec<String> =
+            names(engine.world()).into_iter().skip(WORK.len()).map(|(_, name)| name).collect();
+        assert_eq!(names, ["of all nodes", "highest", "furthest behind"]);
     }
 }
