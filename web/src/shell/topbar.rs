@@ -49,7 +49,7 @@ pub fn step_back(act: &Callback<Act>) -> Callback<MouseEvent> {
 /// What time can run to or back to: the word of the line, and its name in the list.
 const KINDS: [(&str, &str); 10] = [
     ("", "any event"),
-    ("action", "fault or action"),
+    ("action", "action"),
     ("role", "role"),
     ("fail", "FAIL"),
     ("vote", "vote"),

@@ -54,6 +54,14 @@ async fn a_long_title_pushes_no_button_off_the_screen() {
     let outside =
         "all('.top button').filter(e => box(e).right > innerWidth || box(e).width < 20).map(e => e.title)";
     in_all_windows(page, outside).await;
+    let cut = "all('.goto select').filter(e => {
+        const given = box(e).width;
+        e.style.minWidth = 'max-content';
+        const needed = box(e).width;
+        e.style.minWidth = '';
+        return given < needed - 1;
+    }).map(e => e.title)";
+    in_all_windows(page, cut).await;
     browser.close().await;
 }
 
