@@ -1,8 +1,9 @@
-//! The panels: each folder holds all that one panel is.
+//! The panels: each folder holds all that one panel is. A panel has those of these files that it needs, and a large one has more:
 //!
 //! - `question.rs`: what it asks the engine, the typed answer, and how the engine answers ([`question::Question`]);
 //! - `layout.rs`: its geometry, without a browser in it;
 //! - `view.rs`: what is drawn, in Yew; numbers and states become words here;
+//! - `style.css`: how it looks. The build finds every .css file here;
 //! - `tests.rs`, or tests beside what they test.
 //!
 //! To add a panel, add its folder and a line to this list.

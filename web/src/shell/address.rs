@@ -131,7 +131,7 @@ pub fn is_embedded() -> bool {
     query("embed").is_some()
 }
 
-/// Tells style.css whether the page is embedded.
+/// Tells topbar.css whether the page is embedded.
 pub fn apply_embedding() {
     if let (true, Some(root)) = (is_embedded(), document().document_element()) {
         let _ = root.set_attribute("data-embed", "");

@@ -1,11 +1,12 @@
 //! `cargo xtask build` and `cargo xtask serve`: the page, made by Trunk.
 //!
 //! Trunk compiles the page and its worker for wasm32, runs wasm-bindgen over both, and lays everything out in dist/ as
-//! Trunk.toml and static/index.html say. Its last step is `publish.mjs`, which names the files by their content. `serve` is
+//! Trunk.toml and static/index.html say. Its last step is `publish.mjs`, which joins the styles and names the files by their content. `serve` is
 //! `trunk watch`, which builds again whenever a file changes, with a server beside it ([`xtask::site`]). Until Trunk has built the
 //! optimised page, and on a new machine Trunk itself has been compiled, it serves one that was built [quickly](quick).
 
 mod quick;
+mod styles;
 
 pub use quick::copy;
 

@@ -1,5 +1,6 @@
 // The last step of every build of the page; Trunk runs it (Trunk.toml) on the folder that becomes dist/.
 //
+// - The styles that stand beside the code are appended to style.css, as its first comment says (styles.rs does that for the quick page).
 // - A file that another one loads gets a hash of its final content into its name, so that a page never gets a file of another release.
 //   index.html keeps its name, and so do the icons and the manifest: a page works with either release's. So do the lessons, in a folder of
 //   their own: people link to them, and add theirs.
@@ -8,6 +9,7 @@
 import { createHash } from "node:crypto";
 import { readFile, readdir, rm, writeFile } from "node:fs/promises";
 import { join, parse, relative } from "node:path";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { brotliCompress, constants, gzip } from "node:zlib";
 
@@ -19,7 +21,22 @@ const ORDER = [".css", ".wasm", ".js", ".html"];
 /** The best level makes the program a tenth smaller, and takes half a minute for it. */
 const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 } };
 
+/** The texts of the .css files in a folder and below it, by the order of their paths. Hidden files, such as an editor's locks, are left out. */
+async function sheetsIn(path) {
+  const found = [];
+  for (const entry of (await readdir(path, { withFileTypes: true })).sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    if (entry.isDirectory()) found.push(...(await sheetsIn(join(path, entry.name))));
+    else if (/^[^.].*\.css$/.test(entry.name)) found.push(await readFile(join(path, entry.name), "utf8"));
+  }
+  return found;
+}
+
 const folder = process.env.TRUNK_STAGING_DIR;
+const root = fileURLToPath(new URL("../../..", import.meta.url));
+const sheets = [await readFile(join(root, "static/style.css"), "utf8")];
+for (const source of sheets[0].match(/^ *append: (.*)/m)[1].trim().split(" ")) sheets.push(...(await sheetsIn(join(root, source))));
+await writeFile(join(folder, "style.css"), sheets.join("\n"));
+
 const place = (name) => ORDER.indexOf(parse(name).ext);
 const entries = await readdir(folder, { withFileTypes: true });
 const names = entries.filter((entry) => entry.isFile()).map((entry) => entry.name).sort((a, b) => place(a) - place(b) || (a < b ? -1 : 1));

@@ -1,6 +1,6 @@
 //! A page that is there soon: what `cargo xtask serve` shows until Trunk has built the optimised one.
 //!
-//! On a new machine Trunk itself has to be compiled first, which takes longer than the page does. This page needs wasm-bindgen alone, and while
+//! On a new machine Trunk itself has to be compiled first, which takes longer than the page does. This page needs only wasm-bindgen, and while
 //! that is compiled, so are the page's programs, without optimisation but for the engine. What lies beside the programs is laid out as
 //! static/index.html tells Trunk to: `data-trunk` marks the files and the place of the programs, and `pattern_script` in Trunk.toml is the tag
 //! that starts them. The files keep their names, so nothing of this page outlives it in a browser's cache.
@@ -40,6 +40,8 @@ pub fn build() -> Result<()> {
         copy(&from, &folder.join(&file))
             .with_context(|| format!("static/index.html names {file}, which cannot be copied"))?;
     }
+    std::fs::write(folder.join("style.css"), super::styles::joined(&root)?)
+        .context("cannot write style.css")?;
     let index = folder.join("index.html");
     std::fs::write(&index, html).with_context(|| format!("cannot write {}", index.display()))
 }
