@@ -84,8 +84,8 @@ fn node_name(shard: usize, member: usize) -> String {
 }
 
 impl Setup {
-    /// The page's six nodes: masters A1, B1, C1 and replicas A2, B2, C2 on ports 7001 to 7006, each from the redis.conf of
-    /// the course notes.
+    /// The page's six nodes: masters A1, B1, C1 and replicas A2, B2, C2 on ports 7001 to 7006, each with an
+    /// append-only file.
     pub fn six_nodes(seed: u64) -> Setup {
         Setup::cluster(seed, 3, 1, 5000)
     }

@@ -19,7 +19,7 @@ use Part::{Arg, Opt, Word};
 
 /// How many bytes the redis.conf files of a world have together, at the most.
 pub const CONF_LEN_MAX: usize = 16 << 20;
-/// The node timeout of a cluster where none is given, in milliseconds: the course notes'.
+/// The node timeout of a cluster where none is given, in milliseconds.
 const NODE_TIMEOUT_MS: u32 = 5000;
 /// The wall clock at the beginning where nothing is said, in microseconds since the Unix epoch.
 const WALL_US: u64 = 1_700_000_000_000_000;
@@ -247,16 +247,16 @@ pub(crate) static ROWS: &[Verb] = &[
         "cpu command 500ns", |a| Command::Head(Head::Cpu { work: a.get_text("work"), ns: a.get_num("COST") })),
 
     row(G::When, "at", "at", &[Arg("TIME", Kind::Time), Opt(&[Word("event"), Arg("EVENT", Kind::Number(u64::MAX))])],
-        "In front of a command: at this instant of the run. With `event`, after so many events, which is exact. In files alone.",
+        "In front of a command: at this instant of the run. With `event`, after so many events, which is exact. Only in files.",
         "at 12.5s crash A1", |a| Command::When(match a.maybe_num("EVENT") {
             Some(after_events) => When::Exact { us: a.get_num("TIME"), after_events },
             None => When::At { us: a.get_num("TIME") },
         })),
     row(G::When, "after", "after", &[Arg("TIME", Kind::Time)],
-        "In front of a command: so long after the line before it is done. In files alone.",
+        "In front of a command: this long after the previous line is done. Only in files.",
         "after 2s start A1", |a| Command::When(When::After { us: a.get_num("TIME") })),
     row(G::When, "every", "every", &[Arg("TIME", Kind::Time), Opt(&[Word("for"), Arg("LONG", Kind::Time)]), Opt(&[Word("times"), Arg("COUNT", Kind::Number(u32::MAX as u64))])],
-        "In front of a command: from now on again and again, while the lines that follow go on; for so long, so many times, or to the end. In files alone.",
+        "In front of a command: from now on again and again, while the lines that follow go on; for so long, so many times, or to the end. Only in files.",
         "every 100ms for 10s cluster> INCR hits", |a| Command::When(When::Every {
             us: a.get_num("TIME"), for_us: a.maybe_num("LONG"), times: a.maybe_num("COUNT"),
         })),

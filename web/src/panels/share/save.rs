@@ -35,7 +35,7 @@ const KINDS: [(Kind, &str, &str, &str); 6] = [
         Kind::Cluster,
         "save-cluster",
         "Save the cluster",
-        "The files of all nodes in one. Free play opens it, here or in another browser",
+        "The files of all nodes in one. Drop it on the page to open it, here or in another browser",
     ),
     (
         Kind::Scenario,
