@@ -1,8 +1,8 @@
 //! What panes show of a running cluster, and that looking leaves no trace.
 
 use crate::panels::config::question::Config;
-use crate::panels::disk::question::{Disk, Files, Meaning};
-use crate::panels::keys::question::{Cell, Elements, Keys, Kind, Order, Place, Value, ValuePage};
+use crate::panels::disk::question::{Disk, DiskContents, Meaning};
+use crate::panels::keys::question::{Cell, Elements, KeyType, Keys, Order, Value, ValueCursor, ValuePage};
 use crate::panels::latency::question::Latency;
 use crate::panels::memory::question::Memory;
 use crate::panels::question::Question;
@@ -51,7 +51,7 @@ pub(crate) fn hash(engine: &mut Engine) -> String {
 }
 
 /// A page of a value.
-fn page(engine: &mut Engine, node: &str, key: &str, from: Option<Place>) -> ValuePage {
+fn page(engine: &mut Engine, node: &str, key: &str, from: Option<ValueCursor>) -> ValuePage {
     let key = key.as_bytes().to_vec().into();
     told(engine, Value { node: node.to_owned(), key, from }).unwrap()
 }
@@ -60,7 +60,7 @@ fn cell(text: &str) -> Cell {
     Cell { start: text.as_bytes().to_vec().into(), len: text.len() as u64 }
 }
 
-fn disk(engine: &mut Engine, node: &str, path: Option<&str>) -> Files {
+fn disk(engine: &mut Engine, node: &str, path: Option<&str>) -> DiskContents {
     told(engine, Disk { node: node.to_owned(), path: path.map(str::to_owned), at: None }).unwrap()
 }
 
@@ -99,15 +99,15 @@ fn keys_of_every_type_are_read_without_a_trace() {
     };
     let hostile = "{t}<img src=x onerror=alert(1)>";
     let all = told(&mut engine, of(&|_| {})).unwrap();
-    assert_eq!((all.keys[1].kind, all.keys[1].encoding.as_str()), (Kind::Hash, "listpack"));
+    assert_eq!((all.keys[1].kind, all.keys[1].encoding.as_str()), (KeyType::Hash, "listpack"));
     assert_eq!((all.left, all.stopped), (0, false));
     let slot = Some(all.keys[0].slot);
     assert_eq!(names(&mut engine, of(&|_| {})), [hostile, "{t}h", "{t}l", "{t}s", "{t}set", "{t}x", "{t}z"]);
-    assert_eq!(names(&mut engine, of(&|keys| keys.kind = Some(Kind::Zset))), ["{t}z"]);
+    assert_eq!(names(&mut engine, of(&|keys| keys.kind = Some(KeyType::Zset))), ["{t}z"]);
     assert_eq!(names(&mut engine, of(&|keys| keys.expires = true)), [hostile]);
     let named = |keys: &mut Keys| (keys.pattern, keys.slot) = ("*s".into(), slot);
     assert_eq!(names(&mut engine, of(&named)), ["{t}s"]);
-    let typed_so = |keys: &mut Keys| (keys.kind, keys.slot) = (Some(Kind::Hash), slot);
+    let typed_so = |keys: &mut Keys| (keys.kind, keys.slot) = (Some(KeyType::Hash), slot);
     assert_eq!(names(&mut engine, of(&typed_so)), ["{t}h"]);
     assert_eq!(names(&mut engine, of(&|keys| keys.order = Order::Ttl))[0], hostile);
 
@@ -125,7 +125,7 @@ fn keys_of_every_type_are_read_without_a_trace() {
     let group = &stream.groups[0];
     assert_eq!((&group.name, group.consumers, group.pending), (&cell("workers"), 0, 0));
     assert_eq!((group.lag, group.last_id.as_str()), (Some(1), "0-0"));
-    let behind = page(&mut engine, &node, "{t}x", Some(Place::After("1-1".into())));
+    let behind = page(&mut engine, &node, "{t}x", Some(ValueCursor::After("1-1".into())));
     assert_eq!(behind.elements, Elements::Stream(Vec::new()));
     assert_eq!(value(&mut engine, "{t}set").elements, Elements::Set(vec![cell("x")]));
     assert_eq!(value(&mut engine, "{t}s").elements, Elements::Bytes(0, b"a\0b".to_vec().into()));
@@ -158,8 +158,8 @@ fn a_huge_value_is_read_in_part() {
         ["A1", "B1", "C1"].into_iter().find(|n| engine.world().node(n).unwrap().status().keys > 0).unwrap();
     let first = page(&mut engine, node, "{t}big", None);
     assert_eq!(first.elements, Elements::Bytes(0, vec![0; 1024].into()));
-    assert_eq!(first.next, Some(Place::Index(1024)));
-    let end = page(&mut engine, node, "{t}big", Some(Place::Index(59_999_999)));
+    assert_eq!(first.next, Some(ValueCursor::Index(1024)));
+    let end = page(&mut engine, node, "{t}big", Some(ValueCursor::Index(59_999_999)));
     assert_eq!(end.elements, Elements::Bytes(59_999_999, b"\0x".to_vec().into()));
     assert_eq!(end.next, None);
 }

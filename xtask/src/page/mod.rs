@@ -59,15 +59,15 @@ pub fn serve_command(args: &[&str]) -> Result<()> {
     // Before the long build, not after it.
     drop(listen(options.port)?);
     let stage = if !options.release {
-        Stage::Dev
+        PageBuild::Dev
     } else {
         match quick::build() {
-            Ok(()) => Stage::Quick,
+            Ok(()) => PageBuild::Quick,
             Err(why) => {
                 progress::note(&format!(
                     "no page can be built quickly ({why:#}); the optimised one comes later"
                 ));
-                Stage::Optimised
+                PageBuild::Optimised
             }
         }
     };
@@ -94,7 +94,7 @@ pub fn serve_command(args: &[&str]) -> Result<()> {
 
 /// Which page is in dist/, or will be the first there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum PageBuild {
     /// One that was built quickly is there; Trunk's takes its place.
     Quick,
     /// Trunk's, as it is published.
@@ -103,14 +103,14 @@ enum Stage {
     Dev,
 }
 
-impl Stage {
-    const ALL: [Stage; 3] = [Stage::Quick, Stage::Optimised, Stage::Dev];
+impl PageBuild {
+    const ALL: [PageBuild; 3] = [PageBuild::Quick, PageBuild::Optimised, PageBuild::Dev];
 
     fn name(self) -> &'static str {
         match self {
-            Stage::Quick => "quick",
-            Stage::Optimised => "optimised",
-            Stage::Dev => "dev",
+            PageBuild::Quick => "quick",
+            PageBuild::Optimised => "optimised",
+            PageBuild::Dev => "dev",
         }
     }
 }
@@ -132,11 +132,11 @@ fn become_program(command: &mut Command) -> std::io::Error {
 }
 
 /// The hidden command that serves dist/ once a page is there, and says in the terminal which one. `args`: the port or `any`, how many seconds
-/// `cargo xtask serve` had been running already, and the [`Stage`].
+/// `cargo xtask serve` had been running already, and the [`PageBuild`].
 pub fn serve_dist_command(args: &[&str]) -> Result<()> {
     let [port, before, stage] = args else { bail!("serve-dist is started by `cargo xtask serve`") };
     let (asked, before): (Option<u16>, u64) = (port.parse().ok(), before.parse()?);
-    let stage = Stage::ALL.into_iter().find(|known| known.name() == *stage).context("which page?")?;
+    let stage = PageBuild::ALL.into_iter().find(|known| known.name() == *stage).context("which page?")?;
     let trunk = parent_id();
     let seconds = || before + progress::elapsed().as_secs();
     let is_running = || {
@@ -145,7 +145,7 @@ pub fn serve_dist_command(args: &[&str]) -> Result<()> {
     };
     let built_at = || paths::dist_dir().join("index.html").metadata().and_then(|index| index.modified()).ok();
     let began = SystemTime::now();
-    let quick = built_at().filter(|_| stage == Stage::Quick);
+    let quick = built_at().filter(|_| stage == PageBuild::Quick);
     while quick.is_none() && built_at().is_none_or(|built| built < began) {
         if !is_running() {
             return Ok(()); // Trunk has ended, and has said why.
@@ -159,16 +159,16 @@ pub fn serve_dist_command(args: &[&str]) -> Result<()> {
     std::thread::sleep(Duration::from_millis(300));
     const AGAIN: &str = "It is built again whenever a file changes (then reload it).";
     let what_next = match stage {
-        Stage::Quick => {
+        PageBuild::Quick => {
             "It was built quickly, and is slower than it will be: the optimised page takes its place in some minutes."
         }
-        Stage::Optimised | Stage::Dev => AGAIN,
+        PageBuild::Optimised | PageBuild::Dev => AGAIN,
     };
     progress::say(&format!(
         "\nThe page is ready after {} s. {what_next} Ctrl-C ends it.\n\n    http://127.0.0.1:{port}/\n",
         seconds()
     ));
-    let mut is_quick = stage == Stage::Quick;
+    let mut is_quick = stage == PageBuild::Quick;
     while is_running() {
         if is_quick && built_at().is_some_and(|built| Some(built) != quick) {
             is_quick = false;

@@ -19,17 +19,17 @@ pub struct Lines {
     /// The instants, in virtual seconds.
     pub at_s: Vec<u64>,
     /// The lines, with a value for each instant.
-    pub lines: Vec<Line>,
+    pub lines: Vec<ChartLine>,
 }
 
-/// One line.
+/// One quantity over time, of the workloads or of a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Line {
+pub struct ChartLine {
     /// What it counts.
     pub what: Quantity,
     /// Which of the lines of that chart it is: `p99`, a node's name.
     pub name: String,
-    /// Its values.
+    /// One value for each instant, oldest first.
     pub values: Vec<f64>,
 }
 

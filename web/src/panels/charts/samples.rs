@@ -3,7 +3,7 @@
 //!
 //! The samples are part of the [`Memory`](crate::worker::memory::Memory) of a run, so they go back in time with it.
 
-use super::question::{Line, Lines, Quantity};
+use super::question::{ChartLine, Lines, Quantity};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_core::sim::world::World;
@@ -141,7 +141,7 @@ impl Samples {
         let from = samples.len().saturating_sub(1) % step;
         let is_all =
             samples.front().map(|sample| sample.at_s) <= self.whole.front().map(|sample| sample.at_s);
-        let line = |(i, (what, name)): (usize, &(Quantity, String))| Line {
+        let line = |(i, (what, name)): (usize, &(Quantity, String))| ChartLine {
             what: *what,
             name: name.clone(),
             values: values(samples, i, from, step),

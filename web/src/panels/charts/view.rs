@@ -1,6 +1,6 @@
 //! Lines over virtual time: operations a second, latencies, memory, replication; each with a table of the same numbers.
 
-use super::question::{self, Line, Quantity};
+use super::question::{self, ChartLine, Quantity};
 use crate::protocol::model::{Cluster, Node};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
@@ -78,7 +78,13 @@ pub fn Charts(props: &Props) -> Html {
     </> }
 }
 
-fn chart(nodes: &[Node], title: &str, show: fn(u64) -> String, instants: &[u64], lines: &[&Line]) -> Html {
+fn chart(
+    nodes: &[Node],
+    title: &str,
+    show: fn(u64) -> String,
+    instants: &[u64],
+    lines: &[&ChartLine],
+) -> Html {
     let most = lines.iter().flat_map(|line| line.values.iter().copied()).fold(0.0, f64::max);
     let at = |t: Option<&u64>| words::clock_short(t.copied().unwrap_or(0) * 1_000_000);
     let last = |values: &[f64]| show(values.last().copied().unwrap_or(0.0) as u64);

@@ -15,13 +15,13 @@ pub struct Clients {
 
 /// A connection to a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Client {
+pub struct ConnectedClient {
     /// The address that it comes from.
     pub addr: String,
     /// What CLIENT SETNAME called it; empty for most.
     pub name: String,
     /// What it is.
-    pub kind: Kind,
+    pub kind: ClientKind,
     /// For how many seconds it has been there.
     pub age_s: u64,
     /// For how many seconds it has sent nothing.
@@ -36,7 +36,7 @@ pub struct Client {
 
 /// What a client is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Kind {
+pub enum ClientKind {
     /// An application, or somebody with redis-cli.
     Normal,
     /// A replica, which is sent every write.
@@ -46,9 +46,9 @@ pub enum Kind {
 }
 
 impl Question for Clients {
-    type Answer = Vec<Client>;
+    type Answer = Vec<ConnectedClient>;
 
-    fn answer(self, engine: &Engine) -> Result<Vec<Client>, String> {
+    fn answer(self, engine: &Engine) -> Result<Vec<ConnectedClient>, String> {
         // The copy has a client more than the node: the one that asks.
         let lines: [Vec<&[u8]>; 2] = [vec![b"CLIENT", b"ID"], vec![b"CLIENT", b"LIST"]];
         let replies = engine.world().peek(&self.node, &lines)?;
@@ -59,20 +59,20 @@ impl Question for Clients {
 }
 
 /// Reads `id=7 addr=10.0.0.9:40001 name= age=3 idle=0 flags=N …`; none for the client with this id.
-fn client(line: &str, own: &str) -> Option<Client> {
+fn client(line: &str, own: &str) -> Option<ConnectedClient> {
     let fields: BTreeMap<&str, &str> = line.split(' ').filter_map(|field| field.split_once('=')).collect();
     let word = |name: &str| fields.get(name).copied().unwrap_or_default();
     let count = |name: &str| word(name).parse::<u64>().unwrap_or(0);
     if word("id") == own {
         return None;
     }
-    Some(Client {
+    Some(ConnectedClient {
         addr: word("addr").to_owned(),
         name: word("name").to_owned(),
         kind: match word("flags") {
-            flags if flags.contains('S') => Kind::Replica,
-            flags if flags.contains('M') => Kind::Master,
-            _ => Kind::Normal,
+            flags if flags.contains('S') => ClientKind::Replica,
+            flags if flags.contains('M') => ClientKind::Master,
+            _ => ClientKind::Normal,
         },
         age_s: count("age"),
         idle_s: count("idle"),
@@ -96,7 +96,7 @@ mod tests {
         let mut named = Vec::new();
         for node in ["A1", "B1", "C1"] {
             let clients = told(&mut engine, Clients { node: node.into() }).unwrap();
-            assert!(clients.iter().any(|client| client.kind == Kind::Replica), "{clients:?}");
+            assert!(clients.iter().any(|client| client.kind == ClientKind::Replica), "{clients:?}");
             assert!(clients.iter().all(|client| client.command.as_deref() != Some("client|list")));
             named.extend(clients.into_iter().filter(|client| client.name == "me"));
         }

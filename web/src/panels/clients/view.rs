@@ -1,6 +1,6 @@
 //! Who is connected to a node, and what they last did.
 
-use super::question::{self, Client, Kind};
+use super::question::{self, ClientKind, ConnectedClient};
 use crate::shared::words;
 use crate::shell::asking::{shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
@@ -35,11 +35,11 @@ fn Clients(props: &NodeProps) -> Html {
     }
 }
 
-fn row(client: &Client) -> Html {
+fn row(client: &ConnectedClient) -> Html {
     let kind = match client.kind {
-        Kind::Normal => None,
-        Kind::Replica => Some("replica"),
-        Kind::Master => Some("its master"),
+        ClientKind::Normal => None,
+        ClientKind::Replica => Some("replica"),
+        ClientKind::Master => Some("its master"),
     };
     let name = Some(client.name.as_str()).filter(|name| !name.is_empty());
     let about: Vec<&str> = kind.into_iter().chain(name).chain(client.command.as_deref()).collect();

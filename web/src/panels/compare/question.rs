@@ -19,9 +19,9 @@ const NAMED_MAX: usize = 8;
 /// How two runs differ at an instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
-    /// The first.
+    /// The number of the run at the left.
     pub a: u32,
-    /// The second.
+    /// The number of the run at the right.
     pub b: u32,
     /// The instant, in virtual microseconds.
     pub at_us: u64,
@@ -36,12 +36,12 @@ pub struct Compared {
     pub parted_us: u64,
     /// Whether they are the same to the last byte.
     pub same: bool,
-    /// The first.
+    /// The run at the left.
     pub a: Run,
-    /// The second.
+    /// The run at the right.
     pub b: Run,
     /// Keys that both have, with other values.
-    pub changed: Sample,
+    pub changed: KeySample,
     /// Nodes that differ: the name, and what each is in the first run and in the second.
     pub nodes: Vec<(String, Node, Node)>,
 }
@@ -54,7 +54,7 @@ pub struct Run {
     /// How many keys its masters hold.
     pub keys: usize,
     /// Those that the other run's do not.
-    pub keys_only: Sample,
+    pub keys_only: KeySample,
     /// Its tape since they parted, with the state of every node's lane before.
     pub tape: Vec<TapeItem>,
 }
@@ -65,25 +65,25 @@ pub struct Writes {
     /// How many there are.
     pub all: usize,
     /// Those that the other run does not have.
-    pub only: Sample,
+    pub only: KeySample,
     /// Those that are lost.
-    pub lost: Sample,
+    pub lost: KeySample,
     /// Why, in the engine's words.
     pub why: String,
 }
 
 /// A number of things, and the first of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sample {
-    /// How many.
+pub struct KeySample {
+    /// How many keys there are, also those that are not named.
     pub count: usize,
     /// The names of the first.
     pub first: Vec<String>,
 }
 
-impl Sample {
-    fn new(count: usize, names: impl IntoIterator<Item = String>) -> Sample {
-        Sample { count, first: names.into_iter().take(NAMED_MAX).collect() }
+impl KeySample {
+    fn new(count: usize, names: impl IntoIterator<Item = String>) -> KeySample {
+        KeySample { count, first: names.into_iter().take(NAMED_MAX).collect() }
     }
 }
 
@@ -130,7 +130,7 @@ impl Question for Compare {
         let run = |world: &World, only: (usize, Vec<String>), writes: Option<Writes>| Run {
             writes,
             keys: both + only.0,
-            keys_only: Sample::new(only.0, only.1),
+            keys_only: KeySample::new(only.0, only.1),
             tape: tape(world, parted.at_us),
         };
         let (writes_a, writes_b) = writes.map_or((None, None), |w| {
@@ -148,7 +148,7 @@ impl Question for Compare {
             same,
             a: run(&world_a, keys.only_a, writes_a),
             b: run(&world_b, keys.only_b, writes_b),
-            changed: Sample::new(keys.changed.0, keys.changed.1),
+            changed: KeySample::new(keys.changed.0, keys.changed.1),
             nodes: nodes.iter().filter_map(node).collect(),
         })
     }
@@ -164,8 +164,8 @@ fn writes_of(world: &World, same: usize, only: &(usize, Vec<WriteView>), lost: u
     why.dedup();
     Writes {
         all: same + only.0,
-        only: Sample::new(only.0, only.1.iter().map(named)),
-        lost: Sample::new(lost as usize, losses.iter().flat_map(|loss| loss.writes.iter().map(named))),
+        only: KeySample::new(only.0, only.1.iter().map(named)),
+        lost: KeySample::new(lost as usize, losses.iter().flat_map(|loss| loss.writes.iter().map(named))),
         why: why.join(" "),
     }
 }

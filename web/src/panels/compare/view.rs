@@ -33,18 +33,22 @@ pub struct Props {
 
 /// What is compared: two runs, and the instant.
 #[derive(Clone, Copy, PartialEq)]
-struct Choice {
+struct ChosenRuns {
     a: u32,
     b: u32,
     at_us: u64,
 }
 
 /// The run that one is in with the one that it left, or with the latest other one, at the earlier of both ends.
-fn usual(time: &Time, now_us: u64) -> Option<Choice> {
+fn usual(time: &Time, now_us: u64) -> Option<ChosenRuns> {
     let own = time.runs.iter().find(|r| r.number == time.run)?;
     let others = time.runs.iter().filter(|r| r.number != time.run);
     let a = own.from.map(|(run, _)| run).or_else(|| others.map(|r| r.number).max())?;
-    Some(Choice { a, b: own.number, at_us: end_of(time, a, now_us).min(end_of(time, own.number, now_us)) })
+    Some(ChosenRuns {
+        a,
+        b: own.number,
+        at_us: end_of(time, a, now_us).min(end_of(time, own.number, now_us)),
+    })
 }
 
 fn end_of(time: &Time, run: u32, now_us: u64) -> u64 {
@@ -73,7 +77,7 @@ pub fn Compare(props: &Props) -> Html {
         let (found, act) = (found.clone(), act.clone());
         use_effect_with((*choice, under_way), move |&(choice, under_way)| {
             found.set(None);
-            let Some(Choice { a, b, at_us }) = choice.filter(|_| !under_way) else { return };
+            let Some(ChosenRuns { a, b, at_us }) = choice.filter(|_| !under_way) else { return };
             ask_once(&act, question::Compare { a, b, at_us }, move |answer| found.set(Some(Rc::new(answer))));
         });
     }
@@ -101,7 +105,7 @@ pub fn Compare(props: &Props) -> Html {
         let choice = choice.clone();
         Callback::from(move |e: Event| {
             if let (Some(next), Some(seconds)) = (*choice, of_decimal(&value_of(&e))) {
-                choice.set(Some(Choice { at_us: (seconds.max(0.0) * 1e6) as u64, ..next }));
+                choice.set(Some(ChosenRuns { at_us: (seconds.max(0.0) * 1e6) as u64, ..next }));
             }
         })
     };
@@ -139,7 +143,7 @@ pub fn Compare(props: &Props) -> Html {
     }
 }
 
-fn result(props: &Props, chosen: Choice, c: &Compared) -> Html {
+fn result(props: &Props, chosen: ChosenRuns, c: &Compared) -> Html {
     let (a, b) = (format!("Run {}", chosen.a), format!("Run {}", chosen.b));
     html! {
         <>

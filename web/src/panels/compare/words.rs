@@ -1,11 +1,11 @@
 //! How two runs differ, in words.
 
-use super::question::{Compared, Node, Run, Sample, Writes};
+use super::question::{Compared, KeySample, Node, Run, Writes};
 use crate::protocol::model::Process;
 use crate::shared::words;
 
 /// A part of the table that compares two runs.
-pub struct Part {
+pub struct TableSection {
     /// What it is about.
     pub title: &'static str,
     /// What is compared, how it is in the first run, and how in the second.
@@ -31,14 +31,14 @@ pub fn headline(c: &Compared, a: u32, b: u32) -> String {
 }
 
 /// Everything that is compared.
-pub fn parts(c: &Compared) -> Vec<Part> {
+pub fn parts(c: &Compared) -> Vec<TableSection> {
     let row = |what: &str, a: String, b: String| [what.to_owned(), a, b];
     let number = |n: usize| words::thousands(n as u64);
     let mut parts = Vec::new();
     if let (Some(a), Some(b)) = (&c.a.writes, &c.b.writes) {
-        parts.push(Part { title: "Acknowledged writes", rows: writes(a, b) });
+        parts.push(TableSection { title: "Acknowledged writes", rows: writes(a, b) });
     }
-    parts.push(Part {
+    parts.push(TableSection {
         title: "Keys on masters",
         rows: vec![
             row("all", number(c.a.keys), number(c.b.keys)),
@@ -50,7 +50,7 @@ pub fn parts(c: &Compared) -> Vec<Part> {
     if nodes.is_empty() {
         nodes.push(row("all", "the same".into(), "the same".into()));
     }
-    parts.push(Part { title: "Nodes", rows: nodes });
+    parts.push(TableSection { title: "Nodes", rows: nodes });
     parts
 }
 
@@ -68,7 +68,7 @@ fn writes(a: &Writes, b: &Writes) -> Vec<[String; 3]> {
 }
 
 /// A number, and the first of what it counts.
-fn sample(of: &Sample) -> String {
+fn sample(of: &KeySample) -> String {
     let all = words::thousands(of.count as u64);
     match (of.count, of.first.len()) {
         (0, _) => "none".to_owned(),

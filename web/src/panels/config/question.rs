@@ -29,7 +29,7 @@ pub struct Configuration {
 /// A directive of redis.conf.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Directive {
-    /// Its name.
+    /// As CONFIG GET names it.
     pub name: String,
     /// Its value now.
     pub value: String,

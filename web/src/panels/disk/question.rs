@@ -41,13 +41,13 @@ pub struct Disk {
 pub struct SavedFile {
     /// The node's name.
     pub node: String,
-    /// The file.
+    /// The file's path in the node's folder.
     pub path: String,
 }
 
 /// What a node has on its disk.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Files {
+pub struct DiskContents {
     /// The node's `appendfsync`; none while its process does not run.
     pub appendfsync: Option<String>,
     /// How many bytes of the append-only file the process has not written yet.
@@ -55,13 +55,13 @@ pub struct Files {
     /// Its files; the one that writes go to comes first.
     pub files: Vec<File>,
     /// The file that was asked for; none if there are no files.
-    pub opened: Option<Opened>,
+    pub opened: Option<OpenedFile>,
 }
 
 /// A file, in bytes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct File {
-    /// Its path.
+    /// Its path in the node's folder.
     pub path: String,
     /// How much of it survives a loss of power.
     pub durable: u64,
@@ -73,8 +73,8 @@ pub struct File {
 
 /// What is in a file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Opened {
-    /// The file.
+pub struct OpenedFile {
+    /// Its path, and how much of it is durable.
     pub file: File,
     /// Its records, or the last of them.
     pub records: Vec<Record>,
@@ -100,13 +100,13 @@ pub struct Record {
 pub struct RecordBytes {
     /// What it is.
     pub label: String,
-    /// Its parts.
-    pub parts: Vec<Part>,
+    /// Its bytes, cut into pieces that each have a meaning.
+    pub parts: Vec<RecordPart>,
 }
 
 /// A part of a record.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Part {
+pub struct RecordPart {
     /// Where it begins, in bytes from the beginning of the file.
     pub at: u64,
     /// Its first bytes.
@@ -131,9 +131,9 @@ pub enum Meaning {
 }
 
 impl Question for Disk {
-    type Answer = Files;
+    type Answer = DiskContents;
 
-    fn answer(self, engine: &Engine) -> Result<Files, String> {
+    fn answer(self, engine: &Engine) -> Result<DiskContents, String> {
         let world = engine.world();
         let node = &self.node;
         let index = world.node_index(node).ok_or_else(|| format!("There is no node {node}."))? as usize;
@@ -150,7 +150,7 @@ impl Question for Disk {
         files.sort_by_key(|f| (!f.path.ends_with(".incr.aof"), !f.path.contains(".aof."), f.path.clone()));
         let asked = files.iter().find(|f| Some(&f.path) == self.path.as_ref());
         let opened = asked.or(files.first()).map(|file| open(world, node, file, self.at));
-        Ok(Files {
+        Ok(DiskContents {
             appendfsync: status.as_ref().map(|s| s.appendfsync.to_owned()),
             buffered: status.as_ref().map_or(0, |s| s.aof_buffered),
             files,
@@ -170,7 +170,7 @@ impl Question for SavedFile {
 }
 
 /// Reads the records of a file, and the bytes of the one at `at`.
-fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> Opened {
+fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> OpenedFile {
     let rdb = world.read_part(node, &file.path, 0, 5) == b"REDIS";
     let from = if rdb { 0 } else { file.written.saturating_sub(TAIL_LEN) };
     let tail = world.read_part(node, &file.path, from, TAIL_LEN as usize);
@@ -189,7 +189,7 @@ fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> Opened {
         let record = &tail[(*a).min(tail.len())..(*b).min(tail.len())];
         let parts =
             if record.starts_with(b"*") { words(record) } else { vec![(0, record.len(), Meaning::Plain)] };
-        let part = |(from, to, meaning): (usize, usize, Meaning)| Part {
+        let part = |(from, to, meaning): (usize, usize, Meaning)| RecordPart {
             at: place(a + from),
             bytes: record[from..to.min(from + PART_LEN)].to_vec().into(),
             meaning,
@@ -198,7 +198,7 @@ fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> Opened {
     });
     let record = |(a, b, label): &Span| Record { from: place(*a), to: place(*b), label: label.clone() };
     let records = spans.iter().map(record).collect();
-    Opened { file: file.clone(), records, whole: hidden == 0 && from == 0, bytes }
+    OpenedFile { file: file.clone(), records, whole: hidden == 0 && from == 0, bytes }
 }
 
 /// A record: where it begins and ends in the bytes that were read, and what it is.

@@ -4,7 +4,7 @@
 //! the last all would be gone (it is in the process); between them lies what the page cache has and the disk may have got to. The pin
 //! says how far it got, and the button cuts the power there.
 
-use super::question::{self, Files, Meaning, Opened, Part, Record, RecordBytes};
+use super::question::{self, DiskContents, Meaning, OpenedFile, Record, RecordBytes, RecordPart};
 use crate::protocol::model::Process;
 use crate::shared::hex::{hex, printable};
 use crate::shared::words;
@@ -47,9 +47,9 @@ struct Shares {
 
 /// What the magnified end shows: from which byte to which.
 #[derive(Clone, Copy, PartialEq)]
-struct Scale(u64, u64);
+struct LensRange(u64, u64);
 
-impl Scale {
+impl LensRange {
     fn x(self, byte: u64) -> f64 {
         byte.clamp(self.0, self.1).saturating_sub(self.0) as f64 / (self.1 - self.0).max(1) as f64 * WIDTH
     }
@@ -81,7 +81,7 @@ fn Disk(props: &Props) -> Html {
     let first = opened.records.first().map_or(0, |r| r.from);
     // As much that is certain stands beside the rest, so that the boundary is in view.
     let rest = (shares.end - durable.min(shares.end)).max(512);
-    let scale = Scale(durable.saturating_sub(rest).max(first), shares.end.max(1));
+    let scale = LensRange(durable.saturating_sub(rest).max(first), shares.end.max(1));
     let pick_file = {
         let (path, pin, at) = (path.clone(), pin.clone(), at.clone());
         Callback::from(move |to: String| {
@@ -114,7 +114,7 @@ fn Disk(props: &Props) -> Html {
 }
 
 /// What a cut means, and the button that makes it.
-fn power(props: &Props, opened: &Opened, cut: u64, shares: Shares) -> Html {
+fn power(props: &Props, opened: &OpenedFile, cut: u64, shares: Shares) -> Html {
     if !props.up {
         return html! { <p class="empty">{ format!("{} is off. Start it first.", props.node) }</p> };
     }
@@ -143,7 +143,7 @@ fn dump(record: &RecordBytes) -> Html {
     }
 }
 
-fn meaning(part: &Part) -> String {
+fn meaning(part: &RecordPart) -> String {
     match part.meaning {
         Meaning::Plain => String::new(),
         Meaning::Words(n) => words::count(n, "word follows", "words follow"),
@@ -169,7 +169,12 @@ fn save_file(node: &str, act: &Callback<Act>) -> Callback<String> {
 }
 
 /// All files of the node; pressing one opens it.
-fn files(found: &Files, opened: &Opened, pick: &Callback<String>, save: &Callback<String>) -> Html {
+fn files(
+    found: &DiskContents,
+    opened: &OpenedFile,
+    pick: &Callback<String>,
+    save: &Callback<String>,
+) -> Html {
     html! {
         <>
         <div class="h3">{ "Files" }<span>{ "fsynced of written" }</span></div>
@@ -231,7 +236,7 @@ fn around(records: &[Record], cut: u64, durable: u64, pick: &Callback<u64>) -> H
 #[derive(PartialEq, Properties)]
 struct LensProps {
     shares: Shares,
-    scale: Scale,
+    scale: LensRange,
     cut: u64,
     records: Rc<Vec<Record>>,
     pin: UseStateHandle<Option<u64>>,

@@ -74,16 +74,16 @@ pub struct Row {
     pub shown: bool,
     /// Whether it can last for a while and end by itself.
     pub lasts: bool,
-    lines: Lines,
+    lines: LineSource,
 }
 
 /// What makes the lines of a row.
 #[derive(Clone, Copy)]
-enum Lines {
+enum LineSource {
     /// A row of the engine's table, by one of its tools.
     Tool(&'static Verb, &'static Tool),
     /// The page, for what is several lines.
-    Several(fn(&Cluster, &Done) -> Vec<String>),
+    Several(fn(&Cluster, &RowArguments) -> Vec<String>),
 }
 
 /// Rows are the table's: the same one is at the same place.
@@ -109,14 +109,14 @@ pub struct Subject {
 }
 
 /// How a row is done.
-struct Done<'a> {
+struct RowArguments<'a> {
     subject: &'a Subject,
     asked: &'a [String],
     /// The end of a line that says how long it lasts; empty for until it is ended.
     lasting: String,
 }
 
-impl Done<'_> {
+impl RowArguments<'_> {
     fn asked(&self, number: usize) -> &str {
         self.asked.get(number).map_or("", |typed| typed.trim())
     }
@@ -135,21 +135,21 @@ impl Row {
             key: tool.key,
             shown: tool.shown,
             lasts: verb.lasts(),
-            lines: Lines::Tool(verb, tool),
+            lines: LineSource::Tool(verb, tool),
         }
     }
 
     /// What an argument takes, in words.
     pub fn hint(&self, ask: &Ask) -> String {
         match self.lines {
-            Lines::Tool(verb, _) => verb.hint(ask),
-            Lines::Several(_) => ask.hint.unwrap_or_default().to_owned(),
+            LineSource::Tool(verb, _) => verb.hint(ask),
+            LineSource::Several(_) => ask.hint.unwrap_or_default().to_owned(),
         }
     }
 
     /// Whether an argument is the text of a redis.conf.
     pub fn takes_conf(&self, ask: &Ask) -> bool {
-        matches!(self.lines, Lines::Tool(verb, _) if verb.kind(ask.of) == Some(Kind::Block))
+        matches!(self.lines, LineSource::Tool(verb, _) if verb.kind(ask.of) == Some(Kind::Block))
     }
 
     /// Its arguments as they are if nobody changes them.
@@ -180,11 +180,13 @@ impl Row {
     /// Its lines for a subject, with these arguments, lasting so long (empty for until it is ended).
     pub fn lines(&self, c: &Cluster, subject: &Subject, asked: &[String], lasting: &str) -> String {
         match self.lines {
-            Lines::Tool(verb, tool) => verb.fill(tool, Use { a: &subject.a, b: &subject.b, asked, lasting }),
-            Lines::Several(lines) => {
+            LineSource::Tool(verb, tool) => {
+                verb.fill(tool, Use { a: &subject.a, b: &subject.b, asked, lasting })
+            }
+            LineSource::Several(lines) => {
                 let for_how_long = Some(lasting.trim()).filter(|time| !time.is_empty());
                 let lasting = for_how_long.map_or(String::new(), |time| format!(" for {time}"));
-                lines(c, &Done { subject, asked, lasting }).join("\n")
+                lines(c, &RowArguments { subject, asked, lasting }).join("\n")
             }
         }
     }

@@ -1,6 +1,6 @@
 //! What the palette does with several lines at once, or with a line that is no fault. All else in it is declared in the engine.
 
-use super::{Done, Lines, Row, fits, name_in_line};
+use super::{LineSource, Row, RowArguments, fits, name_in_line};
 use crate::protocol::model::{Cluster, Node};
 use vitrine_core::sim::scenario::tool::{Ask, Family, Fit, KEPT, LONGER, On, ask};
 
@@ -10,9 +10,9 @@ const fn row(
     name: &'static str,
     asks: &'static [Ask],
     help: &'static str,
-    lines: fn(&Cluster, &Done) -> Vec<String>,
+    lines: fn(&Cluster, &RowArguments) -> Vec<String>,
 ) -> Row {
-    let lines = Lines::Several(lines);
+    let lines = LineSource::Several(lines);
     let family = if matches!(on, On::Message) { Family::Message } else { Family::Compound };
     let (fit, key, shown, lasts) = (Fit::Any, None, false, true);
     Row { family, on, fit, icon, name, asks, help, key, shown, lasts, lines }

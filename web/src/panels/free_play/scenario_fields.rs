@@ -5,10 +5,10 @@ use std::ops::Range;
 use vitrine_core::sim::scenario::{Group, show_name, table};
 
 /// Where a value stands: the first word of its line, and the word before it (which may be the first).
-pub type Place = (&'static str, &'static str);
+pub type FieldPlace = (&'static str, &'static str);
 
 /// A line of the head.
-struct Line<'a> {
+struct HeadLine<'a> {
     /// Where it begins, in bytes.
     start: usize,
     text: &'a str,
@@ -16,7 +16,7 @@ struct Line<'a> {
     end: usize,
 }
 
-impl Line<'_> {
+impl HeadLine<'_> {
     /// Its words with their places in the whole text, without a comment.
     fn words(&self) -> impl Iterator<Item = (usize, &str)> {
         let place = |word: &str| self.start + (word.as_ptr() as usize - self.text.as_ptr() as usize);
@@ -39,8 +39,8 @@ impl Line<'_> {
 }
 
 /// The lines of the head; none of a text that is no scenario.
-fn lines(text: &str) -> Vec<Line<'_>> {
-    let mut head: Vec<Line<'_>> = Vec::new();
+fn lines(text: &str) -> Vec<HeadLine<'_>> {
+    let mut head: Vec<HeadLine<'_>> = Vec::new();
     let (mut at, mut block) = (0, None);
     for text in text.split_inclusive('\n') {
         let start = at;
@@ -50,7 +50,7 @@ fn lines(text: &str) -> Vec<Line<'_>> {
             block = block.filter(|_| text.trim() != end);
             continue;
         }
-        let line = Line { start, text, end: at };
+        let line = HeadLine { start, text, end: at };
         let verb = line.words().next().map(|(_, word)| word);
         match verb {
             None => {}
@@ -69,7 +69,7 @@ fn lines(text: &str) -> Vec<Line<'_>> {
 }
 
 /// A value; empty if nothing is said, `None` if the text has no place for it: it is no scenario, or its nodes are named one by one.
-pub fn value(text: &str, (verb, word): Place) -> Option<&str> {
+pub fn value(text: &str, (verb, word): FieldPlace) -> Option<&str> {
     let lines = lines(text);
     match lines.iter().find(|line| line.is(verb)) {
         Some(line) => Some(line.find(word).map_or("", |(_, value)| &text[value])),
@@ -81,7 +81,7 @@ pub fn value(text: &str, (verb, word): Place) -> Option<&str> {
 }
 
 /// The text with another value; an empty one goes, and the word that stands before it.
-pub fn with_value(text: &str, (verb, word): Place, value: &str) -> String {
+pub fn with_value(text: &str, (verb, word): FieldPlace, value: &str) -> String {
     let value: String = value.split_whitespace().collect();
     let lines = lines(text);
     let put = |at: Range<usize>, new: &str| format!("{}{new}{}", &text[..at.start], &text[at.end..]);
@@ -118,9 +118,9 @@ mod tests {
     use super::*;
     use vitrine_core::sim::scenario::Scenario;
 
-    const SHARDS: Place = ("cluster", "shards");
-    const TIMEOUT: Place = ("cluster", "timeout");
-    const SEED: Place = ("seed", "seed");
+    const SHARDS: FieldPlace = ("cluster", "shards");
+    const TIMEOUT: FieldPlace = ("cluster", "timeout");
+    const SEED: FieldPlace = ("seed", "seed");
 
     #[test]
     fn a_field_changes_its_own_word_and_nothing_else() {

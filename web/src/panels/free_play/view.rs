@@ -4,7 +4,7 @@
 //! what is wrong with it.
 
 use super::scenario_fields;
-use crate::panels::free_play::scenario_fields::Place;
+use crate::panels::free_play::scenario_fields::FieldPlace;
 use crate::panels::share::view::{ask, begin};
 use crate::protocol::{Answer, ToWorker};
 use crate::shared::new_cluster::{SIX_NODES, scenario_text};
@@ -75,9 +75,9 @@ const PRESETS: [Preset; 13] = [
     ),
 ];
 
-const SEED: Place = ("seed", "seed");
+const SEED: FieldPlace = ("seed", "seed");
 /// The fields: names, where their values stand, what they are if nothing is said, and what they mean.
-const FIELDS: [(&str, Place, &str, &str); 4] = [
+const FIELDS: [(&str, FieldPlace, &str, &str); 4] = [
     ("Masters", ("cluster", "shards"), "3", "Use 3 or more to survive the loss of one"),
     ("Replicas each", ("cluster", "replicas"), "1", "How many replicas each master has; 0 for none"),
     ("Node timeout", ("cluster", "timeout"), "5s", "How long a node can be silent before others suspect it"),

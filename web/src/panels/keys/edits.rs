@@ -1,12 +1,12 @@
 //! What can be done to a value, each as the command that does it.
 
-use super::question::Kind;
+use super::question::KeyType;
 use vitrine_core::config::text::quote;
 
 /// A change of a key or of its value.
 pub struct Edit {
     /// The type that it fits; none for all.
-    pub of: Option<Kind>,
+    pub of: Option<KeyType>,
     /// What it does.
     pub name: &'static str,
     /// The command, with `{key}`, `{a}` and `{b}` for the key and what is asked for.
@@ -18,7 +18,7 @@ pub struct Edit {
 }
 
 const fn edit(
-    of: Option<Kind>,
+    of: Option<KeyType>,
     name: &'static str,
     command: &'static str,
     a: &'static str,
@@ -28,22 +28,22 @@ const fn edit(
 }
 
 static EDITS: [Edit; 19] = [
-    edit(Some(Kind::String), "Set", "SET {key} {a} KEEPTTL", "Value", ""),
-    edit(Some(Kind::String), "Append", "APPEND {key} {a}", "Text", ""),
-    edit(Some(Kind::List), "Set element", "LSET {key} {a} {b}", "Index", "Value"),
-    edit(Some(Kind::List), "Push at the front", "LPUSH {key} {a}", "Value", ""),
-    edit(Some(Kind::List), "Push at the end", "RPUSH {key} {a}", "Value", ""),
-    edit(Some(Kind::List), "Remove a value", "LREM {key} 1 {a}", "Value", ""),
-    edit(Some(Kind::Hash), "Set field", "HSET {key} {a} {b}", "Field", "Value"),
-    edit(Some(Kind::Hash), "Delete field", "HDEL {key} {a}", "Field", ""),
-    edit(Some(Kind::Set), "Add", "SADD {key} {a}", "Member", ""),
-    edit(Some(Kind::Set), "Remove", "SREM {key} {a}", "Member", ""),
-    edit(Some(Kind::Zset), "Set score", "ZADD {key} {b} {a}", "Member", "Score"),
-    edit(Some(Kind::Zset), "Remove", "ZREM {key} {a}", "Member", ""),
-    edit(Some(Kind::Stream), "Add an entry", "XADD {key} * {a} {b}", "Field", "Value"),
-    edit(Some(Kind::Stream), "Delete an entry", "XDEL {key} {a}", "Id", ""),
-    edit(Some(Kind::Stream), "Trim to a length", "XTRIM {key} MAXLEN {a}", "Entries", ""),
-    edit(Some(Kind::Stream), "Create a group", "XGROUP CREATE {key} {a} {b}", "Group", "After id, or $"),
+    edit(Some(KeyType::String), "Set", "SET {key} {a} KEEPTTL", "Value", ""),
+    edit(Some(KeyType::String), "Append", "APPEND {key} {a}", "Text", ""),
+    edit(Some(KeyType::List), "Set element", "LSET {key} {a} {b}", "Index", "Value"),
+    edit(Some(KeyType::List), "Push at the front", "LPUSH {key} {a}", "Value", ""),
+    edit(Some(KeyType::List), "Push at the end", "RPUSH {key} {a}", "Value", ""),
+    edit(Some(KeyType::List), "Remove a value", "LREM {key} 1 {a}", "Value", ""),
+    edit(Some(KeyType::Hash), "Set field", "HSET {key} {a} {b}", "Field", "Value"),
+    edit(Some(KeyType::Hash), "Delete field", "HDEL {key} {a}", "Field", ""),
+    edit(Some(KeyType::Set), "Add", "SADD {key} {a}", "Member", ""),
+    edit(Some(KeyType::Set), "Remove", "SREM {key} {a}", "Member", ""),
+    edit(Some(KeyType::Zset), "Set score", "ZADD {key} {b} {a}", "Member", "Score"),
+    edit(Some(KeyType::Zset), "Remove", "ZREM {key} {a}", "Member", ""),
+    edit(Some(KeyType::Stream), "Add an entry", "XADD {key} * {a} {b}", "Field", "Value"),
+    edit(Some(KeyType::Stream), "Delete an entry", "XDEL {key} {a}", "Id", ""),
+    edit(Some(KeyType::Stream), "Trim to a length", "XTRIM {key} MAXLEN {a}", "Entries", ""),
+    edit(Some(KeyType::Stream), "Create a group", "XGROUP CREATE {key} {a} {b}", "Group", "After id, or $"),
     edit(None, "Expire in seconds", "EXPIRE {key} {a}", "Seconds", ""),
     edit(None, "Never expire", "PERSIST {key}", "", ""),
     edit(None, "Delete the key", "DEL {key}", "", ""),
@@ -51,13 +51,13 @@ static EDITS: [Edit; 19] = [
 
 impl Edit {
     /// What can be done to a value of a type.
-    pub fn for_kind(kind: Kind) -> Vec<&'static Edit> {
+    pub fn for_kind(kind: KeyType) -> Vec<&'static Edit> {
         EDITS.iter().filter(|edit| edit.of.is_none_or(|of| of == kind)).collect()
     }
 
     /// Whether it puts another string in the place of this one.
     pub fn replaces_string(&self) -> bool {
-        self.of == Some(Kind::String) && self.command.starts_with("SET ")
+        self.of == Some(KeyType::String) && self.command.starts_with("SET ")
     }
 
     /// The command, with `a` and `b` in redis-cli's quotes.
@@ -79,12 +79,12 @@ mod tests {
 
     #[test]
     fn what_is_asked_for_stands_where_the_command_has_it() {
-        let line = |kind: Kind, name: &str, key: &str| {
+        let line = |kind: KeyType, name: &str, key: &str| {
             let edits = Edit::for_kind(kind);
             let edit = edits.iter().find(|edit| edit.name == name).expect("an edit");
             edit.line(key.as_bytes(), "\"{b}\"", "\"2\"")
         };
-        assert_eq!(line(Kind::Zset, "Set score", "z"), r#"ZADD "z" "2" "{b}""#);
-        assert_eq!(line(Kind::List, "Delete the key", "$A1 x"), r#"DEL "\x24A1 x""#);
+        assert_eq!(line(KeyType::Zset, "Set score", "z"), r#"ZADD "z" "2" "{b}""#);
+        assert_eq!(line(KeyType::List, "Delete the key", "$A1 x"), r#"DEL "\x24A1 x""#);
     }
 }

@@ -2,7 +2,7 @@
 //! terminal as it is shown here.
 
 use super::edits::Edit;
-use super::question::{self, Cell, Elements, Facts, Group, Place, ValuePage};
+use super::question::{self, Cell, ConsumerGroup, Elements, ValueCursor, ValuePage, ValueSummary};
 use super::view::key_name;
 use crate::shared::hex::{hex, printable};
 use crate::shared::words;
@@ -36,7 +36,7 @@ struct Draft {
 #[component]
 pub fn Value(props: &Props) -> Html {
     // Where the pages before this one began; the last is this one's.
-    let pages = use_state(|| vec![None::<Place>]);
+    let pages = use_state(|| vec![None::<ValueCursor>]);
     let from = pages.last().cloned().flatten();
     let question = question::Value { node: props.node.clone(), key: props.name.clone(), from };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
@@ -50,7 +50,7 @@ pub fn Value(props: &Props) -> Html {
         Ok(page) => page,
         Err(instead) => return instead,
     };
-    let turn = |to: Vec<Option<Place>>| {
+    let turn = |to: Vec<Option<ValueCursor>>| {
         let pages = pages.clone();
         Callback::from(move |_: MouseEvent| pages.set(to.clone()))
     };
@@ -81,7 +81,7 @@ fn scroll_to(css: &str) {
     }
 }
 
-fn facts(facts: &Facts) -> Html {
+fn facts(facts: &ValueSummary) -> Html {
     let rows = [
         ("type", facts.kind.name().to_owned()),
         ("encoding", facts.encoding.clone()),
@@ -95,8 +95,8 @@ fn facts(facts: &Facts) -> Html {
     html! { <div class="rows rows--two">{ for rows.into_iter().map(|(name, value)| html! { <><span>{ name }</span><span>{ value }</span></> }) }</div> }
 }
 
-fn groups(groups: &[Group]) -> Html {
-    let row = |group: &Group| {
+fn groups(groups: &[ConsumerGroup]) -> Html {
+    let row = |group: &ConsumerGroup| {
         let lag = group.lag.map_or_else(String::new, |lag| lag.to_string());
         let (consumers, pending) = (group.consumers.to_string(), group.pending.to_string());
         [quoted(&group.name), consumers, pending, lag, group.last_id.clone()]
@@ -112,49 +112,52 @@ fn quoted(cell: &Cell) -> String {
 }
 
 /// A row of a value: what is shown, and what it puts into the two fields if it is pressed.
-struct Row {
+struct ValueRow {
     cells: Vec<String>,
     take: Option<(String, String)>,
 }
 
-impl Row {
-    fn new(a: (String, bool), b: Option<(String, bool)>) -> Row {
+impl ValueRow {
+    fn new(a: (String, bool), b: Option<(String, bool)>) -> ValueRow {
         // What was cut off is no value to go on from.
         let taken = |(text, whole): &(String, bool)| if *whole { text.clone() } else { String::new() };
         let take = Some((taken(&a), b.as_ref().map(taken).unwrap_or_default()));
-        Row { cells: [Some(a.0), b.map(|b| b.0)].into_iter().flatten().collect(), take }
+        ValueRow { cells: [Some(a.0), b.map(|b| b.0)].into_iter().flatten().collect(), take }
     }
 }
 
 /// The names of the columns, and the rows.
-fn rows(elements: &Elements) -> (&'static [&'static str], Vec<Row>) {
+fn rows(elements: &Elements) -> (&'static [&'static str], Vec<ValueRow>) {
     let cell = |cell: &Cell| (quoted(cell), cell.is_whole());
     let whole = |text: &dyn ToString| (text.to_string(), true);
     match elements {
-        Elements::Text(text) => (&["Value"], vec![Row::new((quote(text), true), None)]),
+        Elements::Text(text) => (&["Value"], vec![ValueRow::new((quote(text), true), None)]),
         Elements::Bytes(from, all) => {
-            let row = |(at, part): (u64, &[u8])| Row {
+            let row = |(at, part): (u64, &[u8])| ValueRow {
                 cells: vec![at.to_string(), hex(part), printable(part)],
                 take: None,
             };
             let rows = (*from..).step_by(8).zip(all.chunks(8)).map(row);
             (&["Byte", "Hexadecimal", "Text"], rows.collect())
         }
-        Elements::List(all) => {
-            (&["Index", "Value"], all.iter().map(|(at, of)| Row::new(whole(at), Some(cell(of)))).collect())
-        }
+        Elements::List(all) => (
+            &["Index", "Value"],
+            all.iter().map(|(at, of)| ValueRow::new(whole(at), Some(cell(of)))).collect(),
+        ),
         Elements::Hash(all) => {
-            (&["Field", "Value"], all.iter().map(|(a, b)| Row::new(cell(a), Some(cell(b)))).collect())
+            (&["Field", "Value"], all.iter().map(|(a, b)| ValueRow::new(cell(a), Some(cell(b)))).collect())
         }
-        Elements::Set(all) => (&["Member"], all.iter().map(|member| Row::new(cell(member), None)).collect()),
+        Elements::Set(all) => {
+            (&["Member"], all.iter().map(|member| ValueRow::new(cell(member), None)).collect())
+        }
         Elements::Zset(all) => (
             &["Member", "Score"],
-            all.iter().map(|(of, score)| Row::new(cell(of), Some(whole(score)))).collect(),
+            all.iter().map(|(of, score)| ValueRow::new(cell(of), Some(whole(score)))).collect(),
         ),
         Elements::Stream(all) => {
             let row = |(id, words): &(String, Vec<Cell>)| {
                 let text = words.iter().map(quoted).collect::<Vec<_>>().join(" ");
-                Row::new(whole(id), Some((text, words.iter().all(Cell::is_whole))))
+                ValueRow::new(whole(id), Some((text, words.iter().all(Cell::is_whole))))
             };
             (&["Id", "Fields and values"], all.iter().map(row).collect())
         }
@@ -166,7 +169,7 @@ fn cells(elements: &Elements, draft: &UseStateHandle<Draft>) -> Html {
     let (head, rows) = rows(elements);
     html! {
         <table class="keys keys--value" aria-label="Value"><thead><tr>{ for head.iter().map(|h| html! { <th scope="col">{ *h }</th> }) }</tr></thead>
-        <tbody>{ for rows.into_iter().map(|Row { cells, take }| {
+        <tbody>{ for rows.into_iter().map(|ValueRow { cells, take }| {
             let take = take.map(|(a, b)| {
                 let draft = draft.clone();
                 Callback::from(move |_: MouseEvent| draft.set(Draft { a: Some(a.clone()), b: b.clone(), ..(*draft).clone() }))

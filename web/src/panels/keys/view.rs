@@ -1,6 +1,6 @@
 //! A node's keys: what SCAN finds on a copy of it, so that looking is no part of the run. Pressing one opens its value ([`super::value`]).
 
-use super::question::{self, Found, Key, Kind, Order};
+use super::question::{self, FoundKeys, Key, KeyType, Order};
 use super::value::Value;
 use crate::protocol::model::{Cluster, Node, SLOTS};
 use crate::shared::words;
@@ -38,7 +38,7 @@ struct Props {
 #[derive(Clone, Default, PartialEq)]
 struct Filter {
     pattern: String,
-    kind: Option<Kind>,
+    kind: Option<KeyType>,
     expires: bool,
     slot: String,
     order: Order,
@@ -99,7 +99,7 @@ fn change<E: 'static>(
 /// What can be looked for.
 fn fields(filter: &UseStateHandle<Filter>, total: String) -> Html {
     let pattern = change(filter, |f, e: Event| f.pattern = value_of(&e));
-    let kind = change(filter, |f, e: Event| f.kind = Kind::named(&value_of(&e)));
+    let kind = change(filter, |f, e: Event| f.kind = KeyType::named(&value_of(&e)));
     let expires = change(filter, |f, _: MouseEvent| f.expires = !f.expires);
     let slot = change(filter, |f, e: Event| f.slot = value_of(&e));
     html! {
@@ -109,7 +109,7 @@ fn fields(filter: &UseStateHandle<Filter>, total: String) -> Html {
             <span class="mono num">{ total }</span></label></div>
         <div class="keys__f"><select class="btn" aria-label="Type" onchange={kind}>
                 <option value="" selected={filter.kind.is_none()}>{ "any type" }</option>
-                { for Kind::ALL.iter().map(|kind| html! {
+                { for KeyType::ALL.iter().map(|kind| html! {
                     <option value={kind.name()} selected={filter.kind == Some(*kind)}>{ kind.name() }</option> }) }</select>
             <button class="btn" aria-pressed={filter.expires.to_string()} onclick={expires}>{ "expires" }</button>
             <label class="field"><span>{ "slot" }</span><Field value={filter.slot.clone()} inputmode="numeric" placeholder="any" onchange={slot} /></label></div>
@@ -118,7 +118,11 @@ fn fields(filter: &UseStateHandle<Filter>, total: String) -> Html {
 }
 
 /// The keys that were found.
-fn list(found: &Found, filter: &UseStateHandle<Filter>, chosen: &UseStateHandle<Option<ByteBuf>>) -> Html {
+fn list(
+    found: &FoundKeys,
+    filter: &UseStateHandle<Filter>,
+    chosen: &UseStateHandle<Option<ByteBuf>>,
+) -> Html {
     let head = |name: &'static str, order: Order| {
         let sorted = filter.order == order;
         let sort = change(filter, move |f, _: MouseEvent| f.order = order);

@@ -28,9 +28,9 @@ pub struct Latencies {
     /// The slow log, newest first.
     pub slow: Vec<SlowCommand>,
     /// What LATENCY LATEST has.
-    pub events: Vec<Event>,
+    pub events: Vec<LatencyEvent>,
     /// What LATENCY HISTOGRAM has.
-    pub commands: Vec<Command>,
+    pub commands: Vec<CommandLatency>,
     /// What LATENCY DOCTOR says.
     pub doctor: String,
 }
@@ -59,8 +59,8 @@ pub struct SlowCommand {
 
 /// A kind of event that takes time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Event {
-    /// Its name.
+pub struct LatencyEvent {
+    /// As LATENCY LATEST names it.
     pub name: String,
     /// How long the latest took, in milliseconds.
     pub latest_ms: u64,
@@ -70,8 +70,8 @@ pub struct Event {
 
 /// How long the calls of a command took.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Command {
-    /// Its name.
+pub struct CommandLatency {
+    /// As INFO names it, in lower case.
     pub name: String,
     /// How often it was called.
     pub calls: u64,
@@ -123,14 +123,14 @@ fn slow_command(entry: Value) -> Option<SlowCommand> {
     Some(SlowCommand { took_us: count(took), line: words.join(" "), client: text(client) })
 }
 
-fn event(event: Value) -> Option<Event> {
+fn event(event: Value) -> Option<LatencyEvent> {
     let parts = items(event);
     let [name, _, latest, worst] = parts.as_slice() else { return None };
-    Some(Event { name: text(name), latest_ms: count(latest), worst_ms: count(worst) })
+    Some(LatencyEvent { name: text(name), latest_ms: count(latest), worst_ms: count(worst) })
 }
 
 /// A name, and `calls` and `histogram_usec` with their values.
-fn command(pair: &[Value]) -> Option<Command> {
+fn command(pair: &[Value]) -> Option<CommandLatency> {
     let facts = items(pair.get(1)?.clone());
     let [_, calls, _, buckets] = facts.as_slice() else { return None };
     let (calls, buckets) = (count(calls), items(buckets.clone()));
@@ -139,5 +139,5 @@ fn command(pair: &[Value]) -> Option<Command> {
         let found = buckets.chunks_exact(2).find(|bucket| count(&bucket[1]) * 100 >= calls * percent);
         found.map(|bucket| count(&bucket[0]))
     };
-    Some(Command { name: text(&pair[0]), calls, p50_us: within(50), p99_us: within(99) })
+    Some(CommandLatency { name: text(&pair[0]), calls, p50_us: within(50), p99_us: within(99) })
 }

@@ -65,16 +65,16 @@ pub struct Counts {
     /// The ribbon, oldest first.
     pub ribbon: Vec<Class>,
     /// What all workloads together did in the last whole second, as the clients' cards count; none without a workload.
-    pub last_second: Option<Load>,
+    pub last_second: Option<Throughput>,
     /// The same over the last ten seconds, for `vitrine.ledger()`.
-    pub load: Option<Load>,
+    pub load: Option<Throughput>,
     /// Their last acknowledged operations a second, oldest first, and the last 99th percentiles of their latency in microseconds.
     pub recent: (Vec<f64>, Vec<f64>),
 }
 
 /// What all workloads do together.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Load {
+pub struct Throughput {
     /// Acknowledged operations a second.
     pub per_second: f64,
     /// The 99th percentile of their latency, in microseconds.
@@ -97,7 +97,7 @@ pub enum Danger {
     Failover,
     /// A loss of power of its master.
     PowerLoss,
-    /// Either.
+    /// A failover, or a loss of power of its master.
     FailoverOrPowerLoss,
     /// Nothing more: the owner's data will replace it.
     Stranded,
@@ -117,7 +117,7 @@ impl Danger {
     }
 }
 
-/// One write.
+/// An acknowledged write, and where it is now.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Write {
     /// Who sent it.
@@ -133,30 +133,30 @@ pub struct Write {
     /// The node that executed it.
     pub node: String,
     /// The nodes that have it.
-    pub held: Vec<Held>,
+    pub held: Vec<Holder>,
     /// Why it is not safe; nothing for one that is.
     pub why: Option<Reason>,
 }
 
 /// How a node has a write.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Held {
-    /// The node.
+pub struct Holder {
+    /// The node's name.
     pub node: String,
     /// Whether it is in its memory.
     pub memory: bool,
     /// Whether it is in its files.
-    pub files: Files,
+    pub files: InFiles,
 }
 
 /// How the files of a node have a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Files {
+pub enum InFiles {
     /// Not at all.
     Nothing,
     /// Written, and a loss of power takes it.
     Written,
-    /// Fsynced.
+    /// Fsynced, so it survives a loss of power.
     Fsynced,
 }
 
@@ -179,7 +179,7 @@ impl Question for Ledger {
         let ribbon = world.ledger_ribbon(TICKS, WINDOW_US).ok_or_else(none)?;
         let has_workload = !world.workloads().is_empty();
         let load = |of: Measured| {
-            has_workload.then_some(Load { per_second: of.per_second, p99_us: of.latency.p99_us })
+            has_workload.then_some(Throughput { per_second: of.per_second, p99_us: of.latency.p99_us })
         };
         Ok(Counts {
             warning: warning(world, &counts),
@@ -238,19 +238,19 @@ fn write(entry: Entry) -> Write {
 }
 
 /// The nodes that hold a write, by name.
-fn held(entry: &Entry) -> Vec<Held> {
+fn held(entry: &Entry) -> Vec<Holder> {
     let mut nodes: Vec<&String> = entry.held.iter().map(|(node, _)| node).collect();
     nodes.sort_unstable();
     nodes.dedup();
     let held = |node: &String| {
         let has = |kind: Holds| entry.held.iter().any(|(name, how)| name == node && *how == kind);
-        Held {
+        Holder {
             node: node.clone(),
             memory: has(Holds::Memory),
             files: match (has(Holds::Durable), has(Holds::Cache)) {
-                (true, _) => Files::Fsynced,
-                (false, true) => Files::Written,
-                (false, false) => Files::Nothing,
+                (true, _) => InFiles::Fsynced,
+                (false, true) => InFiles::Written,
+                (false, false) => InFiles::Nothing,
             },
         }
     };

@@ -1,6 +1,6 @@
 //! The ledger in words: for the bar, for the lists, and for scripts (`vitrine.ledger`).
 
-use super::question::{Class, Counts, Danger, Files, Held, Reason, Warning, Write};
+use super::question::{Class, Counts, Danger, Holder, InFiles, Reason, Warning, Write};
 use crate::shared::join_names::spell;
 use crate::shared::words;
 use serde::Serialize;
@@ -78,11 +78,11 @@ fn reason(why: &Reason) -> &str {
 }
 
 /// `A1: memory, fsynced`.
-fn place(held: &Held) -> String {
+fn place(held: &Holder) -> String {
     let files = match held.files {
-        Files::Nothing => None,
-        Files::Written => Some("written"),
-        Files::Fsynced => Some("fsynced"),
+        InFiles::Nothing => None,
+        InFiles::Written => Some("written"),
+        InFiles::Fsynced => Some("fsynced"),
     };
     let places: Vec<&str> = held.memory.then_some("memory").into_iter().chain(files).collect();
     format!("{}: {}", held.node, places.join(", "))
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn a_row_says_where_a_write_is() {
-        let held = |node: &str, memory, files| Held { node: node.into(), memory, files };
+        let held = |node: &str, memory, files| Holder { node: node.into(), memory, files };
         let write = Write {
             client: "web".into(),
             command: "SET".into(),
@@ -172,7 +172,7 @@ mod tests {
             key: b"a".to_vec().into(),
             at_us: 1_000,
             node: "A1".into(),
-            held: vec![held("A1", true, Files::Fsynced), held("A2", false, Files::Written)],
+            held: vec![held("A1", true, InFiles::Fsynced), held("A2", false, InFiles::Written)],
             why: None,
         };
         let row = row(&write);

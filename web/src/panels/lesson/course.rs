@@ -4,16 +4,16 @@ use super::markdown::{Block, Inline, Problem, blocks, plain};
 
 /// Lessons of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Group {
+pub struct CourseSection {
     pub title: String,
     /// What stands between the title and the table.
     pub about: String,
-    pub entries: Vec<Entry>,
+    pub entries: Vec<CourseEntry>,
 }
 
 /// A lesson in the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
+pub struct CourseEntry {
     /// Its file without the ending.
     pub name: String,
     pub title: String,
@@ -41,12 +41,16 @@ fn links(words: &[Inline]) -> Vec<(String, String)> {
 ///
 /// # Errors
 /// The text is nothing that can be read.
-pub fn groups(text: &str) -> Result<Vec<Group>, Problem> {
-    let mut groups: Vec<Group> = Vec::new();
+pub fn groups(text: &str) -> Result<Vec<CourseSection>, Problem> {
+    let mut groups: Vec<CourseSection> = Vec::new();
     for placed in blocks(text)? {
         match (placed.block, groups.last_mut()) {
             (Block::Heading { level: 2, words }, _) => {
-                groups.push(Group { title: plain(&words), about: String::new(), entries: Vec::new() });
+                groups.push(CourseSection {
+                    title: plain(&words),
+                    about: String::new(),
+                    entries: Vec::new(),
+                });
             }
             (Block::Paragraph(words), Some(group)) if group.entries.is_empty() => group.about = plain(&words),
             (Block::Table(rows), Some(group)) => {
@@ -54,7 +58,7 @@ pub fn groups(text: &str) -> Result<Vec<Group>, Problem> {
                     let (name, title) = links(row.first()?).into_iter().next()?;
                     let text = |column: usize| row.get(column).map(|words| plain(words)).unwrap_or_default();
                     let after = row.get(3).map(|words| links(words)).unwrap_or_default();
-                    Some(Entry { name, title, about: text(1), minutes: text(2), after })
+                    Some(CourseEntry { name, title, about: text(1), minutes: text(2), after })
                 };
                 group.entries.extend(rows.iter().skip(1).filter_map(entry));
             }

@@ -1,6 +1,6 @@
 //! The list of all lessons, with what was done, and the way to free play.
 
-use super::course::{Entry, Group, groups};
+use super::course::{CourseEntry, CourseSection, groups};
 use super::progress::Progress;
 use crate::shell::dialog::Dialog;
 use crate::shell::fetch;
@@ -23,7 +23,7 @@ pub struct Props {
 
 /// The lessons, once they are loaded.
 #[hook]
-fn use_groups() -> UseStateHandle<Result<Vec<Group>, String>> {
+fn use_groups() -> UseStateHandle<Result<Vec<CourseSection>, String>> {
     let found = use_state(|| Ok(Vec::new()));
     let state = found.clone();
     use_effect_with((), move |()| {
@@ -67,7 +67,7 @@ pub fn Lessons(props: &Props) -> Html {
     }
 }
 
-fn row(props: &Props, entry: &Entry) -> Html {
+fn row(props: &Props, entry: &CourseEntry) -> Html {
     let done = props.progress.0.get(&entry.name).filter(|done| done.fewest < u32::MAX);
     let name = entry.name.clone();
     let open = props.act.reform(move |_: MouseEvent| Act::Lesson(LessonAct::Open(name.clone())));

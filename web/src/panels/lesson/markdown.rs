@@ -115,17 +115,17 @@ pub fn blocks(text: &str) -> Result<Vec<Placed>, Problem> {
     let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
     let options = Options::ENABLE_TABLES | Options::ENABLE_TASKLISTS;
     let events = Parser::new_ext(text, options).into_offset_iter();
-    Reader { text, starts, events: events.peekable() }.blocks(0)
+    MarkdownReader { text, starts, events: events.peekable() }.blocks(0)
 }
 
-struct Reader<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> {
+struct MarkdownReader<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> {
     text: &'a str,
     /// Where each line begins, in bytes.
     starts: Vec<usize>,
     events: Peekable<I>,
 }
 
-impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> Reader<'a, I> {
+impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> MarkdownReader<'a, I> {
     fn line(&self, at: usize) -> u32 {
         self.starts.partition_point(|start| *start <= at) as u32
     }

@@ -10,14 +10,14 @@ const OPEN: &str = "vitrine.lesson";
 
 /// A lesson that was done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Done {
+pub struct FinishedLesson {
     /// The fewest actions that it took; counted for challenges.
     pub fewest: u32,
 }
 
 /// All lessons of the course that were done, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress(pub BTreeMap<String, Done>);
+pub struct Progress(pub BTreeMap<String, FinishedLesson>);
 
 impl Progress {
     pub fn remembered() -> Progress {
@@ -26,7 +26,7 @@ impl Progress {
 
     /// A lesson was done with so many actions.
     pub fn note(&mut self, name: &str, actions: u32) {
-        let done = self.0.entry(name.to_owned()).or_insert(Done { fewest: actions });
+        let done = self.0.entry(name.to_owned()).or_insert(FinishedLesson { fewest: actions });
         done.fewest = done.fewest.min(actions);
         if let Ok(text) = serde_json::to_string(self) {
             link::remember(DONE, &text);

@@ -2,7 +2,7 @@
 
 use super::course::groups;
 use super::markdown::{Block, Inline, plain};
-use super::text::{Lesson, Part};
+use super::text::{Lesson, LessonPart};
 use crate::worker::engine::Engine;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -81,10 +81,10 @@ fn steps_are_short_and_links_lead_somewhere() {
             let last = step
                 .parts
                 .iter()
-                .rposition(|part| matches!(part, Part::Tasks(_)))
+                .rposition(|part| matches!(part, LessonPart::Tasks(_)))
                 .unwrap_or(step.parts.len());
             let words = step.parts[..last].iter().map(|part| match part {
-                Part::Text(Block::Paragraph(words)) => plain(words).split_whitespace().count(),
+                LessonPart::Text(Block::Paragraph(words)) => plain(words).split_whitespace().count(),
                 _ => 0,
             });
             let words: usize = words.sum();
@@ -94,8 +94,9 @@ fn steps_are_short_and_links_lead_somewhere() {
         }
         // Three lines to remember, and something to try on a real server.
         let end = lesson.steps.last().unwrap().parts.iter().rev();
-        let texts: Vec<&Block> =
-            end.map_while(|part| if let Part::Text(block) = part { Some(block) } else { None }).collect();
+        let texts: Vec<&Block> = end
+            .map_while(|part| if let LessonPart::Text(block) = part { Some(block) } else { None })
+            .collect();
         let remembers =
             texts.iter().any(|block| matches!(block, Block::List { items, .. } if items.len() == 3));
         let tries = texts.iter().any(|block| matches!(block, Block::Paragraph(words) if words.iter().any(|word| matches!(word, Inline::Code(_)))));

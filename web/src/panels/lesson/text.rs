@@ -21,25 +21,25 @@ const RUN_US_MAX: u64 = 86_400_000_000;
 /// The language of the blocks that are played.
 const PLAYED: &str = "vitrine";
 
-/// A lesson.
+/// A lesson as it was read from its Markdown.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lesson {
     pub title: String,
     /// What stands before the first step.
-    pub intro: Vec<Part>,
+    pub intro: Vec<LessonPart>,
     /// The world, and what happens in it before the first step.
     pub world: Scenario,
     /// The line of each thing that happens before the first step.
     pub world_lines: Vec<u32>,
-    pub steps: Vec<Step>,
+    pub steps: Vec<LessonStep>,
 }
 
 /// A step: a `##` section.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Step {
+pub struct LessonStep {
     pub title: String,
     pub line: u32,
-    pub parts: Vec<Part>,
+    pub parts: Vec<LessonPart>,
     /// What is there to do, in the order of the text.
     pub tasks: Vec<Task>,
 }
@@ -70,7 +70,7 @@ impl PanelName {
     }
 }
 
-impl Step {
+impl LessonStep {
     /// The panels that it speaks of.
     pub fn panels(&self) -> Vec<PanelName> {
         let mut links = Vec::new();
@@ -79,11 +79,11 @@ impl Step {
     }
 }
 
-fn links_of_part<'a>(part: &'a Part, out: &mut Vec<&'a str>) {
+fn links_of_part<'a>(part: &'a LessonPart, out: &mut Vec<&'a str>) {
     match part {
-        Part::Text(block) => links_of(block, out),
-        Part::Hint(_, parts) => parts.iter().for_each(|part| links_of_part(part, out)),
-        Part::Tasks(_) | Part::Note(_) => {}
+        LessonPart::Text(block) => links_of(block, out),
+        LessonPart::Hint(_, parts) => parts.iter().for_each(|part| links_of_part(part, out)),
+        LessonPart::Tasks(_) | LessonPart::Note(_) => {}
     }
 }
 
@@ -108,12 +108,12 @@ fn links_of<'a>(block: &'a Block, out: &mut Vec<&'a str>) {
 
 /// What a lesson is drawn from.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Part {
+pub enum LessonPart {
     Text(Block),
     /// Tasks that stand together, as a range of the step's.
     Tasks(std::ops::Range<usize>),
     /// A quote, which is shown when it is asked for: a word for it, and what it says.
-    Hint(String, Vec<Part>),
+    Hint(String, Vec<LessonPart>),
     /// What only the speaker is shown.
     Note(String),
 }
@@ -122,7 +122,7 @@ pub enum Part {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Task {
     /// A line that a button runs.
-    Line(Line),
+    Line(LineButton),
     /// Something that is to be so.
     Check(Check),
     Question(Question),
@@ -130,7 +130,7 @@ pub enum Task {
 
 /// A line of the language for scenarios, as a button.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Line {
+pub struct LineButton {
     pub line: u32,
     pub command: Command,
     /// What its comment says.
@@ -139,7 +139,7 @@ pub struct Line {
     pub hinted: bool,
 }
 
-/// An expectation.
+/// An `expect` line, which the card ticks once it holds.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Check {
     pub line: u32,
@@ -193,7 +193,7 @@ impl Lesson {
         };
         let (world, numbers) = Scenario::parse_numbered(&played.join("\n"))
             .map_err(|error| Problem::new(error.line.max(first as u32 + 1), error_text(&error)))?;
-        let mut reader = Reader { played: &played, world, numbers, lines: 0 };
+        let mut reader = LessonReader { played: &played, world, numbers, lines: 0 };
         reader.lesson(placed, first as u32 + 1)
     }
 
@@ -263,7 +263,7 @@ fn gather(placed: &[Placed], played: &mut [String]) -> Result<(), Problem> {
     Ok(())
 }
 
-struct Reader<'a> {
+struct LessonReader<'a> {
     /// The lines that are played, each in its place.
     played: &'a [String],
     world: Scenario,
@@ -273,7 +273,7 @@ struct Reader<'a> {
     lines: usize,
 }
 
-impl Reader<'_> {
+impl LessonReader<'_> {
     /// `first` is the line on which the world begins.
     fn lesson(&mut self, placed: Vec<Placed>, first: u32) -> Result<Rc<Lesson>, Problem> {
         let mut title = None;
@@ -339,10 +339,10 @@ impl Reader<'_> {
         Ok(Rc::new(Lesson { title, intro, world: self.world.clone(), world_lines, steps }))
     }
 
-    fn step(&mut self, title: String, line: u32, blocks: Vec<Placed>) -> Result<Step, Problem> {
+    fn step(&mut self, title: String, line: u32, blocks: Vec<Placed>) -> Result<LessonStep, Problem> {
         let mut tasks = Vec::new();
         let parts = self.parts(blocks, &mut tasks, false)?;
-        Ok(Step { title, line, parts, tasks })
+        Ok(LessonStep { title, line, parts, tasks })
     }
 
     fn parts(
@@ -350,7 +350,7 @@ impl Reader<'_> {
         placed: Vec<Placed>,
         tasks: &mut Vec<Task>,
         hinted: bool,
-    ) -> Result<Vec<Part>, Problem> {
+    ) -> Result<Vec<LessonPart>, Problem> {
         let mut parts = Vec::new();
         for Placed { line, block } in placed {
             let before = tasks.len();
@@ -359,18 +359,18 @@ impl Reader<'_> {
                     for (number, _) in lines {
                         self.play(number, tasks, hinted)?;
                     }
-                    parts.push(Part::Tasks(before..tasks.len()));
+                    parts.push(LessonPart::Tasks(before..tasks.len()));
                 }
                 Block::Tasks(items) => {
                     tasks.push(Task::Question(question(line, items)?));
-                    parts.push(Part::Tasks(before..tasks.len()));
+                    parts.push(LessonPart::Tasks(before..tasks.len()));
                 }
                 Block::Quote(inner) => {
                     let (word, inner) = hint_word(inner);
-                    parts.push(Part::Hint(word, self.parts(inner, tasks, true)?));
+                    parts.push(LessonPart::Hint(word, self.parts(inner, tasks, true)?));
                 }
-                Block::Comment(note) => parts.push(Part::Note(note)),
-                block => parts.push(Part::Text(block)),
+                Block::Comment(note) => parts.push(LessonPart::Note(note)),
+                block => parts.push(LessonPart::Text(block)),
             }
         }
         Ok(parts)
@@ -406,7 +406,7 @@ impl Reader<'_> {
                     let words = shown.strip_prefix("expect ").map_or(shown.clone(), str::to_owned);
                     Task::Check(Check { line: number, expect, words, about })
                 }
-                command => Task::Line(Line { line: number, command, words, hinted }),
+                command => Task::Line(LineButton { line: number, command, words, hinted }),
             });
         }
         Ok(())
@@ -416,7 +416,7 @@ impl Reader<'_> {
 /// The last line for redis-cli before a check.
 fn typed_before(tasks: &[Task]) -> Option<String> {
     tasks.iter().rev().find_map(|task| match task {
-        Task::Line(Line { command: Command::Say { line, .. }, .. }) => Some(line.clone()),
+        Task::Line(LineButton { command: Command::Say { line, .. }, .. }) => Some(line.clone()),
         _ => None,
     })
 }
@@ -515,7 +515,7 @@ mod tests {
         assert!(question.answers[0].proof.is_some() && plain(&question.answers[0].words) == "yes");
         assert!(start.hinted && !crash.hinted);
         assert!(
-            matches!(&step.parts[..], [Part::Text(_), Part::Tasks(block), Part::Tasks(_), Part::Hint(word, _), Part::Note(note), Part::Text(_)]
+            matches!(&step.parts[..], [LessonPart::Text(_), LessonPart::Tasks(block), LessonPart::Tasks(_), LessonPart::Hint(word, _), LessonPart::Note(note), LessonPart::Text(_)]
             if *block == (0..4) && word == "Tipp" && note == "slowly")
         );
         assert!(!lesson.is_challenge());

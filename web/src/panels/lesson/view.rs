@@ -1,7 +1,7 @@
 //! The card of a lesson: the present step with its buttons, questions and checks.
 
 use super::obstacles::{Obstacle, obstacles};
-use super::text::{Lesson, Line, Part, Question, Step, Task};
+use super::text::{Lesson, LessonPart, LessonStep, LineButton, Question, Task};
 use super::words::Writer;
 use crate::protocol::lesson::{Learn, LessonState, TaskState};
 use crate::protocol::model::Cluster;
@@ -29,10 +29,10 @@ pub struct Props {
 }
 
 /// What a step is drawn from.
-struct Drawn<'a> {
+struct StepContext<'a> {
     props: &'a Props,
     writer: Writer<'a>,
-    step: &'a Step,
+    step: &'a LessonStep,
     /// How far the step is; nothing of another than the present one.
     state: Option<&'a LessonState>,
     /// Whether everything of it is done.
@@ -47,7 +47,7 @@ pub fn LessonCard(props: &Props) -> Html {
     let at = state.map_or(0, |state| state.step as usize);
     let shown = props.shown.min(lesson.steps.len() - 1);
     let present = state.filter(|state| state.step as usize == shown && !state.preparing);
-    let drawn = Drawn {
+    let drawn = StepContext {
         props,
         writer: Writer::new(props.of.source.name(), act),
         step: &lesson.steps[shown],
@@ -175,7 +175,7 @@ fn foot(props: &Props, state: Option<&LessonState>, shown: usize) -> Html {
 }
 
 /// Whose terminal a line goes to, or what its comment says.
-fn caption(line: &Line) -> String {
+fn caption(line: &LineButton) -> String {
     match &line.command {
         _ if !line.words.is_empty() => line.words.clone(),
         Command::Say { whom: Whom::Cluster, .. } => "to the cluster".into(),
@@ -186,31 +186,31 @@ fn caption(line: &Line) -> String {
     }
 }
 
-impl Drawn<'_> {
+impl StepContext<'_> {
     /// The whole step. What stands behind its tasks is shown once they are done.
     fn parts(&self) -> Html {
-        let last = self.step.parts.iter().rposition(|part| matches!(part, Part::Tasks(_)));
+        let last = self.step.parts.iter().rposition(|part| matches!(part, LessonPart::Tasks(_)));
         let hidden = |at: usize| !self.done && last.is_some_and(|last| at > last);
         let shown = self
             .step
             .parts
             .iter()
             .enumerate()
-            .filter(|(at, part)| !(hidden(*at) && matches!(part, Part::Text(_))));
+            .filter(|(at, part)| !(hidden(*at) && matches!(part, LessonPart::Text(_))));
         shown.map(|(_, part)| self.part(part)).collect()
     }
 
-    fn part(&self, part: &Part) -> Html {
+    fn part(&self, part: &LessonPart) -> Html {
         match part {
-            Part::Text(block) => self.writer.block(block),
-            Part::Tasks(tasks) => tasks.clone().map(|at| self.task(at)).collect(),
-            Part::Hint(word, parts) => html! {
+            LessonPart::Text(block) => self.writer.block(block),
+            LessonPart::Tasks(tasks) => tasks.clone().map(|at| self.task(at)).collect(),
+            LessonPart::Hint(word, parts) => html! {
                 <details class="hint"><summary>{ word }</summary>{ for parts.iter().map(|part| self.part(part)) }</details>
             },
-            Part::Note(note) if self.props.talk && self.props.notes => {
+            LessonPart::Note(note) if self.props.talk && self.props.notes => {
                 html! { <p class="speaker">{ note }</p> }
             }
-            Part::Note(_) => Html::default(),
+            LessonPart::Note(_) => Html::default(),
         }
     }
 
@@ -226,7 +226,7 @@ impl Drawn<'_> {
         }
     }
 
-    fn line(&self, at: usize, line: &Line, state: Option<&TaskState>) -> Html {
+    fn line(&self, at: usize, line: &LineButton, state: Option<&TaskState>) -> Html {
         let Some(TaskState::Line { run, said, error }) = state else {
             return html! { <div class="run run--still"><code><small>{ caption(line) }</small>{ shown_line(line) }</code></div> };
         };
@@ -301,7 +301,7 @@ pub fn ticked(ok: bool, text: &str) -> Html {
 }
 
 /// The line as the learner could type it.
-fn shown_line(line: &Line) -> String {
+fn shown_line(line: &LineButton) -> String {
     match &line.command {
         Command::Say { line, .. } => line.clone(),
         command => command.to_string(),
@@ -311,7 +311,7 @@ fn shown_line(line: &Line) -> String {
 /// A lesson's beginning, for those who have not begun it.
 pub fn beginning(lesson: &Rc<Lesson>, writer: &Writer<'_>) -> Html {
     let texts = lesson.intro.iter().filter_map(|part| match part {
-        Part::Text(block) => Some(writer.block(block)),
+        LessonPart::Text(block) => Some(writer.block(block)),
         _ => None,
     });
     texts.collect()

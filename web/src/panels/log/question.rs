@@ -16,24 +16,24 @@ pub struct Log {
 
 /// A line of a log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Line {
+pub struct LoggedLine {
     /// When it was written, in virtual microseconds.
     pub at_us: u64,
     /// Redis's mark for its level: `.`, `-`, `*` or `#`.
     pub mark: char,
-    /// Its text.
+    /// The message, without time and level.
     pub text: String,
 }
 
 impl Question for Log {
-    type Answer = Vec<Line>;
+    type Answer = Vec<LoggedLine>;
 
     /// Oldest first.
-    fn answer(self, engine: &Engine) -> Result<Vec<Line>, String> {
+    fn answer(self, engine: &Engine) -> Result<Vec<LoggedLine>, String> {
         let mut lines: Vec<_> = engine.world().log_after(&self.node, 0).collect();
         lines.drain(..lines.len().saturating_sub(LINES_MAX));
         let lines = lines.into_iter();
-        let lines = lines.map(|l| Line { at_us: l.at_us, mark: l.level.mark(), text: l.text.clone() });
+        let lines = lines.map(|l| LoggedLine { at_us: l.at_us, mark: l.level.mark(), text: l.text.clone() });
         Ok(lines.collect())
     }
 }

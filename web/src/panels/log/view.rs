@@ -1,6 +1,6 @@
 //! What the node logged, newest first.
 
-use super::question::{self, Line};
+use super::question::{self, LoggedLine};
 use crate::shared::words;
 use crate::shell::asking::{shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
@@ -21,7 +21,7 @@ fn Log(props: &NodeProps) -> Html {
     }
 }
 
-fn line(line: &Line) -> Html {
+fn line(line: &LoggedLine) -> Html {
     let class = (line.mark == '#').then_some("w");
     html! { <li {class}><span>{ words::clock_short(line.at_us) }</span><span>{ line.mark.to_string() }</span><span>{ &line.text }</span></li> }
 }

@@ -16,7 +16,7 @@ pub struct Replication {
 
 /// A node's replication.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct State {
+pub struct ReplicationState {
     /// Up to where its stream goes.
     pub offset: u64,
     /// Whom it follows, and whether that link is up; none for a master.
@@ -32,7 +32,7 @@ pub struct State {
 /// The other end of a link.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Peer {
-    /// Its address.
+    /// Its address, as `ip:port`.
     pub addr: String,
     /// Its name, if a node of this world has the address.
     pub name: Option<String>,
@@ -63,9 +63,9 @@ pub struct Replica {
 }
 
 impl Question for Replication {
-    type Answer = State;
+    type Answer = ReplicationState;
 
-    fn answer(self, engine: &Engine) -> Result<State, String> {
+    fn answer(self, engine: &Engine) -> Result<ReplicationState, String> {
         let world = engine.world();
         let info = info(&ask_one(world, &self.node, &[b"INFO", b"replication"])?);
         Ok(state(info, |addr| peer(world, addr)))
@@ -77,7 +77,7 @@ fn peer(world: &World, addr: String) -> Peer {
     Peer { addr, name: node.map(|node| node.name) }
 }
 
-fn state(info: Vec<(String, String)>, peer: impl Fn(String) -> Peer) -> State {
+fn state(info: Vec<(String, String)>, peer: impl Fn(String) -> Peer) -> ReplicationState {
     let known: BTreeMap<&str, &str> = info.iter().map(|(name, value)| (&**name, &**value)).collect();
     let text = |name: &str| known.get(name).copied().unwrap_or_default();
     let number = |name: &str| text(name).parse::<u64>().unwrap_or(0);
@@ -94,7 +94,7 @@ fn state(info: Vec<(String, String)>, peer: impl Fn(String) -> Peer) -> State {
         name.strip_prefix("slave")?.parse::<u32>().ok()?;
         Some(replica(value, &peer))
     });
-    State {
+    ReplicationState {
         offset: number("master_repl_offset"),
         master,
         backlog,
@@ -121,7 +121,7 @@ fn replica(line: &str, peer: impl Fn(String) -> Peer) -> Replica {
 mod tests {
     use super::*;
 
-    fn of(lines: &[(&str, &str)]) -> State {
+    fn of(lines: &[(&str, &str)]) -> ReplicationState {
         let info = lines.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
         state(info, |addr| Peer { addr, name: None })
     }

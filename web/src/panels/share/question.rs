@@ -22,7 +22,7 @@ pub struct RealServers {
 /// An archive of all files.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Archive {
-    /// Its bytes.
+    /// The zip file, ready to be saved.
     pub zip: ByteBuf,
     /// The oldest servers that read it, in words.
     pub versions: String,

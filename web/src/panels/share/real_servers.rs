@@ -16,7 +16,7 @@ pub fn now_us() -> u64 {
 }
 
 #[derive(Clone, PartialEq)]
-enum Stage {
+enum SaveProgress {
     /// Nothing is wrong so far.
     Asking,
     Busy,
@@ -36,7 +36,7 @@ pub struct Props {
 pub fn RealServersSheet(props: &Props) -> Html {
     let (address, port, password) =
         (use_state(|| "127.0.0.1".to_owned()), use_state(|| "7001".to_owned()), use_state(String::new));
-    let stage = use_state(|| Stage::Asking);
+    let stage = use_state(|| SaveProgress::Asking);
     let field = |id: &'static str,
                  name: &'static str,
                  help: &'static str,
@@ -45,7 +45,7 @@ pub fn RealServersSheet(props: &Props) -> Html {
         let (set, stage) = (value.clone(), stage.clone());
         let typed = Callback::from(move |e: InputEvent| {
             set.set(value_of(&e));
-            stage.set(Stage::Asking);
+            stage.set(SaveProgress::Asking);
         });
         html! { <label title={help}><span>{ name }</span>
         <input {id} value={(**value).clone()} placeholder={hint} autocomplete="off" spellcheck="false" oninput={typed} /></label> }
@@ -60,18 +60,18 @@ pub fn RealServersSheet(props: &Props) -> Html {
         let (act, stage) = (props.act.clone(), stage.clone());
         Callback::from(move |e: SubmitEvent| {
             e.prevent_default();
-            stage.set(Stage::Busy);
+            stage.set(SaveProgress::Busy);
             let stage = stage.clone();
             ask_once(&act, RealServers { wall_us: now_us(), ..question.clone() }, move |answer| {
                 let saved = answer.and_then(|archive: Archive| {
                     download::bytes(FILE, &archive.zip)?;
-                    Ok(Stage::Saved { versions: archive.versions, remarks: archive.remarks })
+                    Ok(SaveProgress::Saved { versions: archive.versions, remarks: archive.remarks })
                 });
-                stage.set(saved.unwrap_or_else(Stage::Wrong));
+                stage.set(saved.unwrap_or_else(SaveProgress::Wrong));
             });
         })
     };
-    let busy = *stage == Stage::Busy;
+    let busy = *stage == SaveProgress::Busy;
     html! {
         <Dialog title="Save as real servers" close={props.act.reform(|()| Act::Dialog(None))}>
             <form class="topo" onsubmit={save}>
@@ -91,11 +91,11 @@ pub fn RealServersSheet(props: &Props) -> Html {
 }
 
 /// What went wrong, or what to do with the file.
-fn outcome(stage: &Stage) -> Html {
+fn outcome(stage: &SaveProgress) -> Html {
     match stage {
-        Stage::Asking | Stage::Busy => Html::default(),
-        Stage::Wrong(why) => html! { <p class="al" role="alert" id="servers-wrong">{ why }</p> },
-        Stage::Saved { versions, remarks } => html! {
+        SaveProgress::Asking | SaveProgress::Busy => Html::default(),
+        SaveProgress::Wrong(why) => html! { <p class="al" role="alert" id="servers-wrong">{ why }</p> },
+        SaveProgress::Saved { versions, remarks } => html! {
             <div role="status" id="servers-saved">
                 <p class="sheet__p">{ format!("Saved as {FILE}. Unpack it and run ") }<code>{ "./start.sh" }</code>{ ", on Windows " }<code>{ "start.ps1" }</code>
                     { format!(". It needs {versions}.") }</p>

@@ -14,7 +14,7 @@ const TRACE_US: u64 = 60_000_000;
 
 /// What can be saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum Saveable {
     RealServers,
     Scenario,
     Lesson,
@@ -24,38 +24,38 @@ enum Kind {
 }
 
 /// With the id of its button, its name and what it is for.
-const KINDS: [(Kind, &str, &str, &str); 6] = [
+const KINDS: [(Saveable, &str, &str, &str); 6] = [
     (
-        Kind::RealServers,
+        Saveable::RealServers,
         "save-servers",
         "Save as real servers",
         "Go on with Redis or Valkey on your machine: same keys, roles and slots",
     ),
     (
-        Kind::Cluster,
+        Saveable::Cluster,
         "save-cluster",
         "Save the cluster",
         "The files of all nodes in one. Drop it on the page to open it, here or in another browser",
     ),
     (
-        Kind::Scenario,
+        Saveable::Scenario,
         "save-scenario",
         "Save as a scenario",
         "The seed and your actions as text, which play again",
     ),
     (
-        Kind::Lesson,
+        Saveable::Lesson,
         "save-lesson",
         "Make a lesson of it",
         "Your actions as steps, opened beside the cluster to be written on",
     ),
     (
-        Kind::Trace,
+        Saveable::Trace,
         "save-trace",
         "Save the trace",
         "What happened in the last minute, one event a line (JSON Lines)",
     ),
-    (Kind::Picture, "save-picture", "Save a picture", "The stage as it is now (SVG)"),
+    (Saveable::Picture, "save-picture", "Save a picture", "The stage as it is now (SVG)"),
 ];
 
 #[derive(PartialEq, Properties)]
@@ -63,12 +63,12 @@ pub struct Props {
     pub act: Callback<Act>,
 }
 
-/// The buttons.
+/// A button for each thing that can be saved.
 #[component]
 pub fn Saves(props: &Props) -> Html {
-    let busy = use_state(|| None::<Kind>);
+    let busy = use_state(|| None::<Saveable>);
     let wrong = use_state(String::new);
-    let press = |kind: Kind| {
+    let press = |kind: Saveable| {
         let (act, busy, wrong) = (props.act.clone(), busy.clone(), wrong.clone());
         Callback::from(move |_: MouseEvent| {
             busy.set(Some(kind));
@@ -93,7 +93,7 @@ pub fn Saves(props: &Props) -> Html {
 }
 
 /// Saves one of them; `done` learns how it ended.
-fn save(kind: Kind, act: &Callback<Act>, done: Callback<Result<(), String>>) {
+fn save(kind: Saveable, act: &Callback<Act>, done: Callback<Result<(), String>>) {
     let text = |name: &'static str| {
         let done = done.clone();
         move |answer: Result<Answer, String>| {
@@ -104,13 +104,13 @@ fn save(kind: Kind, act: &Callback<Act>, done: Callback<Result<(), String>>) {
         }
     };
     match kind {
-        Kind::RealServers => act.emit(Act::Dialog(Some(Sheet::RealServers))),
-        Kind::Scenario => ask(act, |id| ToWorker::Share { id, link: false }, text("run.vitrine")),
-        Kind::Cluster => ask(act, |id| ToWorker::Backup { id }, text("cluster.vitrine.json")),
-        Kind::Lesson => open_as_lesson(act, done),
-        Kind::Trace => ask_once(act, TraceLines { last_us: TRACE_US }, move |answer| {
+        Saveable::RealServers => act.emit(Act::Dialog(Some(Sheet::RealServers))),
+        Saveable::Scenario => ask(act, |id| ToWorker::Share { id, link: false }, text("run.vitrine")),
+        Saveable::Cluster => ask(act, |id| ToWorker::Backup { id }, text("cluster.vitrine.json")),
+        Saveable::Lesson => open_as_lesson(act, done),
+        Saveable::Trace => ask_once(act, TraceLines { last_us: TRACE_US }, move |answer| {
             done.emit(answer.and_then(|lines| download::text("trace.jsonl", &lines)));
         }),
-        Kind::Picture => done.emit(picture::svg().and_then(|svg| download::text("stage.svg", &svg))),
+        Saveable::Picture => done.emit(picture::svg().and_then(|svg| download::text("stage.svg", &svg))),
     }
 }

@@ -36,10 +36,10 @@ pub struct SlotMap {
 /// What one node says of a slot that is on its way.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moving {
-    /// The slot.
+    /// The slot that moves, 0 to 16383.
     pub slot: u16,
     /// Whether the node gives it away or takes it in.
-    pub end: End,
+    pub end: MoveSide,
     /// The node that says so.
     pub node: String,
     /// The other one.
@@ -50,15 +50,15 @@ impl Moving {
     /// From whom to whom the slot goes.
     pub fn way(&self) -> (&str, &str) {
         match self.end {
-            End::Migrating => (&self.node, &self.other),
-            End::Importing => (&self.other, &self.node),
+            MoveSide::Migrating => (&self.node, &self.other),
+            MoveSide::Importing => (&self.other, &self.node),
         }
     }
 }
 
 /// An end of a slot's way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum End {
+pub enum MoveSide {
     /// The node gives the slot away.
     Migrating,
     /// It takes it in.
@@ -134,7 +134,7 @@ fn moving(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<Movi
             let index = world.node_of_id(id).and_then(|i| world.setup().nodes.get(i as usize));
             index.map_or_else(|| short_id(id), |n| n.name.clone())
         };
-        let of = |end: End| {
+        let of = |end: MoveSide| {
             move |(slot, id): &(u16, String)| Moving {
                 slot: *slot,
                 end,
@@ -142,8 +142,8 @@ fn moving(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<Movi
                 other: named(id),
             }
         };
-        out.extend(view.migrating.iter().map(of(End::Migrating)));
-        out.extend(view.importing.iter().map(of(End::Importing)));
+        out.extend(view.migrating.iter().map(of(MoveSide::Migrating)));
+        out.extend(view.importing.iter().map(of(MoveSide::Importing)));
     }
     out
 }

@@ -2,7 +2,7 @@
 
 use super::layout::{chosen, count, put, ranges};
 use super::map::Map;
-use super::question::{self, End, Moving, Progress};
+use super::question::{self, MoveSide, Moving, Progress};
 use crate::protocol::model::{Cluster, SLOTS};
 use crate::protocol::{Answer, ToWorker};
 use crate::shared::snapshot::Shared;
@@ -21,21 +21,21 @@ pub struct Props {
 }
 
 /// What a text selects, and what of it can be moved to a node.
-struct Choice {
+struct ChosenSlots {
     /// For each slot, whether it is selected.
     set: Rc<Vec<bool>>,
     /// What is wrong with the text.
     wrong: Option<String>,
     /// How many slots the node has already.
     has: usize,
-    /// The others.
+    /// The selected ranges that the target does not have yet.
     rest: Vec<(u16, u16)>,
     /// How many those are.
     left: usize,
 }
 
-impl Choice {
-    fn new(text: &str, c: &Cluster, to: &str) -> Choice {
+impl ChosenSlots {
+    fn new(text: &str, c: &Cluster, to: &str) -> ChosenSlots {
         let (set, wrong) = match chosen(text) {
             Ok(set) => (set, None),
             Err(why) => (vec![false; usize::from(SLOTS)], Some(why)),
@@ -47,7 +47,7 @@ impl Choice {
             }
         }
         let left = count(&rest);
-        Choice { has: count(&set) - left, set: Rc::new(set), wrong, rest: ranges(&rest), left }
+        ChosenSlots { has: count(&set) - left, set: Rc::new(set), wrong, rest: ranges(&rest), left }
     }
 }
 
@@ -68,7 +68,7 @@ pub fn SlotMap(props: &Props) -> Html {
     let masters: Vec<&str> =
         c.nodes.iter().filter(|n| n.master && n.process.is_up()).map(|n| n.name.as_str()).collect();
     let to = if target.is_empty() { masters.first().copied().unwrap_or_default() } else { target.as_str() };
-    let choice = Choice::new(&text, c, to);
+    let choice = ChosenSlots::new(&text, c, to);
     let question = question::Slots { chosen: choice.rest.clone() };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let map = known(&told);
@@ -126,7 +126,7 @@ pub fn SlotMap(props: &Props) -> Html {
 }
 
 /// What is to be said of a choice.
-fn remark(choice: &Choice, to: &str, busy: bool) -> Html {
+fn remark(choice: &ChosenSlots, to: &str, busy: bool) -> Html {
     if let Some(why) = &choice.wrong {
         return html! { <p class="note note--alert" id="slot-wrong" role="alert">{ why }</p> };
     }
@@ -156,9 +156,11 @@ fn ways(moving: &[Moving]) -> Vec<String> {
     let way = |m: &Moving| {
         let (slot, (from, to)) = (m.slot, m.way());
         match m.end {
-            End::Migrating => Some(format!("{slot} from {from} to {to}")),
-            End::Importing if both(m) => None,
-            End::Importing => Some(format!("{slot} from {from} to {to}, but {from} is not migrating it")),
+            MoveSide::Migrating => Some(format!("{slot} from {from} to {to}")),
+            MoveSide::Importing if both(m) => None,
+            MoveSide::Importing => {
+                Some(format!("{slot} from {from} to {to}, but {from} is not migrating it"))
+            }
         }
     };
     moving.iter().filter_map(way).collect()

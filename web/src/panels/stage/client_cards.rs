@@ -13,7 +13,7 @@ pub struct Client {
     /// The nodes that they know at first, in order, and whether each answers; empty for all.
     pub seeds: Vec<(String, bool)>,
     /// The lines to nodes.
-    pub lines: Vec<(NodeIndex, Line)>,
+    pub lines: Vec<(NodeIndex, LineStyle)>,
 }
 
 impl Deref for Client {
@@ -26,7 +26,7 @@ impl Deref for Client {
 
 /// How the line from clients to a node is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Line {
+pub enum LineStyle {
     /// By what the node did.
     Did(Did),
     /// It answers, and its running replicas hear nothing of what it acknowledges.
@@ -38,8 +38,8 @@ impl Client {
     pub fn new(told: &Clients, c: &Cluster) -> Client {
         let answers = |name: &String| c.nodes.iter().any(|n| n.name == *name && n.process.is_up());
         let line = |node: NodeIndex, did: Did| match did {
-            Did::Answer if alone(c, node) => Line::Risk,
-            did => Line::Did(did),
+            Did::Answer if alone(c, node) => LineStyle::Risk,
+            did => LineStyle::Did(did),
         };
         Client {
             seeds: told.seeds.iter().map(|name| (name.clone(), answers(name))).collect(),
@@ -121,16 +121,16 @@ mod tests {
     fn what_is_on_one_node_alone_is_drawn_as_a_risk() {
         let mut c = cluster();
         let line = |c: &Cluster| Client::new(&clients("web"), c).lines[0].1;
-        assert_eq!(line(&c), Line::Risk, "its replica's link is down");
+        assert_eq!(line(&c), LineStyle::Risk, "its replica's link is down");
         c.nodes[4].link = LinkState::Online;
-        assert_eq!(line(&c), Line::Did(Did::Answer));
+        assert_eq!(line(&c), LineStyle::Did(Did::Answer));
         c.groups = vec![vec![1], vec![0, 2, 3, 4, 5]];
-        assert_eq!(line(&c), Line::Risk, "a wall is between them");
+        assert_eq!(line(&c), LineStyle::Risk, "a wall is between them");
         c.groups.clear();
         c.cuts = vec![(1, 4)];
-        assert_eq!(line(&c), Line::Risk, "their link is cut");
+        assert_eq!(line(&c), LineStyle::Risk, "their link is cut");
         c.nodes.truncate(3);
-        assert_eq!(line(&c), Line::Did(Did::Answer), "a shard without replicas has nothing better");
+        assert_eq!(line(&c), LineStyle::Did(Did::Answer), "a shard without replicas has nothing better");
     }
 
     #[test]
@@ -140,18 +140,18 @@ mod tests {
         (c.nodes[4].master, c.nodes[4].replica_of) = (true, None);
         c.claims[1].node = 4;
         let told = Clients { talks: vec![(1, Did::Answer), (4, Did::Answer)], ..clients("web") };
-        assert_eq!(Client::new(&told, &c).lines[1].1, Line::Did(Did::Answer));
+        assert_eq!(Client::new(&told, &c).lines[1].1, LineStyle::Did(Did::Answer));
         // The old master runs behind a wall: only its own writes will be dropped.
         c.nodes[1].process = crate::protocol::model::Process::Up;
         c.groups = vec![vec![1], vec![0, 2, 3, 4, 5]];
-        assert_eq!(Client::new(&told, &c).lines, [(1, Line::Risk), (4, Line::Did(Did::Answer))]);
+        assert_eq!(Client::new(&told, &c).lines, [(1, LineStyle::Risk), (4, LineStyle::Did(Did::Answer))]);
     }
 
     #[test]
     fn a_seed_is_marked_while_it_does_not_answer() {
         let client = Client::new(&clients("web"), &cluster());
         assert_eq!(client.seeds, [("A2".to_owned(), false), ("B1".to_owned(), true)]);
-        assert_eq!(client.lines[1], (2, Line::Did(Did::Moved)));
+        assert_eq!(client.lines[1], (2, LineStyle::Did(Did::Moved)));
     }
 
     #[test]

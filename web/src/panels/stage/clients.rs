@@ -1,7 +1,7 @@
 //! The clients of workloads: a card for each, and a line to every node that it had to do with in the last second.
 
 use crate::panels::faults::menu;
-use crate::panels::stage::client_cards::{Card, Client, Line};
+use crate::panels::stage::client_cards::{Card, Client, LineStyle};
 use crate::panels::stage::question::Did;
 use crate::panels::stage::way::Way;
 use crate::protocol::model::NodeIndex;
@@ -17,25 +17,25 @@ use yew::prelude::*;
 const SEEDS_MAX: usize = 4;
 
 /// The clients that there is room for, each with its card.
-pub type Drawn = Rc<Vec<(Client, Card)>>;
+pub type PlacedClients = Rc<Vec<(Client, Card)>>;
 
 #[derive(PartialEq, Properties)]
 pub struct LinesProps {
     pub layout: Shared<Layout>,
-    pub clients: Drawn,
+    pub clients: PlacedClients,
 }
 
 /// The lines, drawn under the nodes.
 #[component]
 pub fn Lines(props: &LinesProps) -> Html {
     let l = &props.layout;
-    let line = |card: &Card, node: NodeIndex, line: Line| {
+    let line = |card: &Card, node: NodeIndex, line: LineStyle| {
         let way = match line {
-            Line::Did(Did::Answer) => "asked",
-            Line::Did(Did::Moved) => "moved",
-            Line::Did(Did::Ask) => "ask",
-            Line::Did(Did::Silent) => "silent",
-            Line::Risk => "risk",
+            LineStyle::Did(Did::Answer) => "asked",
+            LineStyle::Did(Did::Moved) => "moved",
+            LineStyle::Did(Did::Ask) => "ask",
+            LineStyle::Did(Did::Silent) => "silent",
+            LineStyle::Risk => "risk",
         };
         let Some(seat) = l.seats.get(usize::from(node)) else { return Html::default() };
         html! { <path class={format!("talk talk--{way}")} d={Way::new(l, (card.port, 0.0), (seat.at, seat.r + 10.0), 0.0).path()} /> }
@@ -49,11 +49,11 @@ pub fn Lines(props: &LinesProps) -> Html {
 
 #[derive(PartialEq, Properties)]
 pub struct CardsProps {
-    pub clients: Drawn,
+    pub clients: PlacedClients,
     pub act: Callback<Act>,
 }
 
-/// The cards.
+/// A card for each workload; pressing it opens its menu.
 #[component]
 pub fn Cards(props: &CardsProps) -> Html {
     html! { <>{ for props.clients.iter().map(|(client, card)| self::card(&props.act, client, card)) }</> }

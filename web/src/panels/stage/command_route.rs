@@ -14,13 +14,13 @@ pub struct Route {
     /// The nodes in turn, by address.
     pub stops: Vec<Stop>,
     /// How it ended, once it has.
-    pub end: Option<End>,
+    pub end: Option<CommandEnd>,
 }
 
 /// A node that was asked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Stop {
-    /// Its address.
+    /// Its address, as `ip:port`.
     pub addr: String,
     /// The slot for which it sent the client elsewhere.
     pub slot: Option<u16>,
@@ -36,7 +36,7 @@ impl Stop {
 
 /// How a command ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum CommandEnd {
     /// With a reply.
     Replied,
     /// With an error that a node gave.
@@ -67,12 +67,12 @@ pub fn follow(route: &mut Option<Route>, entries: &[TermEntry]) {
                     last.addr.clone_from(from);
                 }
                 route.end = Some(match (entry.kind, &entry.from) {
-                    (TermKind::Reply, _) => End::Replied,
-                    (_, Some(_)) => End::Refused,
-                    (_, None) => End::Lost,
+                    (TermKind::Reply, _) => CommandEnd::Replied,
+                    (_, Some(_)) => CommandEnd::Refused,
+                    (_, None) => CommandEnd::Lost,
                 });
                 if let Some(last) = route.stops.last_mut() {
-                    last.silent = route.end == Some(End::Lost);
+                    last.silent = route.end == Some(CommandEnd::Lost);
                 }
             }
             // The terminal's own words, before a node said any: it answered by itself, as `help` does, and nothing went anywhere. A
@@ -145,7 +145,7 @@ mod tests {
         let route = route.unwrap();
         let stop = |addr: &str, slot| Stop { slot, ..Stop::at(addr) };
         assert_eq!(route.stops, [stop("10.0.0.1:7001", Some(5798)), stop("10.0.0.2:7002", None)]);
-        assert_eq!(route.end, Some(End::Replied));
+        assert_eq!(route.end, Some(CommandEnd::Replied));
     }
 
     #[test]
@@ -159,10 +159,10 @@ mod tests {
             ],
         );
         let route = route.unwrap();
-        assert_eq!((route.stops[0].addr.as_str(), route.end), ("10.0.0.3:7003", Some(End::Refused)));
+        assert_eq!((route.stops[0].addr.as_str(), route.end), ("10.0.0.3:7003", Some(CommandEnd::Refused)));
         let mut lost = None;
         follow(&mut lost, &[typed("10.0.0.1:7001>", "GET a"), entry(TermKind::Error, "no answer", None)]);
-        assert_eq!(lost.unwrap().end, Some(End::Lost));
+        assert_eq!(lost.unwrap().end, Some(CommandEnd::Lost));
     }
 
     #[test]
@@ -174,7 +174,7 @@ mod tests {
         follow(&mut route, &[typed("10.0.0.1:7001>", "SUBSCRIBE a")]);
         follow(&mut route, &[entry(TermKind::Note, "Reading messages... (press Ctrl-C to quit)", None)]);
         follow(&mut route, &[entry(TermKind::Reply, "1) \"subscribe\"", Some("10.0.0.2:7002"))]);
-        assert_eq!(route.unwrap().end, Some(End::Replied));
+        assert_eq!(route.unwrap().end, Some(CommandEnd::Replied));
     }
 
     #[test]

@@ -138,7 +138,7 @@ pub fn badge(n: &Node, jury: &Jury, seat: &Seat, fault: Option<&str>) -> Html {
     }
 }
 
-pub fn label(lines: &[labels::Line], x: &Context, jury: bool, n: &Node) -> Html {
+pub fn label(lines: &[labels::LabelLine], x: &Context, jury: bool, n: &Node) -> Html {
     if lines.is_empty() {
         return Html::default();
     }

@@ -4,10 +4,10 @@
 //! node of the ring is. One of them is in the order of tabs; arrows go on from there.
 
 use super::heat_marks::{cross, marks, outline, square};
-use super::heat_scale::Scale;
+use super::heat_scale::HeatScale;
 use super::{press, zoom};
 use crate::panels::faults::menu;
-use crate::panels::stage::heat_layout::{Cell, FIELD, Metric, Way, bars, cells, label, neighbour};
+use crate::panels::stage::heat_layout::{ArrowKey, Cell, FIELD, Metric, bars, cells, label, neighbour};
 use crate::panels::stage::viewport::View;
 use crate::protocol::model::{Cluster, DENSITY_PARTS, NodeIndex, Process};
 use crate::shared::snapshot::Shared;
@@ -94,10 +94,10 @@ fn keys(props: &Props, cells: &[Cell]) -> Callback<KeyboardEvent> {
                 e.stop_propagation();
                 return Some(Act::Node(node, e.shift_key()));
             }
-            "ArrowRight" => Way::Right,
-            "ArrowLeft" => Way::Left,
-            "ArrowDown" => Way::Down,
-            "ArrowUp" => Way::Up,
+            "ArrowRight" => ArrowKey::Right,
+            "ArrowLeft" => ArrowKey::Left,
+            "ArrowDown" => ArrowKey::Down,
+            "ArrowUp" => ArrowKey::Up,
             _ => return None,
         };
         e.prevent_default();
@@ -115,7 +115,7 @@ pub fn Heat(props: &Props) -> Html {
     let values = props.metric.values(c);
     let running = values.iter().zip(&c.nodes).filter(|(_, n)| n.process == Process::Up);
     let scale =
-        Scale::new(props.metric, &running.map(|(&value, _)| value).collect::<Vec<_>>(), c.nodes.len());
+        HeatScale::new(props.metric, &running.map(|(&value, _)| value).collect::<Vec<_>>(), c.nodes.len());
     let marks = marks(props, &cells);
     let press = press::use_press(act, props.view, Callback::noop());
     let click = on_node(act, |node, e: MouseEvent| Some(Act::Node(node, e.shift_key())));
@@ -144,7 +144,7 @@ pub fn Heat(props: &Props) -> Html {
 }
 
 /// The names in the cells that have room for them.
-fn names(props: &Props, cells: &[Cell], values: &[f64], scale: &Scale) -> Html {
+fn names(props: &Props, cells: &[Cell], values: &[f64], scale: &HeatScale) -> Html {
     let size = props.view.2 * if props.phone { NAME_SIZE_PHONE } else { NAME_SIZE };
     let name = |(i, at): (usize, &Cell)| {
         let n = &props.cluster.nodes[i];
@@ -159,7 +159,7 @@ fn names(props: &Props, cells: &[Cell], values: &[f64], scale: &Scale) -> Html {
 }
 
 /// A node's cell, in the shade of its value.
-fn cell(props: &Props, i: usize, at: &Cell, value: f64, scale: &Scale) -> Html {
+fn cell(props: &Props, i: usize, at: &Cell, value: f64, scale: &HeatScale) -> Html {
     let n = &props.cluster.nodes[i];
     let off =
         props.armed.as_ref().is_some_and(|a| !a.row.fits_node(&props.cluster, i)).then_some("node--off");
@@ -199,7 +199,7 @@ fn slots(c: &Cluster, act: &Callback<Act>) -> Html {
 }
 
 /// The scale, and what the marks mean.
-fn key_to_it(scale: &Scale) -> Html {
+fn key_to_it(scale: &HeatScale) -> Html {
     let shade = |(i, (level, values)): (usize, (u8, String))| {
         html! { <g class="hshade" transform={format!("translate({} 482)", FIELD.0 + i as f64 * 47.0)}>
         <rect class={format!("hm l{level}")} width="46" height="16" /><text class={format!("on{level}")} x="23" y="12">{ values }</text></g> }

@@ -29,9 +29,9 @@ pub struct Cell {
     pub x: f64,
     /// The upper edge.
     pub y: f64,
-    /// The width.
+    /// The width, in units of the stage.
     pub w: f64,
-    /// The height.
+    /// The height, in units of the stage.
     pub h: f64,
     /// Whether it is in the upper row of its block.
     pub wide: bool,
@@ -88,7 +88,7 @@ pub fn cells(c: &Cluster) -> Vec<Cell> {
 
 /// The ways that arrows point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum ArrowKey {
     /// →
     Right,
     /// ←
@@ -100,7 +100,7 @@ pub enum Way {
 }
 
 /// The nearest cell on one side of another; of those, one that lies straight that way before one that is aside.
-pub fn neighbour(cells: &[Cell], from: usize, way: Way) -> Option<usize> {
+pub fn neighbour(cells: &[Cell], from: usize, way: ArrowKey) -> Option<usize> {
     let here = cells.get(from)?;
     // From the end of one stretch to the beginning of another; negative where they overlap.
     let gap = |a: f64, len: f64, b: f64| b - (a + len);
@@ -108,10 +108,10 @@ pub fn neighbour(cells: &[Cell], from: usize, way: Way) -> Option<usize> {
         let across = gap(here.x, here.w, c.x).max(gap(c.x, c.w, here.x)).max(0.0);
         let upright = gap(here.y, here.h, c.y).max(gap(c.y, c.h, here.y)).max(0.0);
         let (ahead, aside) = match way {
-            Way::Right => (gap(here.x, here.w, c.x), upright),
-            Way::Left => (gap(c.x, c.w, here.x), upright),
-            Way::Down => (gap(here.y, here.h, c.y), across),
-            Way::Up => (gap(c.y, c.h, here.y), across),
+            ArrowKey::Right => (gap(here.x, here.w, c.x), upright),
+            ArrowKey::Left => (gap(c.x, c.w, here.x), upright),
+            ArrowKey::Down => (gap(here.y, here.h, c.y), across),
+            ArrowKey::Up => (gap(c.y, c.h, here.y), across),
         };
         (ahead > -0.01).then_some(ahead + 3.0 * aside)
     };
@@ -123,7 +123,7 @@ pub fn neighbour(cells: &[Cell], from: usize, way: Way) -> Option<usize> {
 /// What the shade tells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Metric {
-    /// Keys.
+    /// How many keys it has.
     Keys,
     /// By how many bytes a second of virtual time its replication offset grows.
     Written,
@@ -296,13 +296,16 @@ mod tests {
         // Shards of three nodes, side by side: the master above its two replicas.
         let cells = cells(&cluster(6));
         let walk = |from, way| neighbour(&cells, from, way);
-        assert_eq!((walk(0, Way::Right), walk(3, Way::Left)), (Some(3), Some(0)));
-        assert_eq!((walk(0, Way::Down), walk(1, Way::Up), walk(2, Way::Up)), (Some(1), Some(0), Some(0)));
+        assert_eq!((walk(0, ArrowKey::Right), walk(3, ArrowKey::Left)), (Some(3), Some(0)));
         assert_eq!(
-            (walk(1, Way::Right), walk(2, Way::Right), walk(2, Way::Left)),
+            (walk(0, ArrowKey::Down), walk(1, ArrowKey::Up), walk(2, ArrowKey::Up)),
+            (Some(1), Some(0), Some(0))
+        );
+        assert_eq!(
+            (walk(1, ArrowKey::Right), walk(2, ArrowKey::Right), walk(2, ArrowKey::Left)),
             (Some(2), Some(4), Some(1))
         );
-        assert_eq!((walk(0, Way::Left), walk(0, Way::Up)), (None, None));
+        assert_eq!((walk(0, ArrowKey::Left), walk(0, ArrowKey::Up)), (None, None));
     }
 
     #[test]

@@ -10,7 +10,7 @@ const BACKLOG_BYTES: f64 = 1_048_576.0;
 
 /// What the shades stand for.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Scale {
+pub struct HeatScale {
     metric: Metric,
     /// The value of the faintest shade.
     pub faint: f64,
@@ -20,9 +20,9 @@ pub struct Scale {
     pub meaning: &'static str,
 }
 
-impl Scale {
+impl HeatScale {
     /// The scale for the values of the running nodes, of so many nodes in all.
-    pub fn new(metric: Metric, values: &[f64], nodes: usize) -> Scale {
+    pub fn new(metric: Metric, values: &[f64], nodes: usize) -> HeatScale {
         let most = values.iter().copied().fold(0.0, f64::max);
         let mean = values.iter().sum::<f64>() / values.len().max(1) as f64;
         let at_least = |floor: f64, meaning| {
@@ -35,7 +35,7 @@ impl Scale {
             Metric::Behind => at_least(BACKLOG_BYTES, "a whole default backlog behind"),
             Metric::Epoch => ((most - f64::from(LEVEL_MAX - 1)).max(0.0), "far behind the newest epoch"),
         };
-        Scale { metric, faint: if metric == Metric::Epoch { most } else { 0.0 }, strong, meaning }
+        HeatScale { metric, faint: if metric == Metric::Epoch { most } else { 0.0 }, strong, meaning }
     }
 
     /// The shade of a value: 1 at the faint end, and 2 to [`LEVEL_MAX`] beyond it.
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     fn levels(metric: Metric, values: &[f64]) -> Vec<u8> {
-        let scale = Scale::new(metric, values, 100);
+        let scale = HeatScale::new(metric, values, 100);
         values.iter().map(|&value| scale.level(value)).collect()
     }
 
@@ -116,7 +116,7 @@ mod tests {
     #[test]
     fn every_shade_has_its_numbers() {
         let legend = |metric, value, nodes| {
-            let shades = Scale::new(metric, &[value], nodes).shades();
+            let shades = HeatScale::new(metric, &[value], nodes).shades();
             shades.iter().map(|(level, text)| format!("{level}:{text}")).collect::<Vec<_>>().join(" ")
         };
         assert_eq!(legend(Metric::Doubts, 1.0, 100), "1:0 2:≤1 3:≤5 4:≤14 5:≤38 6:≤99");

@@ -5,7 +5,7 @@ use crate::protocol::model::{ActiveFault, Cluster, LinkState, Node, NodeIndex, P
 use crate::shared::geometry::Size;
 use crate::shared::words;
 
-pub struct Line {
+pub struct LabelLine {
     pub text: String,
     pub class: &'static str,
 }
@@ -55,7 +55,7 @@ pub fn lines(
     (jury, faults): (&Jury, &[&ActiveFault]),
     now_us: u64,
     size: Size,
-) -> Vec<Line> {
+) -> Vec<LabelLine> {
     let mut out = Vec::new();
     let n = &c.nodes[index];
     let voted = voted(index, c);
@@ -64,7 +64,7 @@ pub fn lines(
     } else {
         held(n, now_us).or_else(|| attached(n, faults))
     };
-    let mut say = |class: &'static str, text: String| out.push(Line { text, class });
+    let mut say = |class: &'static str, text: String| out.push(LabelLine { text, class });
     let peers = jury.verdicts.len();
     let ago = words::duration((now_us.saturating_sub(n.process_since_us)) / 100_000 * 100_000);
     let since = |what: &str| format!("{what} {ago}{}", if size == Size::L { " ago" } else { "" });

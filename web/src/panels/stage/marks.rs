@@ -1,7 +1,7 @@
 //! Packets on the stage, of the cluster bus and of clients: open shapes ask, full shapes answer.
 
 use crate::panels::faults::menu;
-use crate::panels::stage::clients::Drawn;
+use crate::panels::stage::clients::PlacedClients;
 use crate::panels::stage::packets::Mark;
 use crate::protocol::model::{Kind, NodeIndex, Traffic};
 use crate::shared::geometry::{Layout, Point};
@@ -18,7 +18,7 @@ pub struct Props {
     pub traffic: Shared<Vec<Traffic>>,
     pub layout: Shared<Layout>,
     /// The clients' cards, from which and to which their packets go.
-    pub clients: Drawn,
+    pub clients: PlacedClients,
     pub gossip: bool,
     /// Slow enough for every mark to carry its name.
     pub named: bool,
@@ -114,19 +114,19 @@ pub fn MarksView(props: &Props) -> Html {
 }
 
 /// One end of a packet's way: a node or a client's card.
-struct End {
+struct Endpoint {
     at: Point,
     rim: f64,
     in_bay: bool,
 }
 
-fn end(props: &Props, host: NodeIndex) -> Option<End> {
+fn end(props: &Props, host: NodeIndex) -> Option<Endpoint> {
     let l = &props.layout;
     if let Some(seat) = l.seats.get(usize::from(host)) {
-        return Some(End { at: seat.at, rim: seat.r + 8.0, in_bay: seat.in_bay });
+        return Some(Endpoint { at: seat.at, rim: seat.r + 8.0, in_bay: seat.in_bay });
     }
     let (_, card) = props.clients.iter().find(|(client, _)| client.host == host)?;
-    Some(End { at: card.port, rim: 0.0, in_bay: l.wall_x.is_some_and(|x| card.port.x > x) })
+    Some(Endpoint { at: card.port, rim: 0.0, in_bay: l.wall_x.is_some_and(|x| card.port.x > x) })
 }
 
 /// The mark of a packet, if its layer is shown and both of its ends are.

@@ -21,7 +21,7 @@ const MARKS_MAX: usize = 160;
 /// A packet on the stage.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Mark {
-    /// The packet.
+    /// The message that the mark stands for.
     pub message: Message,
     /// How far along its chord it is, 0 to 1.
     pub t: f64,

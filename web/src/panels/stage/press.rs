@@ -47,7 +47,7 @@ fn stop(timer: Option<i32>) {
     }
 }
 
-/// See the module; `view` is what is seen of the stage, and `let_go` is told of a node that was let go somewhere else than on a node.
+/// Follows a pointer that presses or drags a node. `view` is what is seen of the stage, and `let_go` is told of a node that was let go somewhere else than on a node.
 #[hook]
 pub fn use_press(act: &Callback<Act>, view: View, let_go: Callback<(NodeIndex, Point)>) -> Pressing {
     let dragged = use_state_eq(|| None::<(Point, Point)>);

@@ -12,7 +12,7 @@ use vitrine_core::sim::world::World;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Around;
 
-/// See the module.
+/// The keys, moving slots and clients at one instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Surroundings {
     /// How many keys each of [`DENSITY_PARTS`] equal parts of the slots has.

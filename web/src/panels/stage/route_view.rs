@@ -1,6 +1,6 @@
 //! The terminal on the stage: a card, and the way of its last command to the node that answered it.
 
-use crate::panels::stage::command_route::{End, Route, Stop};
+use crate::panels::stage::command_route::{CommandEnd, Route, Stop};
 use crate::panels::stage::way::Way;
 use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Layout, Point, Size};
@@ -44,8 +44,8 @@ pub fn view(c: &Cluster, l: &Layout, route: &Route) -> Html {
     });
     let fate = match (route.end, route.stops.len()) {
         (None, _) => ("t t--dim", "waits".to_owned()),
-        (Some(End::Refused), _) => ("t t--alert", "error".to_owned()),
-        (Some(End::Lost), _) => ("t t--alert", "no answer".to_owned()),
+        (Some(CommandEnd::Refused), _) => ("t t--alert", "error".to_owned()),
+        (Some(CommandEnd::Lost), _) => ("t t--alert", "no answer".to_owned()),
         (_, 1) => ("t t--dim", "1 hop".to_owned()),
         (_, n) => ("t t--dim", format!("{n} hops")),
     };

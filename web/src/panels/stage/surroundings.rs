@@ -3,7 +3,7 @@
 
 use super::Props;
 use super::client_cards::{Client, places};
-use super::clients::Drawn;
+use super::clients::PlacedClients;
 use super::question::Around;
 use super::ring::densities;
 use crate::panels::slots::question::MovingRange;
@@ -16,7 +16,7 @@ pub struct Surroundings {
     /// For each part of the slots, how full it is beside the fullest ([`densities`]).
     pub density: Rc<Vec<u8>>,
     pub moving: Rc<Vec<MovingRange>>,
-    pub clients: Drawn,
+    pub clients: PlacedClients,
 }
 
 /// Asks for them while the ring is shown.

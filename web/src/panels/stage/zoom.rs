@@ -23,7 +23,7 @@ pub struct Looking {
     pub moved: Callback<PointerEvent>,
     pub up: Callback<PointerEvent>,
     pub all: Callback<MouseEvent>,
-    /// The buttons.
+    /// The buttons that zoom in and out.
     pub buttons: Html,
 }
 
@@ -88,7 +88,7 @@ impl Grip {
     }
 }
 
-/// See the module; `whole` is all there is of the drawing.
+/// Lets the visitor zoom and pan. `whole` is all there is of the drawing.
 #[hook]
 pub fn use_zoom(whole: View) -> Looking {
     let zoom = use_state(Zoom::default);

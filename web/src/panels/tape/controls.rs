@@ -22,7 +22,7 @@ const PAN_STEP: f64 = 0.2;
 
 /// Where the head is held while the world is on its way there.
 #[derive(Clone, Copy)]
-struct Held {
+struct HeldHead {
     at_us: f64,
     by_pointer: bool,
 }
@@ -62,7 +62,7 @@ pub struct Controls {
     pub plot: NodeRef,
     /// The mark that was clicked.
     pub picked: UseStateHandle<Option<(Option<NodeIndex>, Mark)>>,
-    held: UseStateHandle<Option<Held>>,
+    held: UseStateHandle<Option<HeldHead>>,
     /// Where the pointer gripped the tape, as a share of the width, and the instant at the left edge then.
     grip: Rc<RefCell<Option<(f64, f64)>>>,
     travel: Rc<RefCell<Travel>>,
@@ -76,7 +76,7 @@ pub fn use_controls(props: &Props) -> Rc<Controls> {
     let window = use_state(|| Window { span_us: SPAN_US, from_us: None });
     let plot = use_node_ref();
     let grip = use_mut_ref(|| None);
-    let held = use_state(|| None::<Held>);
+    let held = use_state(|| None::<HeldHead>);
     let travel = use_mut_ref(Travel::default);
     let picked = use_state(|| None);
     let in_past = props.time.end_us.is_some();
@@ -193,7 +193,7 @@ impl Controls {
             self.window.set(Window { from_us: Some(self.scale.from_us), ..*self.window });
         }
         let at_us = self.instant(share);
-        self.held.set(Some(Held { at_us, by_pointer: true }));
+        self.held.set(Some(HeldHead { at_us, by_pointer: true }));
         self.travel.borrow_mut().wanted_us = Some(at_us as u64);
         set_out(&self.travel, &self.act);
     }
@@ -202,7 +202,7 @@ impl Controls {
         event.stop_propagation();
         if let Some(held) = self.held.filter(|held| held.by_pointer) {
             let at_us = self.share_at(&event).map_or(held.at_us, |share| self.instant(share));
-            self.held.set(Some(Held { at_us, by_pointer: false }));
+            self.held.set(Some(HeldHead { at_us, by_pointer: false }));
             self.travel.borrow_mut().wanted_us = None;
             self.go(at_us, false);
         }

@@ -11,7 +11,7 @@ use vitrine_core::sim::trace::explain::action_words;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 
 #[derive(Clone, Debug, Default)]
-struct Facts {
+struct LaneFacts {
     down: bool,
     paused: bool,
     loading: bool,
@@ -25,7 +25,7 @@ struct Facts {
     shown: Option<LaneState>,
 }
 
-impl Facts {
+impl LaneFacts {
     fn is_thought(&self, opinion: Opinion) -> bool {
         self.opinions.values().any(|&held| held == opinion)
     }
@@ -65,7 +65,7 @@ impl Facts {
 #[derive(Clone)]
 pub struct Lanes {
     names: Vec<String>,
-    facts: Vec<Facts>,
+    facts: Vec<LaneFacts>,
     /// For each node its side of the walls, and whether it reaches no other node; empty before the first fault.
     walls: Vec<(usize, bool)>,
     after: u64,
@@ -77,7 +77,7 @@ impl Lanes {
     /// For nodes of these names.
     pub fn new(names: Vec<String>) -> Lanes {
         let n = names.len();
-        let facts = Facts { loading: true, ..Facts::default() };
+        let facts = LaneFacts { loading: true, ..LaneFacts::default() };
         Lanes { facts: vec![facts; n], names, walls: Vec::new(), after: 0, formed_us: None }
     }
 

@@ -19,7 +19,7 @@ pub fn crowd(nodes: usize) -> Option<&'static str> {
 }
 
 /// One line of the tape.
-pub struct Row<'a> {
+pub struct TapeRow<'a> {
     pub label: String,
     pub shard: u16,
     pub lane: Cow<'a, Lane>,
@@ -27,18 +27,18 @@ pub struct Row<'a> {
 }
 
 /// The lines of the tape, shard by shard.
-pub fn rows<'a>(nodes: &[Node], tape: &'a Tape, future: Option<&'a Tape>) -> Vec<Row<'a>> {
+pub fn rows<'a>(nodes: &[Node], tape: &'a Tape, future: Option<&'a Tape>) -> Vec<TapeRow<'a>> {
     let order = by_shard(nodes);
     if cluster_snapshot::crowd(nodes.len()) {
         return shared_rows(&order, nodes, tape, future);
     }
-    let row = |i: usize| Row {
+    let row = |i: usize| TapeRow {
         label: nodes[i].name.clone(),
         shard: nodes[i].shard,
         lane: Cow::Borrowed(lane_of(tape, i)),
         future: future.map(|f| Cow::Borrowed(lane_of(f, i))),
     };
-    let mut rows: Vec<Row> = order.into_iter().map(row).collect();
+    let mut rows: Vec<TapeRow> = order.into_iter().map(row).collect();
     if nodes.len() >= CROWD_FROM {
         name_shards(&mut rows);
     }
@@ -55,7 +55,7 @@ fn shard_name(node: &str) -> String {
 }
 
 /// Only the first line of a shard is named, by the shard, and of many shards not each.
-fn name_shards(rows: &mut [Row]) {
+fn name_shards(rows: &mut [TapeRow]) {
     let shards = rows.last().map_or(0, |row| usize::from(row.shard) + 1);
     let (step, mut last) = (shards.div_ceil(NAMES_MAX) as u16, None);
     for row in rows {
@@ -66,7 +66,7 @@ fn name_shards(rows: &mut [Row]) {
 }
 
 /// A line for each shard or for several, on which the worst state of all of their nodes shows.
-fn shared_rows<'a>(order: &[usize], nodes: &[Node], tape: &Tape, future: Option<&Tape>) -> Vec<Row<'a>> {
+fn shared_rows<'a>(order: &[usize], nodes: &[Node], tape: &Tape, future: Option<&Tape>) -> Vec<TapeRow<'a>> {
     let shards = usize::from(nodes[order[order.len() - 1]].shard) + 1;
     let together = shards.div_ceil(LINES_MAX);
     let line_of = |node: usize| usize::from(nodes[node].shard) / together;
@@ -74,7 +74,7 @@ fn shared_rows<'a>(order: &[usize], nodes: &[Node], tape: &Tape, future: Option<
         |tape: &Tape, group: &[usize]| merged(&group.iter().map(|&i| lane_of(tape, i)).collect::<Vec<_>>());
     let row = |group: &[usize]| {
         let (first, last) = (&nodes[group[0]], &nodes[group[group.len() - 1]]);
-        Row {
+        TapeRow {
             label: match together {
                 1 => shard_name(&first.name),
                 _ => format!("{}–{}", first.shard + 1, last.shard + 1),
@@ -84,7 +84,7 @@ fn shared_rows<'a>(order: &[usize], nodes: &[Node], tape: &Tape, future: Option<
             future: future.map(|f| Cow::Owned(all(f, group))),
         }
     };
-    let mut rows: Vec<Row> = order.chunk_by(|&a, &b| line_of(a) == line_of(b)).map(row).collect();
+    let mut rows: Vec<TapeRow> = order.chunk_by(|&a, &b| line_of(a) == line_of(b)).map(row).collect();
     // As many names as can be read.
     let step = rows.len().div_ceil(NAMES_MAX);
     for (at, row) in rows.iter_mut().enumerate() {

@@ -8,7 +8,7 @@ use crate::panels::share::view::opened;
 use crate::panels::tape::controls::{Controls, use_controls};
 use crate::panels::tape::history::{Lane, Mark, Tape};
 use crate::panels::tape::lane_view::flag_percent;
-use crate::panels::tape::rows::Row;
+use crate::panels::tape::rows::TapeRow;
 use crate::panels::tape::scale::{Fork, Ruler, Window, where_in_run};
 use crate::panels::why::view::About;
 use crate::protocol::model::{Cluster, NodeIndex, Time};
@@ -137,7 +137,7 @@ fn faults(props: &Props, controls: &Controls) -> Html {
 }
 
 /// A line of the tape.
-fn lane(row: &Row, controls: &Controls) -> Html {
+fn lane(row: &TapeRow, controls: &Controls) -> Html {
     let (scale, now_us, end_us) = (&controls.scale, controls.extent.now_us, controls.extent.end_us);
     let view = (scale.from_us, scale.span_us);
     // A mark of this instant is not drawn a second time.

@@ -19,10 +19,10 @@ const SCAN_NODES_MAX: usize = 8;
 const KEY_LEN_MAX: usize = 200;
 
 /// A word, the syntax of what follows it, and what it means.
-type Row = (&'static str, &'static str, &'static str);
+type WordHelp = (&'static str, &'static str, &'static str);
 
 /// What redis-cli itself understands, besides the server's commands.
-const OWN: [Row; 6] = [
+const OWN: [WordHelp; 6] = [
     ("redis-cli --cluster", "command host:port", "Makes, checks, repairs and reshapes a cluster."),
     ("help", "[command|@group]", "Explains a command and its syntax."),
     ("clear", "", "Clears this terminal."),
@@ -32,7 +32,7 @@ const OWN: [Row; 6] = [
 ];
 
 /// `redis-cli --cluster` and what each of its commands takes.
-const CLUSTER: [Row; 11] = [
+const CLUSTER: [WordHelp; 11] = [
     ("create", "host1:port1 ... hostN:portN [--cluster-replicas n]", "Forms a cluster of empty nodes."),
     ("check", "host:port", "Checks that the nodes agree and all slots are served."),
     ("info", "host:port", "Counts keys, slots and replicas of each master."),
@@ -46,7 +46,7 @@ const CLUSTER: [Row; 11] = [
     ("help", "", "Lists all commands and options."),
 ];
 
-const CLUSTER_OPTIONS: [Row; 14] = [
+const CLUSTER_OPTIONS: [WordHelp; 14] = [
     ("--cluster-yes", "", "Answers yes to every question."),
     ("--cluster-replicas", "n", "How many replicas each master of a new cluster has."),
     ("--cluster-from", "id[,id ...]|all", "The masters to take slots from."),
@@ -63,13 +63,13 @@ const CLUSTER_OPTIONS: [Row; 14] = [
     ("--cluster-master-id", "id", "The master of the new replica."),
 ];
 
-struct Found {
+struct Matches {
     /// What is typed of the word, without a quote in front, in lower case.
     typed: String,
     list: Vec<Candidate>,
 }
 
-impl Found {
+impl Matches {
     fn add(&mut self, text: impl Into<String>, syntax: impl Into<String>, help: impl Into<String>) {
         let text = text.into();
         let fits = text.trim_start_matches('"').to_ascii_lowercase().starts_with(&self.typed);
@@ -78,7 +78,7 @@ impl Found {
         }
     }
 
-    fn add_all(&mut self, rows: &[Row]) {
+    fn add_all(&mut self, rows: &[WordHelp]) {
         rows.iter().for_each(|(text, syntax, help)| self.add(*text, *syntax, *help));
     }
 }
@@ -90,7 +90,7 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
     let start = word_start(line);
     let mut args = split_args(&line.as_bytes()[..start]).unwrap_or_default();
     let word = line[start..].trim_start_matches(['"', '\'']);
-    let mut found = Found { typed: word.to_ascii_lowercase(), list: Vec::new() };
+    let mut found = Matches { typed: word.to_ascii_lowercase(), list: Vec::new() };
     // A count in front repeats the command.
     if args.first().is_some_and(|n| std::str::from_utf8(n).is_ok_and(|n| n.parse::<i64>().is_ok())) {
         args.remove(0);
@@ -163,7 +163,7 @@ fn syntax_of(args: &[Vec<u8>], typed: usize) -> Option<Syntax> {
 }
 
 /// The words of a command's syntax: each token, with what follows it.
-fn tokens(args: &[Arg], found: &mut Found) {
+fn tokens(args: &[Arg], found: &mut Matches) {
     for arg in args {
         if let Some(token) = arg.token {
             let rest = if arg.kind == ArgType::PureToken || !arg.args.is_empty() { "" } else { &arg.name };
@@ -185,7 +185,7 @@ fn value_of<'a>(args: &'a [Arg], token: &[u8]) -> Option<&'a str> {
     })
 }
 
-fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mut Found) -> Option<Syntax> {
+fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mut Matches) -> Option<Syntax> {
     let (id, words) = help::command_of(args)?;
     let typed = args.len() - words;
     if id.is_container() && typed == 0 {
@@ -236,14 +236,14 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
     syntax_of(args, typed)
 }
 
-fn parameters(found: &mut Found) {
-    let mut all: Vec<Row> = directives().map(|d| (d.name, "", d.about)).collect();
+fn parameters(found: &mut Matches) {
+    let mut all: Vec<WordHelp> = directives().map(|d| (d.name, "", d.about)).collect();
     all.sort_unstable();
     found.add_all(&all);
 }
 
 /// Something of each node that runs: it is chosen of its ip, port and id.
-fn addresses(world: &World, found: &mut Found, choose: fn(&str, u16, &str) -> String) {
+fn addresses(world: &World, found: &mut Matches, choose: fn(&str, u16, &str) -> String) {
     for (entry, node) in world.node_entries().iter().zip(world.nodes()) {
         let cluster = node.and_then(|n| n.cluster());
         let id = cluster.map(|c| c.myself().name.to_string()).unwrap_or_default();
@@ -255,7 +255,7 @@ fn addresses(world: &World, found: &mut Found, choose: fn(&str, u16, &str) -> St
 }
 
 /// The users of a node, or of all nodes.
-fn users(world: &World, node: Option<&str>, found: &mut Found) {
+fn users(world: &World, node: Option<&str>, found: &mut Matches) {
     let entries = world.node_entries();
     let names =
         entries.iter().map(|entry| entry.name.as_str()).filter(|name| node.is_none_or(|n| n == *name));
@@ -267,7 +267,7 @@ fn users(world: &World, node: Option<&str>, found: &mut Found) {
 }
 
 /// Keys that begin with what is typed.
-fn keys(world: &World, node: Option<&str>, found: &mut Found) {
+fn keys(world: &World, node: Option<&str>, found: &mut Matches) {
     let setup = world.setup();
     let nodes: Vec<&str> = match node {
         Some(name) => vec![name],
@@ -311,7 +311,7 @@ fn keys(world: &World, node: Option<&str>, found: &mut Found) {
     }
 }
 
-fn cluster_words(world: &World, args: &[Vec<u8>], found: &mut Found) {
+fn cluster_words(world: &World, args: &[Vec<u8>], found: &mut Matches) {
     let words: Vec<String> = args.iter().map(|a| String::from_utf8_lossy(a).into_owned()).collect();
     let Some(at) = words.iter().position(|w| w == "--cluster") else {
         return found.add("--cluster", "command host:port", "Manages a whole cluster.");
@@ -341,7 +341,7 @@ fn cluster_words(world: &World, args: &[Vec<u8>], found: &mut Found) {
 }
 
 /// `help <tab>`: groups and commands.
-fn help_words(args: &[Vec<u8>], found: &mut Found) {
+fn help_words(args: &[Vec<u8>], found: &mut Matches) {
     let container = args.get(1).and_then(|name| lookup(name));
     let mut groups: Vec<&str> = Vec::new();
     for id in help::commands() {

@@ -28,7 +28,7 @@ pub struct Props {
 
 /// What the prompt knows of the line.
 #[derive(Default)]
-struct Line {
+struct TypedLine {
     text: String,
     /// The caret, in bytes.
     caret: usize,
@@ -45,7 +45,7 @@ struct Line {
     asked: u32,
 }
 
-impl Line {
+impl TypedLine {
     /// Completions that can be taken; the others only say what has to be typed.
     fn options(&self) -> impl Iterator<Item = (usize, &Candidate)> {
         self.found.candidates.iter().enumerate().filter(|(_, candidate)| !candidate.text.is_empty())
@@ -98,7 +98,7 @@ fn bytes(text: &str, units: u32) -> usize {
 
 #[derive(Clone)]
 struct Hand {
-    line: Rc<RefCell<Line>>,
+    line: Rc<RefCell<TypedLine>>,
     field: NodeRef,
     redraw: UseForceUpdateHandle,
     act: Callback<Act>,
@@ -177,7 +177,7 @@ impl Hand {
 
     fn submit(&self, text: String) {
         let asked = self.line.borrow().asked + 1;
-        self.line.replace(Line { asked, ..Line::default() });
+        self.line.replace(TypedLine { asked, ..TypedLine::default() });
         self.put("", 0);
         self.redraw.force_update();
         if text.trim().eq_ignore_ascii_case("clear") {
@@ -350,7 +350,7 @@ fn list(hand: &Hand) -> Html {
 
 #[component]
 pub fn Prompt(props: &Props) -> Html {
-    let line = use_mut_ref(Line::default);
+    let line = use_mut_ref(TypedLine::default);
     let redraw = use_force_update();
     let hand = Hand {
         line: line.clone(),
@@ -364,7 +364,7 @@ pub fn Prompt(props: &Props) -> Html {
         let hand = hand.clone();
         move |_| {
             let asked = hand.line.borrow().asked + 1;
-            hand.line.replace(Line { asked, ..Line::default() });
+            hand.line.replace(TypedLine { asked, ..TypedLine::default() });
             hand.put("", 0);
             hand.redraw.force_update();
         }

@@ -18,7 +18,7 @@ const BEFORE_US: u64 = 60_000_000;
 /// Why something is so.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Why {
-    /// What.
+    /// What is asked about the node.
     pub fact: Fact,
     /// The node's name.
     pub node: String,
@@ -29,7 +29,7 @@ pub struct Why {
 /// What can be asked about a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fact {
-    /// Its role.
+    /// That it is a master or a replica.
     Role,
     /// That others suspect it.
     Failing,
@@ -37,7 +37,7 @@ pub enum Fact {
     State,
     /// Its replication link.
     Link,
-    /// Its process.
+    /// That its process runs or not.
     Process,
     /// That it voted or asked for votes; only with an instant.
     Vote,

@@ -5,7 +5,7 @@ use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Names, line_of, parse_line, show_name};
 
 /// What can be chosen, each with the text that it adds to the line.
-pub type Choice = (&'static str, &'static str);
+pub type FieldOption = (&'static str, &'static str);
 
 /// A field: its name, the words of the line before its value (none if the value is words itself), what is so if it is empty, what it is, and what can
 /// be chosen (nothing for what is typed).
@@ -15,7 +15,7 @@ pub struct Field(
     pub &'static str,
     pub &'static str,
     pub &'static str,
-    pub &'static [Choice],
+    pub &'static [FieldOption],
 );
 
 /// The fields, in the order in which the language writes what they are.
@@ -107,7 +107,7 @@ const MORE: [&str; 6] = ["think", "prefix", "channels", "backoff", "long-tail", 
 
 /// What people want to see first: the name of the workload, what it is, and values of fields by their place.
 pub type Preset = (&'static str, &'static str, &'static [(usize, &'static str)]);
-/// See [`Preset`].
+/// What the buttons above the form fill in.
 pub static PRESETS: [Preset; 4] = [
     ("load", "1,000 writes a second", &[(2, "1000"), (6, "0%")]),
     (
@@ -132,7 +132,7 @@ pub static PRESETS: [Preset; 4] = [
 pub struct Form {
     /// The workload's name.
     pub name: String,
-    /// The values of [`FIELDS`]; empty for what is usual. What can be chosen has the text of a [`Choice`], or another that a line had in its place.
+    /// The values of [`FIELDS`]; empty for what is usual. What can be chosen has the text of a [`FieldOption`], or another that a line had in its place.
     pub values: Vec<String>,
 }
 

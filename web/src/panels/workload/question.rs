@@ -8,14 +8,14 @@ use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::workload::stats::WorkloadStats;
 
-/// All workloads.
+/// Asks for the state and the figures of every workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Workloads;
 
 /// What came of a workload.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Workload {
-    /// Its name.
+    /// As in `workload NAME`.
     pub name: String,
     /// Whether it goes on.
     pub state: State,
@@ -40,7 +40,7 @@ pub struct Workload {
 /// Whether a workload goes on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
-    /// It does.
+    /// Its clients begin new operations.
     Running,
     /// It begins nothing more, and waits for answers.
     Stopping,

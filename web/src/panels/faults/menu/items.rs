@@ -79,8 +79,8 @@ pub enum Sub {
     Operations,
 }
 
-/// An entry.
-pub enum Item {
+/// What a menu shows in one row.
+pub enum MenuItem {
     Rule,
     Remark(String),
     Row(&'static Row),
@@ -104,7 +104,7 @@ pub fn subject(row: &Row, target: MenuTarget, c: &Cluster, looked: Looked) -> Op
 }
 
 /// The rows of a family that fit.
-fn rows(family: Family, target: MenuTarget, c: &Cluster) -> impl Iterator<Item = Item> {
+fn rows(family: Family, target: MenuTarget, c: &Cluster) -> impl Iterator<Item = MenuItem> {
     rows_of(family)
         .filter(move |row| match target {
             MenuTarget::Node(node) => {
@@ -114,34 +114,34 @@ fn rows(family: Family, target: MenuTarget, c: &Cluster) -> impl Iterator<Item =
             MenuTarget::Message(_) => row.on == On::Message,
             _ => row.on == On::World || (0..c.nodes.len()).any(|node| row.fits_node(c, node)),
         })
-        .map(Item::Row)
+        .map(MenuItem::Row)
 }
 
-fn open(family: Family) -> Item {
+fn open(family: Family) -> MenuItem {
     let (name, symbol) = name_of(family);
-    Item::Open(Sub::Family(family), symbol, name)
+    MenuItem::Open(Sub::Family(family), symbol, name)
 }
 
-fn end(fault: &ActiveFault) -> Item {
-    Item::Do("i-check", format!("End: {}", fault.text), Todo::Line(fault.undo.clone()))
+fn end(fault: &ActiveFault) -> MenuItem {
+    MenuItem::Do("i-check", format!("End: {}", fault.text), Todo::Line(fault.undo.clone()))
 }
 
-fn line(symbol: &'static str, text: &str, line: &str) -> Item {
-    Item::Do(symbol, text.into(), Todo::Line(line.into()))
+fn line(symbol: &'static str, text: &str, line: &str) -> MenuItem {
+    MenuItem::Do(symbol, text.into(), Todo::Line(line.into()))
 }
 
-fn messages() -> Item {
-    Item::Do("i-msg", "Messages in flight".into(), Todo::Menu(MenuTarget::UnderWay))
+fn messages() -> MenuItem {
+    MenuItem::Do("i-msg", "Messages in flight".into(), Todo::Menu(MenuTarget::UnderWay))
 }
 
 /// How to end what lasts: everything that is about some node of these, or everything.
-fn ends(c: &Cluster, about: Option<&[NodeIndex]>) -> Vec<Item> {
+fn ends(c: &Cluster, about: Option<&[NodeIndex]>) -> Vec<MenuItem> {
     let here = |nodes: &[NodeIndex]| about.is_none_or(|about| about.iter().all(|node| nodes.contains(node)));
     c.faults.iter().filter(|f| here(&f.nodes)).take(8).map(end).collect()
 }
 
 /// A menu: its name, the state of what it is about, and its entries.
-type Menu = (String, String, Vec<Item>);
+type Menu = (String, String, Vec<MenuItem>);
 
 /// The menu of something; none if that is not there any more.
 pub fn root(target: MenuTarget, c: &Cluster, looked: Looked) -> Option<Menu> {
@@ -162,30 +162,30 @@ pub fn root(target: MenuTarget, c: &Cluster, looked: Looked) -> Option<Menu> {
 fn node_menu(i: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
     let (n, target) = (c.nodes.get(usize::from(i))?, MenuTarget::Node(i));
     let name = |i: NodeIndex| looked.name(c, i);
-    let mut out: Vec<Item> = rows(Family::Process, target, c).collect();
-    out.push(Item::Rule);
+    let mut out: Vec<MenuItem> = rows(Family::Process, target, c).collect();
+    out.push(MenuItem::Rule);
     let isolate = ROWS.iter().find(|row| row.key == Some("I"));
-    out.extend(isolate.filter(|row| row.fits_node(c, i.into())).map(Item::Row));
+    out.extend(isolate.filter(|row| row.fits_node(c, i.into())).map(MenuItem::Row));
     out.push(open(Family::Network));
-    out.push(Item::Open(Sub::Links, "i-clamp", "Link to"));
+    out.push(MenuItem::Open(Sub::Links, "i-clamp", "Link to"));
     // By dragging it as well.
     out.extend(c.groups.iter().filter_map(|group| {
         let with = *group.first()?;
         let lines = wall::moved(c, i, with, looked.now_us)?;
-        Some(Item::Do("i-wall", format!("Move to {}'s side", name(with)?), Todo::Line(lines)))
+        Some(MenuItem::Do("i-wall", format!("Move to {}'s side", name(with)?), Todo::Line(lines)))
     }));
-    out.push(Item::Rule);
+    out.push(MenuItem::Rule);
     out.extend([Family::Disk, Family::Clock, Family::Compound].map(open));
-    out.push(Item::Rule);
+    out.push(MenuItem::Rule);
     let ends = ends(c, Some(&[i]));
     if !ends.is_empty() || !c.groups.is_empty() {
         out.extend(ends);
         out.push(open(Family::Heal));
     }
     if n.process.is_up() || !n.id.is_empty() {
-        out.push(Item::Open(Sub::Operations, "i-conf", "Operations"));
+        out.push(MenuItem::Open(Sub::Operations, "i-conf", "Operations"));
     }
-    out.push(Item::Do("i-eye", "Inspect".into(), Todo::Inspect(i)));
+    out.push(MenuItem::Do("i-eye", "Inspect".into(), Todo::Inspect(i)));
     let role = match n.master {
         true => "master".to_owned(),
         false => n.replica_of.and_then(name).map_or("replica".to_owned(), |m| format!("replica of {m}")),
@@ -204,15 +204,15 @@ fn node_menu(i: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
 fn client_menu(host: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
     let client = looked.client(host)?;
     let word = faults::name_in_line(&client.name);
-    let mut out = vec![Item::Do("i-more", "Edit workloads".into(), Todo::Workloads)];
+    let mut out = vec![MenuItem::Do("i-more", "Edit workloads".into(), Todo::Workloads)];
     if client.running {
-        out.push(Item::Do("i-power", "Stop".into(), Todo::Line(format!("workload {word} stop"))));
+        out.push(MenuItem::Do("i-power", "Stop".into(), Todo::Line(format!("workload {word} stop"))));
     }
-    out.extend([Item::Rule, open(Family::Network), Item::Open(Sub::Links, "i-clamp", "Link to")]);
+    out.extend([MenuItem::Rule, open(Family::Network), MenuItem::Open(Sub::Links, "i-clamp", "Link to")]);
     let about = |text: &str| text.split(' ').any(|part| part == client.name);
-    let faults: Vec<Item> = c.faults.iter().filter(|f| about(&f.text)).map(end).collect();
+    let faults: Vec<MenuItem> = c.faults.iter().filter(|f| about(&f.text)).map(end).collect();
     if !faults.is_empty() {
-        out.push(Item::Rule);
+        out.push(MenuItem::Rule);
         out.extend(faults);
     }
     let count = words::count(client.count as usize, "client", "clients");
@@ -222,10 +222,10 @@ fn client_menu(host: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
 fn link_menu((a, b): (NodeIndex, NodeIndex), c: &Cluster, looked: Looked) -> Option<Menu> {
     let target = MenuTarget::Link(a, b);
     let (from, to) = (looked.name(c, a)?, looked.name(c, b)?);
-    let mut out: Vec<Item> = rows(Family::Network, target, c).collect();
+    let mut out: Vec<MenuItem> = rows(Family::Network, target, c).collect();
     let ends = ends(c, Some(&[a, b]));
     if !ends.is_empty() {
-        out.push(Item::Rule);
+        out.push(MenuItem::Rule);
         out.extend(ends);
         out.extend(rows(Family::Heal, target, c));
     }
@@ -254,7 +254,7 @@ fn message_menu(number: u64, c: &Cluster, looked: Looked) -> Menu {
         Some(_) => rows(Family::Message, MenuTarget::Message(number), c).collect(),
         None if looked.known => {
             let why = "This message has arrived. Set the speed to 0.001× to catch messages in flight.";
-            vec![Item::Remark(why.into()), messages()]
+            vec![MenuItem::Remark(why.into()), messages()]
         }
         None => Vec::new(),
     };
@@ -262,22 +262,22 @@ fn message_menu(number: u64, c: &Cluster, looked: Looked) -> Menu {
 }
 
 fn under_way_menu(looked: Looked) -> Menu {
-    let one = |m: &Message| Item::Do("i-msg", sentence(m), Todo::Menu(MenuTarget::Message(m.number)));
-    let mut out: Vec<Item> = looked.under_way.iter().take(LISTED_MAX).map(one).collect();
+    let one = |m: &Message| MenuItem::Do("i-msg", sentence(m), Todo::Menu(MenuTarget::Message(m.number)));
+    let mut out: Vec<MenuItem> = looked.under_way.iter().take(LISTED_MAX).map(one).collect();
     if out.is_empty() && looked.known {
         let why = "No messages in flight right now. Each takes less than a millisecond.";
-        out.push(Item::Remark(why.into()));
+        out.push(MenuItem::Remark(why.into()));
     }
-    out.push(Item::Rule);
+    out.push(MenuItem::Rule);
     out.push(line("i-next", "Run to the next message", "next message"));
     ("Messages in flight".to_owned(), String::new(), out)
 }
 
 fn palette_menu(c: &Cluster) -> Menu {
-    let mut out: Vec<Item> = PALETTE.map(open).into();
+    let mut out: Vec<MenuItem> = PALETTE.map(open).into();
     out.push(messages());
     if !c.faults.is_empty() {
-        out.push(Item::Rule);
+        out.push(MenuItem::Rule);
         out.extend(ends(c, None));
         out.extend(rows(Family::Heal, MenuTarget::All, c).take(2));
     }
@@ -285,12 +285,12 @@ fn palette_menu(c: &Cluster) -> Menu {
 }
 
 fn more_menu() -> Menu {
-    let does = |symbol, text: &str, act: fn() -> Act| Item::Do(symbol, text.into(), Todo::Act(act));
+    let does = |symbol, text: &str, act: fn() -> Act| MenuItem::Do(symbol, text.into(), Todo::Act(act));
     let out = vec![
         line("i-move", "Run to the next event", "next"),
         line("i-to-last", "Go back to the previous event", "last"),
         line("i-hold2", "Slow down to see messages", "speed 0.001x"),
-        Item::Rule,
+        MenuItem::Rule,
         does("i-share", "Share", || Act::Dialog(Some(Sheet::Share))),
         does("i-export", "Export", || Act::Export),
         does("i-many", "Copy the seed", || Act::CopySeed),
@@ -308,11 +308,12 @@ fn typed(node: &Node, command: &str) -> String {
 }
 
 /// What an operator does with a node, each as the command for it.
-fn operations(i: NodeIndex, c: &Cluster) -> Vec<Item> {
+fn operations(i: NodeIndex, c: &Cluster) -> Vec<MenuItem> {
     let at = usize::from(i);
     let (n, name) = (&c.nodes[at], &c.nodes[at].name);
     let mut out = Vec::new();
-    let mut does = |symbol, text: String, line: String| out.push(Item::Do(symbol, text, Todo::Line(line)));
+    let mut does =
+        |symbol, text: String, line: String| out.push(MenuItem::Do(symbol, text, Todo::Line(line)));
     let master = n.replica_of.and_then(|master| c.nodes.get(usize::from(master)));
     if c.is_outside() {
         if !n.master && n.process.is_up() {
@@ -345,26 +346,26 @@ fn operations(i: NodeIndex, c: &Cluster) -> Vec<Item> {
     let serves = |node: usize| c.claims.iter().any(|claim| usize::from(claim.node) == node);
     if n.process.is_up() && !serves(at) && others().any(|(other, _)| serves(other) && stranger(other, at)) {
         if let Some((_, there)) = others().find(|(other, _)| serves(*other)) {
-            out.push(Item::Do("i-plus", "Add to the cluster".into(), Todo::Line(add(n, there))));
+            out.push(MenuItem::Do("i-plus", "Add to the cluster".into(), Todo::Line(add(n, there))));
         }
     } else if let Some((_, new)) = others().find(|(other, _)| !serves(*other) && stranger(at, *other)) {
-        out.push(Item::Do("i-plus", format!("Add a node: {}", new.name), Todo::Line(add(new, n))));
+        out.push(MenuItem::Do("i-plus", format!("Add a node: {}", new.name), Todo::Line(add(new, n))));
     }
     if n.master && n.process.is_up() {
-        out.push(Item::Do("i-move", "Move slots".into(), Todo::Act(|| Act::Slots(true))));
+        out.push(MenuItem::Do("i-move", "Move slots".into(), Todo::Act(|| Act::Slots(true))));
     }
     out
 }
 
 /// The name and the entries of a menu beside it.
-pub fn sub(sub: Sub, target: MenuTarget, c: &Cluster) -> (&'static str, Vec<Item>) {
+pub fn sub(sub: Sub, target: MenuTarget, c: &Cluster) -> (&'static str, Vec<MenuItem>) {
     match (sub, target) {
         (Sub::Family(family), _) => (name_of(family).0, rows(family, target, c).collect()),
         (Sub::Links, MenuTarget::Node(from) | MenuTarget::Client(from)) => {
             let link = |(i, n): (usize, &Node)| {
                 let to = i as NodeIndex;
                 (to != from)
-                    .then(|| Item::Do("i-clamp", n.name.clone(), Todo::Menu(MenuTarget::Link(from, to))))
+                    .then(|| MenuItem::Do("i-clamp", n.name.clone(), Todo::Menu(MenuTarget::Link(from, to))))
             };
             ("Link to", c.nodes.iter().enumerate().filter_map(link).collect())
         }

@@ -8,7 +8,7 @@ pub mod form;
 pub mod items;
 
 use super::{Row, Subject};
-use crate::panels::faults::menu::items::{Item, Looked, Sub, Todo};
+use crate::panels::faults::menu::items::{Looked, MenuItem, Sub, Todo};
 use crate::panels::messages::question::UnderWay;
 use crate::panels::stage::client_cards::Client;
 use crate::panels::stage::question::Around;
@@ -144,7 +144,7 @@ pub fn Menu(props: &Props) -> Html {
             </div>
         };
     }
-    let shown = |item: Item| {
+    let shown = |item: MenuItem| {
         let act = props.act.clone();
         let (form, sub) = (form.clone(), sub.clone());
         entry(item, props, looked, &act, form, sub)
@@ -183,7 +183,7 @@ fn focus_hovered(e: MouseEvent) {
 }
 
 fn entry(
-    item: Item,
+    item: MenuItem,
     props: &Props,
     looked: Looked,
     act: &Callback<Act>,
@@ -192,9 +192,9 @@ fn entry(
 ) -> Html {
     let at = (props.x, props.y);
     let (symbol, text, code, key, danger, onclick) = match item {
-        Item::Rule => return html! { <hr /> },
-        Item::Remark(text) => return html! { <p class="menu__p">{ text }</p> },
-        Item::Open(which, symbol, text) => {
+        MenuItem::Rule => return html! { <hr /> },
+        MenuItem::Remark(text) => return html! { <p class="menu__p">{ text }</p> },
+        MenuItem::Open(which, symbol, text) => {
             let open = sub.as_ref().is_some_and(|(at, ..)| *at == which);
             let onclick = Callback::from(move |e: MouseEvent| {
                 // Yew listens at the root: what was clicked is the target, or what it is in.
@@ -211,13 +211,13 @@ fn entry(
                     <svg class="chv" aria-hidden="true"><use href="#i-chev" /></svg></button>
             };
         }
-        Item::Do(symbol, text, todo) => {
+        MenuItem::Do(symbol, text, todo) => {
             let code = if let Todo::Line(line) = &todo { line.clone() } else { String::new() };
             let act = act.clone();
             let onclick = Callback::from(move |_: MouseEvent| todo.clone().go(&act, at));
             (symbol, text, code, None, false, onclick)
         }
-        Item::Row(row) => {
+        MenuItem::Row(row) => {
             let subject = items::subject(row, props.target, &props.cluster, looked);
             let edit = {
                 let form = form.clone();

@@ -5,7 +5,7 @@
 
 mod value;
 
-pub use value::{Cell, Elements, Facts, Group, Place, Value, ValuePage};
+pub use value::{Cell, ConsumerGroup, Elements, Value, ValueCursor, ValuePage, ValueSummary};
 
 use crate::panels::question::Question;
 use crate::panels::replies::{ask, ask_one, bytes, items, number, scanned, text};
@@ -33,7 +33,7 @@ pub struct Keys {
     /// What their names match, as KEYS reads it; empty for all.
     pub pattern: String,
     /// Their type; none for any.
-    pub kind: Option<Kind>,
+    pub kind: Option<KeyType>,
     /// Those that expire, and no others.
     pub expires: bool,
     /// Their slot; none for any.
@@ -45,21 +45,21 @@ pub struct Keys {
 /// What keys are sorted by.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Order {
-    /// The name.
+    /// By the bytes of the name.
     #[default]
     Key,
     /// The next to expire first.
     Ttl,
     /// The biggest first.
     Size,
-    /// The slot.
+    /// By hash slot.
     Slot,
 }
 
 /// The type of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[allow(missing_docs)]
-pub enum Kind {
+pub enum KeyType {
     String,
     List,
     Hash,
@@ -68,32 +68,33 @@ pub enum Kind {
     Stream,
 }
 
-impl Kind {
+impl KeyType {
     /// All of them.
-    pub const ALL: [Kind; 6] = [Kind::String, Kind::List, Kind::Hash, Kind::Set, Kind::Zset, Kind::Stream];
+    pub const ALL: [KeyType; 6] =
+        [KeyType::String, KeyType::List, KeyType::Hash, KeyType::Set, KeyType::Zset, KeyType::Stream];
 
     /// Its name in Redis.
     pub fn name(self) -> &'static str {
         match self {
-            Kind::String => "string",
-            Kind::List => "list",
-            Kind::Hash => "hash",
-            Kind::Set => "set",
-            Kind::Zset => "zset",
-            Kind::Stream => "stream",
+            KeyType::String => "string",
+            KeyType::List => "list",
+            KeyType::Hash => "hash",
+            KeyType::Set => "set",
+            KeyType::Zset => "zset",
+            KeyType::Stream => "stream",
         }
     }
 
     /// The type of this name.
-    pub fn named(name: &str) -> Option<Kind> {
-        Kind::ALL.into_iter().find(|kind| kind.name() == name)
+    pub fn named(name: &str) -> Option<KeyType> {
+        KeyType::ALL.into_iter().find(|kind| kind.name() == name)
     }
 }
 
 /// Keys, and how many are left out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Found {
-    /// The keys.
+pub struct FoundKeys {
+    /// In the order that was asked for.
     pub keys: Vec<Key>,
     /// How many more were found.
     pub left: usize,
@@ -104,24 +105,24 @@ pub struct Found {
 /// A key with what it is.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Key {
-    /// Its name.
+    /// Any bytes, not only UTF-8.
     pub name: ByteBuf,
-    /// Its type.
-    pub kind: Kind,
+    /// As TYPE gives it.
+    pub kind: KeyType,
     /// How the value is kept in memory.
     pub encoding: String,
     /// In how many milliseconds it expires; none if it never does.
     pub ttl_ms: Option<u64>,
     /// How much memory it takes.
     pub bytes: u64,
-    /// Its slot.
+    /// Its hash slot, 0 to 16383.
     pub slot: u16,
 }
 
 impl Question for Keys {
-    type Answer = Found;
+    type Answer = FoundKeys;
 
-    fn answer(self, engine: &Engine) -> Result<Found, String> {
+    fn answer(self, engine: &Engine) -> Result<FoundKeys, String> {
         let world = engine.world();
         let (mut names, stopped) = self.names(world)?;
         names.sort_unstable();
@@ -148,7 +149,7 @@ impl Question for Keys {
         }
         let left = names.len() - asked + keys.len().saturating_sub(ROWS_MAX);
         keys.truncate(ROWS_MAX);
-        Ok(Found { keys, left, stopped })
+        Ok(FoundKeys { keys, left, stopped })
     }
 }
 
@@ -196,7 +197,7 @@ fn facts(world: &World, node: &str, names: &[Vec<u8>]) -> Result<Vec<Key>, Strin
     let key = |(name, said): (&Vec<u8>, &[vitrine_core::resp::Value])| {
         Some(Key {
             name: name.clone().into(),
-            kind: Kind::named(&text(&said[0]))?,
+            kind: KeyType::named(&text(&said[0]))?,
             encoding: text(&said[1]),
             ttl_ms: number(&said[2]).try_into().ok(),
             bytes: number(&said[3]).max(0) as u64,

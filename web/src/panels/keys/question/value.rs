@@ -3,7 +3,7 @@
 //! Whatever its size, no more than about [`PAGE_LEN`] bytes of it are read: a string by GETRANGE, the others by so many elements
 //! as fit by their average size.
 
-use super::Kind;
+use super::KeyType;
 use crate::panels::question::Question;
 use crate::panels::replies::{ask, ask_one, bytes, items, number, scanned, text};
 use crate::worker::engine::Engine;
@@ -27,15 +27,15 @@ const PLACE_MAX: u64 = 1 << 40;
 pub struct Value {
     /// The node's name.
     pub node: String,
-    /// The key.
+    /// The key's name: any bytes.
     pub key: ByteBuf,
     /// Where the page begins, as the one before said; none for the first.
-    pub from: Option<Place>,
+    pub from: Option<ValueCursor>,
 }
 
 /// A place in a value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Place {
+pub enum ValueCursor {
     /// A byte of a string, or the place of an element in a list or a sorted set.
     Index(u64),
     /// The cursor of HSCAN or SSCAN.
@@ -48,20 +48,20 @@ pub enum Place {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ValuePage {
     /// About all of it.
-    pub facts: Facts,
+    pub facts: ValueSummary,
     /// This part of it.
     pub elements: Elements,
     /// Where the next page begins, if there is more.
-    pub next: Option<Place>,
+    pub next: Option<ValueCursor>,
     /// The groups that read a stream.
-    pub groups: Vec<Group>,
+    pub groups: Vec<ConsumerGroup>,
 }
 
 /// What a value is as a whole.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Facts {
-    /// Its type.
-    pub kind: Kind,
+pub struct ValueSummary {
+    /// As TYPE gives it.
+    pub kind: KeyType,
     /// How it is kept in memory.
     pub encoding: String,
     /// How many bytes a string has, or how many elements anything else.
@@ -89,7 +89,7 @@ pub enum Elements {
     List(Vec<(u64, Cell)>),
     /// Fields and their values.
     Hash(Vec<(Cell, Cell)>),
-    /// Members.
+    /// The members of a set.
     Set(Vec<Cell>),
     /// Members and their scores.
     Zset(Vec<(Cell, String)>),
@@ -123,8 +123,8 @@ impl Cell {
 
 /// A group that reads a stream.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Group {
-    /// Its name.
+pub struct ConsumerGroup {
+    /// As XINFO GROUPS names it.
     pub name: Cell,
     /// How many consumers it has.
     pub consumers: u64,
@@ -140,46 +140,46 @@ impl Question for Value {
     type Answer = ValuePage;
 
     fn answer(self, engine: &Engine) -> Result<ValuePage, String> {
-        let reader = Reader { world: engine.world(), node: &self.node, key: &self.key };
+        let reader = KeyReader { world: engine.world(), node: &self.node, key: &self.key };
         let facts = reader.facts()?;
         let per_page = (PAGE_LEN / (facts.bytes / facts.len.max(1)).max(1)).clamp(1, ELEMENTS_MAX);
         let start = match self.from {
-            Some(Place::Index(at)) => at.min(PLACE_MAX),
+            Some(ValueCursor::Index(at)) => at.min(PLACE_MAX),
             _ => 0,
         };
         let cursor = match &self.from {
-            Some(Place::Cursor(cursor)) => cursor,
+            Some(ValueCursor::Cursor(cursor)) => cursor,
             _ => "0",
         };
         let mut groups = Vec::new();
         let (elements, next) = match facts.kind {
-            Kind::String => {
+            KeyType::String => {
                 let part = reader.range(b"GETRANGE", start, STRING_LEN, &[])?;
                 let part: ByteBuf = bytes(&part).to_vec().into();
                 let whole = start == 0 && facts.len <= STRING_LEN && is_text(&part);
                 let elements = if whole { Elements::Text(part) } else { Elements::Bytes(start, part) };
                 (elements, index(start + STRING_LEN, facts.len))
             }
-            Kind::List => {
+            KeyType::List => {
                 let found = items(reader.range(b"LRANGE", start, per_page, &[])?);
                 let elements = (start..).zip(&found).map(|(at, value)| (at, Cell::of(value))).collect();
                 (Elements::List(elements), index(start + per_page, facts.len))
             }
-            Kind::Zset => {
+            KeyType::Zset => {
                 let found = items(reader.range(b"ZRANGE", start, per_page, &[b"WITHSCORES"])?);
                 let pairs = found.chunks_exact(2).map(|pair| (Cell::of(&pair[0]), text(&pair[1])));
                 (Elements::Zset(pairs.collect()), index(start + per_page, facts.len))
             }
-            Kind::Hash => {
+            KeyType::Hash => {
                 let (next, found) = reader.scan(b"HSCAN", cursor, per_page)?;
                 let pairs = found.chunks_exact(2).map(|pair| (Cell::of(&pair[0]), Cell::of(&pair[1])));
                 (Elements::Hash(pairs.collect()), next)
             }
-            Kind::Set => {
+            KeyType::Set => {
                 let (next, found) = reader.scan(b"SSCAN", cursor, per_page)?;
                 (Elements::Set(found.iter().map(Cell::of).collect()), next)
             }
-            Kind::Stream => {
+            KeyType::Stream => {
                 groups = reader.groups()?;
                 reader.stream(self.from.as_ref(), per_page as usize)?
             }
@@ -189,8 +189,8 @@ impl Question for Value {
 }
 
 /// Where the next page begins in a value of this length, if it has one.
-fn index(at: u64, len: u64) -> Option<Place> {
-    (at < len).then_some(Place::Index(at))
+fn index(at: u64, len: u64) -> Option<ValueCursor> {
+    (at < len).then_some(ValueCursor::Index(at))
 }
 
 /// Whether bytes can be shown as the text that they are.
@@ -200,18 +200,18 @@ fn is_text(b: &[u8]) -> bool {
 }
 
 /// Reads one key of a node.
-struct Reader<'a> {
+struct KeyReader<'a> {
     world: &'a World,
     node: &'a str,
     key: &'a [u8],
 }
 
-impl Reader<'_> {
+impl KeyReader<'_> {
     fn ask(&self, line: &[&[u8]]) -> Result<resp::Value, String> {
         ask_one(self.world, self.node, line)
     }
 
-    fn facts(&self) -> Result<Facts, String> {
+    fn facts(&self) -> Result<ValueSummary, String> {
         let key = self.key;
         let lines: [Vec<&[u8]>; 6] = [
             vec![b"TYPE", key],
@@ -223,21 +223,21 @@ impl Reader<'_> {
         ];
         let said = ask(self.world, self.node, &lines)?;
         let name = text(&said[0]);
-        let kind = match Kind::named(&name) {
+        let kind = match KeyType::named(&name) {
             Some(kind) => kind,
             None if name == "none" => return Err("This key no longer exists.".into()),
             None => return Err(format!("The node replied: {name}.")),
         };
         let count: &[u8] = match kind {
-            Kind::String => b"STRLEN",
-            Kind::List => b"LLEN",
-            Kind::Hash => b"HLEN",
-            Kind::Set => b"SCARD",
-            Kind::Zset => b"ZCARD",
-            Kind::Stream => b"XLEN",
+            KeyType::String => b"STRLEN",
+            KeyType::List => b"LLEN",
+            KeyType::Hash => b"HLEN",
+            KeyType::Set => b"SCARD",
+            KeyType::Zset => b"ZCARD",
+            KeyType::Stream => b"XLEN",
         };
         let positive = |value: &resp::Value| number(value).max(0) as u64;
-        Ok(Facts {
+        Ok(ValueSummary {
             kind,
             encoding: text(&said[1]),
             len: positive(&self.ask(&[count, key])?),
@@ -268,16 +268,20 @@ impl Reader<'_> {
         command: &[u8],
         cursor: &str,
         count: u64,
-    ) -> Result<(Option<Place>, Vec<resp::Value>), String> {
+    ) -> Result<(Option<ValueCursor>, Vec<resp::Value>), String> {
         let count = count.to_string();
         let line = [command, self.key, cursor.as_bytes(), b"COUNT", count.as_bytes()];
         let (next, found) = scanned(self.ask(&line)?);
-        Ok(((next != "0").then_some(Place::Cursor(next)), found))
+        Ok(((next != "0").then_some(ValueCursor::Cursor(next)), found))
     }
 
-    fn stream(&self, from: Option<&Place>, per_page: usize) -> Result<(Elements, Option<Place>), String> {
+    fn stream(
+        &self,
+        from: Option<&ValueCursor>,
+        per_page: usize,
+    ) -> Result<(Elements, Option<ValueCursor>), String> {
         let first = match from {
-            Some(Place::After(id)) => format!("({id}"),
+            Some(ValueCursor::After(id)) => format!("({id}"),
             _ => "-".to_owned(),
         };
         // One more than is shown says whether there is another page.
@@ -291,18 +295,18 @@ impl Reader<'_> {
         let mut entries: Vec<_> = items(self.ask(&line)?).into_iter().map(entry).collect();
         let more = entries.len() > per_page;
         entries.truncate(per_page);
-        let next = entries.last().filter(|_| more).map(|(id, _)| Place::After(id.clone()));
+        let next = entries.last().filter(|_| more).map(|(id, _)| ValueCursor::After(id.clone()));
         Ok((Elements::Stream(entries), next))
     }
 
-    fn groups(&self) -> Result<Vec<Group>, String> {
+    fn groups(&self) -> Result<Vec<ConsumerGroup>, String> {
         let found = items(self.ask(&[b"XINFO", b"GROUPS", self.key])?);
         let group = |group: resp::Value| {
             let facts = items(group);
             let fact =
                 |name: &str| facts.chunks_exact(2).find(|fact| text(&fact[0]) == name).map(|fact| &fact[1]);
             let count = |name: &str| fact(name).map_or(0, |value| number(value).max(0) as u64);
-            Some(Group {
+            Some(ConsumerGroup {
                 name: Cell::of(fact("name")?),
                 consumers: count("consumers"),
                 pending: count("pending"),
