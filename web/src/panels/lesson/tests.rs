@@ -76,7 +76,7 @@ fn every_lesson_can_be_done_to_its_end() {
 fn steps_are_short_and_links_lead_somewhere() {
     let mut wrong = Vec::new();
     for (name, text) in lessons() {
-        let Ok(lesson) = Lesson::parse(&text) else { continue };
+        let lesson = Lesson::parse(&text).unwrap_or_else(|why| panic!("{name}.md: {why:?}"));
         for step in &lesson.steps {
             let last = step
                 .parts
@@ -131,6 +131,7 @@ fn everything_that_people_note_is_seen_in_a_step() {
     let course = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/corpus/course.md");
     let text = std::fs::read_to_string(course).unwrap();
     let rows = text.lines().filter(|line| line.starts_with("| ")).skip(2);
+    assert!(rows.clone().next().is_some(), "course.md has no table");
     let mut wrong = Vec::new();
     for row in rows {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();

@@ -91,13 +91,16 @@ fn cluster_down_names_the_rule_the_cause_and_the_end() {
     );
     let promised: f64 = because.answer.rsplit([' ', '\u{a0}']).nth(1).unwrap().parse().unwrap();
     assert!((run.until_ok("B1", true) as f64 - promised * 1000.0).abs() <= 100.0);
+    let mut asked = 0;
     for (node, at_us, mark, _) in run.marks() {
         if matches!(mark, TapeMark::Ballot | TapeMark::Vote) {
             let node = run.0.world().name_of_host(node.unwrap().into()).to_owned();
             let because = told(&mut run.0, Why { fact: Fact::Vote, node, at_us: Some(at_us) }).unwrap();
             has(&because.answer, &["because A1 is flagged FAIL"]);
+            asked += 1;
         }
     }
+    assert_eq!(asked, 3, "A2 asks, and B1 and C1 vote");
 }
 
 #[test]
