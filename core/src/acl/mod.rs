@@ -98,8 +98,21 @@ impl Acl {
 
     /// The `user` lines of all users, each without its first word.
     pub fn lines(&self) -> Vec<String> {
+        self.lines_with(Selector::describe)
+    }
+
+    /// The same lines for a file, on which Redis 7.0 must start too.
+    pub fn file_lines(&self) -> Vec<String> {
+        self.lines_with(Selector::describe_for_file)
+    }
+
+    fn lines_with(&self, rules: fn(&Selector) -> Vec<u8>) -> Vec<String> {
         let line = |(name, user): (&Vec<u8>, &Rc<User>)| {
-            format!("{} {}", String::from_utf8_lossy(name), String::from_utf8_lossy(&user.describe()))
+            format!(
+                "{} {}",
+                String::from_utf8_lossy(name),
+                String::from_utf8_lossy(&user.describe_with(rules))
+            )
         };
         self.users.iter().map(line).collect()
     }
@@ -185,6 +198,6 @@ impl Acl {
 
     /// The text of the ACL file.
     pub fn file(&self) -> String {
-        self.lines().iter().map(|line| format!("user {line}\n")).collect()
+        self.file_lines().iter().map(|line| format!("user {line}\n")).collect()
     }
 }

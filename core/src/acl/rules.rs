@@ -242,14 +242,19 @@ impl User {
 
     /// All rules in one line, as ACL LIST shows them.
     pub fn describe(&self) -> Vec<u8> {
+        self.describe_with(Selector::describe)
+    }
+
+    /// All rules in one line, with `rules` for those of each selector.
+    pub(super) fn describe_with(&self, rules: fn(&Selector) -> Vec<u8>) -> Vec<u8> {
         let mut text = self.flags().join(" ").into_bytes();
         for hash in &self.passwords {
             text.extend_from_slice(format!(" #{hash}").as_bytes());
         }
         text.push(b' ');
-        text.extend_from_slice(&self.root.describe());
+        text.extend_from_slice(&rules(&self.root));
         for selector in &self.selectors {
-            text.extend_from_slice(&[b" (", &selector.describe()[..], b")"].concat());
+            text.extend_from_slice(&[b" (", &rules(selector)[..], b")"].concat());
         }
         text
     }

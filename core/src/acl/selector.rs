@@ -22,6 +22,10 @@ pub(crate) enum Denied {
     Channel(usize),
 }
 
+/// In a file, `+hexpire` is written as this prefix and `hexpire`, because Redis 7.0 does not start on a rule for a command that it lacks.
+/// It reads this one as a first argument of RESET. That allows nothing: RESET takes no argument, and every user may run it anyway.
+const STORED_PREFIX: &[u8] = b"+reset|vitrine-allows-";
+
 const WORDS: usize = table::COUNT.div_ceil(64);
 
 #[derive(Clone, Debug, PartialEq)]
@@ -99,6 +103,9 @@ impl Selector {
 
     /// Applies a rule.
     pub fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        if let Some(name) = stored_later_name(rule) {
+            return self.allow_command(&name);
+        }
         match rule.to_ascii_lowercase().as_slice() {
             b"allkeys" | b"~*" => (self.all_keys, self.keys) = (true, Vec::new()),
             b"resetkeys" => (self.all_keys, self.keys) = (false, Vec::new()),
@@ -352,6 +359,23 @@ impl Selector {
         }
     }
 
+    /// All rules in one line for a file. They mean the same here, Redis 7.0 reads them, and no server allows more because of them.
+    pub fn describe_for_file(&self) -> Vec<u8> {
+        let mut common = self.clone();
+        common.deny_single_later_commands();
+        let mut rules = vec![common.describe()];
+        for command in later() {
+            let rule = [STORED_PREFIX, command.name().as_bytes()].concat();
+            if self.has(command) && !common.has(command) {
+                rules.push(rule.clone());
+            }
+            for first in self.first_args.get(&command.index()).into_iter().flatten() {
+                rules.push([&rule[..], &first[..]].join(&b':'));
+            }
+        }
+        rules.join(&b' ')
+    }
+
     /// All rules in one line.
     pub fn describe(&self) -> Vec<u8> {
         let mut parts = vec![self.describe_keys()];
@@ -368,6 +392,12 @@ impl Selector {
 /// The commands that came after Redis 7.0.
 fn later() -> impl Iterator<Item = CommandId> {
     CommandId::top_level().filter(|command| command.is_later())
+}
+
+/// What a rule with [`STORED_PREFIX`] allows: `hexpire`, or `hexpire|first-argument`.
+fn stored_later_name(rule: &[u8]) -> Option<Vec<u8>> {
+    let parts: Vec<&[u8]> = rule.strip_prefix(STORED_PREFIX)?.splitn(2, |byte| *byte == b':').collect();
+    lookup_full(parts[0])?.is_later().then(|| parts.join(&b'|'))
 }
 
 /// What has to be allowed for what a command does with a key.

@@ -86,7 +86,7 @@ impl Node {
                     }
                     Some(Ok(text)) => text,
                 };
-                let users = self.acl.lines();
+                let users = self.acl.file_lines();
                 let rewrite = if job.with_defaults { rewrite_all } else { rewrite };
                 let new = rewrite(&String::from_utf8_lossy(&old), &self.config, &users);
                 let marks = [

@@ -147,7 +147,7 @@ impl Handover {
         let config = &self.node.config;
         let implied = Acl::new(&Config { users: Vec::new(), ..Config::clone(config) }).lines();
         let users: Vec<String> =
-            self.node.acl.lines().into_iter().filter(|line| !implied.contains(line)).collect();
+            self.node.acl.file_lines().into_iter().filter(|line| !implied.contains(line)).collect();
         let text = rewrite(&self.conf, config, &users);
         text.trim_end().trim_end_matches(REWRITE_SIGNATURE).to_owned() + "\n"
     }

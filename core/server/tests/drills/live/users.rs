@@ -3,11 +3,16 @@
 use crate::support::{Folder, Kind, Server};
 
 const COMMANDS: [&str; 6] = ["GET k", "SET k v", "HGET k f", "HGETALL k", "HSET k f v", "HDEL k f"];
-const LATER: [&str; 2] = ["HTTL k FIELDS 1 f", "HEXPIRE k 1 FIELDS 1 f"];
+const LATER: [&str; 5] = [
+    "HTTL k FIELDS 1 f",
+    "HPTTL k FIELDS 1 f",
+    "HEXPIRE k 1 FIELDS 1 f",
+    "HEXPIRE other 1 FIELDS 1 f",
+    "HPEXPIRE k 1 FIELDS 1 f",
+];
 
-/// All pairs of some rules about hashes, after everything and after nothing.
-fn rules() -> Vec<String> {
-    let names = ["@read", "@write", "@hash", "@fast", "@slow", "hset"];
+/// All pairs of rules for these names, after everything and after nothing.
+fn pairs(names: &[&str]) -> Vec<String> {
     let single: Vec<String> =
         names.iter().flat_map(|name| [format!("+{name}"), format!("-{name}")]).collect();
     let pairs = single.iter().flat_map(|first| single.iter().map(move |second| format!("{first} {second}")));
@@ -15,9 +20,9 @@ fn rules() -> Vec<String> {
 }
 
 /// Each user's rules with each command that they allow.
-fn allowed(server: &Server, commands: &[&str]) -> Vec<String> {
+fn allowed(server: &Server, users: &[String], commands: &[&str]) -> Vec<String> {
     let (mut client, mut allowed) = (server.client(), Vec::new());
-    for (user, rules) in rules().iter().enumerate() {
+    for (user, rules) in users.iter().enumerate() {
         for command in commands {
             if client.run(&format!("ACL DRYRUN {user} {command}")) == "OK" {
                 allowed.push(format!("{rules}: {command}"));
@@ -27,27 +32,40 @@ fn allowed(server: &Server, commands: &[&str]) -> Vec<String> {
     allowed
 }
 
-#[test]
-fn redis_starts_on_the_users_that_we_saved() {
+/// Saves users in both ways, and starts both servers on the files. `names_later` says whether ACL LIST names a later command.
+fn save_and_restart(users: &[String], names_later: bool) {
     for (conf, save) in [("aclfile users.acl", "ACL SAVE"), ("", "CONFIG REWRITE")] {
         let folder = Folder::new();
         std::fs::write(folder.join("users.acl"), "").unwrap();
         let mut server = Server::start_in(Kind::Ours, folder, &[conf]);
         let mut client = server.client();
-        for (user, rules) in rules().iter().enumerate() {
+        for (user, rules) in users.iter().enumerate() {
             client.run_all(&[&format!("ACL SETUSER {user} on nopass {rules}")]);
         }
         client.run_all(&[save]);
         let listed = client.run("ACL LIST");
         let before = [(Kind::Redis, &COMMANDS[..]), (Kind::Ours, &LATER[..])]
-            .map(|(kind, commands)| (kind, commands, allowed(&server, commands)));
+            .map(|(kind, commands)| (kind, commands, allowed(&server, users, commands)));
         for (kind, commands, before) in before {
             server.kill();
             server.kind = kind;
             server.restart();
             assert!(!before.is_empty());
-            assert_eq!(allowed(&server, commands), before, "{kind:?} after {save}");
+            assert_eq!(allowed(&server, users, commands), before, "{kind:?} after {save}");
         }
-        assert!(!listed.contains("hexpire") && !listed.contains("httl"), "{listed}");
+        assert_eq!(listed.contains("hexpire") || listed.contains("httl"), names_later, "{listed}");
+        assert!(!server.run("ACL LIST").contains("vitrine"), "only files have that form");
     }
+}
+
+#[test]
+fn redis_starts_on_the_users_that_we_saved() {
+    save_and_restart(&pairs(&["@read", "@write", "@hash", "@fast", "@slow", "hset"]), false);
+}
+
+#[test]
+fn rules_for_single_later_commands_are_kept_and_redis_starts_on_them() {
+    let mut users = pairs(&["@hash", "hexpire", "httl"]);
+    users.extend(["~* +hexpire|k", "~* +@all -hexpire +hexpire|k"].map(String::from));
+    save_and_restart(&users, true);
 }
