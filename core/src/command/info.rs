@@ -268,8 +268,13 @@ fn persistence(node: &Node, out: &mut String) {
         "rdb_current_bgsave_time_sec": node.rdb_child_since_s().map_or(-1, |since_s| node.now.wall_s() - since_s),
         "rdb_saves": saves.count,
         "rdb_last_cow_size": 0,
-        "rdb_last_load_keys_expired": node.last_load.1,
-        "rdb_last_load_keys_loaded": node.last_load.0,
+        "rdb_last_load_keys_expired": node.last_load.keys_expired,
+        "rdb_last_load_keys_loaded": node.last_load.keys_loaded,
+    );
+    if let Some(left_out) = &node.last_load.left_out {
+        lines!(out, "rdb_last_load_keys_left_out": left_out);
+    }
+    lines!(out,
         "aof_enabled": u8::from(aof.enabled),
         "aof_rewrite_in_progress": u8::from(aof.rewrite_in_progress),
         "aof_rewrite_scheduled": u8::from(aof.rewrite_scheduled),

@@ -4,6 +4,7 @@
 //! the same history, clients go on reading it meanwhile (`async_loading`).
 
 use super::Node;
+use super::loading::LastLoad;
 use crate::config::ReplDisklessLoad;
 use crate::cost::Work;
 use crate::host::{ConnId, LogLevel, Output};
@@ -187,6 +188,10 @@ impl Node {
                 }
                 RdbItem::Function(code) => load.libraries.push(code),
                 RdbItem::Expired { .. } => {}
+                RdbItem::End if load.reader.left_out().count() > 0 => {
+                    self.refuse_masters_keys(load.reader.left_out());
+                    return Err(());
+                }
                 RdbItem::End => load.has_ended = true,
             }
             let delay_us = u64::try_from(self.config.key_load_delay).unwrap_or_default();
@@ -200,7 +205,7 @@ impl Node {
     /// All is there: it takes the old data's place.
     fn end_direct_load(&mut self) {
         let Some(load) = self.direct_load.take() else { return };
-        self.last_load = load.reader.counts();
+        self.last_load = LastLoad::new(load.reader.counts(), load.reader.left_out());
         if let Some(aside) = load.aside {
             self.attach_to_new_master();
             self.note(|_| Note::Emptied(Emptied::Resync));

@@ -14,6 +14,7 @@ use crate::command::table::{self, CommandId, Resolved, flags};
 use crate::config::PropagationError;
 use crate::exec::Error;
 use crate::host::LogLevel;
+use crate::persist::rdb::RdbLeftOut;
 
 /// How much of the backlog is logged, in bytes.
 const BACKLOG_SHOWN: i64 = 256;
@@ -123,7 +124,10 @@ impl Node {
         } else if stops && !from_master {
             self.refuse_loaded_command(described(args, error));
         } else if stops {
-            self.stop_following(described(args, error), "Get its result with a new full copy");
+            self.stop_following(
+                format!("run {}", described(args, error)),
+                "Get its result with a new full copy",
+            );
             self.close_client(id);
         }
     }
@@ -131,20 +135,28 @@ impl Node {
     /// The master's snapshot has a library of functions that does not load.
     pub(super) fn refuse_masters_library(&mut self, library: String) {
         self.stop_following(
-            library,
+            format!("run {library}"),
             "Remove it on the master with FUNCTION DELETE, then take a new full copy",
         );
     }
 
+    /// The master's snapshot has keys of modules or of later types. A replica without them would lose them for good when it takes over.
+    pub(super) fn refuse_masters_keys(&mut self, left_out: &RdbLeftOut) {
+        self.stop_following(
+            format!("hold the master's keys of these modules or types: {}", left_out.summary()),
+            "For a copy without them, start a server on the file from redis-cli --rdb. Or delete them on the master, then take a new full copy",
+        );
+    }
+
     /// Keeps the link down until somebody names a master again. A new full copy for each such command would overload the master.
-    fn stop_following(&mut self, cause: String, advice: &str) {
+    fn stop_following(&mut self, cannot: String, advice: &str) {
         let Some(link) = &mut self.repl.master else { return };
         let command = if self.config.cluster_enabled {
             "CLUSTER REPLICATE with the master's id".to_owned()
         } else {
             format!("REPLICAOF {} {}", link.host, link.port)
         };
-        let why = format!("This server cannot run {cause}. {advice}: {command}");
+        let why = format!("This server cannot {cannot}. {advice}: {command}");
         link.stopped = Some(why.clone());
         self.log(LogLevel::Warning, format!("The link to the master stays down. {why}"));
         // A part of a transaction may have run. Nobody may continue the master's history from this data, even after a restart.

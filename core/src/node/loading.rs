@@ -20,6 +20,7 @@ use crate::note::{Emptied, Note, Source};
 use crate::persist::disk::{Sequence, folder_of};
 use crate::persist::keep::{Copying, Kept};
 use crate::persist::load::{LoadItem, LoadStep, Loaded, Loader, NEWER_ADVICE};
+use crate::persist::rdb::RdbLeftOut;
 use crate::persist::rdb::reader::RdbItem;
 use crate::resp::reply::Reply;
 use crate::store::Object;
@@ -68,6 +69,21 @@ pub(super) struct Loading {
 impl Loading {
     fn new(loader: Loader, purpose: Purpose) -> Loading {
         Loading { loader: Some(loader), purpose, db: 0, hears: false, sleeps_until_us: None, refused: None }
+    }
+}
+
+/// What the last load of an RDB file gave, for INFO.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LastLoad {
+    pub keys_loaded: u64,
+    pub keys_expired: u64,
+    /// The modules and types of which keys were left out, in words.
+    pub left_out: Option<String>,
+}
+
+impl LastLoad {
+    pub(super) fn new((keys_loaded, keys_expired): (u64, u64), left_out: &RdbLeftOut) -> LastLoad {
+        LastLoad { keys_loaded, keys_expired, left_out: (left_out.count() > 0).then(|| left_out.summary()) }
     }
 }
 
@@ -232,7 +248,12 @@ impl Node {
                 }
                 LoadStep::Done(loaded) => {
                     let progress = loader.progress();
-                    self.last_load = (progress.keys_loaded, progress.keys_expired);
+                    self.last_load =
+                        LastLoad::new((progress.keys_loaded, progress.keys_expired), loader.left_out());
+                    if self.expects_snapshot() && loader.left_out().count() > 0 {
+                        self.refuse_masters_keys(loader.left_out());
+                        return self.loading_failed();
+                    }
                     return self.loaded(loaded);
                 }
                 LoadStep::Failed => return self.loading_failed(),
@@ -471,7 +492,9 @@ impl Node {
         let config = Rc::clone(&self.config);
         let stream_db = loaded.repl.stream_db.and_then(|db| usize::try_from(db).ok());
         let is_master = !self.is_replica() && self.cluster().is_none_or(|cluster| cluster.is_master());
+        // A replica that lacks keys of the file does not have its master's data at that offset.
         if loaded.rdb
+            && (is_master || self.last_load.left_out.is_none())
             && let (Some(id), Some(offset), Some(db)) = (&loaded.repl.id, loaded.repl.offset, stream_db)
         {
             self.continue_history(id, offset, db, is_master);

@@ -180,8 +180,7 @@ pub struct Node {
     /// The signal that asked the node to end.
     shutdown_asked: Option<&'static str>,
     loading: Option<loading::Loading>,
-    /// How many keys the last load of an RDB file gave, and how many of it had expired.
-    pub(crate) last_load: (u64, u64),
+    pub(crate) last_load: loading::LastLoad,
     transfer_disk: loading::TransferDisk,
     /// The master's snapshot, where it is taken in as it arrives.
     direct_load: Option<Box<direct_load::DirectLoad>>,
@@ -313,7 +312,7 @@ impl Node {
             shutdown: None,
             shutdown_asked: None,
             loading: None,
-            last_load: (0, 0),
+            last_load: loading::LastLoad::default(),
             transfer_disk: loading::TransferDisk::default(),
             direct_load: None,
             scripts: Scripts::default(),

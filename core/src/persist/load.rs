@@ -8,8 +8,8 @@ use super::aof::AofFiles;
 use super::aof::manifest::{Manifest, ManifestStep};
 use super::aof::reader::{Command, ReadError, Reader};
 use super::disk::{DiskResult, Outbox, Sequence, join};
-use super::rdb::RdbOrigin;
 use super::rdb::reader::{RdbError, RdbItem, RdbReadOptions, RdbReader, RdbReplInfo};
+use super::rdb::{RdbLeftOut, RdbOrigin};
 use crate::config::Config;
 use crate::host::limits::DISK_READ_LEN_MAX;
 use crate::host::{DiskError, DiskReply, DiskRequest, LogLevel, Now, OpId};
@@ -160,6 +160,7 @@ pub struct Loader {
     loaded_before: u64,
     started_us: u64,
     result: Loaded,
+    left_out: RdbLeftOut,
 }
 
 impl Loader {
@@ -206,6 +207,7 @@ impl Loader {
             loaded_before: 0,
             started_us: now.mono_us,
             result: Loaded::default(),
+            left_out: RdbLeftOut::default(),
         }
     }
 
@@ -260,6 +262,11 @@ impl Loader {
     /// Whether loading has ended with an error.
     pub(crate) fn has_failed(&self) -> bool {
         matches!(self.stage, Stage::Failed)
+    }
+
+    /// What was left out of the RDB file, once it is read.
+    pub(crate) fn left_out(&self) -> &RdbLeftOut {
+        &self.left_out
     }
 
     /// Who wrote the RDB file that is being read.
@@ -678,6 +685,7 @@ impl Loader {
         self.progress.rdb_used_memory = reader.used_memory();
         if !reader.left_out().is_empty() {
             self.result.not_whole.push(file.path.clone());
+            self.left_out = reader.left_out().clone();
         }
         if matches!(self.stage, Stage::Rdb(_)) {
             let Stage::Rdb(file) = std::mem::replace(&mut self.stage, Stage::Done) else { return };

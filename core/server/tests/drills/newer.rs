@@ -28,9 +28,29 @@ fn encoded(lines: &[&str]) -> Vec<u8> {
     bytes
 }
 
+/// A string of a snapshot.
+fn string(text: &str) -> Vec<u8> {
+    [&(0x4000 | text.len() as u16).to_be_bytes()[..], text.as_bytes()].concat()
+}
+
+/// A master's snapshot with the string `s` and a key of the module type `AAAAAAAAA`, whose id is 0.
+fn snapshot_with_module() -> Vec<u8> {
+    let record = |kind: u8, key: &str, value: &str| [vec![kind], string(key), string(value)].concat();
+    [
+        b"REDIS0010".to_vec(),
+        record(0xfa, "repl-stream-db", "0"),
+        record(0xfa, "repl-id", &"a".repeat(40)),
+        record(0xfa, "repl-offset", "0"),
+        record(0, "s", "text"),
+        [vec![7], string("document"), vec![0, 0]].concat(),
+        vec![0xff],
+        vec![0; 8],
+    ]
+    .concat()
+}
+
 /// A snapshot without keys, written by a server of this version.
 fn snapshot(version: &str, library: Option<&str>) -> Vec<u8> {
-    let string = |text: &str| [&(0x4000 | text.len() as u16).to_be_bytes()[..], text.as_bytes()].concat();
     let library = library.map(|code| [vec![0xf5], string(code)].concat()).unwrap_or_default();
     [b"REDIS0011\xfa".to_vec(), string("redis-ver"), string(version), library, vec![0xff], vec![0; 8]]
         .concat()
@@ -50,6 +70,11 @@ impl Master {
     /// Gives a replica a snapshot and commands. Returns the link, and the words of the handshake.
     fn feed(&self, replica: &Server, library: Option<&str>, lines: &[&str]) -> (TcpStream, String) {
         assert_eq!(replica.run(&self.replicaof()), "OK");
+        self.serve(snapshot("7.2.4", library), lines)
+    }
+
+    /// The same for a replica that connects by itself.
+    fn serve(&self, snapshot: Vec<u8>, lines: &[&str]) -> (TcpStream, String) {
         let (mut link, _) = self.0.accept().unwrap();
         link.set_read_timeout(Some(PATIENCE)).unwrap();
         let mut from = BufReader::new(link.try_clone().unwrap()).lines().map(Result::unwrap);
@@ -62,7 +87,6 @@ impl Master {
             }
             link.write_all(b"+OK\r\n").unwrap();
         }
-        let snapshot = snapshot("7.2.4", library);
         let head = format!("+FULLRESYNC {} 0\r\n${}\r\n", "a".repeat(40), snapshot.len());
         link.write_all(&[head.into_bytes(), snapshot, encoded(lines)].concat()).unwrap();
         (link, heard.join(" "))
@@ -197,4 +221,33 @@ fn a_replica_names_a_version_that_gets_fields_which_expire() {
         let (_link, heard) = Master::new().feed(&Server::start(Kind::Ours, lines), None, &[]);
         assert_eq!(heard.contains("REPLCONF version 9.0.0 PSYNC"), names_it, "{heard}");
     }
+}
+
+#[test]
+fn a_replica_does_not_follow_a_master_with_keys_of_modules() {
+    for load in ["disabled", "on-empty-db", "swapdb"] {
+        let master = Master::new();
+        let mut replica =
+            Server::start(Kind::Ours, &[&format!("repl-diskless-load {load}"), &master.replicaof()]);
+        let _link = master.serve(snapshot_with_module(), &[]);
+        let why = stopped(&replica);
+        assert!(why.contains("AAAAAAAAA (1 key)") && why.contains("--rdb"), "{load}: {why}");
+
+        // The snapshot may be on its disk now.
+        replica.kill();
+        replica.restart();
+        let (_link, heard) = master.serve(snapshot("7.2.4", None), &["SET s new"]);
+        assert!(heard.ends_with("PSYNC ? -1"), "{load}: {heard}");
+        wait_eq("it follows a master without such keys", 30, "new", || replica.run("GET s"));
+        assert_eq!(replica.info("rdb_last_load_keys_left_out"), "");
+    }
+}
+
+#[test]
+fn a_start_on_keys_of_modules_names_them_or_ends() {
+    let server = start_on("dump.rdb", &snapshot_with_module(), &[]);
+    assert_eq!(server.run("GET s"), "text");
+    assert_eq!(server.info("rdb_last_load_keys_left_out"), "AAAAAAAAA (1 key)");
+    let log = refusal("dump.rdb", &snapshot_with_module(), "rdb-version-max 10\n");
+    assert!(log.contains("no matching module type 'AAAAAAAAA'"), "{log}");
 }

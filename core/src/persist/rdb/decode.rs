@@ -38,6 +38,12 @@ pub(super) fn corrupt<T>(line: u32, reason: &'static str) -> Result<T, DecodeErr
     Err(DecodeError::Corrupt(line, Cow::Borrowed(reason)))
 }
 
+/// How Redis refuses a key of a module that it lacks.
+pub(super) fn no_module<T>(name: &str) -> Result<T, DecodeError> {
+    let reason = format!("The RDB file contains module data I can't load: no matching module type '{name}'");
+    Err(DecodeError::Corrupt(2627, reason.into()))
+}
+
 /// A place in the input.
 #[derive(Clone, Copy, Debug)]
 pub struct Cursor<'a> {
@@ -220,13 +226,7 @@ impl<'a> Cursor<'a> {
             | value_type::STREAM_LISTPACKS_4
             | value_type::STREAM_LISTPACKS_5 => stream::read(self, kind)?,
             // Release candidates of 4.0 did not mark the parts of a module's data, so nobody knows where it ends.
-            value_type::MODULE => {
-                let name = module_name(self.length()?);
-                let reason = format!(
-                    "The RDB file contains module data I can't load: no matching module type '{name}'"
-                );
-                return Err(DecodeError::Corrupt(2627, reason.into()));
-            }
+            value_type::MODULE => return no_module(&module_name(self.length()?)),
             other => return unknown(other),
         })
     }

@@ -4,10 +4,10 @@
 //! to keys that have expired. It logs what Redis logs while it reads; what an error means is for the caller to decide, since
 //! Redis exits when its own file is bad and carries on when its master's is.
 
-use super::decode::{Cursor, DecodeError, module_name};
+use super::decode::{Cursor, DecodeError, module_name, no_module};
 use super::templates::{self, Templates};
 use super::value::Value;
-use super::{RdbLeftOut, RdbOrigin, RdbProduct, VERSION_MAX, modules, opcode};
+use super::{RdbLeftOut, RdbOrigin, RdbProduct, VERSION, VERSION_MAX, modules, opcode};
 use crate::host::Now;
 use crate::persist::aof::reader::leading_integer;
 use crate::persist::crc64::Crc64;
@@ -157,7 +157,7 @@ impl RdbReader {
         }
     }
 
-    /// The same reader, which refuses later versions than this (`rdb-version-max`).
+    /// The same reader, which refuses later versions than this (`rdb-version-max`). With 10 or less it refuses data of modules too.
     pub fn with_version_max(mut self, version: u16) -> RdbReader {
         self.version_max = version;
         self
@@ -357,6 +357,7 @@ impl RdbReader {
                 return Ok(Record::Empty(key.into_owned()));
             }
             Value::Object(object) => object,
+            Value::LeftOut(module) if self.version_max <= VERSION => return no_module(&module),
             Value::LeftOut(module) => return Ok(Record::LeftOut(Some(Str::from(&*key)), module)),
         };
         let (db, key) = (self.db, Str::from(&*key));
@@ -376,6 +377,7 @@ impl RdbReader {
         match record {
             Record::Nothing => {}
             Record::LeftOut(Some(key), module) => self.left_out.add_key(self.db, key, module),
+Record::LeftOut(None, module) if self.version_max <= VERSION => return Err(RdbError::ModuleAux(module)),
             Record::LeftOut(None, module) => self.left_out.add_data(module),
             Record::WithoutMeta(record) => {
                 self.left_out.add_data("metadata of keys".into());
