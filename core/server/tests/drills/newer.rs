@@ -1,10 +1,11 @@
 //! What newer servers send and write is carried out, or refused with its name. The test plays the master; the commands that are
 //! carried out have the form in which Valkey 9.1 passes them on.
 
-use crate::support::{Folder, Kind, PATIENCE, Server, wait_eq, wait_for};
+use crate::support::{Folder, Kind, PATIENCE, Server, text, wait_eq, wait_for};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use vitrine_core::resp::encode_command;
+use vitrine_core::sim::testbed::{Options, Shape, Testbed};
 
 const LIBRARY: &str = "#!lua\tname=lib\nserver.register_function{function_name='f',flags={'no-writes'},\
                        callback=function()return(server.call('GET','s'))end}";
@@ -250,4 +251,43 @@ fn a_start_on_keys_of_modules_names_them_or_ends() {
     assert_eq!(server.info("rdb_last_load_keys_left_out"), "AAAAAAAAA (1 key)");
     let log = refusal("dump.rdb", &snapshot_with_module(), "rdb-version-max 10\n");
     assert!(log.contains("no matching module type 'AAAAAAAAA'"), "{log}");
+}
+
+#[test]
+fn a_masters_protocol_error_forbids_a_partial_resynchronisation() {
+    for (last_bytes, asks) in [("", "PSYNC aaaaaaaa"), ("*1\r\n?\r\n", "PSYNC ? -1")] {
+        let (master, replica) = (Master::new(), Server::start(Kind::Ours, &[]));
+        let (mut link, _) = master.feed(&replica, None, &["SET a 1"]);
+        wait_eq("the replica follows", 30, "1", || replica.run("GET a"));
+        link.write_all(last_bytes.as_bytes()).unwrap();
+        if last_bytes.is_empty() {
+            drop(link);
+        }
+        let (_link, heard) = master.serve(snapshot("7.2.4", None), &[]);
+        assert!(heard.contains(asks), "after {last_bytes:?}: {heard}");
+    }
+}
+
+#[test]
+fn what_only_cluster_mode_forbids_does_not_end_the_start() {
+    let file = encoded(&["SET a 1", "MOVE a 1", "COPY a b DB 1", "SWAPDB 0 1", "SELECT 1", "SET c 1"]);
+    let server = start_on("appendonly.aof", &file, &["appendonly yes", "cluster-enabled yes"]);
+    assert_eq!(server.info("unexpected_error_replies"), "4");
+    assert_eq!(server.run("DBSIZE"), "2");
+}
+
+/// In virtual time, because it has to show that something does not happen.
+#[test]
+fn a_replica_that_stopped_following_is_not_elected() {
+    for (sent, role) in [("PING", "role:master"), ("NOSUCH", "role:slave")] {
+        let mut options = Options::new(Shape::Cluster { shards: 3, replicas: 1 });
+        options.conf = "enable-debug-command yes\n".into();
+        let mut cluster = Testbed::new(&options).unwrap();
+        assert_eq!(text(&cluster.command(Some("A1"), &["DEBUG", "REPLICATE", sent]).unwrap()), "OK");
+        cluster.run_for(100_000);
+        cluster.line("crash A1").unwrap();
+        cluster.run_for(20_000_000);
+        let info = text(&cluster.command(Some("A2"), &["INFO", "replication"]).unwrap());
+        assert!(info.contains(role), "after {sent}: {info}");
+    }
 }
