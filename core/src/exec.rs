@@ -4,7 +4,7 @@
 //! expiry as Redis's `lookupKeyRead` and `lookupKeyWrite` do), writes one reply, and for each change calls
 //! [`Exec::modified`] and [`Exec::dirty`]. An `Err` becomes the error reply.
 
-use crate::command::table::CommandId;
+use crate::command_table::CommandId;
 use crate::config::Config;
 pub use crate::config::notify;
 use crate::node::Node;

@@ -25,6 +25,7 @@
 mod acl;
 pub mod cluster;
 pub mod command;
+pub mod command_table;
 pub mod config;
 mod conns;
 pub mod cost;

@@ -1,6 +1,6 @@
 //! Transactions: MULTI's queue, WATCH's guard, EXEC's run (multi.c 7.0.15).
 
-use crate::command::table::{CommandId, Resolved};
+use crate::command_table::{CommandId, Resolved};
 use crate::node::Node;
 use crate::node::client::{ClientId, Multi, OwnedArgs, borrow, own};
 use crate::node::process::CallKind;

@@ -1,7 +1,7 @@
 //! Users, and the rules that make them.
 
 use super::selector::{Denied, Selector};
-use crate::command::table::CommandId;
+use crate::command_table::CommandId;
 use crate::config::text::split_args;
 use crate::config::{Config, password_hash};
 

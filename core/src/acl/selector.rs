@@ -2,7 +2,7 @@
 
 use super::RuleError;
 use super::rules::has_spaces;
-use crate::command::table::{
+use crate::command_table::{
     self, CommandId, acl, channel_flags, channels_of, flags, key_flags, keys_and_flags_of, lookup_full,
     may_have_keys,
 };
@@ -26,7 +26,7 @@ pub(crate) enum Denied {
 /// It reads this one as a first argument of RESET. That allows nothing: RESET takes no argument, and every user may run it anyway.
 const STORED_PREFIX: &[u8] = b"+reset|vitrine-allows-";
 
-const WORDS: usize = table::COUNT.div_ceil(64);
+const WORDS: usize = command_table::COUNT.div_ceil(64);
 
 #[derive(Clone, Debug, PartialEq)]
 struct KeyPattern {

@@ -2,7 +2,7 @@
 
 use super::{Handlers, bad_subcommand, help};
 use crate::acl::{Denied, Selector, User, has_spaces, merge_selectors};
-use crate::command::table::{CommandId, Resolved, acl};
+use crate::command_table::{CommandId, Resolved, acl};
 use crate::exec::{Done, Error, Exec};
 use crate::node::acl_file::AclTask;
 use crate::resp::reply::Reply;

@@ -1,7 +1,7 @@
 //! CLIENT: who is connected, and what a connection may ask for itself (networking.c 7.0.15).
 
-use super::table::lookup;
 use super::{Handlers, connection};
+use crate::command_table::lookup;
 use crate::exec::{Done, Error, Exec};
 use crate::node::Node;
 use crate::node::client::{Blocked, Client, ClientId, ReplyMode, Role};

@@ -1,8 +1,8 @@
 //! COMMAND and its subcommands (server.c 7.0.15). What they say is in [`super::introspect`].
 
 use super::introspect::{self, Filter};
-use super::table::{self, CommandId};
 use super::{Handlers, handler};
+use crate::command_table::{self, CommandId};
 use crate::exec::{Done, Error, Exec};
 use crate::store::glob;
 
@@ -28,7 +28,7 @@ fn listed(id: CommandId) -> bool {
 }
 
 fn lookup_visible(name: &[u8]) -> Option<CommandId> {
-    table::lookup_full(name).filter(|&id| visible(id))
+    command_table::lookup_full(name).filter(|&id| visible(id))
 }
 
 /// `COMMAND`

@@ -3,7 +3,7 @@
 
 use super::Handlers;
 use super::client::{ClientType, client_memory};
-use crate::command::table::CommandId;
+use crate::command_table::CommandId;
 use crate::config::REDIS_VERSION;
 use crate::exec::{Done, Exec};
 use crate::node::Node;

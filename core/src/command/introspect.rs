@@ -4,7 +4,7 @@
 //! clients that ask (redis-cli, cluster clients, proxies) never learn of one that would fail. Redis lists commands in
 //! the order of a hash table with a random seed; here they come in the order of the table, so a run repeats.
 
-use super::table::{
+use crate::command_table::{
     self, ArgList, Begin, CommandId, DOC_DEPRECATED, DOC_SYSCMD, Find, KeySpec, acl, flags, key_flags,
 };
 use crate::resp::Reply;
@@ -96,14 +96,14 @@ pub fn info(reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
     }
 }
 
-fn arguments(reply: &mut Reply, args: &[table::Arg]) {
+fn arguments(reply: &mut Reply, args: &[command_table::Arg]) {
     reply.array(args.len());
     for arg in args {
         let flag_names =
             [(arg.optional, "optional"), (arg.multiple, "multiple"), (arg.multiple_token, "multiple_token")];
         let flags: Vec<&str> = flag_names.iter().filter(|(set, _)| *set).map(|&(_, name)| name).collect();
         let texts = [("token", arg.token), ("since", arg.since), ("deprecated_since", arg.deprecated_since)];
-        let is_group = matches!(arg.kind, table::ArgType::OneOf | table::ArgType::Block);
+        let is_group = matches!(arg.kind, command_table::ArgType::OneOf | command_table::ArgType::Block);
         let fields = 2
             + usize::from(arg.key_spec.is_some())
             + texts.iter().filter(|(_, text)| text.is_some()).count()
@@ -171,7 +171,7 @@ pub fn docs(reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
     }
     if !spec.args.is_empty() {
         reply.bulk_str("arguments");
-        arguments(reply, &table::parse_args(spec.args));
+        arguments(reply, &command_table::parse_args(spec.args));
         fields += 1;
     }
     if id.is_container() {
@@ -227,17 +227,17 @@ pub fn list(
 /// COMMAND GETKEYS and GETKEYSANDFLAGS; `request` is the request asked about.
 pub fn get_keys<A: ArgList + ?Sized>(reply: &mut Reply, request: &A, with_flags: bool, visible: Visible<'_>) {
     let second = (request.argc() > 1).then(|| request.arg(1));
-    let id = match table::resolve(request.arg(0), second) {
-        table::Resolved::Command(id) if visible(id) => id,
+    let id = match command_table::resolve(request.arg(0), second) {
+        command_table::Resolved::Command(id) if visible(id) => id,
         _ => return reply.error("Invalid command specified"),
     };
-    if !table::may_have_keys(id) {
+    if !command_table::may_have_keys(id) {
         return reply.error("The command has no key arguments");
     }
     if !id.takes(request.argc()) {
         return reply.error("Invalid number of arguments specified for command");
     }
-    let keys = table::keys_and_flags_of(id, request);
+    let keys = command_table::keys_and_flags_of(id, request);
     if keys.is_empty() && !id.has(flags::NO_MANDATORY_KEYS) {
         return reply.error("Invalid arguments specified for command");
     }
@@ -274,7 +274,7 @@ mod tests {
     #[test]
     fn one_command_as_the_real_server_tells_it() {
         // COMMAND INFO GETEX under RESP3, but for the note's wording.
-        let id = table::lookup(b"getex").unwrap();
+        let id = command_table::lookup(b"getex").unwrap();
         let lines = text(3, |reply| info(reply, id, &|_| true));
         let expected = [
             " 1) \"getex\"",
@@ -307,8 +307,8 @@ mod tests {
 
     #[test]
     fn commands_without_code_stay_hidden() {
-        let get = table::lookup(b"get").unwrap();
-        let config = table::lookup(b"config").unwrap();
+        let get = command_table::lookup(b"get").unwrap();
+        let config = command_table::lookup(b"config").unwrap();
         let visible = |id: CommandId| id == get || id == config;
         let matches = |_: &[u8], _: &[u8]| true;
         assert_eq!(

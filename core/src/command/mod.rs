@@ -1,10 +1,12 @@
-//! Commands: what there is to know about each ([`table`]), and the code that runs it, one file per group.
+//! The handlers: the code that runs each command of [`crate::command_table`].
 //!
-//! Every group's file lists its handlers by name; here they are joined with the table. A command of the table without a
+//! Every file lists its handlers by name; here they are joined with the table. A command of the table without a
 //! handler does not exist for clients.
 
 pub mod introspect;
-pub mod table;
+
+#[doc(hidden)]
+pub use crate::command_table as table;
 
 mod acl;
 mod bitmap;
@@ -47,11 +49,11 @@ mod zset;
 mod zset_combine;
 mod zset_range;
 
+use crate::command_table::{self, CommandId};
 use crate::exec::{Done, Error, Exec, Handler, notify};
 use crate::resp::reply::printed;
 use crate::store::Object;
 use std::sync::OnceLock;
-use table::CommandId;
 
 /// Handlers of one group, by full name (`config|get`).
 pub(crate) type Handlers = &'static [(&'static str, Handler)];
@@ -98,9 +100,9 @@ const GROUPS: &[Handlers] = &[
 pub fn handler(command: CommandId) -> Option<Handler> {
     static HANDLERS: OnceLock<Vec<Option<Handler>>> = OnceLock::new();
     let handlers = HANDLERS.get_or_init(|| {
-        let mut handlers = vec![None; table::COUNT];
+        let mut handlers = vec![None; command_table::COUNT];
         for (name, handler) in GROUPS.iter().flat_map(|group| group.iter()) {
-            if let Some(command) = table::lookup_full(name.as_bytes()) {
+            if let Some(command) = command_table::lookup_full(name.as_bytes()) {
                 handlers[command.index()] = Some(*handler);
             }
         }
@@ -171,7 +173,7 @@ mod tests {
         let mut names: Vec<&str> =
             GROUPS.iter().flat_map(|group| group.iter()).map(|(name, _)| *name).collect();
         for name in &names {
-            assert!(table::lookup_full(name.as_bytes()).is_some(), "{name} is not in the table");
+            assert!(command_table::lookup_full(name.as_bytes()).is_some(), "{name} is not in the table");
         }
         names.sort_unstable();
         let count = names.len();

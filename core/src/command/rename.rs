@@ -4,7 +4,7 @@
 //! looks up everything by the new names, what it reads back from its append-only file included, because that holds
 //! commands as they were sent.
 
-use super::table::{self, CommandId, Resolved};
+use crate::command_table::{self, CommandId, Resolved};
 use crate::config::{ConfigError, RenamedCommand};
 use std::collections::BTreeMap;
 
@@ -41,7 +41,7 @@ impl Renames {
     fn lookup(&self, name: &[u8]) -> Option<CommandId> {
         match self.names.get(&name.to_ascii_lowercase()) {
             Some(renamed) => *renamed,
-            None => table::lookup(name),
+            None => command_table::lookup(name),
         }
     }
 
@@ -49,10 +49,10 @@ impl Renames {
     pub(crate) fn resolve(&self, args: &[&[u8]]) -> Resolved {
         let second = args.get(1).copied();
         if self.names.is_empty() {
-            return table::resolve(args[0], second);
+            return command_table::resolve(args[0], second);
         }
         match self.lookup(args[0]) {
-            Some(command) => table::resolve(command.name().as_bytes(), second),
+            Some(command) => command_table::resolve(command.name().as_bytes(), second),
             None => Resolved::Unknown,
         }
     }

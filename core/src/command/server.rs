@@ -2,7 +2,7 @@
 //! lolwut.c 7.0.15).
 
 use super::Handlers;
-use crate::command::table::{self, CommandId};
+use crate::command_table::{self, CommandId};
 use crate::config::{REDIS_VERSION, ShutdownFlags};
 use crate::cost::Work;
 use crate::exec::{Done, Error, Exec};
@@ -427,7 +427,7 @@ fn latency_histogram(exec: &mut Exec<'_>) -> Done {
     } else {
         let mut chosen = Vec::new();
         for name in &exec.args[2..] {
-            let Some(command) = table::lookup_full(name) else { continue };
+            let Some(command) = command_table::lookup_full(name) else { continue };
             chosen.push(command);
             if command.is_container() {
                 chosen.extend(command.subs());

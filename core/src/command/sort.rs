@@ -6,8 +6,8 @@
 
 use super::sort_range::sort_range;
 use super::string::read_string;
-use super::table::key_flags;
 use super::{Handlers, store_or_delete};
+use crate::command_table::key_flags;
 use crate::cost::Work;
 use crate::exec::{Done, Error, Exec, notify};
 use crate::resp::reply::printed;

@@ -8,7 +8,7 @@
 use super::Node;
 use super::client::{Blocked, ClientId, ReplyMode, borrow};
 use super::process::CallKind;
-use crate::command::table::Resolved;
+use crate::command_table::Resolved;
 
 impl Node {
     /// Whether a client's command may block it.

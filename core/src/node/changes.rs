@@ -3,7 +3,7 @@
 use super::Node;
 use super::client::ClientId;
 use crate::command::debug::value_digest;
-use crate::command::table::{self, CommandId, flags};
+use crate::command_table::{self, CommandId, flags};
 use crate::event::{Event, Executed};
 use crate::note::{Change, DbKey, NO_VALUE, Note, Value, checksum_of};
 use crate::store::num::parse_i64;
@@ -23,7 +23,7 @@ pub(crate) struct Observed {
 }
 
 fn first_key<'a>(command: CommandId, args: &[&'a [u8]]) -> Option<&'a [u8]> {
-    args.get(table::keys_of(command, args).first()?.index).copied()
+    args.get(command_table::keys_of(command, args).first()?.index).copied()
 }
 
 /// Where RENAME or MOVE has put its key.

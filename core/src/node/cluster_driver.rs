@@ -12,7 +12,7 @@ use crate::cluster::route::{Query, Route};
 use crate::cluster::standing::Standing;
 use crate::cluster::view::ClusterView;
 use crate::cluster::{Action, Cluster, ClusterConfig, Cx, EndpointType, Facts, SlotKeys};
-use crate::command::table::{self, CommandId, Resolved, flags};
+use crate::command_table::{self, CommandId, Resolved, flags};
 use crate::config::{Config, EndpointType as ConfiguredEndpoint};
 use crate::cost::Work;
 use crate::exec::Error;
@@ -628,14 +628,14 @@ impl Node {
             let keys = multi.commands.iter().flat_map(|args| {
                 let first: Vec<&[u8]> = args.iter().take(2).map(|arg| &**arg).collect();
                 let refs = match self.renames.resolve(&first) {
-                    Resolved::Command(command) => table::keys_of(command, &args[..]),
+                    Resolved::Command(command) => command_table::keys_of(command, &args[..]),
                     _ => Default::default(),
                 };
                 refs.into_iter().filter_map(move |key| args.get(key.index).map(|arg| &**arg))
             });
             cluster.route(config, query(command.flags() | multi.flags), keys, exists)
         } else {
-            let refs = table::keys_of(command, args);
+            let refs = command_table::keys_of(command, args);
             let keys = refs.iter().filter_map(|key| args.get(key.index).copied());
             // A script may have said that it writes.
             cluster.route(config, query(self.flags_of(command, args)), keys, exists)

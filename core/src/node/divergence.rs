@@ -10,7 +10,7 @@ use super::Node;
 use super::client::ClientId;
 use super::loading::LOADING_CLIENT;
 use super::net::push_quoted;
-use crate::command::table::{self, CommandId, Resolved, flags};
+use crate::command_table::{self, CommandId, Resolved, flags};
 use crate::config::PropagationError;
 use crate::exec::Error;
 use crate::host::LogLevel;
@@ -54,7 +54,7 @@ const CAUSED_BY_STATE: &[&str] = &[
 fn is_not_understood(command: Option<CommandId>, args: &[&[u8]], error: &Error) -> bool {
     let Some(command) = command else {
         // A command of the table is missing only by this node's own `rename-command`.
-        return !matches!(table::resolve(args[0], args.get(1).copied()), Resolved::Command(_));
+        return !matches!(command_table::resolve(args[0], args.get(1).copied()), Resolved::Command(_));
     };
     // These have no options: what is no number is the key's value.
     let counts = matches!(command.name(), "incr" | "decr" | "incrby" | "decrby" | "incrbyfloat");

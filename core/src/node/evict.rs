@@ -9,7 +9,7 @@ use super::Node;
 use super::client::{Client, ClientId, Role};
 use super::keys::lfu_counter;
 use crate::command::client::{ClientType, client_memory};
-use crate::command::table::{CommandId, flags};
+use crate::command_table::{CommandId, flags};
 use crate::config::MaxmemoryPolicy;
 use crate::exec::{Error, notify};
 use crate::host::LogLevel;

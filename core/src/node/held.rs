@@ -5,7 +5,7 @@
 
 use super::Node;
 use super::client::{Blocked, ClientId, OwnedArgs, borrow, own};
-use crate::command::table::CommandId;
+use crate::command_table::CommandId;
 use serde::Serialize;
 
 /// A command that holds the node.

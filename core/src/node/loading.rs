@@ -12,7 +12,7 @@ use super::Node;
 use super::client::{Blocked, Client, ClientId};
 use super::process::CallKind;
 use crate::command::handler;
-use crate::command::table::Resolved;
+use crate::command_table::Resolved;
 use crate::cost::Work;
 use crate::event::Event;
 use crate::host::{ConnId, DiskError, DiskReply, DiskRequest, Listener, LogLevel, OpId};

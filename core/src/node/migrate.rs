@@ -393,7 +393,7 @@ impl Node {
         }
         if let Some(text) = &error {
             self.stats.count_error(text.strip_prefix('-').map_or(&b"ERR"[..], str::as_bytes));
-            if let Some(command) = crate::command::table::lookup(b"migrate") {
+            if let Some(command) = crate::command_table::lookup(b"migrate") {
                 self.stats.commands[command.index()].failed += 1;
             }
         }

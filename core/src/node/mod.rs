@@ -40,7 +40,7 @@ mod weight;
 
 use crate::acl::Acl;
 use crate::command::rename::Renames;
-use crate::command::table;
+use crate::command_table;
 use crate::config::{Config, Missing, Verbosity};
 use crate::conns::ConnMap;
 use crate::cost::{Cpu, CpuCosts, CpuSpeed, WORK_KINDS, Work};
@@ -291,7 +291,7 @@ impl Node {
             monitors: Vec::new(),
             readers: tracking::Readers::default(),
             repl,
-            stats: Stats::new(table::COUNT),
+            stats: Stats::new(command_table::COUNT),
             active_expire: true,
             freed_lazily: 0,
             evict: evict::Evictor::default(),

@@ -8,7 +8,7 @@ use super::Node;
 use super::client::ClientId;
 use super::redact::redacted;
 use super::reply_buffer::ReplyBufferSwitches;
-use crate::command::table::CommandId;
+use crate::command_table::CommandId;
 use std::collections::{BTreeMap, VecDeque};
 
 /// How many arguments of a command the slow log keeps (`SLOWLOG_ENTRY_MAX_ARGC`).
@@ -181,10 +181,10 @@ impl Node {
         if self.config.latency_tracking && duration_us > 0 {
             self.latency.histograms.entry(command.index()).or_default().record(duration_us);
         }
-        let fast = command.has(crate::command::table::flags::FAST);
+        let fast = command.has(crate::command_table::flags::FAST);
         self.note_latency(if fast { "fast-command" } else { "command" }, duration_us.max(0) as u64);
         if self.config.is_slow(duration_us)
-            && !command.has(crate::command::table::flags::SKIP_SLOWLOG)
+            && !command.has(crate::command_table::flags::SKIP_SLOWLOG)
             && let Some(client) = self.clients.get(&id)
         {
             let entry = SlowEntry {
@@ -238,7 +238,7 @@ mod tests {
 
     #[test]
     fn percentiles_come_from_buckets() {
-        let get = crate::command::table::lookup(b"get").unwrap();
+        let get = crate::command_table::lookup(b"get").unwrap();
         let mut latency = Latency::default();
         for us in [2, 3, 1000] {
             latency.histograms.entry(get.index()).or_default().record(us);

@@ -5,7 +5,7 @@
 
 use super::Node;
 use super::client::{Blocked, ClientId, own};
-use crate::command::table::{Resolved, flags};
+use crate::command_table::{Resolved, flags};
 
 /// Why clients are paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

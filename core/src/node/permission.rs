@@ -3,7 +3,7 @@
 use super::Node;
 use super::client::{ClientId, Role};
 use crate::acl::{Denied, Entry, User};
-use crate::command::table::CommandId;
+use crate::command_table::CommandId;
 use crate::exec::Error;
 use std::rc::Rc;
 

@@ -5,7 +5,7 @@ use super::Node;
 use super::client::{ClientId, ReplyMode};
 use super::redact::redacted;
 use crate::command::handler;
-use crate::command::table::{CommandId, Group, Resolved, flags};
+use crate::command_table::{CommandId, Group, Resolved, flags};
 use crate::cost::Work;
 use crate::exec::{Error, Exec, Propagation};
 use crate::resp::reply::{Reply, printed};

@@ -18,7 +18,7 @@ pub struct CommandStats {
 /// The counters of a node.
 #[derive(Clone, Debug, Default)]
 pub struct Stats {
-    /// Per command, by [`crate::command::table::CommandId::index`].
+    /// Per command, by [`crate::command_table::CommandId::index`].
     pub commands: Vec<CommandStats>,
     /// Per error code.
     pub errors: BTreeMap<String, u64>,

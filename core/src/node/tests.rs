@@ -171,7 +171,7 @@ fn a_command_that_waited_is_counted_once() {
     assert_eq!(sent[&2], "*2\r\n$1\r\nk\r\n$1\r\na\r\n");
     assert!(!sent.contains_key(&3) && !sent[&4].contains("BLPOP"), "{sent:?}");
     assert_eq!(node.dirty, dirty + 1, "the element that was handed on counts as pushed");
-    let blpop = table::lookup(b"blpop").expect("a command");
+    let blpop = command_table::lookup(b"blpop").expect("a command");
     assert_eq!(node.stats.commands[blpop.index()].calls, 2);
 }
 

@@ -2,7 +2,7 @@
 
 use super::Node;
 use super::client::ClientId;
-use crate::command::table::{CommandId, Resolved, flags, keys_and_flags_of};
+use crate::command_table::{CommandId, Resolved, flags, keys_and_flags_of};
 use crate::resp::reply::Reply;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

@@ -5,7 +5,7 @@ use super::library::{BAD_NAME, Function, flag, is_name, kept_name};
 use super::values::{self, from_reply, mark_counted};
 use super::{Sha, flags};
 use crate::command::handler;
-use crate::command::table::{self, Resolved, flags as command_flags};
+use crate::command_table::{self, Resolved, flags as command_flags};
 use crate::cost::Work;
 use crate::exec::Error;
 use crate::host::LogLevel;
@@ -541,7 +541,11 @@ impl Node {
     }
 
     /// Whether the script may run a command (`scriptCall`).
-    fn check_script_command(&mut self, command: table::CommandId, args: &[&[u8]]) -> Result<(), Vec<u8>> {
+    fn check_script_command(
+        &mut self,
+        command: command_table::CommandId,
+        args: &[&[u8]],
+    ) -> Result<(), Vec<u8>> {
         let Some(running) = &self.scripts.running else { return Ok(()) };
         let (client, flags, is_obeyed, wrote) =
             (running.client, running.flags, running.is_obeyed, running.wrote);
@@ -587,10 +591,10 @@ impl Node {
     fn check_script_slot(
         &mut self,
         client: ClientId,
-        command: table::CommandId,
+        command: command_table::CommandId,
         args: &[&[u8]],
     ) -> Result<(), Vec<u8>> {
-        let keys = table::keys_of(command, args);
+        let keys = command_table::keys_of(command, args);
         let Some(first) = keys.iter().find_map(|key| args.get(key.index)) else { return Ok(()) };
         if let Err(error) = self.check_route(client, command, args) {
             let text: &[u8] = if error.0.ends_with(b"only accepts read commands") {

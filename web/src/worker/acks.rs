@@ -5,7 +5,7 @@
 //! whether a write is safe is not said: that takes the engine's own account of every write.
 
 use crate::shared::words::split_args;
-use vitrine_core::command::table::{flags, lookup};
+use vitrine_core::command_table::{flags, lookup};
 use vitrine_core::resp::Value;
 
 /// The count of one connection.

@@ -2,7 +2,7 @@
 //! redis-cli.c 7.0.15). It makes both of COMMAND DOCS; here they come straight from the table that COMMAND DOCS is made of.
 
 use crate::command::handler;
-use crate::command::table::{Arg, ArgType, CommandId, lookup, parse_args};
+use crate::command_table::{Arg, ArgType, CommandId, lookup, parse_args};
 
 /// What `help` alone says.
 const GENERIC: &str = "redis-cli 7.0.15

@@ -1,6 +1,6 @@
 //! How redis-cli prints replies, and which commands it treats in a way of their own (`cliSendCommand`, redis-cli.c 7.0.15).
 
-use crate::command::table::{self, Resolved, flags};
+use crate::command_table::{self, Resolved, flags};
 use crate::host::NetError;
 use crate::resp::Value;
 
@@ -114,7 +114,7 @@ pub(super) fn prints_raw(args: &[Vec<u8>]) -> bool {
 /// Whether nothing is changed if two nodes run a command: it only reads.
 pub(super) fn may_run_twice(args: &[Vec<u8>]) -> bool {
     const CHANGES: u32 = flags::WRITE | flags::ADMIN | flags::MAY_REPLICATE | flags::PUBSUB | flags::BLOCKING;
-    match table::resolve(&args[0], args.get(1).map(Vec::as_slice)) {
+    match command_table::resolve(&args[0], args.get(1).map(Vec::as_slice)) {
         Resolved::Command(command) => !command.has(CHANGES),
         Resolved::Unknown | Resolved::UnknownSub(_) => true,
     }

@@ -10,7 +10,7 @@ use super::recognise::{Found, read_text};
 use super::text::Encoding;
 use super::words;
 use std::collections::BTreeMap;
-use vitrine_core::command::table::{self, Resolved};
+use vitrine_core::command_table::{self, Resolved};
 use vitrine_core::config::text::{glob_matches, quote, split_args};
 use vitrine_core::config::{Config, lookup};
 use vitrine_core::host::Now;
@@ -198,8 +198,9 @@ impl Reader<'_> {
             }
             "sentinel" => "there is no Sentinel here".into(),
             "rename-command" => {
-                let known =
-                    |name: &String| !matches!(table::resolve(name.as_bytes(), None), Resolved::Unknown);
+                let known = |name: &String| {
+                    !matches!(command_table::resolve(name.as_bytes(), None), Resolved::Unknown)
+                };
                 match values {
                     [from, _] if !known(from) => "Redis 7.0 has no such command".into(),
                     [_, to] if known(to) => "there is a command of the new name".into(),

@@ -3,7 +3,7 @@
 //! give now, asked of a copy of the node.
 
 use crate::protocol::{Candidate, Completion, Syntax};
-use vitrine_core::command::table::{Arg, ArgType, keys_of, lookup, parse_args};
+use vitrine_core::command_table::{Arg, ArgType, keys_of, lookup, parse_args};
 use vitrine_core::config::table::directives;
 use vitrine_core::config::text::split_args;
 use vitrine_core::resp::Value;
