@@ -67,6 +67,9 @@ pub type Done = Result<(), Error>;
 /// A command's code.
 pub type Handler = fn(&mut Exec<'_>) -> Done;
 
+/// The code of each command that a node has, by [`CommandId::index`].
+pub(crate) type HandlerTable = [Option<Handler>; crate::command_table::COUNT];
+
 /// How the command that runs is to be propagated to the append-only file and the replicas.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Propagation {

@@ -44,6 +44,7 @@ pub mod resp;
 pub mod rng;
 mod script;
 pub mod sim;
+mod start;
 pub mod store;
 mod transaction;
 

@@ -3,11 +3,9 @@
 use super::{Handlers, connection};
 use crate::command_table::lookup;
 use crate::exec::{Done, Error, Exec};
-use crate::node::Node;
-use crate::node::client::{Blocked, Client, ClientId, ReplyMode, Role};
+use crate::node::client::{Blocked, Client, ClientId, ReplyMode};
+use crate::node::client_info::{ClientType, RunningBuffers, describe};
 use crate::node::pause::Purpose;
-use crate::node::tracking::Mode;
-use crate::resp::reply::Reply;
 use crate::store::num;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -25,142 +23,18 @@ pub(crate) const HANDLERS: Handlers = &[
     ("client|help", help),
 ];
 
-/// What Redis counts for the struct of a client.
-const CLIENT_BASE_LEN: usize = 1800;
-/// A watched key in its client's list (`watchedKey` and `listNode`); the key itself is the database's.
-const WATCHED_KEY_LEN: usize = 80;
-/// A channel or a pattern in its client's table.
-const SUBSCRIPTION_LEN: usize = 32;
-/// A prefix of client-side caching: Redis counts 32 bytes for each node of its tree, which has about as many nodes as prefixes.
-const PREFIX_LEN: usize = 32;
-
-/// The classes that CLIENT LIST and CLIENT KILL know (`getClientType`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ClientType {
-    Normal,
-    Replica,
-    Pubsub,
-    Master,
-}
-
-impl ClientType {
-    fn by_name(name: &[u8]) -> Result<ClientType, Error> {
-        match name.to_ascii_lowercase().as_slice() {
-            b"normal" => Ok(ClientType::Normal),
-            b"slave" | b"replica" => Ok(ClientType::Replica),
-            b"pubsub" => Ok(ClientType::Pubsub),
-            b"master" => Ok(ClientType::Master),
-            _ => Err(Error::quoting("Unknown client type '", name, "'")),
-        }
-    }
-
-    pub(crate) fn of(client: &Client) -> ClientType {
-        match client.role {
-            Role::Master => ClientType::Master,
-            Role::Replica(_) => ClientType::Replica,
-            Role::Normal if client.subscribed() => ClientType::Pubsub,
-            Role::Normal => ClientType::Normal,
-        }
-    }
-}
-
-/// Bytes that a client takes, about as Redis counts them (`getClientMemoryUsage`).
-pub(crate) fn client_memory(client: &Client) -> usize {
-    let multi = client.multi.as_ref().map_or(0, |multi| multi.memory);
-    CLIENT_BASE_LEN
-        + client.reply_buffer.len
-        + client.query.len().max(client.parser.announced())
-        + client.reply.len()
-        + client.in_flight
-        + client.name.len()
-        + multi
-        + client.watched.len() * WATCHED_KEY_LEN
-        + (client.channels.len() + client.patterns.len() + client.shard_channels.len()) * SUBSCRIPTION_LEN
-        + client.tracking.as_ref().map_or(0, |tracking| tracking.prefixes.len() * PREFIX_LEN)
-}
-
-/// The letters that say what a client is and does.
-fn flag_letters(client: &Client) -> String {
-    let is = |condition: bool, letter: char| condition.then_some(letter);
-    let letters: String = [
-        is(client.monitor, 'O'),
-        is(matches!(client.role, Role::Replica(_)), 'S'),
-        is(client.is_master(), 'M'),
-        is(client.subscribed(), 'P'),
-        is(client.multi.is_some(), 'x'),
-        is(client.blocked.is_some(), 'b'),
-        is(client.tracking.is_some(), 't'),
-        is(client.tracking.as_ref().is_some_and(|tracking| tracking.is_broken), 'R'),
-        is(client.tracking.as_ref().is_some_and(|tracking| tracking.mode == Mode::Broadcast), 'B'),
-        is(client.cas_dirty, 'd'),
-        is(client.close_after_reply && !client.close_asap, 'c'),
-        is(client.close_asap, 'A'),
-        is(client.listener == crate::host::Listener::Unix, 'U'),
-        is(client.readonly, 'r'),
-        is(client.no_evict, 'e'),
-    ]
-    .into_iter()
-    .flatten()
-    .collect();
-    if letters.is_empty() { "N".to_string() } else { letters }
-}
-
-/// What of the client whose command runs is not in its place meanwhile.
-struct Running<'a> {
-    reply: &'a Reply,
-    /// Bytes of the query buffer from the running command on.
-    query: usize,
-    /// Bytes of the arguments.
-    args: usize,
-}
-
-/// A client in one line (`catClientInfoString`). `now_s` is the wall clock in seconds.
-fn describe(client: &Client, now_s: i64, running: Option<Running<'_>>) -> String {
-    let reply = running.as_ref().map_or(&client.reply, |running| running.reply);
-    let query = client.query.len() + running.as_ref().map_or(0, |running| running.query);
-    let in_buffer = reply.len().min(client.reply_buffer.len);
-    let (blocks, overflow) = client.overflow(reply.len());
-    let multi = client.multi.as_ref().map_or(-1, |multi| multi.commands.len() as i64);
-    let multi_memory = client.multi.as_ref().map_or(0, |multi| multi.memory);
-    format!(
-        "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={multi} \
-         qbuf={} qbuf-free={} argv-mem={} multi-mem={multi_memory} rbs={} rbp={} \
-         obl={in_buffer} oll={blocks} omem={overflow} tot-mem={} events={} cmd={} user={} redir={} resp={}",
-        client.id,
-        client.peer,
-        client.local,
-        client.id + 7,
-        String::from_utf8_lossy(&client.name),
-        now_s - client.created_s,
-        now_s - client.last_interaction_s,
-        flag_letters(client),
-        client.db,
-        client.channels.len(),
-        client.patterns.len(),
-        client.shard_channels.len(),
-        query,
-        client.query.capacity() - client.query.len(),
-        running.as_ref().map_or(0, |running| running.args),
-        client.reply_buffer.len,
-        client.reply_buffer.peak,
-        client_memory(client) + running.as_ref().map_or(0, |running| running.query),
-        if client.in_flight > 0 { "rw" } else { "r" },
-        client.last_command,
-        client.user.as_ref().map_or("(superuser)".into(), |(name, _)| String::from_utf8_lossy(name)),
-        client.tracking.as_ref().map_or(-1, |tracking| tracking.redirect as i64),
-        reply.proto(),
-    )
-}
-
-impl Node {
-    /// A client in one line, as CLIENT LIST and the log show it; empty if there is no such client.
-    pub(crate) fn describe_client(&self, id: ClientId) -> String {
-        self.clients.get(&id).map_or_else(String::new, |client| describe(client, self.now.wall_s(), None))
+fn type_by_name(name: &[u8]) -> Result<ClientType, Error> {
+    match name.to_ascii_lowercase().as_slice() {
+        b"normal" => Ok(ClientType::Normal),
+        b"slave" | b"replica" => Ok(ClientType::Replica),
+        b"pubsub" => Ok(ClientType::Pubsub),
+        b"master" => Ok(ClientType::Master),
+        _ => Err(Error::quoting("Unknown client type '", name, "'")),
     }
 }
 
 fn line(exec: &Exec<'_>, client: &Client) -> String {
-    let running = (client.id == exec.client).then(|| Running {
+    let running = (client.id == exec.client).then(|| RunningBuffers {
         reply: &*exec.reply,
         query: exec.node.current_query.0,
         args: exec.args.iter().map(|arg| arg.len()).sum(),
@@ -186,7 +60,7 @@ fn list(exec: &mut Exec<'_>) -> Done {
     let mut wanted = None;
     let mut ids = None;
     if exec.args.len() == 4 && exec.arg_is(2, "type") {
-        wanted = Some(ClientType::by_name(exec.args[3])?);
+        wanted = Some(type_by_name(exec.args[3])?);
     } else if exec.args.len() > 3 && exec.arg_is(2, "id") {
         let mut given = Vec::new();
         for text in &exec.args[3..] {
@@ -261,7 +135,7 @@ fn kill(exec: &mut Exec<'_>) -> Done {
                     let number = number.ok_or(Error::fixed("client-id should be greater than 0"))?;
                     filter.id = Some(number as ClientId);
                 }
-                b"type" => filter.kind = Some(ClientType::by_name(value)?),
+                b"type" => filter.kind = Some(type_by_name(value)?),
                 b"addr" => filter.peer = Some(value),
                 b"laddr" => filter.local = Some(value),
                 b"user" if exec.node.acl.user(value).is_some() => filter.user = Some(value),

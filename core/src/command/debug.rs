@@ -2,10 +2,6 @@
 //!
 //! The subcommands that exist to crash a C program (SEGFAULT, OOM, LEAK …) or that talk to its allocator are not here.
 
-mod digest;
-
-pub(crate) use digest::value as value_digest;
-
 use super::Handlers;
 use crate::config::text::memory_size;
 use crate::exec::{Done, Error, Exec};
@@ -13,7 +9,7 @@ use crate::host::LogLevel;
 use crate::node::loading::Reload;
 use crate::node::reply_buffer::ReplyBufferSwitches;
 use crate::persist::rdb::encode::{Body, Encoder};
-use crate::store::{Object, Zset, num, quicklist};
+use crate::store::{Object, Zset, digest, num, quicklist};
 
 pub(crate) const HANDLERS: Handlers = &[("debug", debug)];
 
@@ -24,11 +20,6 @@ const POPULATE_MAX: i64 = 1 << 26;
 /// How long a value POPULATE makes at the most.
 const POPULATE_VALUE_MAX: i64 = 512 << 20;
 
-/// DEBUG DIGEST of a dataset; with an instant (wall clock, milliseconds), of what has not expired by then.
-pub(crate) fn dataset_digest(dbs: &[crate::store::Db], live_at_ms: Option<i64>) -> [u8; 20] {
-    digest::dataset_at(dbs, live_at_ms)
-}
-
 fn debug(exec: &mut Exec<'_>) -> Done {
     let args = exec.args;
     let sub = args[1].to_ascii_lowercase();
@@ -37,13 +28,13 @@ fn debug(exec: &mut Exec<'_>) -> Done {
         (b"sleep", 3) => sleep(exec),
         (b"object", 3) => object(exec),
         (b"digest", 2) => {
-            let text = digest::hex(&digest::dataset(&exec.node.dbs));
+            let text = digest::hex(&digest::dataset_digest(&exec.node.dbs, None));
             exec.reply.status(&text);
             Ok(())
         }
         (b"digest-value", _) => {
             let digests: Vec<String> =
-                args[2..].iter().map(|key| digest::hex(&digest::value(exec.raw_db(), key))).collect();
+                args[2..].iter().map(|key| digest::hex(&digest::value_digest(exec.raw_db(), key))).collect();
             exec.reply.array(digests.len());
             for text in digests {
                 exec.reply.status(&text);

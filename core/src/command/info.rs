@@ -2,12 +2,12 @@
 //! process of its own cannot know (resident memory, CPU time) is there with zeros, as tools expect the fields.
 
 use super::Handlers;
-use super::client::{ClientType, client_memory};
 use crate::command_table::CommandId;
 use crate::config::REDIS_VERSION;
 use crate::exec::{Done, Exec};
 use crate::node::Node;
 use crate::node::client::Blocked;
+use crate::node::client_info::{ClientType, client_memory};
 use crate::node::memory::Memory;
 use crate::replication::primary::LinkState as ReplicaState;
 use crate::replication::replica::LinkState;
@@ -56,7 +56,7 @@ fn info(exec: &mut Exec<'_>) -> Done {
     if asked.is_empty() {
         wanted.extend(DEFAULT.map(String::from));
     }
-    let text = exec.node.info_text(all, &wanted);
+    let text = info_text(exec.node, all, &wanted);
     exec.reply.verbatim(b"txt", text.as_bytes());
     Ok(())
 }
@@ -79,21 +79,19 @@ const SECTIONS: &[Section] = &[
     (&["keyspace"], keyspace),
 ];
 
-impl Node {
-    /// The text of INFO: all sections, or those that are wanted.
-    fn info_text(&mut self, all: bool, wanted: &BTreeSet<String>) -> String {
-        self.stats.memory_peak = self.stats.memory_peak.max(self.used_memory());
-        let mut text = String::with_capacity(4096);
-        for (names, write) in SECTIONS {
-            if all || names.iter().any(|name| wanted.contains(*name)) {
-                if !text.is_empty() {
-                    text.push_str("\r\n");
-                }
-                write(self, &mut text);
+/// The text of INFO: all sections, or those that are wanted.
+fn info_text(node: &mut Node, all: bool, wanted: &BTreeSet<String>) -> String {
+    node.stats.memory_peak = node.stats.memory_peak.max(node.used_memory());
+    let mut text = String::with_capacity(4096);
+    for (names, write) in SECTIONS {
+        if all || names.iter().any(|name| wanted.contains(*name)) {
+            if !text.is_empty() {
+                text.push_str("\r\n");
             }
+            write(node, &mut text);
         }
-        text
     }
+    text
 }
 
 /// Bytes with a unit (`bytesToHuman`, server.c 7.0.15).

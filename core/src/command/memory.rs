@@ -1,8 +1,8 @@
 //! MEMORY (object.c 7.0.15). The numbers are reckoned, not measured: see [`crate::node::memory`].
 
 use super::Handlers;
-use super::client::{ClientType, client_memory};
 use crate::exec::{Done, Error, Exec};
+use crate::node::client_info::{ClientType, client_memory};
 use crate::node::memory::tables_len;
 use crate::store::num;
 

@@ -10,12 +10,12 @@ pub use crate::command_table as table;
 
 mod acl;
 mod bitmap;
-pub(crate) mod client;
+mod client;
 mod cluster;
 mod command_introspection;
 mod config;
 mod connection;
-pub(crate) mod debug;
+mod debug;
 mod generic;
 mod geo;
 mod hash;
@@ -30,7 +30,6 @@ mod persistence;
 mod pops;
 mod pubsub;
 mod random;
-pub(crate) mod rename;
 mod replication;
 mod scan_args;
 mod script;
@@ -50,7 +49,7 @@ mod zset_combine;
 mod zset_range;
 
 use crate::command_table::{self, CommandId};
-use crate::exec::{Done, Error, Exec, Handler, notify};
+use crate::exec::{Done, Error, Exec, Handler, HandlerTable, notify};
 use crate::resp::reply::printed;
 use crate::store::Object;
 use std::sync::OnceLock;
@@ -98,17 +97,21 @@ const GROUPS: &[Handlers] = &[
 
 /// The code of a command, if this server has it.
 pub fn handler(command: CommandId) -> Option<Handler> {
-    static HANDLERS: OnceLock<Vec<Option<Handler>>> = OnceLock::new();
-    let handlers = HANDLERS.get_or_init(|| {
-        let mut handlers = vec![None; command_table::COUNT];
+    handlers()[command.index()]
+}
+
+/// The code of all commands, for a node to start with.
+pub(crate) fn handlers() -> &'static HandlerTable {
+    static HANDLERS: OnceLock<HandlerTable> = OnceLock::new();
+    HANDLERS.get_or_init(|| {
+        let mut handlers = [None; command_table::COUNT];
         for (name, handler) in GROUPS.iter().flat_map(|group| group.iter()) {
             if let Some(command) = command_table::lookup_full(name.as_bytes()) {
                 handlers[command.index()] = Some(*handler);
             }
         }
         handlers
-    });
-    handlers[command.index()]
+    })
 }
 
 /// The error of a subcommand that was given what it cannot take (`addReplySubcommandSyntaxError`, networking.c 7.0.15).

@@ -4,13 +4,11 @@
 use super::Handlers;
 use crate::command_table::{self, CommandId};
 use crate::config::{REDIS_VERSION, ShutdownFlags};
-use crate::cost::Work;
 use crate::exec::{Done, Error, Exec};
-use crate::node::Node;
 use crate::node::client::Blocked;
 use crate::node::observe::{SlowEntry, Spikes};
 use crate::note::Note;
-use crate::store::{Db, Object, num};
+use crate::store::num;
 use std::fmt::Write as _;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -34,67 +32,6 @@ pub(crate) const HANDLERS: Handlers = &[
     ("latency|histogram", latency_histogram),
     ("latency|help", latency_help),
 ];
-
-impl Node {
-    /// Removes all keys of one database or of all, and tells who watches them; gives how many there were (`emptyData`).
-    pub(crate) fn flush_data(&mut self, only: Option<usize>, lazily: bool) -> u64 {
-        let mut removed = 0;
-        for index in 0..self.dbs.len() {
-            if only.is_none_or(|only| only == index) {
-                self.touch_all_watched(index, None);
-                let keys = self.dbs[index].len() as u64;
-                removed += keys;
-                if lazily {
-                    self.freed_lazily += keys;
-                } else {
-                    self.cpu.work(Work::Freed, keys);
-                }
-                self.signal_keys_ready(index, None);
-                self.dbs[index].flush();
-            }
-        }
-        self.tell_readers_of_flush();
-        if only.is_none() {
-            self.forget_own_expires();
-        }
-        self.memory_is_stale();
-        removed
-    }
-
-    fn swap_data(&mut self, first: usize, second: usize) {
-        self.touch_all_watched(first, Some(second));
-        self.touch_all_watched(second, Some(first));
-        self.signal_keys_ready(first, Some(second));
-        self.signal_keys_ready(second, Some(first));
-        self.dbs.swap(first, second);
-    }
-
-    /// Puts other databases in the place of those that are there (`swapMainDbWithTempDb`).
-    pub(crate) fn replace_data(&mut self, successors: Vec<Db>) {
-        let count = self.dbs.len();
-        self.dbs.extend(successors);
-        (0..count).for_each(|index| self.swap_data(index, count + index));
-        self.dbs.truncate(count);
-        self.tell_readers_of_flush();
-        self.forget_own_expires();
-        self.memory_is_stale();
-    }
-
-    /// Signals those keys of a database that somebody waits for and that are there in the database which takes its place, or
-    /// are streams that go (`scanDatabaseForReadyKeys`, `scanDatabaseForDeletedStreams`, db.c 7.0.15).
-    fn signal_keys_ready(&mut self, db: usize, successor: Option<usize>) {
-        let mut keys = Vec::new();
-        for (_, key) in self.blocked_keys.keys().filter(|place| place.0 == db) {
-            let comes = successor.is_some_and(|successor| self.dbs[successor].contains(key));
-            if comes || matches!(self.dbs[db].get(key), Some(Object::Stream(_))) {
-                keys.push(key.clone());
-            }
-        }
-        for key in keys {
-            self.signal_key_ready(db, &key);
-        }
-    }
-}
 
 /// `DBSIZE`
 fn dbsize(exec: &mut Exec<'_>) -> Done {

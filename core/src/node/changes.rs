@@ -2,10 +2,10 @@
 
 use super::Node;
 use super::client::ClientId;
-use crate::command::debug::value_digest;
 use crate::command_table::{self, CommandId, flags};
 use crate::event::{Event, Executed};
 use crate::note::{Change, DbKey, NO_VALUE, Note, Value, checksum_of};
+use crate::store::digest::value_digest;
 use crate::store::num::parse_i64;
 use std::rc::Rc;
 

@@ -7,8 +7,8 @@
 
 use super::Node;
 use super::client::{Client, ClientId, Role};
+use super::client_info::{ClientType, client_memory};
 use super::keys::lfu_counter;
-use crate::command::client::{ClientType, client_memory};
 use crate::command_table::{CommandId, flags};
 use crate::config::MaxmemoryPolicy;
 use crate::exec::{Error, notify};

@@ -11,7 +11,6 @@
 use super::Node;
 use super::client::{Blocked, Client, ClientId};
 use super::process::CallKind;
-use crate::command::handler;
 use crate::command_table::Resolved;
 use crate::cost::Work;
 use crate::event::Event;
@@ -370,7 +369,7 @@ impl Node {
 
     fn load_command(&mut self, args: &[&[u8]], loader: &mut Loader) {
         let found = match self.renames.resolve(args) {
-            Resolved::Command(id) if handler(id).is_some() => Some(id),
+            Resolved::Command(id) if self.handler(id).is_some() => Some(id),
             _ => None,
         };
         let Some(id) = found else {

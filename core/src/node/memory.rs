@@ -2,7 +2,7 @@
 //! from the data, in the way of `objectComputeSize` and `getMemoryOverheadData` (object.c 7.0.15), with Redis's own struct sizes.
 
 use super::Node;
-use crate::command::client::client_memory;
+use super::client_info::client_memory;
 use crate::store::Db;
 
 /// What an empty redis-server 7.0.15 takes on x86-64.

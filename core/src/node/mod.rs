@@ -10,9 +10,11 @@ pub(crate) mod acl_file;
 pub mod blocking;
 mod changes;
 pub mod client;
+pub(crate) mod client_info;
 mod cluster_driver;
 mod config_file;
 mod cron;
+mod dataset;
 mod direct_load;
 mod disk;
 mod divergence;
@@ -31,6 +33,7 @@ pub(crate) mod pause;
 mod permission;
 pub(crate) mod process;
 mod redact;
+mod rename;
 pub(crate) mod reply_buffer;
 mod shutdown;
 pub mod stats;
@@ -39,12 +42,12 @@ pub(crate) mod tracking;
 mod weight;
 
 use crate::acl::Acl;
-use crate::command::rename::Renames;
-use crate::command_table;
+use crate::command_table::{self, CommandId};
 use crate::config::{Config, Missing, Verbosity};
 use crate::conns::ConnMap;
 use crate::cost::{Cpu, CpuCosts, CpuSpeed, WORK_KINDS, Work};
 use crate::event::Event;
+use crate::exec::{Handler, HandlerTable};
 use crate::host::{
     ConnId, DiskRequest, HostSettings, Input, LogLevel, Now, OpId, Output, Stopwatch, TlsLoader,
 };
@@ -62,6 +65,7 @@ use crate::rng::Rng;
 use crate::script::Scripts;
 use crate::store::limits::NodeSize;
 use crate::store::{Db, HashSeed, Limits, Object};
+use rename::Renames;
 use stats::Stats;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -101,6 +105,7 @@ pub(crate) enum ConnUse {
 pub struct Node {
     pub(crate) config: Rc<Config>,
     pub(crate) options: Rc<NodeOptions>,
+    handlers: &'static HandlerTable,
     /// The names of commands where the configuration changes them.
     pub(crate) renames: Rc<Renames>,
     pub(crate) now: Now,
@@ -225,24 +230,13 @@ pub struct Node {
 }
 
 impl Node {
-    /// Starts a node: it asks its disk for its files at once. Until it has read them it answers nothing, or `-LOADING` once
-    /// there turns out to be much to read.
-    ///
-    /// # Errors
-    /// The text that redis-server prints before it exits when its configuration is wrong.
-    pub fn new(now: Now, options: NodeOptions) -> Result<Node, String> {
-        Node::start(now, options, None)
-    }
-
-    /// As [`Node::new`], for a host that speaks TLS: on its TLS port, and on each connection of which [`Node::speaks_tls`] says so.
-    ///
-    /// # Errors
-    /// Those of [`Node::new`].
-    pub fn new_with_tls(now: Now, options: NodeOptions, tls: TlsLoader) -> Result<Node, String> {
-        Node::start(now, options, Some(tls))
-    }
-
-    fn start(now: Now, options: NodeOptions, tls: Option<TlsLoader>) -> Result<Node, String> {
+    /// Starts a node that has the commands of `handlers`.
+    pub(crate) fn start(
+        now: Now,
+        options: NodeOptions,
+        handlers: &'static HandlerTable,
+        tls: Option<TlsLoader>,
+    ) -> Result<Node, String> {
         let mut config = Config::parse(&options.conf_text).map_err(|error| error.to_string())?;
         if tls.is_some() {
             config.missing.retain(|missing| !missing.needs_tls());
@@ -258,6 +252,7 @@ impl Node {
         let mut node = Node {
             config: Rc::new(config),
             options: Rc::new(options),
+            handlers,
             renames: Rc::new(renames),
             now,
             command_time_ms: now.wall_ms(),
@@ -480,6 +475,11 @@ impl Node {
             mono_us: self.turn_now.mono_us.saturating_add(ahead_us),
             wall_us: self.turn_now.wall_us.saturating_add(ahead_us),
         };
+    }
+
+    /// The code of a command, if this node has it.
+    pub(crate) fn handler(&self, command: CommandId) -> Option<Handler> {
+        self.handlers[command.index()]
     }
 
     /// Counts work of a command.

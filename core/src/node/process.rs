@@ -4,7 +4,6 @@
 use super::Node;
 use super::client::{ClientId, ReplyMode};
 use super::redact::redacted;
-use crate::command::handler;
 use crate::command_table::{CommandId, Group, Resolved, flags};
 use crate::cost::Work;
 use crate::exec::{Error, Exec, Propagation};
@@ -92,7 +91,7 @@ impl Node {
             multi.aborted = true;
         }
         let command = match self.renames.resolve(args) {
-            Resolved::Command(command) => Some(command).filter(|command| handler(*command).is_some()),
+            Resolved::Command(command) => Some(command).filter(|command| self.handler(*command).is_some()),
             _ => None,
         };
         self.notice_divergence(id, command, args, &error);
@@ -114,14 +113,16 @@ impl Node {
             return Ok(());
         }
         let command = match self.renames.resolve(args) {
-            Resolved::Command(command) if handler(command).is_some() || command.is_container() => command,
+            Resolved::Command(command) if self.handler(command).is_some() || command.is_container() => {
+                command
+            }
             Resolved::Command(_) | Resolved::Unknown => return Err(unknown_command(args)),
             Resolved::UnknownSub(parent) => return Err(unknown_subcommand(parent, args)),
         };
         if !command.takes(args.len()) {
             return Err(Error::arity(command.name()));
         }
-        if handler(command).is_none() {
+        if self.handler(command).is_none() {
             return Err(unknown_subcommand(command, args));
         }
         let Some(client) = self.clients.get_mut(&id) else { return Ok(()) };
@@ -242,7 +243,7 @@ impl Node {
         reply: &mut Reply,
         kind: CallKind<'_>,
     ) {
-        let Some(handler) = handler(command) else {
+        let Some(handler) = self.handler(command) else {
             self.write_error(&unknown_command(args), reply);
             return;
         };

@@ -4,7 +4,6 @@ use super::engine::{Engine, with_code};
 use super::library::{BAD_NAME, Function, flag, is_name, kept_name};
 use super::values::{self, from_reply, mark_counted};
 use super::{Sha, flags};
-use crate::command::handler;
 use crate::command_table::{self, Resolved, flags as command_flags};
 use crate::cost::Work;
 use crate::exec::Error;
@@ -504,7 +503,7 @@ impl Node {
         let Resolved::Command(command) = self.renames.resolve(args) else {
             return Err(b"Unknown Redis command called from script".to_vec());
         };
-        if handler(command).is_none() {
+        if self.handler(command).is_none() {
             return Err(b"Unknown Redis command called from script".to_vec());
         }
         let checked = if command.takes(args.len()) {

@@ -16,6 +16,7 @@
 pub mod bytes;
 pub mod db;
 pub mod dict;
+pub(crate) mod digest;
 pub mod float;
 pub(crate) mod geo;
 pub mod glob;

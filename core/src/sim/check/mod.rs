@@ -35,7 +35,6 @@ pub(crate) mod reload;
 
 pub use liveness::{held_up_until_us, trouble, whole_within_us};
 
-use crate::command::debug::dataset_digest;
 use crate::config::AppendFsync;
 use crate::event::{Event, Executed};
 use crate::host::ConnId;
@@ -44,6 +43,7 @@ use crate::persist::aof::AofState;
 use crate::sim::disk::{Completion, Disk};
 use crate::sim::process::Process;
 use crate::sim::trace::BusKind;
+use crate::store::digest::dataset_digest;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::rc::Rc;

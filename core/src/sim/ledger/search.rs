@@ -13,11 +13,11 @@ use super::owners::masters;
 use super::survey::Survey;
 use super::trial::LONG_AGO;
 use super::{Holds, Ledger, Status};
-use crate::command::debug::value_digest;
 use crate::note::{Change, DbKey, NO_VALUE, Value};
 use crate::sim::World;
 use crate::sim::check::reload;
 use crate::store::Db;
+use crate::store::digest::value_digest;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -6,7 +6,6 @@
 use super::files::View;
 use super::holding::{Holding, KeyId, Spoiled};
 use super::marks::Marks;
-use crate::command::debug::value_digest;
 use crate::config::Config;
 use crate::host::Now;
 use crate::node::Node;
@@ -14,6 +13,7 @@ use crate::note::DbKey;
 use crate::sim::check::reload;
 use crate::sim::content::Content;
 use crate::sim::disk::Disk;
+use crate::store::digest::value_digest;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 

@@ -7,7 +7,7 @@ use crate::store::{Db, Object, float};
 use sha1::{Digest as _, Sha1};
 
 /// A digest under construction.
-pub(super) type Digest = [u8; 20];
+pub(crate) type Digest = [u8; 20];
 
 fn sha1(bytes: &[u8]) -> Digest {
     Sha1::digest(bytes).into()
@@ -78,13 +78,8 @@ fn add_object(digest: &mut Digest, object: &Object, expires: bool) {
     }
 }
 
-/// The digest of all databases.
-pub(super) fn dataset(dbs: &[Db]) -> Digest {
-    dataset_at(dbs, None)
-}
-
-/// The same of what has not expired by an instant (wall clock, milliseconds).
-pub(super) fn dataset_at(dbs: &[Db], live_at_ms: Option<i64>) -> Digest {
+/// The digest of all databases; with an instant (wall clock, milliseconds), of what has not expired by then.
+pub(crate) fn dataset_digest(dbs: &[Db], live_at_ms: Option<i64>) -> Digest {
     let mut all = Digest::default();
     let live = |expire: Option<i64>| live_at_ms.is_none_or(|now| expire.is_none_or(|at| at > now));
     for (index, db) in dbs.iter().enumerate() {
@@ -104,7 +99,7 @@ pub(super) fn dataset_at(dbs: &[Db], live_at_ms: Option<i64>) -> Digest {
 }
 
 /// The digest of the value at a key; zeros if there is none.
-pub(crate) fn value(db: &Db, key: &[u8]) -> Digest {
+pub(crate) fn value_digest(db: &Db, key: &[u8]) -> Digest {
     let mut digest = Digest::default();
     if let Some(object) = db.get(key) {
         add_object(&mut digest, object, db.get_expire(key).is_some());
@@ -113,21 +108,8 @@ pub(crate) fn value(db: &Db, key: &[u8]) -> Digest {
 }
 
 /// As DEBUG DIGEST shows it.
-pub(super) fn hex(digest: &Digest) -> String {
+pub(crate) fn hex(digest: &Digest) -> String {
     digest.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-impl crate::node::Node {
-    /// What DEBUG DIGEST says of the whole dataset, in 40 hexadecimal digits.
-    pub fn digest(&self) -> String {
-        hex(&dataset(&self.dbs))
-    }
-
-    /// The digest of every key of a database, by key. Equal values have equal ones.
-    pub fn key_digests(&self, db: usize) -> std::collections::BTreeMap<Vec<u8>, [u8; 20]> {
-        let Some(db) = self.dbs.get(db) else { return Default::default() };
-        db.iter().map(|(key, _, _)| (key.to_vec(), value(db, key))).collect()
-    }
 }
 
 #[cfg(test)]
@@ -139,10 +121,10 @@ mod tests {
     fn the_digest_is_that_of_redis() {
         // redis-server 7.0.15: SET a 1, EXPIRE a 100; then also DEBUG DIGEST of the empty dataset.
         let mut db = Db::new(HashSeed::default(), false);
-        assert_eq!(hex(&dataset(&[db.clone()])), "0".repeat(40));
+        assert_eq!(hex(&dataset_digest(&[db.clone()], None)), "0".repeat(40));
         db.insert(b"a", Object::string(b"1"), 0);
         db.set_expire(b"a", 1_000_000);
-        assert_eq!(hex(&dataset(&[db])), "0c68bbcf4ad5c984f8ca839729889d52ec025271");
+        assert_eq!(hex(&dataset_digest(&[db], None)), "0c68bbcf4ad5c984f8ca839729889d52ec025271");
     }
 
     #[test]

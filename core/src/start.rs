@@ -1,0 +1,24 @@
+//! Puts a Redis server together from a node and the handlers. The handlers use the node, so the node cannot name them itself.
+
+use crate::command::handlers;
+use crate::host::{Now, TlsLoader};
+use crate::node::{Node, NodeOptions};
+
+impl Node {
+    /// Starts a node: it asks its disk for its files at once. Until it has read them it answers nothing, or `-LOADING` once
+    /// there turns out to be much to read.
+    ///
+    /// # Errors
+    /// The text that redis-server prints before it exits when its configuration is wrong.
+    pub fn new(now: Now, options: NodeOptions) -> Result<Node, String> {
+        Node::start(now, options, handlers(), None)
+    }
+
+    /// As [`Node::new`], for a host that speaks TLS: on its TLS port, and on each connection of which [`Node::speaks_tls`] says so.
+    ///
+    /// # Errors
+    /// Those of [`Node::new`].
+    pub fn new_with_tls(now: Now, options: NodeOptions, tls: TlsLoader) -> Result<Node, String> {
+        Node::start(now, options, handlers(), Some(tls))
+    }
+}
