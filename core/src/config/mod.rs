@@ -31,6 +31,8 @@ use sha2::{Digest, Sha256};
 
 /// The version that the node says it is.
 pub const REDIS_VERSION: &str = "7.0.15";
+/// The latest RDB version that can be read (Valkey 9.2): the default and the limit of `rdb-version-max`.
+pub(crate) const RDB_VERSION_MAX: u16 = 81;
 
 /// Redis's reason for a directive that needs one argument (or some other fixed number).
 const EXPECTED_ONE: &str = "wrong number of arguments";

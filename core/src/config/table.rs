@@ -4,10 +4,10 @@
 //!
 //! The few directives whose value is no single scalar (`save`, `bind` …) are in `special.rs`; they share the table's shape.
 
+use super::RDB_VERSION_MAX;
 use super::kinds::*;
 use super::special::{self, BufferLimits, LoadModule, ReplicaOf, SavePoint, Special};
 use super::{Effect, Missing, RenamedCommand, UserLine};
-use crate::persist::rdb::VERSION_MAX;
 
 /// What a directive's value is and which values it takes.
 #[derive(Clone, Copy)]
@@ -456,7 +456,7 @@ directives! {
     "How many nodes at each end of a quicklist stay uncompressed; 0 for all."
     list_compress_depth: i32 = 0, "list-compress-depth", int(0, INT_MAX);
     "The latest version of RDB files and RESTORE payloads that is read; 10 for what Redis 7.0 reads."
-    rdb_version_max: i32 = VERSION_MAX as i32, "rdb-version-max", int(1, VERSION_MAX as i64), HIDDEN;
+    rdb_version_max: i32 = RDB_VERSION_MAX as i32, "rdb-version-max", int(1, RDB_VERSION_MAX as i64), HIDDEN;
     "Microseconds that saving a key takes in addition."
     rdb_key_save_delay: i32 = 0, "rdb-key-save-delay", int(INT_MIN, INT_MAX), HIDDEN;
     "Microseconds that loading a key takes in addition."

@@ -91,6 +91,13 @@ enum Parser {
 pub(crate) const NEWER_ADVICE: &str =
     "If a newer server wrote the file, run BGREWRITEAOF or SAVE on that server and use the new files";
 
+/// What to say of a file with a library that does not load.
+pub(crate) fn library_refusal(library: &str) -> String {
+    format!(
+        "This server cannot run {library}. Remove it with FUNCTION DELETE on the server that wrote the file, and save again"
+    )
+}
+
 /// A file being read.
 #[derive(Clone)]
 struct FileRead {
@@ -249,7 +256,7 @@ impl Loader {
 
     /// A library of functions does not load.
     pub(crate) fn unusable_library(&mut self, library: &str, out: &mut Outbox) {
-        out.warning(crate::script::library_refusal(library));
+        out.warning(library_refusal(library));
         self.fail(out);
     }
 

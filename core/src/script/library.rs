@@ -5,6 +5,7 @@ use super::{Scripts, flags};
 use crate::config::REDIS_VERSION;
 use crate::exec::Error;
 use crate::node::Node;
+use crate::persist::load::library_refusal;
 use crate::persist::rdb::{RdbOrigin, functions};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -129,13 +130,6 @@ pub(super) fn kept_name(function: &[u8]) -> Vec<u8> {
     name
 }
 
-/// What to say of a file with a library that does not load.
-pub(crate) fn library_refusal(library: &str) -> String {
-    format!(
-        "This server cannot run {library}. Remove it with FUNCTION DELETE on the server that wrote the file, and save again"
-    )
-}
-
 impl Node {
     /// FUNCTION LOAD: gives the library's name. The text of a client's library may run only for a while. One from
     /// the master or from a file may have been written for Valkey, so it also finds the table `redis` under the name `server`.
@@ -208,7 +202,7 @@ impl Node {
         policy: Policy,
         from_client: bool,
     ) -> Result<(), Error> {
-        let codes = functions::read(payload, self.config.rdb_version_max as u16)?;
+        let codes = functions::read(payload, self.config.rdb_version_max as u16).map_err(Error::fixed)?;
         let before = self.scripts.clone();
         if policy == Policy::Flush {
             self.scripts.flush_libraries();

@@ -12,7 +12,7 @@ mod values;
 use crate::exec::Error;
 use crate::node::client::OwnedArgs;
 use engine::Engine;
-pub(crate) use library::{Library, Policy, library_refusal};
+pub(crate) use library::{Library, Policy};
 pub(crate) use run::{Call, Running};
 use sha1::{Digest, Sha1};
 use std::collections::BTreeMap;

@@ -4,7 +4,6 @@ use super::decode::Cursor;
 use super::encode::Encoder;
 use super::payload::is_known;
 use super::{VERSION, opcode};
-use crate::exec::Error;
 use crate::persist::crc64::crc64;
 use std::rc::Rc;
 
@@ -24,8 +23,8 @@ pub(crate) fn write(codes: &[Rc<[u8]>], compress: bool) -> Vec<u8> {
 }
 
 /// The texts of the libraries in a payload. Those of later versions than `version_max` are refused.
-pub(crate) fn read(payload: &[u8], version_max: u16) -> Result<Vec<Vec<u8>>, Error> {
-    let wrong = Error::fixed("DUMP payload version or checksum are wrong");
+pub(crate) fn read(payload: &[u8], version_max: u16) -> Result<Vec<Vec<u8>>, &'static str> {
+    let wrong = "DUMP payload version or checksum are wrong";
     let Some(at) = payload.len().checked_sub(FOOTER_LEN) else { return Err(wrong) };
     let (body, footer) = payload.split_at(at);
     let version = u16::from_le_bytes([footer[0], footer[1]]);
@@ -35,9 +34,9 @@ pub(crate) fn read(payload: &[u8], version_max: u16) -> Result<Vec<Vec<u8>>, Err
     let (mut cursor, mut codes) = (Cursor::new(body), Vec::new());
     while let Ok(kind) = cursor.byte() {
         if kind != opcode::FUNCTION2 {
-            return Err(Error::fixed("given type is not a function"));
+            return Err("given type is not a function");
         }
-        let code = cursor.string().map_err(|_| Error::fixed("failed loading the given functions payload"))?;
+        let code = cursor.string().map_err(|_| "failed loading the given functions payload")?;
         codes.push(code.into_owned());
     }
     Ok(codes)

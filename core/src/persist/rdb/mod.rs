@@ -35,8 +35,8 @@ pub const VERSION_FIELD_EXPIRY: u16 = 12;
 pub const VERSION_MAX_REDIS: u16 = 17;
 /// The first version of Valkey's own. Up to 8.1 Valkey writes Redis's version 11.
 pub const VERSION_MIN_VALKEY: u16 = 80;
-/// The latest version that is read (Valkey 9.2).
-pub const VERSION_MAX: u16 = 81;
+/// The latest version that is read.
+pub const VERSION_MAX: u16 = crate::config::RDB_VERSION_MAX;
 
 /// The types of values (`RDB_TYPE_*`).
 pub mod value_type {
