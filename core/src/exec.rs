@@ -129,7 +129,7 @@ impl Exec<'_> {
 
     /// Wall clock in milliseconds, the same for the whole command (and the whole transaction).
     pub fn now_ms(&self) -> i64 {
-        self.node.command_time_ms
+        self.node.running.time_ms
     }
 
     /// The selected database, without any rule of expiry.

@@ -37,7 +37,7 @@ impl Node {
     /// Adds a command to what the running command will propagate.
     pub(crate) fn also_propagate(&mut self, db: usize, args: OwnedArgs, replicas_only: bool) {
         if !self.loading() && self.propagates() {
-            self.pending.push(Pending { db, args, audience: Audience::of(replicas_only) });
+            self.running.pending.push(Pending { db, args, audience: Audience::of(replicas_only) });
         }
     }
 
@@ -51,10 +51,10 @@ impl Node {
         if self.loading() || !self.propagates() {
             return;
         }
-        if self.call_depth == 0 && self.pending.is_empty() {
+        if self.running.depth == 0 && self.running.pending.is_empty() {
             self.propagate_now(db, args, Audience::of(replicas_only));
         } else {
-            self.pending.push(Pending { db, args: own(args), audience: Audience::of(replicas_only) });
+            self.running.pending.push(Pending { db, args: own(args), audience: Audience::of(replicas_only) });
         }
     }
 
@@ -70,10 +70,10 @@ impl Node {
     }
 
     fn send_pending(&mut self, together: bool) {
-        if self.pending.is_empty() {
+        if self.running.pending.is_empty() {
             return;
         }
-        let pending = std::mem::take(&mut self.pending);
+        let pending = std::mem::take(&mut self.running.pending);
         let transaction = together && pending.len() > 1;
         let first = pending[0].audience;
         let around = if pending.iter().all(|one| one.audience == first) { first } else { Audience::All };

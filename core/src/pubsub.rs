@@ -212,7 +212,7 @@ impl Node {
                 }
             };
             match &mut own {
-                Some(reply) if self.current == Some(id) => write(reply),
+                Some(reply) if self.running.client == Some(id) => write(reply),
                 _ => self.reply_to(id, write),
             }
         }

@@ -55,7 +55,7 @@ impl Node {
 
     /// Runs the commands of a transaction. The rest waits if a script among them takes long.
     pub(crate) fn run_queue(&mut self, id: ClientId, mut queue: VecDeque<OwnedArgs>, reply: &mut Reply) {
-        self.in_exec = true;
+        self.running.in_exec = true;
         while let Some(args) = queue.pop_front() {
             let args = borrow(&args);
             if let Resolved::Command(command) = self.renames.resolve(&args) {
@@ -76,16 +76,16 @@ impl Node {
                 break;
             }
         }
-        self.in_exec = false;
+        self.running.in_exec = false;
     }
 
     /// Runs the rest of a transaction when a command of it that took more than a turn has ended, and has been answered.
     pub(crate) fn go_on_with_transaction(&mut self, id: ClientId, queue: VecDeque<OwnedArgs>) {
         let proto = self.clients.get(&id).map_or(2, |client| client.reply.proto());
         let mut reply = Reply::new(proto);
-        self.call_depth += 1;
+        self.running.depth += 1;
         self.run_queue(id, queue, &mut reply);
-        self.call_depth -= 1;
+        self.running.depth -= 1;
         self.send_changes_of(id);
         self.reply_to(id, |out| out.raw(reply.as_bytes()));
     }
@@ -181,6 +181,6 @@ impl Node {
     }
 
     fn is_past_its_time(&self, db: usize, key: &[u8]) -> bool {
-        self.dbs[db].get_expire(key).is_some_and(|at_ms| at_ms < self.command_time_ms)
+        self.dbs[db].get_expire(key).is_some_and(|at_ms| at_ms < self.running.time_ms)
     }
 }

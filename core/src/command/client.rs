@@ -36,7 +36,7 @@ fn type_by_name(name: &[u8]) -> Result<ClientType, Error> {
 fn line(exec: &Exec<'_>, client: &Client) -> String {
     let running = (client.id == exec.client).then(|| RunningBuffers {
         reply: &*exec.reply,
-        query: exec.node.current_query.0,
+        query: exec.node.running.query.0,
         args: exec.args.iter().map(|arg| arg.len()).sum(),
     });
     describe(client, exec.node.now.wall_s(), running) + "\n"
@@ -269,7 +269,7 @@ fn unblock(exec: &mut Exec<'_>) -> Done {
         } else {
             exec.node.time_out(target);
         }
-        exec.node.resumed.push_back(target);
+        exec.node.turn.resumed.push_back(target);
     }
     exec.reply.integer(i64::from(waits));
     Ok(())

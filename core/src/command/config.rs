@@ -79,7 +79,7 @@ fn apply(node: &mut Node, effect: Effect, before: &Config) -> Result<(), Cow<'st
     match effect {
         // The cron reads hz anew each time; connections check limits when they matter; the ACL reads requirepass.
         Effect::Hz | Effect::ClientMaxMemory | Effect::Maxclients | Effect::RequirePass => {}
-        Effect::Dir => match &node.host_settings {
+        Effect::Dir => match &node.host.settings {
             Some(host) => {
                 let dir = host.change_dir(&node.config.dir)?;
                 node.aof.keep_tail_in(&before.dir);
@@ -133,7 +133,7 @@ fn load_certificates(node: &mut Node) -> Result<(), &'static str> {
     if node.config.tls_port == 0 && !node.config.tls_cluster && !node.config.tls_replication {
         return Ok(());
     }
-    let loaded = match &node.tls {
+    let loaded = match &node.host.tls {
         Some(tls) => tls.load(&node.config),
         None => Err("TLS is not supported here.".to_string()),
     };
@@ -150,7 +150,7 @@ fn listen(
     ports: ClientPorts,
     refusal: &'static str,
 ) -> Result<(), &'static str> {
-    if let Some(host) = &node.host_settings {
+    if let Some(host) = &node.host.settings {
         return host.listen(&node.config, ports).map_err(|ListenError| refusal);
     }
     let place = |config: &Config| (config.port, config.tls_port, config.bind.clone());

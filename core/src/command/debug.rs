@@ -61,7 +61,7 @@ fn debug(exec: &mut Exec<'_>) -> Done {
             done(exec)
         }
         (b"set-active-expire", 3) => {
-            exec.node.active_expire = on(args[2]);
+            exec.node.expiry.active = on(args[2]);
             done(exec)
         }
         (b"set-skip-checksum-validation", 3) => {

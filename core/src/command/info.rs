@@ -266,10 +266,10 @@ fn persistence(node: &Node, out: &mut String) {
         "rdb_current_bgsave_time_sec": node.rdb_child_since_s().map_or(-1, |since_s| node.now.wall_s() - since_s),
         "rdb_saves": saves.count,
         "rdb_last_cow_size": 0,
-        "rdb_last_load_keys_expired": node.last_load.keys_expired,
-        "rdb_last_load_keys_loaded": node.last_load.keys_loaded,
+        "rdb_last_load_keys_expired": node.loads.last.keys_expired,
+        "rdb_last_load_keys_loaded": node.loads.last.keys_loaded,
     );
-    if let Some(left_out) = &node.last_load.left_out {
+    if let Some(left_out) = &node.loads.last.left_out {
         lines!(out, "rdb_last_load_keys_left_out": left_out);
     }
     lines!(out,

@@ -37,7 +37,7 @@ fn bgsave(exec: &mut Exec<'_>) -> Done {
     if exec.node.rdb_child_since_s().is_some() {
         return Err(Error::fixed("Background save already in progress"));
     }
-    if exec.node.in_exec || (exec.node.snapshot_running() && schedule) {
+    if exec.node.running.in_exec || (exec.node.snapshot_running() && schedule) {
         exec.node.saves.scheduled = true;
         exec.reply.status("Background saving scheduled");
     } else if exec.node.snapshot_running() {
@@ -63,7 +63,7 @@ fn bgrewriteaof(exec: &mut Exec<'_>) -> Done {
     if exec.node.aof.rewriting() {
         return Err(Error::fixed("Background append only file rewriting already in progress"));
     }
-    if exec.node.in_exec || exec.node.snapshot_running() {
+    if exec.node.running.in_exec || exec.node.snapshot_running() {
         exec.node.aof.schedule();
         exec.reply.status("Background append only file rewriting scheduled");
     } else {

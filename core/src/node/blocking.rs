@@ -9,11 +9,20 @@ use super::Node;
 use super::client::{Blocked, ClientId, ReplyMode, borrow};
 use super::process::CallKind;
 use crate::command_table::Resolved;
+use std::collections::BTreeMap;
+
+/// The keys that clients wait for, each with its database.
+#[derive(Clone, Default)]
+pub(crate) struct Blocking {
+    pub keys: BTreeMap<(usize, Box<[u8]>), Vec<ClientId>>,
+    /// Keys that have changed, so that their clients may be served.
+    pub ready: Vec<(usize, Box<[u8]>)>,
+}
 
 impl Node {
     /// Whether a client's command may block it.
     pub(crate) fn may_block(&self, id: ClientId) -> bool {
-        !self.in_exec
+        !self.running.in_exec
             && !self.scripts.is_calling()
             && self.clients.get(&id).is_some_and(|client| !client.is_master())
     }
@@ -23,7 +32,7 @@ impl Node {
         self.note_blocked(&blocked);
         if let Blocked::Keys { keys, db, .. } = &blocked {
             for key in keys {
-                let queue = self.blocked_keys.entry((*db, key.clone())).or_default();
+                let queue = self.blocking.keys.entry((*db, key.clone())).or_default();
                 if !queue.contains(&id) {
                     queue.push(id);
                 }
@@ -42,10 +51,10 @@ impl Node {
         if let Blocked::Keys { keys, db, .. } = &blocked {
             for key in keys {
                 let place = (*db, key.clone());
-                if let Some(queue) = self.blocked_keys.get_mut(&place) {
+                if let Some(queue) = self.blocking.keys.get_mut(&place) {
                     queue.retain(|&waiting| waiting != id);
                     if queue.is_empty() {
-                        self.blocked_keys.remove(&place);
+                        self.blocking.keys.remove(&place);
                     }
                 }
             }
@@ -55,12 +64,12 @@ impl Node {
 
     /// A key that somebody may wait for got data (`signalKeyAsReady`).
     pub(crate) fn signal_key_ready(&mut self, db: usize, key: &[u8]) {
-        if self.blocked_keys.is_empty() {
+        if self.blocking.keys.is_empty() {
             return;
         }
         let place = (db, Box::from(key));
-        if self.blocked_keys.contains_key(&place) && !self.ready_keys.contains(&place) {
-            self.ready_keys.push(place);
+        if self.blocking.keys.contains_key(&place) && !self.blocking.ready.contains(&place) {
+            self.blocking.ready.push(place);
         }
     }
 
@@ -70,9 +79,9 @@ impl Node {
         if self.scripts.is_running() {
             return;
         }
-        while !self.ready_keys.is_empty() {
-            for place in std::mem::take(&mut self.ready_keys) {
-                let waiting = self.blocked_keys.get(&place).cloned().unwrap_or_default();
+        while !self.blocking.ready.is_empty() {
+            for place in std::mem::take(&mut self.blocking.ready) {
+                let waiting = self.blocking.keys.get(&place).cloned().unwrap_or_default();
                 for id in waiting {
                     self.retry(id, place.0, &place.1);
                 }
@@ -93,7 +102,7 @@ impl Node {
         }
         let mut reply = client.take_reply();
         let before = reply.len();
-        self.command_time_ms = self.now.wall_ms();
+        self.running.time_ms = self.now.wall_ms();
         self.call(id, command, &args, &mut reply, CallKind::Retry(ready));
         let served = reply.len() > before;
         if served && self.clients.get(&id).is_some_and(|client| client.reply_mode != ReplyMode::On) {
@@ -106,7 +115,7 @@ impl Node {
         if served {
             self.unblock(id);
             self.wants_to_send(id);
-            self.resumed.push_back(id);
+            self.turn.resumed.push_back(id);
         }
     }
 
@@ -114,7 +123,7 @@ impl Node {
     /// served, or may run now (`handleBlockedClientsTimeout`, `processUnblockedClients`).
     pub(super) fn handle_blocked_timeouts(&mut self) {
         self.look_at_pauses();
-        if !self.blocked_keys.is_empty() || !self.repl.waiting.is_empty() {
+        if !self.blocking.keys.is_empty() || !self.repl.waiting.is_empty() {
             let now_ms = self.now.wall_ms();
             let mut late: Vec<(i64, ClientId)> = self
                 .clients
@@ -130,12 +139,12 @@ impl Node {
             late.sort_unstable();
             for (_, id) in late {
                 self.time_out(id);
-                self.resumed.push_back(id);
+                self.turn.resumed.push_back(id);
             }
         }
         // What one of them runs may stall the node or free others.
         while !self.stalled()
-            && let Some(id) = self.resumed.pop_front()
+            && let Some(id) = self.turn.resumed.pop_front()
         {
             self.resume_client(id);
         }

@@ -87,7 +87,7 @@ impl Node {
         if let Some(Observed { value: Some(value), change: Change { commands: 0, .. }, .. }) =
             self.observed.as_deref_mut()
             && command.has(flags::WRITE)
-            && self.loading.is_none()
+            && self.loads.from_disk.is_none()
             && self.clients.get(&id).is_some_and(|client| !client.is_master())
         {
             *value = first_key(command, args).map_or(NO_VALUE, |key| value_digest(&self.dbs[db], key));

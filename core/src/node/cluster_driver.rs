@@ -135,7 +135,7 @@ impl Node {
         if !config.cluster_enabled {
             return;
         }
-        let cluster_config = cluster_config(&config, self.tls.is_some());
+        let cluster_config = cluster_config(&config, self.host.tls.is_some());
         if config.cluster_port == 0 && cluster_config.port > PORT_MAX {
             let text = "Redis port number too high. Cluster communication port is 10,000 port numbers higher than \
                         your Redis port. Your Redis port number must be 55535 or less.";
@@ -165,7 +165,7 @@ impl Node {
     pub fn take_over_bus(&mut self, standing: Standing) {
         let period_us = self.cron_period_us();
         let Some(part) = &mut self.cluster else { return };
-        self.next_cron_us += self.rng.below(period_us);
+        self.cron.next_us += self.rng.below(period_us);
         for (_, made, inbound) in standing.others() {
             self.conns.insert(made, ConnUse::Bus);
             self.conns.insert(inbound, ConnUse::Bus);
@@ -177,7 +177,7 @@ impl Node {
     /// A disk operation that nothing may overtake.
     fn boot_op(&mut self, request: DiskRequest) -> OpId {
         let op = self.disk(request);
-        self.waits_for.insert(op);
+        self.turn.waits_for.insert(op);
         op
     }
 
@@ -381,7 +381,7 @@ impl Node {
         let mut part = self.cluster.take()?;
         let changed = !Rc::ptr_eq(&part.config_source, &self.config);
         if changed {
-            part.config = Rc::new(cluster_config(&self.config, self.tls.is_some()));
+            part.config = Rc::new(cluster_config(&self.config, self.host.tls.is_some()));
             part.config_source = Rc::clone(&self.config);
         }
         let facts = self.cluster_facts();
@@ -482,7 +482,7 @@ impl Node {
             let op = self.out.disk(DiskRequest::Fsync { path: Rc::clone(&path) });
             part.saves.insert(op, 0);
             part.syncs += 1;
-            self.waits_for.insert(op);
+            self.turn.waits_for.insert(op);
         }
     }
 
@@ -554,7 +554,7 @@ impl Node {
 
     pub(super) fn cluster_cron(&mut self) {
         self.with_cluster(|cluster, cx| cluster.cron(cx));
-        if !self.blocked_keys.is_empty() {
+        if !self.blocking.keys.is_empty() {
             self.redirect_blocked_clients();
         }
     }
@@ -577,7 +577,7 @@ impl Node {
         }
         for (id, text) in redirected {
             self.fail_waiting(id, &format!("-{text}"));
-            self.resumed.push_back(id);
+            self.turn.resumed.push_back(id);
         }
     }
 
@@ -620,7 +620,7 @@ impl Node {
         };
         let exists = |key: &[u8]| {
             let db = &self.dbs[0];
-            db.contains(key) && db.get_expire(key).is_none_or(|at_ms| at_ms >= self.command_time_ms)
+            db.contains(key) && db.get_expire(key).is_none_or(|at_ms| at_ms >= self.running.time_ms)
         };
         let route = if name == "exec" {
             // Without a transaction EXEC has an error of its own to give.

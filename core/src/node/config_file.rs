@@ -134,6 +134,6 @@ impl Node {
                 self.reply_to(job.client, |reply| reply.error(&format!("Rewriting config file: {text}")));
             }
         }
-        self.resumed.push_back(job.client);
+        self.turn.resumed.push_back(job.client);
     }
 }

@@ -8,6 +8,14 @@ const HZ_MAX: i32 = 500;
 /// With more clients at a time than this, `dynamic-hz` runs the periodic work more often (`MAX_CLIENTS_PER_CLOCK_TICK`).
 const CLIENTS_PER_CRON: i32 = 200;
 
+/// When the cron runs next, and how often it has run.
+#[derive(Clone, Default)]
+pub(crate) struct Cron {
+    /// Monotonic, in microseconds.
+    pub(super) next_us: u64,
+    pub(super) loops: u64,
+}
+
 impl Node {
     /// The host says that time has passed.
     pub(super) fn wake(&mut self) {
@@ -33,12 +41,12 @@ impl Node {
     /// Runs the periodic work and plans the next time. What is done less often is done the first time as well.
     pub(super) fn run_cron(&mut self) {
         let period_us = self.cron_period_us();
-        self.next_cron_us = self.now.mono_us + period_us;
+        self.cron.next_us = self.now.mono_us + period_us;
         if self.debug.pause_cron {
             return;
         }
         self.work(Work::Crons, 1);
-        self.command_time_ms = self.now.wall_ms();
+        self.running.time_ms = self.now.wall_ms();
         if self.loading() {
             self.shutdown_while_loading();
             self.check_transfer_timeout();
@@ -46,10 +54,10 @@ impl Node {
         }
         let every = |ms: u64| {
             let loops = (ms * 1000).div_ceil(period_us).max(1);
-            self.cron_loops.is_multiple_of(loops)
+            self.cron.loops.is_multiple_of(loops)
         };
         let (each_100_ms, each_second) = (every(100), every(1000));
-        self.cron_loops += 1;
+        self.cron.loops += 1;
         if each_100_ms {
             let now_us = self.now.mono_us;
             self.stats.rates.commands.sample(now_us, self.stats.commands_processed);

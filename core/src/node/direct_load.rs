@@ -98,7 +98,7 @@ impl Node {
             drop_expired_before_ms: None,
             verify: config.rdbchecksum,
         };
-        self.direct_load = Some(Box::new(DirectLoad {
+        self.loads.direct = Some(Box::new(DirectLoad {
             conn,
             reader: RdbReader::new(options, self.limits.clone()),
             aside: swaps.then(|| self.dbs.iter().map(Db::empty_like).collect()),
@@ -114,10 +114,10 @@ impl Node {
 
     /// More bytes of the snapshot, which is `total_bytes` long if the master knows that.
     pub(crate) fn direct_load_received(&mut self, conn: ConnId, bytes: &[u8], total_bytes: Option<u64>) {
-        if self.direct_load.is_none() {
+        if self.loads.direct.is_none() {
             self.begin_direct_load(conn, total_bytes.unwrap_or(0));
         }
-        if let Some(load) = &mut self.direct_load {
+        if let Some(load) = &mut self.loads.direct {
             load.reader.feed(bytes);
         }
         self.cpu.work(Work::LoadedBytes, bytes.len() as u64);
@@ -126,7 +126,7 @@ impl Node {
 
     /// The snapshot has come to its end.
     pub(crate) fn direct_load_is_whole(&mut self) {
-        if let Some(load) = &mut self.direct_load {
+        if let Some(load) = &mut self.loads.direct {
             load.is_whole = true;
             load.reader.finish();
         }
@@ -137,12 +137,12 @@ impl Node {
     pub(super) fn go_on_with_direct_load(&mut self) {
         let now_us = self.now.mono_us;
         let Some(mut load) =
-            self.direct_load.take_if(|load| load.sleeps_until_us.is_none_or(|us| us <= now_us))
+            self.loads.direct.take_if(|load| load.sleeps_until_us.is_none_or(|us| us <= now_us))
         else {
             return;
         };
         let slept = load.sleeps_until_us.take().is_some();
-        self.command_time_ms = self.now.wall_ms();
+        self.running.time_ms = self.now.wall_ms();
         // What loads a key puts it into the node's databases.
         if let Some(aside) = &mut load.aside {
             std::mem::swap(&mut self.dbs, aside);
@@ -157,7 +157,7 @@ impl Node {
             self.emit(Output::Reading { conn: load.conn, wanted: !sleeps });
         }
         let is_done = load.is_whole && load.has_ended;
-        self.direct_load = Some(load);
+        self.loads.direct = Some(load);
         if loaded.is_err() {
             self.transfer_failed("Failed trying to load the MASTER synchronization DB from socket");
         } else if is_done {
@@ -204,8 +204,8 @@ impl Node {
 
     /// All is there: it takes the old data's place.
     fn end_direct_load(&mut self) {
-        let Some(load) = self.direct_load.take() else { return };
-        self.last_load = LastLoad::new(load.reader.counts(), load.reader.left_out());
+        let Some(load) = self.loads.direct.take() else { return };
+        self.loads.last = LastLoad::new(load.reader.counts(), load.reader.left_out());
         if let Some(aside) = load.aside {
             self.attach_to_new_master();
             self.note(|_| Note::Emptied(Emptied::Resync));
@@ -230,7 +230,7 @@ impl Node {
 
     /// The transfer is given up: what came of the snapshot goes, and with `swapdb` the old data stays.
     pub(crate) fn drop_direct_load(&mut self) {
-        let Some(load) = self.direct_load.take() else { return };
+        let Some(load) = self.loads.direct.take() else { return };
         if !load.is_whole {
             log_lost_stream(load.reader.offset(), &mut self.out);
         }

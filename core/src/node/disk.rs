@@ -18,16 +18,27 @@ use std::rc::Rc;
 /// A page of memory, in bytes.
 const PAGE_LEN: u64 = 4096;
 
+/// The process that Redis would fork to write a snapshot.
+#[derive(Clone, Default)]
+pub(crate) struct Child {
+    /// How many children Redis would have forked so far.
+    pub(super) forks: u32,
+    /// How many keys the last of them has written, and how many there were when it began.
+    pub(super) keys: (u64, u64),
+    /// `rdb-key-save-delay`: until when (monotonic, microseconds) a child sleeps instead of writing its snapshot.
+    pub(super) sleeps_until_us: u64,
+}
+
 impl Node {
     /// Whether the node waits for the disk and does nothing else.
     pub(crate) fn stalled(&self) -> bool {
-        self.aof_waits
+        self.turn.aof_waits
             || self.saves.blocks()
-            || !self.waits_for.is_empty()
+            || !self.turn.waits_for.is_empty()
             || self.ending()
             || self.config_rewrite.is_some()
             || self.migrations.running()
-            || self.asleep_until_us.is_some()
+            || self.turn.asleep_until_us.is_some()
             || self.loading_stalls()
             || self.scripts.stalls()
             || self.acl_job.is_some()
@@ -46,7 +57,7 @@ impl Node {
 
     /// How many keys the snapshot that is being written has so far, and how many it will have; none while no snapshot is written.
     pub(crate) fn snapshot_progress(&self) -> (u64, u64) {
-        if self.snapshot_running() { self.child_keys } else { (0, 0) }
+        if self.snapshot_running() { self.child.keys } else { (0, 0) }
     }
 
     /// Whether background work could go on at once.
@@ -60,7 +71,7 @@ impl Node {
 
     /// When a child that sleeps between two keys goes on (monotonic, microseconds).
     pub(super) fn child_wakes_us(&self) -> Option<u64> {
-        (self.child_sleeps() && self.child_has_work()).then_some(self.child_sleeps_until_us)
+        (self.child_sleeps() && self.child_has_work()).then_some(self.child.sleeps_until_us)
     }
 
     /// How long `rdb-key-save-delay` makes the writer of a snapshot sleep for so many keys, in microseconds.
@@ -69,17 +80,17 @@ impl Node {
     }
 
     fn child_sleeps(&self) -> bool {
-        self.now.mono_us < self.child_sleeps_until_us
+        self.now.mono_us < self.child.sleeps_until_us
     }
 
     /// Makes what the node is stalled for: the file of a SAVE, the first base of an append-only file. No timer drives these;
     /// the disk's answers do.
     pub(super) fn work_while_stalled(&mut self) {
-        while self.saves.blocks() && self.saves.wants_step() && self.asleep_until_us.is_none() {
+        while self.saves.blocks() && self.saves.wants_step() && self.turn.asleep_until_us.is_none() {
             let made = self.saves.step(&mut self.out);
             self.own_work(made);
         }
-        while self.aof_waits && self.aof.wants_step() {
+        while self.turn.aof_waits && self.aof.wants_step() {
             let made = self.aof.step(&mut self.out);
             self.own_work(made);
         }
@@ -94,8 +105,8 @@ impl Node {
     /// Counts a fork: the kernel copies the table of pages, and nobody is served meanwhile.
     pub(crate) fn count_fork(&mut self) {
         self.stats.forks += 1;
-        self.child_sleeps_until_us = 0;
-        self.child_keys = (0, self.dbs.iter().map(|db| db.len() as u64).sum());
+        self.child.sleeps_until_us = 0;
+        self.child.keys = (0, self.dbs.iter().map(|db| db.len() as u64).sum());
         let before = self.cpu.spent_ns();
         self.work(Work::Forks, 1);
         let pages = self.used_memory() / PAGE_LEN;
@@ -126,9 +137,9 @@ impl Node {
 
     /// Counts what a child has encoded, and lets it sleep for its keys if it must.
     pub(crate) fn child_made(&mut self, made: Made) {
-        self.child_keys.0 += made.keys;
+        self.child.keys.0 += made.keys;
         self.cpu.child_work(self.now.mono_us, made.keys, made.bytes);
-        self.child_sleeps_until_us = self.now.mono_us.saturating_add(self.save_delay_us(made.keys));
+        self.child.sleeps_until_us = self.now.mono_us.saturating_add(self.save_delay_us(made.keys));
     }
 
     /// A snapshot of the dataset as it is now, to be encoded as RDB.
@@ -187,7 +198,7 @@ impl Node {
 
     pub(super) fn disk_done(&mut self, op: OpId, result: Result<DiskReply, DiskError>) {
         let config = Rc::clone(&self.config);
-        self.waits_for.remove(&op);
+        self.turn.waits_for.remove(&op);
         if self.cluster_disk_done(op, &result)
             || self.loading_disk_done(op, &result)
             || self.config_rewrite_done(op, &result)
@@ -197,13 +208,13 @@ impl Node {
         }
         let background = self.snapshot_running();
         if self.aof.on_disk(self.now, &config, background, op, &result, &mut self.out) {
-            if self.aof_waits {
+            if self.turn.aof_waits {
                 // What came while the file was being switched waits for its first write, and no turn ends before that.
                 let background = self.snapshot_running();
                 self.aof.flush(self.now, &config, false, background, &mut self.out);
-                self.aof_waits =
+                self.turn.aof_waits =
                     self.aof.stalls(&config, background) && !self.planted.is(Bug::RepliesBeforeFsync);
-                if let Some(since_us) = self.fsync_awaited_since_us.take_if(|_| !self.aof_waits) {
+                if let Some(since_us) = self.turn.fsync_awaited_since_us.take_if(|_| !self.turn.aof_waits) {
                     self.note_latency("aof-fsync-always", self.now.mono_us.saturating_sub(since_us));
                 }
             }
@@ -227,7 +238,7 @@ impl Node {
         for id in waiting {
             self.unblock(id);
             self.reply_to(id, |reply| if ok { reply.ok() } else { reply.error("-ERR") });
-            self.resumed.push_back(id);
+            self.turn.resumed.push_back(id);
         }
         self.saved_for_reload(ok);
         self.shutdown_saved(ok);
@@ -246,7 +257,7 @@ impl Node {
             self.saves.start_foreground(self.now, &config, source, self.dirty, pid, &mut self.out);
             let delay_us = self.save_delay_us(self.dbs.iter().map(|db| db.len() as u64).sum());
             if delay_us > 0 {
-                self.asleep_until_us = Some(self.now.mono_us.saturating_add(delay_us));
+                self.turn.asleep_until_us = Some(self.now.mono_us.saturating_add(delay_us));
             }
         }
     }
@@ -264,13 +275,13 @@ impl Node {
     /// Has everything wait until the files of the append-only file are as they are to be, even the rest of this turn. A change of data would
     /// go to the old file, which ends with the snapshot of a rewrite; and a rewrite that begins before the files are open begins them anew.
     pub(crate) fn wait_for_aof_files(&mut self) {
-        self.aof_waits |= self.aof.is_busy();
+        self.turn.aof_waits |= self.aof.is_busy();
     }
 
     /// A process id for the child that Redis would have forked.
     pub(crate) fn next_child_pid(&mut self) -> u32 {
-        self.children += 1;
-        self.options.pid.wrapping_add(self.children)
+        self.child.forks += 1;
+        self.options.pid.wrapping_add(self.child.forks)
     }
 
     /// Background saves and rewrites that are due (`serverCron`).
@@ -318,10 +329,11 @@ impl Node {
                 }
             }
         }
-        self.aof_waits = self.aof.stalls(&config, background) && !self.planted.is(Bug::RepliesBeforeFsync);
-        let awaited = self.aof_waits && !self.aof.is_busy();
-        self.fsync_awaited_since_us =
-            awaited.then(|| self.fsync_awaited_since_us.unwrap_or(self.now.mono_us));
+        self.turn.aof_waits =
+            self.aof.stalls(&config, background) && !self.planted.is(Bug::RepliesBeforeFsync);
+        let awaited = self.turn.aof_waits && !self.aof.is_busy();
+        self.turn.fsync_awaited_since_us =
+            awaited.then(|| self.turn.fsync_awaited_since_us.unwrap_or(self.now.mono_us));
     }
 
     /// Adds a command to the append-only file (`feedAppendOnlyFile`).
@@ -341,7 +353,7 @@ impl Node {
             let other = self.saves.in_background() || self.repl.sync.is_some();
             // From now on a start reads the append-only file, and would not know what the RDB file alone has.
             self.saves.scheduled |= self.saves.kept(&self.config.dbfilename).is_some();
-            if self.aof.enable(other, self.in_exec, &mut self.out) {
+            if self.aof.enable(other, self.running.in_exec, &mut self.out) {
                 self.start_aof_rewrite();
             }
         }

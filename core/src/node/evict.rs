@@ -359,7 +359,7 @@ impl Node {
                     && matches!(kind, ClientType::Normal | ClientType::Pubsub)
             })
             .map(|client| {
-                let running = if self.current == Some(client.id) { self.current_query.0 } else { 0 };
+                let running = if self.running.client == Some(client.id) { self.running.query.0 } else { 0 };
                 ((client_memory(client) + running) as u64, client.id)
             })
             .collect();
@@ -373,7 +373,7 @@ impl Node {
             let text = self.describe_client(id);
             self.log(LogLevel::Notice, format!("Evicting client: {text}"));
             self.stats.evicted_clients += 1;
-            if self.current == Some(id) {
+            if self.running.client == Some(id) {
                 self.close_client(id);
             } else {
                 self.close_now(id);

@@ -9,6 +9,8 @@
 
 use super::Node;
 use crate::cost::Work;
+use crate::store::Object;
+use std::collections::BTreeSet;
 
 /// How many databases a cycle visits, unless the one before ran out of time.
 const DBS_PER_CYCLE: usize = 16;
@@ -48,6 +50,18 @@ impl Sample {
     }
 }
 
+/// What the node keeps to remove expired keys and hash fields.
+#[derive(Clone, Default)]
+pub(crate) struct Expiry {
+    pub(super) cycles: Cycles,
+    /// Whether the cycles run (`DEBUG SET-ACTIVE-EXPIRE`).
+    pub active: bool,
+    /// Keys that a writable replica gave a time to live itself: no master will send their DEL.
+    pub(super) own_keys: BTreeSet<(usize, Box<[u8]>)>,
+    /// The hash that a replica showed last without its expired fields.
+    pub(super) seen_without_late_fields: Option<Object>,
+}
+
 impl Node {
     /// The cron's cycle.
     pub(super) fn slow_expire_cycle(&mut self) {
@@ -65,16 +79,17 @@ impl Node {
     ///
     /// Redis also means to run it while many keys are stale, but compares a fraction with a percentage there, so that never happens.
     pub(super) fn fast_expire_cycle(&mut self) {
-        let is_due = self.expiry.ran_out_of_time && self.now.mono_us >= self.expiry.next_fast_us;
+        let is_due =
+            self.expiry.cycles.ran_out_of_time && self.now.mono_us >= self.expiry.cycles.next_fast_us;
         if is_due && self.may_expire() && self.is_master() && !self.ending() {
             let limit_us = self.expire_effort().fast_us;
-            self.expiry.next_fast_us = self.now.mono_us + 2 * limit_us;
+            self.expiry.cycles.next_fast_us = self.now.mono_us + 2 * limit_us;
             self.expire_cycle(limit_us);
         }
     }
 
     fn may_expire(&self) -> bool {
-        self.active_expire && !self.paused(true) && !self.loading()
+        self.expiry.active && !self.paused(true) && !self.loading()
     }
 
     fn expire_effort(&self) -> Effort {
@@ -91,11 +106,11 @@ impl Node {
         self.catch_up();
         let (begin_us, effort, dbs) = (self.now.mono_us, self.expire_effort(), self.dbs.len());
         let deadline_us = begin_us + limit_us;
-        let is_behind = std::mem::take(&mut self.expiry.ran_out_of_time);
+        let is_behind = std::mem::take(&mut self.expiry.cycles.ran_out_of_time);
         let mut total = Sample::default();
         'cycle: for _ in 0..if is_behind { dbs } else { dbs.min(DBS_PER_CYCLE) } {
-            let db = self.expiry.next_db % dbs;
-            self.expiry.next_db = db + 1;
+            let db = self.expiry.cycles.next_db % dbs;
+            self.expiry.cycles.next_db = db + 1;
             let mut more_keys = self.dbs[db].expires_len() > 0;
             let mut more_fields = self.dbs[db].expiring_hashes() > 0;
             if !more_keys {
@@ -103,7 +118,7 @@ impl Node {
             }
             // Keys and fields take turns, so that neither uses up the time of the other.
             while more_keys || more_fields {
-                self.command_time_ms = self.now.wall_ms();
+                self.running.time_ms = self.now.wall_ms();
                 if more_keys {
                     let round = self.expire_keys_round(db, effort.keys_per_round);
                     total = Sample { seen: total.seen + round.seen, stale: total.stale + round.stale };
@@ -114,7 +129,7 @@ impl Node {
                     more_fields = round.asks_for_more(&effort);
                 }
                 if self.has_passed(deadline_us) {
-                    self.expiry.ran_out_of_time = true;
+                    self.expiry.cycles.ran_out_of_time = true;
                     self.stats.expire_cycles_cut_short += 1;
                     break 'cycle;
                 }
@@ -135,7 +150,7 @@ impl Node {
 
     /// Looks at the next `count` keys with a time to live, and removes those that have expired.
     fn expire_keys_round(&mut self, db: usize, count: usize) -> Sample {
-        let (now_ms, count) = (self.command_time_ms, count.min(self.dbs[db].expires_len()));
+        let (now_ms, count) = (self.running.time_ms, count.min(self.dbs[db].expires_len()));
         let (mut round, mut ttl_sum_ms) = (Sample::default(), 0_i128);
         // A scan stops at the end of the table, and the next one begins at its start.
         while round.seen < count {

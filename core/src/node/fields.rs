@@ -24,7 +24,7 @@ impl Node {
     }
 
     fn has_late_fields(&self, db: usize, key: &[u8]) -> bool {
-        !self.loading() && self.dbs[db].may_have_late_fields(key, self.command_time_ms)
+        !self.loading() && self.dbs[db].may_have_late_fields(key, self.running.time_ms)
     }
 
     /// The value at a key without the expired fields that this node may not remove; None if there are no such fields, or if the
@@ -37,7 +37,7 @@ impl Node {
         }
         let mut object = self.dbs[db].get(key)?.clone();
         let hash = object.hash_mut()?;
-        let late = |at_ms: Option<i64>| at_ms.is_some_and(|at_ms| at_ms < self.command_time_ms);
+        let late = |at_ms: Option<i64>| at_ms.is_some_and(|at_ms| at_ms < self.running.time_ms);
         let names: Vec<_> = hash
             .iter_expiring()
             .filter(|(_, _, at_ms)| late(*at_ms))
@@ -52,7 +52,7 @@ impl Node {
     /// Removes at most `count` expired fields of a hash, and the key if none is left.
     pub(super) fn delete_late_fields(&mut self, db: usize, key: &[u8], count: usize) {
         self.key_changes(db, key);
-        let fields = self.dbs[db].take_late_fields(key, self.command_time_ms, count);
+        let fields = self.dbs[db].take_late_fields(key, self.running.time_ms, count);
         if fields.is_empty() {
             return;
         }

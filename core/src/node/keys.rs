@@ -68,7 +68,7 @@ impl Node {
             return false;
         }
         let Some(at_ms) = self.dbs[db].get_expire(key) else { return false };
-        if self.loading() || self.command_time_ms <= at_ms {
+        if self.loading() || self.running.time_ms <= at_ms {
             return false;
         }
         if self.is_replica() {
@@ -108,8 +108,8 @@ impl Node {
                 return None;
             }
             self.stats.keyspace_hits += 1;
-            self.seen_without_late_fields = Some(object);
-            return self.seen_without_late_fields.as_ref();
+            self.expiry.seen_without_late_fields = Some(object);
+            return self.expiry.seen_without_late_fields.as_ref();
         }
         let access = self.access();
         let found = find(&mut self.dbs[db], key, access);
@@ -132,7 +132,7 @@ impl Node {
         if self.is_replica()
             && !self.config.replica_read_only
             && !self.clients.get(&client).is_some_and(|client| client.is_master())
-            && self.dbs[db].may_have_late_fields(key, self.command_time_ms)
+            && self.dbs[db].may_have_late_fields(key, self.running.time_ms)
         {
             self.delete_late_fields(db, key, usize::MAX);
         }
@@ -293,26 +293,26 @@ impl Node {
             && !self.config.replica_read_only
             && self.clients.get(&client).is_some_and(|client| !client.is_master())
         {
-            self.own_expires.insert((db, key.into()));
+            self.expiry.own_keys.insert((db, key.into()));
         }
     }
 
     /// How many keys a writable replica has given a time to live itself.
     pub(crate) fn own_expires_count(&self) -> usize {
-        self.own_expires.len()
+        self.expiry.own_keys.len()
     }
 
     /// Forgets what a writable replica gave a time to live itself.
     pub(crate) fn forget_own_expires(&mut self) {
-        self.own_expires.clear();
+        self.expiry.own_keys.clear();
     }
 
     /// A replica waits for its master's DEL of an expired key, but keys of its own never get one (`expireSlaveKeys`).
     pub(super) fn expire_own_keys(&mut self) {
         let mut late = Vec::new();
-        for (db, key) in &self.own_expires {
+        for (db, key) in &self.expiry.own_keys {
             match self.dbs[*db].get_expire(key) {
-                Some(at_ms) if at_ms >= self.command_time_ms => {}
+                Some(at_ms) if at_ms >= self.running.time_ms => {}
                 expire => late.push((*db, key.clone(), expire.is_some())),
             }
         }
@@ -321,7 +321,7 @@ impl Node {
                 self.delete_expired(db, &key);
                 self.propagate_pending();
             }
-            self.own_expires.remove(&(db, key));
+            self.expiry.own_keys.remove(&(db, key));
         }
     }
 

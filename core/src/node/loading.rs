@@ -108,31 +108,43 @@ pub(super) struct TransferDisk {
 /// The number of the client that executes the append-only file.
 pub(crate) const LOADING_CLIENT: ClientId = 0;
 
+/// The loading that runs or is about to begin, and what the last one gave.
+#[derive(Clone, Default)]
+pub(crate) struct Loads {
+    pub(super) from_disk: Option<Loading>,
+    /// The master's snapshot, where it is taken in as it arrives.
+    pub(super) direct: Option<Box<super::direct_load::DirectLoad>>,
+    pub(super) transfer_disk: TransferDisk,
+    /// What is to be loaded again once the save that runs has ended.
+    pub(super) reload_after_save: Option<Reload>,
+    pub last: LastLoad,
+}
+
 impl Node {
     /// Whether the dataset is being loaded.
     pub(crate) fn loading(&self) -> bool {
-        self.loading.is_some() || self.direct_load.is_some()
+        self.loads.from_disk.is_some() || self.loads.direct.is_some()
     }
 
     /// Whether clients read the old data while a snapshot comes in beside it.
     pub(crate) fn serves_while_loading(&self) -> bool {
-        self.direct_load.as_ref().is_some_and(|load| load.serves())
+        self.loads.direct.as_ref().is_some_and(|load| load.serves())
     }
 
     /// Whether the node does nothing but load, or put the master's snapshot in its place.
     pub(super) fn loading_stalls(&self) -> bool {
-        self.loading.as_ref().is_some_and(|loading| !loading.hears)
-            || self.transfer_disk.file.is_some()
-            || self.transfer_disk.steps.is_some()
-            || self.transfer_disk.copying.is_some()
+        self.loads.from_disk.as_ref().is_some_and(|loading| !loading.hears)
+            || self.loads.transfer_disk.file.is_some()
+            || self.loads.transfer_disk.steps.is_some()
+            || self.loads.transfer_disk.copying.is_some()
     }
 
     /// How far loading is, for INFO.
     pub(crate) fn loading_progress(&self) -> Option<crate::persist::load::LoadProgress> {
-        if let Some(load) = &self.direct_load {
+        if let Some(load) = &self.loads.direct {
             return Some(load.progress());
         }
-        self.loading.as_ref()?.loader.as_ref().map(Loader::progress)
+        self.loads.from_disk.as_ref()?.loader.as_ref().map(Loader::progress)
     }
 
     /// Begins to load what the configuration says.
@@ -144,14 +156,14 @@ impl Node {
             self.repl.make_backlog(config.repl_backlog_size);
         }
         let loader = Loader::start(self.now, config, self.limits.clone(), is_master, &mut self.out);
-        self.loading = Some(Loading::new(loader, Purpose::Start));
+        self.loads.from_disk = Some(Loading::new(loader, Purpose::Start));
     }
 
     /// DEBUG RELOAD and LOADAOF: the client waits until the dataset has been saved (if it is to be) and loaded again.
     pub(crate) fn reload(&mut self, reload: Reload, save: bool) {
         self.block(reload.client, Blocked::Reload);
         if save {
-            self.reload_after_save = Some(reload);
+            self.loads.reload_after_save = Some(reload);
             self.start_save(false);
         } else {
             self.start_reload(reload);
@@ -160,7 +172,7 @@ impl Node {
 
     /// The save before a reload has ended.
     pub(super) fn saved_for_reload(&mut self, ok: bool) {
-        let Some(reload) = self.reload_after_save.take() else { return };
+        let Some(reload) = self.loads.reload_after_save.take() else { return };
         if ok {
             self.start_reload(reload);
         } else {
@@ -185,7 +197,7 @@ impl Node {
             let path = config.dbfilename.clone();
             Loader::rdb_file(self.now, config, self.limits.clone(), &path, !self.is_replica(), &mut self.out)
         };
-        self.loading = Some(Loading::new(loader, Purpose::Reload(reload)));
+        self.loads.from_disk = Some(Loading::new(loader, Purpose::Reload(reload)));
     }
 
     /// Empties all databases (`emptyData`).
@@ -198,7 +210,7 @@ impl Node {
         if self.transfer_disk_done(op, result) {
             return true;
         }
-        let Some(loading) = &mut self.loading else { return false };
+        let Some(loading) = &mut self.loads.from_disk else { return false };
         let Some(loader) = &mut loading.loader else { return false };
         if !loader.on_disk(self.now, op, result, &mut self.out) {
             return false;
@@ -212,27 +224,27 @@ impl Node {
 
     /// When the next key may be loaded, if it has to wait (`key-load-delay`).
     pub(super) fn loading_sleeps_until_us(&self) -> Option<u64> {
-        match &self.direct_load {
+        match &self.loads.direct {
             Some(load) => load.sleeps_until_us(),
-            None => self.loading.as_ref()?.sleeps_until_us,
+            None => self.loads.from_disk.as_ref()?.sleeps_until_us,
         }
     }
 
     /// Applies what has been read so far.
     pub(super) fn go_on_loading(&mut self) {
-        if self.direct_load.is_some() {
+        if self.loads.direct.is_some() {
             return self.go_on_with_direct_load();
         }
         if self.loading_sleeps_until_us().is_some_and(|until_us| self.now.mono_us < until_us) {
             return;
         }
-        let Some(mut loader) = self.loading.as_mut().and_then(|loading| {
+        let Some(mut loader) = self.loads.from_disk.as_mut().and_then(|loading| {
             loading.sleeps_until_us = None;
             loading.loader.take()
         }) else {
             return;
         };
-        self.command_time_ms = self.now.wall_ms();
+        self.running.time_ms = self.now.wall_ms();
         loop {
             self.catch_up();
             match loader.next_step(self.now, &mut self.out) {
@@ -240,14 +252,14 @@ impl Node {
                 LoadStep::Item(item) => {
                     self.load_item(item, &mut loader);
                     let delay_us = u64::try_from(self.config.key_load_delay).unwrap_or_default();
-                    if let Some(loading) = self.loading.as_mut().filter(|_| delay_us > 0) {
+                    if let Some(loading) = self.loads.from_disk.as_mut().filter(|_| delay_us > 0) {
                         loading.sleeps_until_us = Some(self.now.mono_us + delay_us);
                         break;
                     }
                 }
                 LoadStep::Done(loaded) => {
                     let progress = loader.progress();
-                    self.last_load =
+                    self.loads.last =
                         LastLoad::new((progress.keys_loaded, progress.keys_expired), loader.left_out());
                     if self.expects_snapshot() && loader.left_out().count() > 0 {
                         self.refuse_masters_keys(loader.left_out());
@@ -259,7 +271,7 @@ impl Node {
             }
         }
         let interval = self.config.loading_process_events_interval_bytes;
-        if let Some(loading) = &mut self.loading {
+        if let Some(loading) = &mut self.loads.from_disk {
             loading.hears |=
                 i64::try_from(loader.progress().loaded_bytes).is_ok_and(|bytes| bytes >= interval);
             loading.loader = Some(loader);
@@ -289,7 +301,7 @@ impl Node {
                 self.load_key(db, &key, object, expire_at_ms, idle_s, freq);
             }
             LoadItem::Rdb(RdbItem::Expired { db, key }) => {
-                if self.loading.as_ref().is_some_and(|loading| loading.purpose == Purpose::Start) {
+                if self.loads.from_disk.as_ref().is_some_and(|loading| loading.purpose == Purpose::Start) {
                     let verb: &[u8] = if self.config.lazyfree_lazy_expire { b"UNLINK" } else { b"DEL" };
                     self.feed_replicas(db, &[verb, &key]);
                 }
@@ -298,7 +310,7 @@ impl Node {
                 let is_taken = self.scripts.has_library_of(&code);
                 if is_taken
                     && !self.merges()
-                    && matches!(&self.loading, Some(Loading { purpose: Purpose::Reload(_), .. }))
+                    && matches!(&self.loads.from_disk, Some(Loading { purpose: Purpose::Reload(_), .. }))
                 {
                     loader.bad_library("Library already exists", &mut self.out);
                 } else if let Err(library) = self.load_stored_library(&code, &loader.origin()) {
@@ -310,12 +322,12 @@ impl Node {
             }
             LoadItem::Rdb(RdbItem::End) => {}
             LoadItem::CommandsBegin => {
-                if let Some(loading) = &mut self.loading {
+                if let Some(loading) = &mut self.loads.from_disk {
                     loading.db = 0;
                 }
             }
             LoadItem::Command(command) => {
-                if let Some(loading) = &mut self.loading {
+                if let Some(loading) = &mut self.loads.from_disk {
                     loading.hears = true;
                 }
                 let args: Vec<&[u8]> = command.iter().map(|arg| &arg[..]).collect();
@@ -335,7 +347,7 @@ impl Node {
 
     /// Whether what is loaded takes the place of what is there already (DEBUG RELOAD MERGE).
     fn merges(&self) -> bool {
-        let purpose = self.loading.as_ref().map(|loading| &loading.purpose);
+        let purpose = self.loads.from_disk.as_ref().map(|loading| &loading.purpose);
         matches!(purpose, Some(Purpose::Reload(Reload { merge: true, .. })))
     }
 
@@ -362,7 +374,7 @@ impl Node {
 
     /// The running command of the append-only file is not understood: loading fails.
     pub(super) fn refuse_loaded_command(&mut self, command: String) {
-        if let Some(loading) = &mut self.loading {
+        if let Some(loading) = &mut self.loads.from_disk {
             loading.refused = Some(command);
         }
     }
@@ -395,12 +407,12 @@ impl Node {
             self.now.wall_s(),
         );
         client.authenticated = true;
-        client.db = self.loading.as_ref().map_or(0, |loading| loading.db);
+        client.db = self.loads.from_disk.as_ref().map_or(0, |loading| loading.db);
         self.clients.insert(LOADING_CLIENT, Box::new(client));
         let mut reply = Reply::new(2);
         self.call(LOADING_CLIENT, id, args, &mut reply, CallKind::Loading);
         if let Some(client) = self.clients.remove(&LOADING_CLIENT)
-            && let Some(loading) = &mut self.loading
+            && let Some(loading) = &mut self.loads.from_disk
         {
             loading.db = client.db;
             // A torn command is no newer one, and Redis starts without it.
@@ -411,7 +423,7 @@ impl Node {
     }
 
     fn loading_failed(&mut self) {
-        let Some(loading) = self.loading.take() else { return };
+        let Some(loading) = self.loads.from_disk.take() else { return };
         if matches!(loading.purpose, Purpose::FromMaster | Purpose::Reload(Reload { aof: false, .. })) {
             self.note(|node| Note::LoadedInPart(node.all_keys().collect()));
         }
@@ -427,7 +439,7 @@ impl Node {
     }
 
     fn loaded(&mut self, loaded: Loaded) {
-        let Some(loading) = self.loading.take() else { return };
+        let Some(loading) = self.loads.from_disk.take() else { return };
         self.dirty = 0;
         if loaded.rdb || loaded.aof.total_size > 0 {
             self.note(|_| Note::Loaded(if loaded.rdb { Source::Rdb } else { Source::Aof }));
@@ -482,7 +494,7 @@ impl Node {
                 None => reply.ok(),
                 Some(text) => reply.error(text),
             });
-            self.resumed.push_back(id);
+            self.turn.resumed.push_back(id);
         }
     }
 
@@ -493,7 +505,7 @@ impl Node {
         let is_master = !self.is_replica() && self.cluster().is_none_or(|cluster| cluster.is_master());
         // A replica that lacks keys of the file does not have its master's data at that offset.
         if loaded.rdb
-            && (is_master || self.last_load.left_out.is_none())
+            && (is_master || self.loads.last.left_out.is_none())
             && let (Some(id), Some(offset), Some(db)) = (&loaded.repl.id, loaded.repl.offset, stream_db)
         {
             self.continue_history(id, offset, db, is_master);
@@ -521,21 +533,21 @@ impl Node {
 
     /// A write of the snapshot that comes from the master has been asked for.
     pub(crate) fn transfer_write_started(&mut self, op: OpId, len: u64) {
-        self.transfer_disk.writes.insert(op, len);
+        self.loads.transfer_disk.writes.insert(op, len);
     }
 
     /// The snapshot of the master is whole: it takes the RDB file's place and is loaded from there.
     pub(crate) fn load_transferred_snapshot(&mut self, file: Rc<str>) {
-        self.transfer_disk.file = Some(file);
+        self.loads.transfer_disk.file = Some(file);
         self.transfer_go_on();
     }
 
     fn transfer_go_on(&mut self) {
-        let disk = &self.transfer_disk;
+        let disk = &self.loads.transfer_disk;
         if !disk.writes.is_empty() || disk.steps.is_some() || disk.copying.is_some() {
             return;
         }
-        let Some(file) = self.transfer_disk.file.take() else { return };
+        let Some(file) = self.loads.transfer_disk.file.take() else { return };
         let config = Rc::clone(&self.config);
         if self.aof.state() != crate::persist::aof::AofState::Off {
             self.aof.disable(self.now, &config, &mut self.out);
@@ -552,7 +564,7 @@ impl Node {
         match self.saves.kept(&config.dbfilename) {
             Some(kept) => {
                 let copying = Copying::start(kept.clone(), &mut self.out);
-                self.transfer_disk.copying = Some((file, copying));
+                self.loads.transfer_disk.copying = Some((file, copying));
             }
             None => self.install_transferred(file),
         }
@@ -566,16 +578,16 @@ impl Node {
             (TransferStep::Rename, DiskRequest::Rename { from: file, to: Rc::clone(&to) }),
             (TransferStep::FsyncDir, DiskRequest::FsyncDir { path: folder_of(&to) }),
         ];
-        self.transfer_disk.steps = Some(Sequence::start(steps, &mut self.out));
+        self.loads.transfer_disk.steps = Some(Sequence::start(steps, &mut self.out));
     }
 
     fn transfer_disk_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
-        if let Some(len) = self.transfer_disk.writes.remove(&op) {
+        if let Some(len) = self.loads.transfer_disk.writes.remove(&op) {
             let short = matches!(result, Ok(DiskReply::Written(written)) if *written < len);
             if let Some(error) =
                 result.as_ref().err().map(|error| error.strerror()).or(short.then_some("short write"))
             {
-                self.transfer_disk = TransferDisk::default();
+                self.loads.transfer_disk = TransferDisk::default();
                 self.transfer_failed(&format!(
                     "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA \
                      synchronization: {error}"
@@ -585,13 +597,13 @@ impl Node {
             self.transfer_go_on();
             return true;
         }
-        if let Some((file, copying)) = &mut self.transfer_disk.copying
+        if let Some((file, copying)) = &mut self.loads.transfer_disk.copying
             && let Some(copied) = copying.on_disk(op, result, &mut self.out)
         {
             let file = file.clone();
-            self.transfer_disk.copying = None;
+            self.loads.transfer_disk.copying = None;
             if let Err(error) = copied {
-                self.transfer_disk = TransferDisk::default();
+                self.loads.transfer_disk = TransferDisk::default();
                 let text = "Failed trying to keep the DB that the one from the master replaces";
                 self.transfer_failed(&format!("{text}: {}", error.strerror()));
             } else {
@@ -600,18 +612,18 @@ impl Node {
             }
             return true;
         }
-        let Some(steps) = &mut self.transfer_disk.steps else { return false };
+        let Some(steps) = &mut self.loads.transfer_disk.steps else { return false };
         if !steps.owns(op) {
             return false;
         }
         match steps.on_disk(op, result, &mut self.out) {
             None => {}
             Some(Ok(())) => {
-                self.transfer_disk = TransferDisk::default();
+                self.loads.transfer_disk = TransferDisk::default();
                 self.load_from_master();
             }
             Some(Err((step, error))) => {
-                self.transfer_disk = TransferDisk::default();
+                self.loads.transfer_disk = TransferDisk::default();
                 let text = match step {
                     TransferStep::Fsync => {
                         "Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization"
@@ -643,6 +655,6 @@ impl Node {
         let path = config.dbfilename.clone();
         let loader = Loader::rdb_file(self.now, config, self.limits.clone(), &path, false, &mut self.out);
         self.scripts.flush_libraries();
-        self.loading = Some(Loading::new(loader, Purpose::FromMaster));
+        self.loads.from_disk = Some(Loading::new(loader, Purpose::FromMaster));
     }
 }

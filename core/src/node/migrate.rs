@@ -365,7 +365,7 @@ impl Node {
 
     /// Leaves the rest of a transaction, and what it has changed so far, until the migration among its commands has ended.
     pub(crate) fn wait_for_migration(&mut self, queue: VecDeque<OwnedArgs>) {
-        let pending = std::mem::take(&mut self.pending);
+        let pending = std::mem::take(&mut self.running.pending);
         self.migrations.rest = Some((queue, pending));
     }
 
@@ -373,7 +373,7 @@ impl Node {
     fn answer_migration(&mut self, running: &Running, error: Option<String>) {
         let mut rest = self.migrations.rest.take();
         if let Some((_, pending)) = &mut rest {
-            self.pending.append(pending);
+            self.running.pending.append(pending);
         }
         if !running.moved.is_empty() {
             let del = std::iter::once(Box::from(&b"DEL"[..])).chain(running.moved.iter().cloned());
@@ -405,7 +405,7 @@ impl Node {
             self.go_on_with_transaction(running.client, queue);
         }
         if !self.migrations.running() {
-            self.resumed.push_back(running.client);
+            self.turn.resumed.push_back(running.client);
         }
     }
 

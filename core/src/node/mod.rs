@@ -1,10 +1,4 @@
 //! One server: a state machine that a host drives through [`Node::handle`], [`Node::poll_output`] and [`Node::poll_timeout`].
-//!
-//! The shape is that of Redis's event loop (ae.c, server.c 7.0.15), turned inside out. A turn begins with the inputs that
-//! the host has at hand; commands run at once, their replies gather in the clients' buffers. When the host asks for
-//! outputs the turn ends as `beforeSleep` does: cluster duties, blocked clients, then the append-only file, and only when
-//! that is as durable as `appendfsync` promises, the replies. A turn that waits for the disk keeps the node stalled, as a
-//! blocking `fsync` keeps Redis: inputs queue up until the disk has answered.
 
 pub(crate) mod acl_file;
 pub mod blocking;
@@ -39,6 +33,7 @@ mod shutdown;
 pub mod stats;
 pub mod status;
 pub(crate) mod tracking;
+mod turn;
 mod weight;
 
 use crate::acl::Acl;
@@ -57,17 +52,16 @@ use crate::persist::disk::Outbox;
 use crate::persist::save::Saves;
 use crate::persist::source::DatasetSource;
 use crate::planted::Planted;
-use crate::propagate::Pending;
 use crate::pubsub::Pubsub;
 use crate::replication::Replication;
 use crate::replication::replica::MasterLink;
 use crate::rng::Rng;
 use crate::script::Scripts;
 use crate::store::limits::NodeSize;
-use crate::store::{Db, HashSeed, Limits, Object};
+use crate::store::{Db, HashSeed, Limits};
 use rename::Renames;
 use stats::Stats;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 
 /// What a node is started with.
@@ -100,6 +94,21 @@ pub(crate) enum ConnUse {
     Migration,
 }
 
+/// What the native host lends to a node and asks of it.
+#[derive(Clone, Default)]
+pub(crate) struct HostExtras {
+    /// Shows how long commands take, if the host has lent one.
+    pub stopwatch: Option<Stopwatch>,
+    /// Reads certificates, on a host that speaks TLS.
+    pub tls: Option<TlsLoader>,
+    /// Changes what the host keeps, if it lets CONFIG SET do that.
+    pub settings: Option<Rc<dyn HostSettings>>,
+    /// Whether clients from other machines are kept out where there is no password (`protected-mode`).
+    guarded: bool,
+    /// Whether a master is told which snapshots this node reads (`REPLCONF version`).
+    pub tells_version: bool,
+}
+
 /// One server.
 #[derive(Clone)]
 pub struct Node {
@@ -109,42 +118,27 @@ pub struct Node {
     /// The names of commands where the configuration changes them.
     pub(crate) renames: Rc<Renames>,
     pub(crate) now: Now,
-    /// The wall clock in milliseconds that the running command sees; it stands still for a whole transaction.
-    pub(crate) command_time_ms: i64,
     pub(crate) rng: Rng,
     pub(crate) run_id: Rc<str>,
     pub(crate) started: Now,
 
     pub(crate) out: Outbox,
-    inbox: VecDeque<Input>,
-    turn_open: bool,
-    /// The node was blocked in its cron or at the end of a turn. Redis then reads what has come in before the next cron, which would
-    /// otherwise drop the links of peers whose answers lie there.
-    cron_waits: bool,
-    next_cron_us: u64,
+    pub(crate) turn: turn::Turn,
+    cron: cron::Cron,
     next_conn: u64,
 
     pub(crate) clients: BTreeMap<ClientId, Box<Client>>,
     pub(crate) conns: ConnMap<ConnUse>,
     next_client: ClientId,
-    pending_writes: Vec<ClientId>,
-    closing: Vec<ClientId>,
-    /// The client whose commands run now; its reply and query buffers are not in `clients`.
-    pub(crate) current: Option<ClientId>,
-    /// Bytes of its query buffer from the running command on, and of that command alone.
-    pub(crate) current_query: (usize, usize),
+    pub(crate) running: process::RunningCommand,
 
     pub(crate) dbs: Vec<Db>,
     /// When the compact encodings give way to big ones.
     pub(crate) limits: Limits,
     /// Changes since the last save; what a command adds to it decides whether it is propagated.
     pub(crate) dirty: u64,
-    pub(crate) pending: Vec<Pending>,
-    pub(crate) in_exec: bool,
-    pub(crate) call_depth: u32,
 
-    pub(crate) blocked_keys: BTreeMap<(usize, Box<[u8]>), Vec<ClientId>>,
-    pub(crate) ready_keys: Vec<(usize, Box<[u8]>)>,
+    pub(crate) blocking: blocking::Blocking,
     pub(crate) watched: BTreeMap<(usize, Box<[u8]>), Vec<ClientId>>,
     pauses: pause::Pauses,
     pub(crate) pubsub: Pubsub,
@@ -153,51 +147,22 @@ pub struct Node {
     pub(crate) readers: tracking::Readers,
     pub(crate) repl: Replication,
     pub(crate) stats: Stats,
-    pub(crate) active_expire: bool,
     /// How many values were freed lazily (`lazyfreed_objects`).
     pub(crate) freed_lazily: u64,
     pub(crate) evict: evict::Evictor,
-    /// Keys that a writable replica gave a time to live itself: no master will send their DEL.
-    own_expires: BTreeSet<(usize, Box<[u8]>)>,
-    /// The hash that a replica showed last without its expired fields.
-    seen_without_late_fields: Option<Object>,
-    expiry: expire::Cycles,
-    cron_loops: u64,
-    /// How many children Redis would have forked so far.
-    children: u32,
-    /// How many keys the last of them has written, and how many there were when it began.
-    child_keys: (u64, u64),
-    /// Clients whose command was served after a wait; what they sent meanwhile runs at the end of the turn.
-    pub(crate) resumed: VecDeque<ClientId>,
+    pub(crate) expiry: expire::Expiry,
+    child: disk::Child,
     /// The database that the master's stream had selected last.
     pub(crate) last_master_db: usize,
     pub(crate) saves: Saves<DatasetSource>,
     pub(crate) aof: Aof<DatasetSource>,
-    /// The append-only file keeps the node waiting, as `appendfsync always` demands.
-    aof_waits: bool,
-    /// Since when (monotonic, microseconds) replies have waited for the fsync of `appendfsync always`.
-    fsync_awaited_since_us: Option<u64>,
-    /// Disk operations that the node waits for before it does anything else.
-    pub(crate) waits_for: BTreeSet<OpId>,
-    /// The replies of the last turn are ready and leave as soon as the disk has answered.
-    replies_due: bool,
     pub(crate) shutdown: Option<shutdown::Shutdown>,
     /// The signal that asked the node to end.
     shutdown_asked: Option<&'static str>,
-    loading: Option<loading::Loading>,
-    pub(crate) last_load: loading::LastLoad,
-    transfer_disk: loading::TransferDisk,
-    /// The master's snapshot, where it is taken in as it arrives.
-    direct_load: Option<Box<direct_load::DirectLoad>>,
+    pub(crate) loads: loading::Loads,
     pub(crate) scripts: Scripts,
     pub(crate) acl: Acl,
     acl_job: Option<Box<acl_file::AclJob>>,
-    /// Whether clients from other machines are kept out where there is no password (`protected-mode`).
-    guarded: bool,
-    /// Whether a master is told which snapshots this node reads (`REPLCONF version`).
-    pub(crate) tells_version: bool,
-    /// What is to be loaded again once the save that runs has ended.
-    reload_after_save: Option<loading::Reload>,
     pub(crate) cluster: Option<Box<cluster_driver::ClusterPart>>,
     pub(crate) config_rewrite: Option<config_file::ConfigRewrite>,
     pub(crate) migrations: migrate::Migrations,
@@ -205,24 +170,9 @@ pub struct Node {
     pub(crate) latency: observe::Latency,
     holds: held::Holds,
     pub(crate) debug: observe::DebugSwitches,
-    /// DEBUG SLEEP: until when (monotonic, microseconds) the node does nothing.
-    pub(crate) asleep_until_us: Option<u64>,
-    /// `rdb-key-save-delay`: until when (monotonic, microseconds) a child sleeps instead of writing its snapshot.
-    child_sleeps_until_us: u64,
-    /// Shows how long commands take, if the host has lent one.
-    pub(crate) stopwatch: Option<Stopwatch>,
-    /// Reads certificates, on a host that speaks TLS.
-    pub(crate) tls: Option<TlsLoader>,
-    /// Changes what the host keeps, if it lets CONFIG SET do that.
-    pub(crate) host_settings: Option<Rc<dyn HostSettings>>,
-    /// How long the running command has slept, in microseconds.
-    pub(crate) command_cost_us: u64,
+    pub(crate) host: HostExtras,
     /// What work costs and what was done.
     pub(crate) cpu: Cpu,
-    /// What the host's clock showed when it last called: the node's own is ahead by what the turn has cost so far.
-    turn_now: Now,
-    /// What the stopwatch showed then.
-    turn_began_ns: u64,
     /// What the host wants to be told of every change of data, if it does.
     pub(crate) observed: Option<Box<changes::Observed>>,
     /// A bug on purpose; none but in a test of the checkers.
@@ -255,31 +205,21 @@ impl Node {
             handlers,
             renames: Rc::new(renames),
             now,
-            command_time_ms: now.wall_ms(),
             rng,
             run_id,
             started: now,
             out: Outbox::new(),
-            inbox: VecDeque::new(),
-            turn_open: true,
-            cron_waits: false,
-            next_cron_us: now.mono_us,
+            turn: turn::Turn { open: true, host_now: now, ..Default::default() },
+            cron: cron::Cron { next_us: now.mono_us, ..Default::default() },
             next_conn: 1,
             clients: BTreeMap::new(),
             conns: ConnMap::default(),
             next_client: 1,
-            pending_writes: Vec::new(),
-            closing: Vec::new(),
-            current: None,
-            current_query: (0, 0),
+            running: process::RunningCommand { time_ms: now.wall_ms(), ..Default::default() },
             dbs,
             limits,
             dirty: 0,
-            pending: Vec::new(),
-            in_exec: false,
-            call_depth: 0,
-            blocked_keys: BTreeMap::new(),
-            ready_keys: Vec::new(),
+            blocking: blocking::Blocking::default(),
             watched: BTreeMap::new(),
             pauses: pause::Pauses::default(),
             pubsub: Pubsub::default(),
@@ -287,35 +227,19 @@ impl Node {
             readers: tracking::Readers::default(),
             repl,
             stats: Stats::new(command_table::COUNT),
-            active_expire: true,
             freed_lazily: 0,
             evict: evict::Evictor::default(),
-            own_expires: BTreeSet::new(),
-            seen_without_late_fields: None,
-            expiry: expire::Cycles::default(),
-            cron_loops: 0,
-            children: 0,
-            child_keys: (0, 0),
-            resumed: VecDeque::new(),
+            expiry: expire::Expiry { active: true, ..Default::default() },
+            child: disk::Child::default(),
             last_master_db: 0,
             saves: Saves::new(now),
             aof: Aof::new(),
-            aof_waits: false,
-            fsync_awaited_since_us: None,
-            waits_for: BTreeSet::new(),
-            replies_due: false,
             shutdown: None,
             shutdown_asked: None,
-            loading: None,
-            last_load: loading::LastLoad::default(),
-            transfer_disk: loading::TransferDisk::default(),
-            direct_load: None,
+            loads: loading::Loads::default(),
             scripts: Scripts::default(),
             acl,
             acl_job: None,
-            guarded: false,
-            tells_version: false,
-            reload_after_save: None,
             cluster: None,
             config_rewrite: None,
             migrations: migrate::Migrations::default(),
@@ -323,112 +247,31 @@ impl Node {
             latency: observe::Latency::default(),
             holds: held::Holds::default(),
             debug: observe::DebugSwitches::default(),
-            asleep_until_us: None,
-            child_sleeps_until_us: 0,
-            stopwatch: None,
-            tls,
-            host_settings: None,
-            command_cost_us: 0,
+            host: HostExtras { tls, ..Default::default() },
             cpu: Cpu::new(),
-            turn_now: now,
-            turn_began_ns: 0,
             observed: None,
             planted: Planted::default(),
         };
-        if let Some(master) = node.config.replicaof.clone() {
-            node.repl.master = Some(MasterLink::at_start(master.host, master.port, now));
-        }
-        for Missing { line, why } in &node.config.clone().missing {
-            let text = format!("Line {} of redis.conf, '{}', has no effect: {why}.", line.number, line.text);
-            node.log(LogLevel::Warning, text);
-        }
-        if !node.config.aclfile.is_empty() {
-            node.begin_acl_task(None, acl_file::AclTask::Load);
-        }
-        node.start_cluster();
-        if !node.config.cluster_enabled {
-            node.start_loading();
-        }
+        node.begin();
         Ok(node)
     }
 
-    /// Takes in one event. Several may be handed over before the outputs are polled: they then share one turn of the
-    /// event loop, as the clients that Redis finds readable at once do (and one fsync, under `appendfsync always`).
-    pub fn handle(&mut self, now: Now, input: Input) {
-        if self.out.exiting() {
-            return;
+    /// Does what the configuration asks of a new node, and asks the disk for its files.
+    fn begin(&mut self) {
+        if let Some(master) = self.config.replicaof.clone() {
+            self.repl.master = Some(MasterLink::at_start(master.host, master.port, self.now));
         }
-        self.set_now(now);
-        if let Input::Sent { conn, bytes } = input {
-            // Nothing but the size of a buffer: no turn begins for it, and no stall keeps it waiting.
-            self.sent(conn, bytes);
-            return;
+        for Missing { line, why } in &self.config.clone().missing {
+            let text = format!("Line {} of redis.conf, '{}', has no effect: {why}.", line.number, line.text);
+            self.log(LogLevel::Warning, text);
         }
-        if self.asleep_until_us.take_if(|until| now.mono_us >= *until).is_some() {
-            // A SAVE may have slept before its work.
-            self.turn_open = true;
+        if !self.config.aclfile.is_empty() {
+            self.begin_acl_task(None, acl_file::AclTask::Load);
         }
-        self.migration_timed_out(now);
-        if self.scripts.is_running() {
-            self.go_on_with_script();
-            self.turn_open = true;
+        self.start_cluster();
+        if !self.config.cluster_enabled {
+            self.start_loading();
         }
-        if self.loading_sleeps_until_us().is_some_and(|until_us| until_us <= now.mono_us) {
-            self.go_on_loading();
-            self.turn_open = true;
-        }
-        let stalled = self.stalled();
-        if !self.waits_for(&input) && (stalled || self.replies_due || !self.inbox.is_empty()) {
-            // The disk may just have answered. What came in before still comes first, or bytes would overtake the connection that they
-            // came by; and so do the replies that waited for the disk, or those to new writes would leave with them.
-            self.turn_open |= !stalled;
-            self.inbox.push_back(input);
-            return;
-        }
-        self.take_in(input);
-    }
-
-    /// The next thing the node wants done. When there is none left, the turn of the event loop ends (Redis's
-    /// `beforeSleep`), which may give more.
-    pub fn poll_output(&mut self, now: Now) -> Option<Output> {
-        if let Some(output) = self.out.take_output() {
-            return Some(output);
-        }
-        self.set_now(now);
-        if self.turn_open {
-            self.end_turn();
-        }
-        self.out.take_output()
-    }
-
-    /// How many outputs are ready to be polled without ending the turn.
-    pub fn outputs_waiting(&self) -> usize {
-        self.out.outputs.len()
-    }
-
-    /// The monotonic instant in microseconds at which the node wants [`Input::Wake`], if nothing else comes first.
-    pub fn poll_timeout(&self) -> Option<u64> {
-        if self.out.exiting() {
-            return None;
-        }
-        if let Some(until_us) = self.asleep_until_us {
-            return Some(until_us);
-        }
-        if self.scripts.is_running() {
-            return Some(self.now.mono_us);
-        }
-        if let Some(next_key_us) = self.loading_sleeps_until_us() {
-            return Some(if self.stalled() { next_key_us } else { next_key_us.min(self.next_cron_us) });
-        }
-        if self.stalled() {
-            return self.migrations.deadline_us();
-        }
-        if self.wants_background_slice() {
-            return Some(
-                self.now.mono_us.max(self.cpu.child_free_us).min(self.next_cron_us.max(self.now.mono_us)),
-            );
-        }
-        Some(self.child_wakes_us().map_or(self.next_cron_us, |wakes_us| wakes_us.min(self.next_cron_us)))
     }
 
     /// Gives the node a table of costs: from now on work takes time (see [`crate::cost`]).
@@ -452,31 +295,6 @@ impl Node {
         self.cpu.done()
     }
 
-    /// The present instant: the host's, and what the turn has taken so far.
-    fn set_now(&mut self, now: Now) {
-        self.turn_now = now;
-        self.turn_began_ns = self.stopwatch_ns();
-        self.catch_up();
-    }
-
-    /// What the stopwatch shows, if there is one.
-    pub(crate) fn stopwatch_ns(&self) -> u64 {
-        self.stopwatch.as_ref().map_or(0, Stopwatch::read_ns)
-    }
-
-    /// Moves the node's clock on by what was done.
-    pub(crate) fn catch_up(&mut self) {
-        self.catch_up_to(self.stopwatch_ns());
-    }
-
-    fn catch_up_to(&mut self, read_ns: u64) {
-        let ahead_us = self.cpu.ahead_us() + read_ns.saturating_sub(self.turn_began_ns) / 1000;
-        self.now = Now {
-            mono_us: self.turn_now.mono_us.saturating_add(ahead_us),
-            wall_us: self.turn_now.wall_us.saturating_add(ahead_us),
-        };
-    }
-
     /// The code of a command, if this node has it.
     pub(crate) fn handler(&self, command: CommandId) -> Option<Handler> {
         self.handlers[command.index()]
@@ -496,23 +314,23 @@ impl Node {
     /// The host has other machines around it: the node keeps to `protected-mode`. In the simulator every client comes from another machine, so
     /// there it holds only where redis.conf asks for it.
     pub fn guard(&mut self) {
-        self.guarded = true;
+        self.host.guarded = true;
     }
 
     /// The node's master may be a Valkey, which must be told what the node can read. Without this call the handshake is that of
     /// Redis 7.0.15, so that a simulated master counts no error that a real one would not.
     pub fn tell_masters_the_version(&mut self) {
-        self.tells_version = true;
+        self.host.tells_version = true;
     }
 
     /// Lends the node a clock that shows how long its commands take.
     pub fn set_stopwatch(&mut self, stopwatch: Stopwatch) {
-        self.stopwatch = Some(stopwatch);
+        self.host.stopwatch = Some(stopwatch);
     }
 
     /// Lets CONFIG SET change where the node listens and where its files are.
     pub fn set_host_settings(&mut self, settings: Rc<dyn HostSettings>) {
-        self.host_settings = Some(settings);
+        self.host.settings = Some(settings);
     }
 
     /// Whether an input is taken in even while the node is stalled: an answer of its disk, or of the target of a MIGRATE,
@@ -539,78 +357,6 @@ impl Node {
     /// The code of the function libraries.
     pub fn library_codes(&self) -> Vec<Rc<[u8]>> {
         self.scripts.library_codes()
-    }
-
-    fn take_in(&mut self, input: Input) {
-        self.turn_open = true;
-        self.cron_waits &= matches!(input, Input::Disk { .. } | Input::Terminate { .. });
-        match input {
-            Input::Wake => self.wake(),
-            Input::Received { conn, bytes } => self.received(conn, bytes),
-            Input::Accepted { conn, listener, peer, local } => self.accepted(conn, listener, peer, local),
-            Input::Connected { conn, local } => self.connected(conn, local),
-            Input::Sent { conn, bytes } => self.sent(conn, bytes),
-            Input::Closed { conn, error } => self.closed(conn, error),
-            Input::Disk { op, result } => self.disk_done(op, result),
-            Input::Terminate { signal } => self.terminate(signal),
-        }
-    }
-
-    /// Redis's `beforeSleep`: what must happen before the node waits for the next event. Each stage that has to wait for
-    /// the disk stalls the node and is entered again once the disk has answered.
-    fn end_turn(&mut self) {
-        loop {
-            if !self.stalled() {
-                if std::mem::take(&mut self.replies_due) {
-                    self.flush_replies();
-                    self.free_closing_clients();
-                }
-                while let Some(input) = self.inbox.pop_front() {
-                    self.take_in(input);
-                    if self.stalled() {
-                        break;
-                    }
-                }
-            }
-            if self.stalled() {
-                self.work_while_stalled();
-                self.turn_open = false;
-                return;
-            }
-            if self.scripts.is_busy() {
-                // Those who ask are answered, and nothing else happens (`processEventsWhileBlocked`).
-                self.flush_replies();
-                self.free_closing_clients();
-                self.turn_open = false;
-                return;
-            }
-            // As in Redis the cron runs after all that was at hand has been read, and not while the process is blocked: a disk's answer and
-            // a signal come in then too.
-            if self.now.mono_us >= self.next_cron_us && !self.cron_waits {
-                self.run_cron();
-                if self.stalled() {
-                    self.cron_waits = true;
-                    continue;
-                }
-            }
-            self.handle_blocked_timeouts();
-            self.before_sleep_cluster();
-            self.fast_expire_cycle();
-            self.handle_ready_keys();
-            self.before_sleep_replication();
-            self.tell_prefixes();
-            self.evict_clients();
-            self.flush_aof();
-            if self.stalled() {
-                self.replies_due = true;
-                self.cron_waits = true;
-                continue;
-            }
-            self.flush_replies();
-            self.free_closing_clients();
-            self.turn_open = false;
-            return;
-        }
     }
 
     pub(crate) fn emit(&mut self, output: Output) {

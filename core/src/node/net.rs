@@ -36,7 +36,8 @@ impl Node {
             self.stats.rejected_connections += 1;
             return;
         }
-        let guarded = self.guarded && self.config.protected_mode && self.acl.default_user().needs_no_password;
+        let guarded =
+            self.host.guarded && self.config.protected_mode && self.acl.default_user().needs_no_password;
         if guarded && listener != Listener::Unix && !is_loopback(&peer) {
             self.emit(Output::Send { conn, bytes: PROTECTED_MODE.to_vec() });
             self.emit(Output::Close { conn, flush: true });
@@ -67,7 +68,7 @@ impl Node {
 
     /// Whether a connection that the node opens is to speak TLS. A host that has it asks when it carries out [`Output::Connect`].
     pub fn speaks_tls(&self, conn: ConnId) -> bool {
-        self.tls.is_some()
+        self.host.tls.is_some()
             && match self.conns.get(conn) {
                 Some(ConnUse::Bus | ConnUse::Migration) => self.config.tls_cluster,
                 Some(ConnUse::MasterHandshake) => self.config.tls_replication,
@@ -171,7 +172,7 @@ impl Node {
         let query = std::mem::take(&mut client.query);
         let mut parser = std::mem::take(&mut client.parser);
         let mut reply = client.take_reply();
-        let outer = self.current.replace(id);
+        let outer = self.running.client.replace(id);
         let mut done = 0;
         while done < query.len() {
             match parser.parse(&query[done..], &limits) {
@@ -183,7 +184,7 @@ impl Node {
                 }
                 Parsed::Request { len } => {
                     let request = parser.args(&query[done..]);
-                    self.current_query = (query.len() - done, len);
+                    self.running.query = (query.len() - done, len);
                     if !request.is_empty() {
                         let args: SmallVec<[&[u8]; 8]> = request.iter().collect();
                         let sets = if is_master { super::newer::as_sets(&args) } else { None };
@@ -220,7 +221,7 @@ impl Node {
                 }
             }
         }
-        self.current = outer;
+        self.running.client = outer;
         if let Some(client) = self.clients.get_mut(&id) {
             client.reply = reply;
             client.parser = parser;
@@ -235,7 +236,7 @@ impl Node {
             }
             if goes_on && self.stalled() {
                 // The rest of a pipeline waits with the node.
-                self.resumed.push_back(id);
+                self.turn.resumed.push_back(id);
             }
         }
     }
@@ -261,7 +262,7 @@ impl Node {
             && !client.pending_write
         {
             client.pending_write = true;
-            self.pending_writes.push(id);
+            self.turn.pending_writes.push(id);
         }
     }
 
@@ -269,7 +270,7 @@ impl Node {
     pub(crate) fn reply_to(&mut self, id: ClientId, write: impl FnOnce(&mut Reply)) {
         if let Some(client) = self.clients.get_mut(&id) {
             write(&mut client.reply);
-            if self.current != Some(id) {
+            if self.running.client != Some(id) {
                 self.wants_to_send(id);
             }
         }
@@ -277,7 +278,7 @@ impl Node {
 
     /// Hands all replies of this turn to the host and closes the clients that wanted closing after them.
     pub(super) fn flush_replies(&mut self) {
-        let mut pending = std::mem::take(&mut self.pending_writes);
+        let mut pending = std::mem::take(&mut self.turn.pending_writes);
         for id in pending.drain(..) {
             let Some(client) = self.clients.get_mut(&id) else { continue };
             client.pending_write = false;
@@ -304,10 +305,10 @@ impl Node {
                 self.out.outputs.push_back(Output::Send { conn: client.conn, bytes });
             }
             if client.close_after_reply {
-                self.closing.push(id);
+                self.turn.closing.push(id);
             }
         }
-        self.pending_writes = pending;
+        self.turn.pending_writes = pending;
     }
 
     /// Looks once a second at those who stopped reading and are sent nothing more (`clientsCron`).
@@ -395,16 +396,16 @@ impl Node {
             client.close_after_reply = true;
             client.close_asap = true;
             client.reply.clear();
-            self.closing.push(id);
+            self.turn.closing.push(id);
         }
     }
 
     pub(super) fn free_closing_clients(&mut self) {
-        let mut closing = std::mem::take(&mut self.closing);
+        let mut closing = std::mem::take(&mut self.turn.closing);
         for id in closing.drain(..) {
             self.close_now(id);
         }
-        self.closing = closing;
+        self.turn.closing = closing;
     }
 
     /// Closes a client and forgets it, at once. Not for the one whose command runs.
@@ -444,10 +445,10 @@ impl Node {
         if let Some(Blocked::Paused { .. }) = &client.blocked {
             let Some(Blocked::Paused { args }) = client.blocked.take() else { return };
             let mut reply = client.take_reply();
-            let outer = self.current.replace(id);
+            let outer = self.running.client.replace(id);
             let args = super::client::borrow(&args);
             self.process_command(id, &args, &mut reply);
-            self.current = outer;
+            self.running.client = outer;
             if let Some(client) = self.clients.get_mut(&id) {
                 reply.raw(&client.reply.take());
                 client.reply = reply;

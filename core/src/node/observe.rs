@@ -139,12 +139,12 @@ pub(crate) struct DebugSwitches {
 impl Node {
     /// Sleeps: nothing is done or answered until the time is over (DEBUG SLEEP).
     pub(crate) fn sleep(&mut self, duration_us: u64) {
-        self.command_cost_us = self.command_cost_us.saturating_add(duration_us);
+        self.running.slept_us = self.running.slept_us.saturating_add(duration_us);
         if duration_us > 0 {
             // What this client sent after it runs when the sleep is over.
-            self.resumed.extend(self.current);
-            let until = self.asleep_until_us.unwrap_or(self.now.mono_us).max(self.now.mono_us);
-            self.asleep_until_us = Some(until.saturating_add(duration_us));
+            self.turn.resumed.extend(self.running.client);
+            let until = self.turn.asleep_until_us.unwrap_or(self.now.mono_us).max(self.now.mono_us);
+            self.turn.asleep_until_us = Some(until.saturating_add(duration_us));
             self.note_sleep(duration_us);
         }
     }

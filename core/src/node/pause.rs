@@ -105,7 +105,7 @@ impl Node {
         let now_ms = self.now.wall_ms();
         let reach = self.pauses.reach_at(now_ms);
         if reach < self.pauses.reach {
-            self.resumed.extend(self.pauses.held.drain(..));
+            self.turn.resumed.extend(self.pauses.held.drain(..));
         }
         self.pauses.reach = reach;
         for pause in &mut self.pauses.running {

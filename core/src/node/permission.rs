@@ -135,7 +135,8 @@ impl Node {
     }
 
     fn note_denied(&mut self, id: ClientId, reason: &'static str, object: &[u8], user: &[u8]) {
-        let in_multi = self.in_exec || self.clients.get(&id).is_some_and(|client| client.multi.is_some());
+        let in_multi =
+            self.running.in_exec || self.clients.get(&id).is_some_and(|client| client.multi.is_some());
         let context = if self.scripts.is_calling() {
             "lua"
         } else if in_multi {
@@ -195,7 +196,7 @@ impl Node {
         let clients = self.clients.values().filter(|client| client.user.as_ref().is_some_and(is_of));
         let ids: Vec<ClientId> = clients.map(|client| client.id).collect();
         for id in ids {
-            if self.current == Some(id) {
+            if self.running.client == Some(id) {
                 if let Some(client) = self.clients.get_mut(&id) {
                     client.close_after_reply = true;
                 }
@@ -214,7 +215,7 @@ impl Node {
     ) {
         let before: Vec<Vec<u8>> = self.acl.users().keys().cloned().collect();
         self.acl.replace_all(users);
-        let outer = std::mem::replace(&mut self.current, asking);
+        let outer = std::mem::replace(&mut self.running.client, asking);
         for name in before {
             if name == crate::acl::DEFAULT {
                 let user = User::clone(&self.acl.default_user());
@@ -223,6 +224,6 @@ impl Node {
                 self.close_clients_of(&name);
             }
         }
-        self.current = outer;
+        self.running.client = outer;
     }
 }

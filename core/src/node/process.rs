@@ -7,6 +7,7 @@ use super::redact::redacted;
 use crate::command_table::{CommandId, Group, Resolved, flags};
 use crate::cost::Work;
 use crate::exec::{Error, Exec, Propagation};
+use crate::propagate::Pending;
 use crate::resp::reply::{Reply, printed};
 use crate::script::flags as script_flags;
 
@@ -21,13 +22,31 @@ pub(crate) enum CallKind<'a> {
     Loading,
 }
 
+/// The command that runs, with those that it calls.
+#[derive(Clone, Default)]
+pub(crate) struct RunningCommand {
+    /// The client whose commands run now; its reply and query buffers are not in `clients`.
+    pub client: Option<ClientId>,
+    /// Bytes of its query buffer from the running command on, and of that command alone.
+    pub query: (usize, usize),
+    /// The wall clock in milliseconds that the running command sees; it stands still for a whole transaction.
+    pub time_ms: i64,
+    /// How long the running command has slept, in microseconds.
+    pub slept_us: u64,
+    /// How many commands run inside each other, as in EXEC and scripts.
+    pub depth: u32,
+    pub in_exec: bool,
+    /// What is propagated when the outermost command ends.
+    pub pending: Vec<Pending>,
+}
+
 impl Node {
     /// Checks a command and runs, queues, postpones or refuses it.
     pub(crate) fn process_command(&mut self, id: ClientId, args: &[&[u8]], reply: &mut Reply) {
         let mark = reply.len();
         let is_replica = self.clients.get(&id).is_some_and(|client| client.replica().is_some());
-        if !self.in_exec && self.call_depth == 0 {
-            self.command_time_ms = self.now.wall_ms();
+        if !self.running.in_exec && self.running.depth == 0 {
+            self.running.time_ms = self.now.wall_ms();
         }
         if let Err(error) = self.check_and_run(id, args, reply) {
             self.reject(id, args, error, reply);
@@ -66,7 +85,7 @@ impl Node {
             self.refuse_reply_to_replica(id);
         }
         // A node that sleeps or saves gives nothing away before it is awake: what was there may have expired by then.
-        if self.call_depth == 0 && !self.ready_keys.is_empty() && !self.stalled() {
+        if self.running.depth == 0 && !self.blocking.ready.is_empty() && !self.stalled() {
             self.handle_ready_keys();
         }
     }
@@ -255,7 +274,7 @@ impl Node {
         if self.observed.is_some() {
             self.look_before(id, command, db, args);
         }
-        self.call_depth += 1;
+        self.running.depth += 1;
         let mut exec = Exec {
             node: self,
             client: id,
@@ -269,14 +288,14 @@ impl Node {
         let done = handler(&mut exec);
         let propagation = std::mem::take(&mut exec.propagation);
         self.settle_memory();
-        self.call_depth -= 1;
+        self.running.depth -= 1;
         let reply_len = reply.len().saturating_sub(reply_before);
         self.work(Work::Commands, 1);
         self.work(Work::Arguments, args.len());
         self.work(Work::ReplyBytes, reply_len);
         let measured_after = self.stopwatch_ns();
         self.catch_up_to(measured_after);
-        let slept_us = std::mem::take(&mut self.command_cost_us);
+        let slept_us = std::mem::take(&mut self.running.slept_us);
         let measured_ns = measured_after.saturating_sub(measured_before);
         let cost_ns = (self.cpu.spent_ns() - spent_before)
             .saturating_add(slept_us.saturating_mul(1000))
@@ -295,7 +314,7 @@ impl Node {
             self.write_error(error, reply);
         }
         if kind == CallKind::Loading {
-            self.pending.clear();
+            self.running.pending.clear();
             return;
         }
         let holds = self.note_hold(id, command, args, cost_ns);
@@ -327,7 +346,7 @@ impl Node {
                 Propagation::Forced { replicas_only } => self.propagate_as_sent(db, args, replicas_only),
             }
         }
-        if self.call_depth == 0 {
+        if self.running.depth == 0 {
             if command.has(flags::TOUCHES_ARBITRARY_KEYS) {
                 self.propagate_pending_singly();
             } else {

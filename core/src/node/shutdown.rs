@@ -232,7 +232,7 @@ impl Node {
         for id in waiting {
             self.unblock(id);
             self.reply_to(id, |reply| reply.error("Errors trying to SHUTDOWN. Check logs."));
-            self.resumed.push_back(id);
+            self.turn.resumed.push_back(id);
         }
     }
 

@@ -157,7 +157,7 @@ impl Node {
         for id in self.readers.take_key(key) {
             let tracking = self.clients.get(&id).and_then(|client| client.tracking.as_ref());
             let wants = tracking.is_some_and(|tracking| {
-                tracking.mode != Mode::Broadcast && !(tracking.skips_own && self.current == Some(id))
+                tracking.mode != Mode::Broadcast && !(tracking.skips_own && self.running.client == Some(id))
             });
             if wants {
                 self.tell_change_to(id, Changed::Keys(&[key]));

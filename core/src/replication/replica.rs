@@ -410,7 +410,7 @@ impl Node {
                     }
                 }
                 let port = match config.replica_announce_port {
-                    0 if self.tls.is_some() && config.tls_replication && config.tls_port != 0 => {
+                    0 if self.host.tls.is_some() && config.tls_replication && config.tls_port != 0 => {
                         config.tls_port
                     }
                     0 => config.port,
@@ -443,7 +443,7 @@ impl Node {
             }
             Awaited::Capa => {
                 self.note_refusal("capa", line);
-                if self.tells_version && self.config.rdb_version_max >= i32::from(VERSION_MIN_VALKEY) {
+                if self.host.tells_version && self.config.rdb_version_max >= i32::from(VERSION_MIN_VALKEY) {
                     self.send_command(conn, &[b"REPLCONF", b"version", VALKEY_VERSION]);
                     return self.await_reply(conn, Awaited::Version);
                 }

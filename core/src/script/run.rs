@@ -139,7 +139,7 @@ impl Node {
             is_suspended: false,
             is_busy: false,
             client_gone: false,
-            time_ms: self.command_time_ms,
+            time_ms: self.running.time_ms,
             pending: Vec::new(),
             queue: None,
         };
@@ -256,7 +256,7 @@ impl Node {
     fn script_us(&self) -> u64 {
         let Some(running) = &self.scripts.running else { return 0 };
         let shown_us = self.now.mono_us.saturating_sub(running.since_us);
-        if self.stopwatch.is_some() || self.cpu.has_costs() {
+        if self.host.stopwatch.is_some() || self.cpu.has_costs() {
             return shown_us;
         }
         shown_us.max(running.steps * STEP_NS / 1000)
@@ -283,7 +283,7 @@ impl Node {
         let Some(running) = &mut self.scripts.running else { return false };
         running.is_suspended = running.is_busy || now_us.saturating_sub(begin_us) >= TURN_US;
         if running.is_suspended {
-            running.pending.append(&mut self.pending);
+            running.pending.append(&mut self.running.pending);
         }
         running.is_suspended
     }
@@ -293,11 +293,11 @@ impl Node {
         let Some(running) = &mut self.scripts.running else { return };
         running.is_suspended = false;
         let (client, time_ms) = (running.client, running.time_ms);
-        self.pending = std::mem::take(&mut running.pending);
-        let outer_ms = std::mem::replace(&mut self.command_time_ms, time_ms);
-        self.call_depth += 1;
+        self.running.pending = std::mem::take(&mut running.pending);
+        let outer_ms = std::mem::replace(&mut self.running.time_ms, time_ms);
+        self.running.depth += 1;
         let ended = self.run_for_a_while();
-        self.call_depth -= 1;
+        self.running.depth -= 1;
         if let Some(event) = ended {
             let client_gone = self.scripts.running.as_ref().is_some_and(|running| running.client_gone);
             let queue = self.scripts.running.as_mut().and_then(|running| running.queue.take());
@@ -311,14 +311,14 @@ impl Node {
                 None => self.send_changes_of(client),
             }
             if !self.scripts.is_running() {
-                self.resumed.push_back(client);
-                self.resumed.extend(self.repl.master.as_ref().and_then(|link| link.client()));
+                self.turn.resumed.push_back(client);
+                self.turn.resumed.extend(self.repl.master.as_ref().and_then(|link| link.client()));
             }
             if client_gone {
                 self.free_client(client);
             }
         }
-        self.command_time_ms = outer_ms;
+        self.running.time_ms = outer_ms;
     }
 
     /// Whether a script that gave way needs this client. It is forgotten when the script has ended.
@@ -520,7 +520,7 @@ impl Node {
         let mut reply = Reply::new(proto);
         // What the script selects is its own affair.
         let outer_db = self.clients.get_mut(&id).map(|client| std::mem::replace(&mut client.db, db));
-        let before = self.pending.len();
+        let before = self.running.pending.len();
         self.call(id, command, args, &mut reply, CallKind::Client);
         if let (Some(client), Some(outer_db)) = (self.clients.get_mut(&id), outer_db) {
             let db = std::mem::replace(&mut client.db, outer_db);
@@ -529,9 +529,9 @@ impl Node {
             }
         }
         match audience {
-            0 => self.pending.truncate(before),
-            1 => self.pending[before..].iter_mut().for_each(|one| one.audience = Audience::Aof),
-            2 => self.pending[before..].iter_mut().for_each(|one| one.audience = Audience::Replicas),
+            0 => self.running.pending.truncate(before),
+            1 => self.running.pending[before..].iter_mut().for_each(|one| one.audience = Audience::Aof),
+            2 => self.running.pending[before..].iter_mut().for_each(|one| one.audience = Audience::Replicas),
             _ => {}
         }
         let mut decoder = Decoder::new();
