@@ -12,6 +12,7 @@ use super::resp::{Tree, shown};
 use super::servers::{Ours, Real, Side, request};
 use std::collections::BTreeSet;
 use std::time::Duration;
+use vitrine_core::resp::quoting::split_args;
 
 /// How replies are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,65 +48,6 @@ impl Compare {
             Compare::Near => ours.is_near(real, 1_500),
             Compare::Ignore => true,
         }
-    }
-}
-
-/// Splits a line as redis-cli does (`sdssplitargs`); `None` if its quotes are not balanced.
-pub fn split(text: &str) -> Option<Vec<Vec<u8>>> {
-    let bytes = text.as_bytes();
-    let mut words = Vec::new();
-    let mut at = 0;
-    loop {
-        while bytes.get(at).is_some_and(u8::is_ascii_whitespace) {
-            at += 1;
-        }
-        if at == bytes.len() {
-            return Some(words);
-        }
-        let mut word = Vec::new();
-        let mut quote = None;
-        loop {
-            let Some(&byte) = bytes.get(at) else {
-                if quote.is_some() {
-                    return None;
-                }
-                break;
-            };
-            at += 1;
-            match (quote, byte) {
-                (None, b'"' | b'\'') => quote = Some(byte),
-                (None, byte) if byte.is_ascii_whitespace() => break,
-                (Some(open), byte) if open == byte => {
-                    if bytes.get(at).is_some_and(|next| !next.is_ascii_whitespace()) {
-                        return None;
-                    }
-                    quote = None;
-                }
-                (Some(b'"'), b'\\') => {
-                    let escaped = *bytes.get(at)?;
-                    at += 1;
-                    word.push(match escaped {
-                        b'x' => {
-                            let digits = text.get(at..at + 2)?;
-                            at += 2;
-                            u8::from_str_radix(digits, 16).ok()?
-                        }
-                        b'n' => b'\n',
-                        b'r' => b'\r',
-                        b't' => b'\t',
-                        b'b' => 8,
-                        b'a' => 7,
-                        other => other,
-                    });
-                }
-                (Some(b'\''), b'\\') if bytes.get(at) == Some(&b'\'') => {
-                    at += 1;
-                    word.push(b'\'');
-                }
-                (_, byte) => word.push(byte),
-            }
-        }
-        words.push(word);
     }
 }
 
@@ -229,7 +171,7 @@ pub fn run(ours: &mut Ours, judge: &mut Judge, name: &str, text: &str) -> Vec<St
         }
         clients.insert(client);
         if !line.is_empty() {
-            let args = split(line).unwrap_or_else(|| panic!("{place}: unbalanced quotes"));
+            let args = split_args(line.as_bytes()).unwrap_or_else(|| panic!("{place}: unbalanced quotes"));
             let bytes = request(&args).repeat(times);
             ours.send(client, &bytes);
             judge.send(client, &bytes);

@@ -1,114 +1,7 @@
 //! The small text routines that redis.conf and CONFIG share, with exactly the reading that Redis gives them: how a line
 //! is cut into arguments, how a memory size is read, how a string is quoted. They take any bytes and never fail loudly.
 
-/// Cuts a line into arguments, honouring `"…"` (with `\n \r \t \b \a \xHH` escapes) and `'…'` (with `\'`); `None` when a quote
-/// is not closed or is followed by something other than a space (`sdssplitargs`, sds.c 7.0.15).
-pub fn split_args(line: &[u8]) -> Option<Vec<Vec<u8>>> {
-    let at = |i: usize| line.get(i).copied().filter(|&b| b != 0);
-    let mut args = Vec::new();
-    let mut i = 0;
-    loop {
-        while at(i).is_some_and(is_space) {
-            i += 1;
-        }
-        if at(i).is_none() {
-            return Some(args);
-        }
-        let mut current = Vec::new();
-        loop {
-            match at(i) {
-                None | Some(b' ' | b'\n' | b'\r' | b'\t') => break,
-                Some(b'"') => {
-                    i = double_quoted(&at, i + 1, &mut current)?;
-                    break;
-                }
-                Some(b'\'') => {
-                    i = single_quoted(&at, i + 1, &mut current)?;
-                    break;
-                }
-                Some(b) => {
-                    current.push(b);
-                    i += 1;
-                }
-            }
-        }
-        args.push(current);
-    }
-}
-
-/// Reads up to the closing double quote; gives the position after it.
-fn double_quoted(at: &dyn Fn(usize) -> Option<u8>, mut i: usize, out: &mut Vec<u8>) -> Option<usize> {
-    let hex = |i: usize| at(i).and_then(|b| (b as char).to_digit(16)).map(|d| d as u8);
-    loop {
-        match at(i)? {
-            b'\\' if at(i + 1) == Some(b'x') && hex(i + 2).is_some() && hex(i + 3).is_some() => {
-                out.push(hex(i + 2)? * 16 + hex(i + 3)?);
-                i += 4;
-            }
-            b'\\' if at(i + 1).is_some() => {
-                out.push(match at(i + 1)? {
-                    b'n' => b'\n',
-                    b'r' => b'\r',
-                    b't' => b'\t',
-                    b'b' => 8,
-                    b'a' => 7,
-                    other => other,
-                });
-                i += 2;
-            }
-            b'"' => return at(i + 1).is_none_or(is_space).then_some(i + 1),
-            b => {
-                out.push(b);
-                i += 1;
-            }
-        }
-    }
-}
-
-/// Reads up to the closing single quote; gives the position after it.
-fn single_quoted(at: &dyn Fn(usize) -> Option<u8>, mut i: usize, out: &mut Vec<u8>) -> Option<usize> {
-    loop {
-        match at(i)? {
-            b'\\' if at(i + 1) == Some(b'\'') => {
-                out.push(b'\'');
-                i += 2;
-            }
-            b'\'' => return at(i + 1).is_none_or(is_space).then_some(i + 1),
-            b => {
-                out.push(b);
-                i += 1;
-            }
-        }
-    }
-}
-
-/// C's `isspace` in the C locale.
-pub fn is_space(b: u8) -> bool {
-    matches!(b, b' ' | b'\t' | b'\n' | 0x0b | 0x0c | b'\r')
-}
-
-/// Quotes bytes so that [`split_args`] gives them back (`sdscatrepr`, sds.c 7.0.15).
-pub fn quote(bytes: &[u8]) -> String {
-    let mut out = String::with_capacity(bytes.len() + 2);
-    out.push('"');
-    for &b in bytes {
-        match b {
-            b'\\' | b'"' => {
-                out.push('\\');
-                out.push(b as char);
-            }
-            b'\n' => out.push_str("\\n"),
-            b'\r' => out.push_str("\\r"),
-            b'\t' => out.push_str("\\t"),
-            7 => out.push_str("\\a"),
-            8 => out.push_str("\\b"),
-            0x20..=0x7e => out.push(b as char),
-            _ => out.push_str(&format!("\\x{b:02x}")),
-        }
-    }
-    out.push('"');
-    out
-}
+pub use crate::resp::quoting::{is_space, quote, split_args};
 
 /// A size such as `100mb` in bytes; `k m g` are powers of 1000, `kb mb gb` of 1024, wrapping as C does
 /// (`memtoull`, util.c 7.0.15).
@@ -277,23 +170,6 @@ fn glob(mut p: &[u8], mut s: &[u8], steps: &mut u32) -> bool {
 mod tests {
     use super::*;
 
-    fn split(line: &str) -> Option<Vec<String>> {
-        split_args(line.as_bytes())
-            .map(|v| v.into_iter().map(|a| String::from_utf8_lossy(&a).into_owned()).collect())
-    }
-
-    #[test]
-    fn arguments_are_cut_as_redis_cuts_them() {
-        assert_eq!(split("port 7001  #port").unwrap(), ["port", "7001", "#port"]);
-        assert_eq!(split(r#"a "b c" 'd "e' "\x41\n""#).unwrap(), ["a", "b c", "d \"e", "A\n"]);
-        assert_eq!(split(r#"save """#).unwrap(), ["save", ""]);
-        assert_eq!(split(r#"a "b"#), None);
-        assert_eq!(split(r#"a "b"c"#), None);
-        assert_eq!(split("a 'b'c"), None);
-        assert_eq!(split("  ").unwrap(), Vec::<String>::new());
-        assert_eq!(split("x\"y z\"").unwrap(), ["xy z"]);
-    }
-
     #[test]
     fn sizes_have_units() {
         assert_eq!(memory_size(b"1k"), Some(1000));
@@ -333,11 +209,5 @@ mod tests {
             !glob_matches(&[b"*a".repeat(200), b"b".to_vec()].concat(), &b"a".repeat(500)),
             "ends in bounded time"
         );
-    }
-
-    #[test]
-    fn quoting_round_trips() {
-        let bytes: Vec<u8> = (1..=255).collect();
-        assert_eq!(split_args(quote(&bytes).as_bytes()), Some(vec![bytes]));
     }
 }

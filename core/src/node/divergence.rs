@@ -9,12 +9,12 @@
 use super::Node;
 use super::client::ClientId;
 use super::loading::LOADING_CLIENT;
-use super::net::push_quoted;
 use crate::command_table::{self, CommandId, Resolved, flags};
 use crate::config::PropagationError;
 use crate::exec::Error;
 use crate::host::LogLevel;
 use crate::persist::rdb::RdbLeftOut;
+use crate::resp::quoting::quote;
 
 /// How much of the backlog is logged, in bytes.
 const BACKLOG_SHOWN: i64 = 256;
@@ -70,7 +70,7 @@ fn described(args: &[&[u8]], error: &Error) -> String {
     let mut text = String::from("the command");
     for arg in args.iter().take(ARGS_SHOWN) {
         text.push(' ');
-        push_quoted(&mut text, &arg[..arg.len().min(ARG_LEN_SHOWN)]);
+        text.push_str(&quote(&arg[..arg.len().min(ARG_LEN_SHOWN)]));
     }
     let more = if args.len() > ARGS_SHOWN { " ..." } else { "" };
     format!("{text}{more} ({})", String::from_utf8_lossy(&error.0).replace(char::is_control, " "))
@@ -103,9 +103,8 @@ impl Node {
         );
         self.log(LogLevel::Warning, said);
         if let Some(backlog) = self.repl.backlog.as_ref().filter(|_| from_master) {
-            let mut shown = String::new();
             let end = backlog.first_offset() + backlog.len() as i64;
-            push_quoted(&mut shown, &backlog.from(backlog.first_offset().max(end - BACKLOG_SHOWN)));
+            let shown = quote(&backlog.from(backlog.first_offset().max(end - BACKLOG_SHOWN)));
             self.log(LogLevel::Warning, format!("Latest backlog is: '{shown}'"));
         }
         let panics = match self.config.propagation_error_behavior {

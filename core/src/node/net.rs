@@ -8,6 +8,7 @@ use crate::config::BufferLimits;
 use crate::cost::Work;
 use crate::host::{ConnId, Listener, LogLevel, NetError, Output, is_loopback, limits};
 use crate::planted::Bug;
+use crate::resp::quoting::quote;
 use crate::resp::reply::Reply;
 use crate::resp::request::{Parsed, ProtocolError, RequestLimits};
 use smallvec::SmallVec;
@@ -469,31 +470,10 @@ impl Node {
             format!("{}.{:06} [{db} {peer}]", self.now.wall_us / 1_000_000, self.now.wall_us % 1_000_000);
         for arg in args {
             line.push(' ');
-            push_quoted(&mut line, arg);
+            line.push_str(&quote(arg));
         }
         for monitor in self.monitors.clone() {
             self.reply_to(monitor, |reply| reply.status(&line));
         }
     }
-}
-
-/// Appends bytes in double quotes with everything unprintable escaped (`sdscatrepr`, sds.c 7.0.15).
-pub(crate) fn push_quoted(out: &mut String, bytes: &[u8]) {
-    out.push('"');
-    for &byte in bytes {
-        match byte {
-            b'\\' | b'"' => {
-                out.push('\\');
-                out.push(char::from(byte));
-            }
-            b'\n' => out.push_str("\\n"),
-            b'\r' => out.push_str("\\r"),
-            b'\t' => out.push_str("\\t"),
-            7 => out.push_str("\\a"),
-            8 => out.push_str("\\b"),
-            b' '..=b'~' => out.push(char::from(byte)),
-            _ => out.push_str(&format!("\\x{byte:02x}")),
-        }
-    }
-    out.push('"');
 }

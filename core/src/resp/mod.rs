@@ -9,6 +9,7 @@
 //!   replies, and its text as redis-cli shows it.
 
 mod decode;
+pub mod quoting;
 pub mod reply;
 pub mod request;
 pub mod value;

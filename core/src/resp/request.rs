@@ -13,6 +13,7 @@
 //! Redis looks for line ends with `strchr`, which stops at a NUL byte, so a line with a NUL byte in it never ends and
 //! runs into the limit instead. Its test suite relies on that ("Protocol desync regression test"), and so do we.
 
+use super::quoting::{split_args, split_into, until_nul};
 use super::reply::Reply;
 use crate::store::num::parse_i64;
 use smallvec::SmallVec;
@@ -387,7 +388,7 @@ impl RequestParser {
         let line = &buf[..newline];
         let line = line.strip_suffix(b"\r").unwrap_or(line);
         let (args, unescaped) = (&mut self.args, &mut self.unescaped);
-        let split = split_args(line, unescaped, |from, to| args.push((from as u32, to as u32)));
+        let split = split_into(until_nul(line), unescaped, |from, to| args.push((from as u32, to as u32)));
         if split.is_err() {
             return Parsed::Error(ProtocolError::UnbalancedQuotes);
         }
@@ -403,90 +404,12 @@ impl RequestParser {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UnbalancedQuotes;
 
-/// Splits a line into words as `sdssplitargs` does (sds.c 7.0.15): blanks separate; `"…"` knows `\n \r \t \b \a \xHH`
-/// and takes any other escaped character as it is; `'…'` knows `\'` alone. redis.conf and redis-cli use the same rules.
+/// [`split_args`] with a `Result`.
 ///
 /// # Errors
 /// [`UnbalancedQuotes`].
 pub fn split_words(line: &[u8]) -> Result<Vec<Vec<u8>>, UnbalancedQuotes> {
-    let mut bytes = Vec::new();
-    let mut ranges = Vec::new();
-    split_args(line, &mut bytes, |from, to| ranges.push((from, to)))?;
-    Ok(ranges.into_iter().map(|(from, to)| bytes[from..to].to_vec()).collect())
-}
-
-fn is_space(byte: u8) -> bool {
-    matches!(byte, b' ' | b'\t'..=b'\r')
-}
-
-fn hex_value(byte: u8) -> Option<u8> {
-    (byte as char).to_digit(16).map(|digit| digit as u8)
-}
-
-fn split_args(
-    line: &[u8],
-    out: &mut Vec<u8>,
-    mut word: impl FnMut(usize, usize),
-) -> Result<(), UnbalancedQuotes> {
-    // As in C, the end of the line reads as a NUL byte.
-    let peek = |at: usize| line.get(at).copied().unwrap_or(0);
-    let mut at = 0;
-    loop {
-        while is_space(peek(at)) {
-            at += 1;
-        }
-        if peek(at) == 0 {
-            return Ok(());
-        }
-        let from = out.len();
-        let mut quote = None;
-        loop {
-            let byte = peek(at);
-            match quote {
-                None => match byte {
-                    b' ' | b'\n' | b'\r' | b'\t' | 0 => break,
-                    b'"' | b'\'' => quote = Some(byte),
-                    _ => out.push(byte),
-                },
-                Some(_) if byte == 0 => return Err(UnbalancedQuotes),
-                Some(mark) if byte == mark => {
-                    let next = peek(at + 1);
-                    if next != 0 && !is_space(next) {
-                        return Err(UnbalancedQuotes);
-                    }
-                    at += 1;
-                    break;
-                }
-                Some(b'\'') if byte == b'\\' && peek(at + 1) == b'\'' => {
-                    at += 1;
-                    out.push(b'\'');
-                }
-                Some(b'"') if byte == b'\\' && peek(at + 1) != 0 => {
-                    let escaped = peek(at + 1);
-                    let hex = (escaped == b'x')
-                        .then(|| Some(hex_value(peek(at + 2))? * 16 + hex_value(peek(at + 3))?))
-                        .flatten();
-                    if let Some(hex) = hex {
-                        out.push(hex);
-                        at += 3;
-                    } else {
-                        at += 1;
-                        out.push(match escaped {
-                            b'n' => b'\n',
-                            b'r' => b'\r',
-                            b't' => b'\t',
-                            b'b' => 8,
-                            b'a' => 7,
-                            other => other,
-                        });
-                    }
-                }
-                Some(_) => out.push(byte),
-            }
-            at += 1;
-        }
-        word(from, out.len());
-    }
+    split_args(line).ok_or(UnbalancedQuotes)
 }
 
 #[cfg(test)]

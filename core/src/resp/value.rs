@@ -229,20 +229,7 @@ fn cli_map(out: &mut Vec<u8>, indent: usize, pairs: &[(Value, Value)]) {
 
 /// Appends `bytes` in double quotes, escaped as `sdscatrepr` does (sds.c 7.0.15).
 pub fn push_quoted(out: &mut Vec<u8>, bytes: &[u8]) {
-    out.push(b'"');
-    for &byte in bytes {
-        match byte {
-            b'\\' | b'"' => out.extend_from_slice(&[b'\\', byte]),
-            b'\n' => out.extend_from_slice(b"\\n"),
-            b'\r' => out.extend_from_slice(b"\\r"),
-            b'\t' => out.extend_from_slice(b"\\t"),
-            7 => out.extend_from_slice(b"\\a"),
-            8 => out.extend_from_slice(b"\\b"),
-            b' '..=b'~' => out.push(byte),
-            _ => out.extend_from_slice(format!("\\x{byte:02x}").as_bytes()),
-        }
-    }
-    out.push(b'"');
+    out.extend_from_slice(super::quoting::quote(bytes).as_bytes());
 }
 
 impl fmt::Display for Value {

@@ -1,6 +1,6 @@
 //! Numbers and times as the page writes them: thousands parted by a no-break space, no unit without its number.
 
-use vitrine_core::config::text::quote;
+use vitrine_core::resp::quoting::{self, quote};
 
 /// A no-break space.
 const NBSP: char = '\u{a0}';
@@ -111,70 +111,12 @@ pub fn count(n: usize, one: &str, many: &str) -> String {
     format!("{n}{NBSP}{}", if n == 1 { one } else { many })
 }
 
-/// Cuts a line into the words of a command by redis-cli's rules (`sdssplitargs`, sds.c 7.0.15): double quotes with
-/// escapes, single quotes with `\'`, and a closing quote must be followed by a space.
+/// Cuts a line into the words of a command by redis-cli's rules.
 ///
 /// # Errors
 /// What redis-cli prints when quotes are not balanced.
 pub fn split_args(line: &str) -> Result<Vec<Vec<u8>>, &'static str> {
-    const BAD: &str = "Invalid argument(s)";
-    let b = line.as_bytes();
-    let mut out = Vec::new();
-    let mut i = 0;
-    loop {
-        while i < b.len() && b[i].is_ascii_whitespace() {
-            i += 1;
-        }
-        if i >= b.len() {
-            return Ok(out);
-        }
-        let mut word = Vec::new();
-        let mut quote = 0u8;
-        loop {
-            let c = b.get(i).copied();
-            match (quote, c) {
-                (0, None) => break,
-                (0, Some(c)) if c.is_ascii_whitespace() => break,
-                (0, Some(q @ (b'"' | b'\''))) => quote = q,
-                (0, Some(c)) => word.push(c),
-                (_, None) => return Err(BAD),
-                (q, Some(c)) if c == q => {
-                    if b.get(i + 1).is_some_and(|n| !n.is_ascii_whitespace()) {
-                        return Err(BAD);
-                    }
-                    i += 1;
-                    break;
-                }
-                (b'\'', Some(b'\\')) if b.get(i + 1) == Some(&b'\'') => {
-                    word.push(b'\'');
-                    i += 1;
-                }
-                (b'"', Some(b'\\')) => {
-                    let hex = |c: Option<&u8>| c.and_then(|&c| (c as char).to_digit(16));
-                    if b.get(i + 1) == Some(&b'x')
-                        && let (Some(hi), Some(lo)) = (hex(b.get(i + 2)), hex(b.get(i + 3)))
-                    {
-                        word.push((hi * 16 + lo) as u8);
-                        i += 3;
-                    } else {
-                        i += 1;
-                        word.push(match b.get(i) {
-                            Some(b'n') => b'\n',
-                            Some(b'r') => b'\r',
-                            Some(b't') => b'\t',
-                            Some(b'b') => 8,
-                            Some(b'a') => 7,
-                            Some(&c) => c,
-                            None => return Err(BAD),
-                        });
-                    }
-                }
-                (_, Some(c)) => word.push(c),
-            }
-            i += 1;
-        }
-        out.push(word);
-    }
+    quoting::split_binary(line.as_bytes()).ok_or("Invalid argument(s)")
 }
 
 /// A word for redis-cli: what is in its double quotes already stays. Anything else gets them, its backslashes read as escapes if it is
@@ -234,6 +176,7 @@ mod tests {
     #[test]
     fn a_line_is_cut_as_redis_cli_cuts_it() {
         assert_eq!(split_args("  SET  a b ").unwrap(), [b"SET".to_vec(), b"a".to_vec(), b"b".to_vec()]);
+        assert_eq!(split_args("SET k a\0b").unwrap()[2], b"a\0b");
         assert!(split_args("").unwrap().is_empty());
         assert!(split_args("SET 'it''s'").is_err());
     }

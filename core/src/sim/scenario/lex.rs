@@ -5,6 +5,7 @@
 //! stands, quotes and all.
 
 use super::error::ScenarioError;
+use crate::resp::quoting::{QuoteError, is_space, read_quoted};
 
 /// A word of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,14 +32,10 @@ impl Token {
     }
 }
 
-fn is_blank(b: u8) -> bool {
-    matches!(b, b' ' | b'\t' | b'\r' | b'\n' | 0x0b | 0x0c)
-}
-
 /// Where the next word begins, from byte `at` on; `None` at the end or before a comment.
 pub(crate) fn next_start(source: &str, at: usize) -> Option<usize> {
     let bytes = source.as_bytes();
-    let start = (at..bytes.len()).find(|&i| !is_blank(bytes[i]))?;
+    let start = (at..bytes.len()).find(|&i| !is_space(bytes[i]))?;
     (bytes[start] != b'#').then_some(start)
 }
 
@@ -51,47 +48,16 @@ pub(crate) fn next_token(source: &str, at: usize) -> Result<Option<Token>, Scena
     let bytes = source.as_bytes();
     let quote = bytes[start];
     if quote != b'"' && quote != b'\'' {
-        let end = (start..bytes.len()).find(|&i| is_blank(bytes[i])).unwrap_or(bytes.len());
+        let end = (start..bytes.len()).find(|&i| is_space(bytes[i])).unwrap_or(bytes.len());
         return Ok(Some(Token { bytes: bytes[start..end].to_vec(), quoted: false, start, end }));
     }
     let mut out = Vec::new();
-    let mut i = start + 1;
-    let open = || ScenarioError::at(source, start, "this quote is not closed");
-    loop {
-        let b = *bytes.get(i).ok_or_else(open)?;
-        let next = bytes.get(i + 1).copied();
-        let hex = |at: usize| bytes.get(at).and_then(|b| (*b as char).to_digit(16)).map(|d| d as u8);
-        match (b, next) {
-            _ if b == quote => break,
-            (b'\\', Some(b'x')) if quote == b'"' && hex(i + 2).is_some() && hex(i + 3).is_some() => {
-                out.push(hex(i + 2).unwrap_or(0) * 16 + hex(i + 3).unwrap_or(0));
-                i += 4;
-            }
-            (b'\\', Some(escaped)) if quote == b'"' => {
-                out.push(match escaped {
-                    b'n' => b'\n',
-                    b'r' => b'\r',
-                    b't' => b'\t',
-                    b'b' => 8,
-                    b'a' => 7,
-                    other => other,
-                });
-                i += 2;
-            }
-            (b'\\', Some(b'\'')) => {
-                out.push(b'\'');
-                i += 2;
-            }
-            _ => {
-                out.push(b);
-                i += 1;
-            }
+    let end = read_quoted(bytes, start, &mut out).map_err(|error| match error {
+        QuoteError::NotClosed => ScenarioError::at(source, start, "this quote is not closed"),
+        QuoteError::NoSpaceAt(at) => {
+            ScenarioError::at(source, at, "a blank is needed after the closing quote")
         }
-    }
-    let end = i + 1;
-    if bytes.get(end).is_some_and(|&b| !is_blank(b)) {
-        return Err(ScenarioError::at(source, end, "a blank is needed after the closing quote"));
-    }
+    })?;
     Ok(Some(Token { bytes: out, quoted: true, start, end }))
 }
 
@@ -114,8 +80,8 @@ pub(crate) fn is_plain(text: &str) -> bool {
     !text.is_empty() && text.chars().all(fits)
 }
 
-/// Writes bytes in quotes so that [`next_token`] gives them back. Text in any script stays readable.
-pub(crate) fn quote(bytes: &[u8]) -> String {
+/// Writes bytes in quotes for a line of a scenario. Unlike in the quotes that Redis writes, text in any script stays readable.
+pub fn quote(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len() + 2);
     out.push('"');
     for chunk in bytes.utf8_chunks() {

@@ -44,7 +44,7 @@ pub use expect::{ANSWER_WITHIN_US, Compare, Condition, Expect, KeyState, Process
 pub use file::{HEAD_LINES_MAX, LINES_MAX, REPEATS_MAX, TEXT_LEN_MAX, TITLE_LEN_MAX};
 pub use grammar::{Group, Kind, Part, Verb, show_name};
 pub use head::{CONF_LEN_MAX, Head};
-pub use lex::comment;
+pub use lex::{comment, quote};
 pub use link::{LINK_LEN_MAX, LinkError, Opened, text_from_link, text_to_link};
 pub use play::{Outcome, Player, Remark, Script};
 

@@ -234,19 +234,7 @@ pub fn name_in_line(name: &str) -> String {
 
 /// Text in quotes, as a line has it.
 pub fn quote(text: &str) -> String {
-    let mut out = String::with_capacity(text.len() + 2);
-    out.push('"');
-    for c in text.chars() {
-        match c {
-            '"' | '\\' => out.extend(['\\', c]),
-            '\n' => out.push_str("\\n"),
-            '\r' => out.push_str("\\r"),
-            '\t' => out.push_str("\\t"),
-            c => out.push(c),
-        }
-    }
-    out.push('"');
-    out
+    vitrine_core::sim::scenario::quote(text.as_bytes())
 }
 
 /// The subject that a node is.
