@@ -114,7 +114,7 @@ scripts!(
     expiry,
     transactions,
     pubsub,
-    zset,
+    sorted_set,
     stream,
     scripting,
     acl,

@@ -1,7 +1,7 @@
 //! The commands for places (geo.c 7.0.15). A place is a member of a sorted set whose score is its number: see [`crate::store::geo`].
 
 use super::sort_range::sort_range;
-use super::{Handlers, store_or_delete, zset};
+use super::{Handlers, sorted_set, store_or_delete};
 use crate::cost::Work;
 use crate::exec::{Done, Error, Exec, Propagation, notify};
 use crate::store::geo::{Place, Shape};
@@ -84,7 +84,7 @@ fn geoadd(exec: &mut Exec<'_>) -> Done {
         ready_key: None,
         propagation: Propagation::AsSent,
     };
-    zset::add(&mut inner, false)?;
+    sorted_set::add(&mut inner, false)?;
     if exec.node.dirty != before {
         exec.propagate_as(&args);
     }

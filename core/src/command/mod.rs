@@ -32,11 +32,14 @@ mod pubsub;
 mod random;
 mod replication;
 mod scan_args;
-mod script;
+mod scripting;
 mod server;
 mod set;
 mod sort;
 mod sort_range;
+mod sorted_set;
+mod sorted_set_combine;
+mod sorted_set_range;
 mod stream;
 mod stream_group;
 mod stream_info;
@@ -44,9 +47,6 @@ mod stream_read;
 mod string;
 mod tracking;
 mod transactions;
-mod zset;
-mod zset_combine;
-mod zset_range;
 
 use crate::command_table::{self, CommandId};
 use crate::exec::{Done, Error, Exec, Handler, HandlerTable, notify};
@@ -80,7 +80,7 @@ const GROUPS: &[Handlers] = &[
     migrate::HANDLERS,
     pubsub::HANDLERS,
     replication::HANDLERS,
-    script::HANDLERS,
+    scripting::HANDLERS,
     server::HANDLERS,
     set::HANDLERS,
     sort::HANDLERS,
@@ -90,9 +90,9 @@ const GROUPS: &[Handlers] = &[
     stream_read::HANDLERS,
     string::HANDLERS,
     transactions::HANDLERS,
-    zset::HANDLERS,
-    zset_combine::HANDLERS,
-    zset_range::HANDLERS,
+    sorted_set::HANDLERS,
+    sorted_set_combine::HANDLERS,
+    sorted_set_range::HANDLERS,
 ];
 
 /// The code of a command, if this server has it.

@@ -1,8 +1,8 @@
 //! ZRANGE and its older forms, and ZRANGESTORE (`zrangeGenericCommand`, t_zset.c 7.0.15). A range of scores or members becomes a
 //! range of ranks; LIMIT and the direction apply to that.
 
-use super::zset::{lex_bounds, reply_pairs, score_bounds};
-use super::zset_combine::store;
+use super::sorted_set::{lex_bounds, reply_pairs, score_bounds};
+use super::sorted_set_combine::store;
 use super::{Handlers, clip};
 use crate::exec::{Done, Error, Exec};
 use crate::store::Zset;

@@ -1,5 +1,5 @@
 //! Sorted sets one member at a time: ZADD to ZSCAN, and what takes members out (t_zset.c 7.0.15). Ranges are in
-//! [`super::zset_range`], unions and their like in [`super::zset_combine`].
+//! [`super::sorted_set_range`], unions and their like in [`super::sorted_set_combine`].
 
 use super::pops::{MultiPop, deadline};
 use super::random::{self, Urn};

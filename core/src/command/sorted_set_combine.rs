@@ -1,7 +1,7 @@
 //! Unions, intersections and differences of sorted sets and sets (`zunionInterDiffGenericCommand`, t_zset.c 7.0.15). The members
 //! of a plain set count with the score 1.
 
-use super::zset::reply_pairs;
+use super::sorted_set::reply_pairs;
 use super::{Handlers, store_or_delete};
 use crate::cost::Work;
 use crate::exec::{Done, Error, Exec, notify};
