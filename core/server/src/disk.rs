@@ -80,20 +80,20 @@ pub struct Disk {
     /// Files whose lock is held.
     locks: HashMap<PathBuf, File>,
     /// Files that have work waiting at the helper.
-    waiting: HashMap<PathBuf, Waiting>,
-    jobs: Option<Sender<Job>>,
+    waiting: HashMap<PathBuf, WaitingJobs>,
+    jobs: Option<Sender<DiskJob>>,
     done: Receiver<Finished>,
     helper: Option<JoinHandle<()>>,
 }
 
 #[derive(Default)]
-struct Waiting {
+struct WaitingJobs {
     jobs: u32,
     /// Jobs other than fsyncs: an append must wait for these.
     ordered: u32,
 }
 
-struct Job {
+struct DiskJob {
     op: OpId,
     paths: Vec<PathBuf>,
     work: Work,
@@ -131,7 +131,7 @@ enum Plain {
 impl Disk {
     /// A disk in a directory; `wake` is called, from the helper thread, when a result is ready for [`Disk::finished`].
     pub fn new(dir: WorkingDir, wake: impl Fn() + Send + 'static) -> io::Result<Disk> {
-        let (jobs, inbox) = channel::<Job>();
+        let (jobs, inbox) = channel::<DiskJob>();
         let (outbox, done) = channel();
         let helper = std::thread::Builder::new().name("disk".to_string()).spawn(move || {
             for job in inbox {
@@ -177,7 +177,7 @@ impl Disk {
             waiting.jobs += 1;
             waiting.ordered += u32::from(!fsync);
         }
-        match self.jobs.as_ref().map(|jobs| jobs.send(Job { op, paths, work })) {
+        match self.jobs.as_ref().map(|jobs| jobs.send(DiskJob { op, paths, work })) {
             Some(Ok(())) => None,
             _ => Some(Err(DiskError::Io)),
         }

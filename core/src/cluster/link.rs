@@ -15,7 +15,7 @@ use crate::host::{ConnId, LogLevel, NetError, ip_of};
 
 /// One connection (`clusterLink`, cluster.h 7.0.15).
 #[derive(Clone, Debug)]
-pub(super) struct Link {
+pub(super) struct BusLink {
     pub(super) ctime_ms: i64,
     /// The node at the other end; not known at first of one that was accepted.
     pub(super) node: Option<NodeIdx>,
@@ -75,9 +75,9 @@ impl Spare {
     }
 }
 
-impl Link {
-    pub(super) fn new(node: Option<NodeIdx>, now_ms: i64) -> Link {
-        Link {
+impl BusLink {
+    pub(super) fn new(node: Option<NodeIdx>, now_ms: i64) -> BusLink {
+        BusLink {
             ctime_ms: now_ms,
             node,
             inbound: node.is_none(),
@@ -101,7 +101,7 @@ impl Cluster {
     /// Somebody connected to the bus port. `peer` and `local` are the two ends as `ip:port`. While the data set of a
     /// master is loading, the node does not accept at all.
     pub fn accepted(&mut self, cx: &mut Cx<'_>, conn: ConnId, peer: &str, local: &str) {
-        let mut link = Link::new(None, cx.now_ms());
+        let mut link = BusLink::new(None, cx.now_ms());
         link.peer_ip = IpText::new(ip_of(peer));
         link.local_ip = IpText::new(ip_of(local));
         self.links.insert(conn, Box::new(link));
@@ -227,7 +227,7 @@ impl Cluster {
     pub(super) fn connect(&mut self, cx: &mut Cx<'_>, idx: NodeIdx) {
         let conn = ConnId(ConnId::OUTGOING | *cx.next_conn);
         *cx.next_conn += 1;
-        let mut link = Link::new(Some(idx), cx.now_ms());
+        let mut link = BusLink::new(Some(idx), cx.now_ms());
         let node = &mut self.nodes[idx];
         link.peer_ip = node.ip;
         node.set_link(Some(conn));

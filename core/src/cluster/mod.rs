@@ -45,7 +45,8 @@ mod tests;
 pub mod view;
 pub mod waits;
 
-/// What [`peers`] was called in the first release.
+/// The released name of [`peers`].
+#[doc(hidden)]
 pub use peers as node;
 
 pub use commands::{CommandError, Failover, SetSlot};
@@ -56,7 +57,7 @@ use crate::event::Event;
 use crate::host::{ConnId, LogLevel, Now};
 use crate::rng::Rng;
 use cron::Watched;
-use link::{Link, Spare};
+use link::{BusLink, Spare};
 use peers::{ClusterNode, IpText, Name, NodeIdx, NodeTable, flag};
 use slots::{SlotSet, SlotTable};
 use std::cell::RefCell;
@@ -401,7 +402,7 @@ pub struct Cluster {
     /// Names that are not to be learnt again from gossip before that second.
     blacklist: BTreeMap<Name, i64>,
     /// Boxed: the table is up to twice as long as what is in it.
-    links: ConnMap<Box<Link>>,
+    links: ConnMap<Box<BusLink>>,
     /// Links with something to send, in the order in which they got it.
     unsent: Vec<ConnId>,
     lost_channel_slots: Vec<u16>,

@@ -41,7 +41,7 @@ impl Cluster {
     }
 
     pub(super) fn load(cx: &mut Cx<'_>, text: &[u8]) -> Result<Cluster, LoadError> {
-        let loaded = Loader::new(cx.now_ms()).load(cx, text);
+        let loaded = NodesConfLoader::new(cx.now_ms()).load(cx, text);
         let Some(mut cluster) = loaded else {
             cx.log(LogLevel::Warning, format_args!("Unrecoverable error: corrupted cluster config file."));
             return Err(LoadError);
@@ -53,20 +53,20 @@ impl Cluster {
     }
 }
 
-struct Loader {
+struct NodesConfLoader {
     cluster: Cluster,
     myself: Option<NodeIdx>,
     now_ms: i64,
 }
 
-impl Loader {
-    fn new(now_ms: i64) -> Loader {
+impl NodesConfLoader {
+    fn new(now_ms: i64) -> NodesConfLoader {
         // A place holder stands for this node until its line is read; its name cannot be in the file.
         let me = ClusterNode::new(Name::random(&mut crate::rng::Rng::new(0)), 0, now_ms);
         let mut cluster = Cluster::empty(me);
         let holder = cluster.myself;
         cluster.nodes.remove(holder);
-        Loader { cluster, myself: None, now_ms }
+        NodesConfLoader { cluster, myself: None, now_ms }
     }
 
     fn load(mut self, cx: &mut Cx<'_>, text: &[u8]) -> Option<Cluster> {

@@ -4,7 +4,7 @@
 //! beforehand, and to work it out costs as much as the cluster's first ten virtual seconds. A host that begins with a cluster that has
 //! settled hands each node the connections that stand, before anything else; from there on the node is as any other.
 
-use super::link::Link;
+use super::link::BusLink;
 use super::peers::{IpText, Name};
 use super::{Cluster, Cx, TODO_UPDATE_STATE};
 use crate::host::ConnId;
@@ -57,7 +57,7 @@ impl Cluster {
             let Some(idx) = self.nodes.find(&peer.name) else { continue };
             let heard_ms = now_ms - cx.rng.below(age_max_ms as u64) as i64;
             for (conn, is_inbound) in [(made, false), (inbound, true)] {
-                let mut link = Link::new(Some(idx), now_ms);
+                let mut link = BusLink::new(Some(idx), now_ms);
                 (link.inbound, link.connected) = (is_inbound, true);
                 (link.peer_ip, link.local_ip) = (IpText::new(&peer.ip), local_ip);
                 self.links.insert(conn, Box::new(link));

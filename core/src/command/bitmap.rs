@@ -251,7 +251,7 @@ enum Overflow {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Action {
+enum FieldAction {
     Get,
     Set(i64),
     Add(i64),
@@ -263,7 +263,7 @@ struct Field {
     offset: u64,
     bits: u32,
     signed: bool,
-    action: Action,
+    action: FieldAction,
     overflow: Overflow,
 }
 
@@ -374,23 +374,23 @@ fn parse_fields(exec: &Exec<'_>) -> Result<Vec<Field>, Error> {
             continue;
         }
         let action = if is("GET") && rest >= 2 {
-            Action::Get
+            FieldAction::Get
         } else if is("SET") && rest >= 3 {
-            Action::Set(0)
+            FieldAction::Set(0)
         } else if is("INCRBY") && rest >= 3 {
-            Action::Add(0)
+            FieldAction::Add(0)
         } else {
             return Err(Error::SYNTAX);
         };
         let (signed, bits) = field_type(exec.args[index + 1])?;
         let offset = bit_offset(exec, index + 2, Some(bits))?;
         let action = match action {
-            Action::Get => Action::Get,
-            Action::Set(_) => Action::Set(exec.integer(index + 3)?),
-            Action::Add(_) => Action::Add(exec.integer(index + 3)?),
+            FieldAction::Get => FieldAction::Get,
+            FieldAction::Set(_) => FieldAction::Set(exec.integer(index + 3)?),
+            FieldAction::Add(_) => FieldAction::Add(exec.integer(index + 3)?),
         };
         fields.push(Field { offset, bits, signed, action, overflow });
-        index += if action == Action::Get { 3 } else { 4 };
+        index += if action == FieldAction::Get { 3 } else { 4 };
     }
     Ok(fields)
 }
@@ -400,7 +400,7 @@ fn parse_fields(exec: &Exec<'_>) -> Result<Vec<Field>, Error> {
 fn bitfield_generic(exec: &mut Exec<'_>, read_only: bool) -> Done {
     let key = exec.args[1];
     let fields = parse_fields(exec)?;
-    let writes = fields.iter().filter(|field| field.action != Action::Get);
+    let writes = fields.iter().filter(|field| field.action != FieldAction::Get);
     let Some(last_bit) = writes.map(|field| field.offset + u64::from(field.bits) - 1).max() else {
         let value = read_string(exec, key)?.map_or(Str::new(), |value| value.to_str());
         exec.reply.array(fields.len());
@@ -418,18 +418,18 @@ fn bitfield_generic(exec: &mut Exec<'_>, read_only: bool) -> Done {
     for field in &fields {
         let old = field.read(bytes);
         let new = match field.action {
-            Action::Get => {
+            FieldAction::Get => {
                 results.push(Some(old));
                 continue;
             }
-            Action::Set(value) => field.fit_given(value),
-            Action::Add(increment) => field.fit(old + i128::from(increment)),
+            FieldAction::Set(value) => field.fit_given(value),
+            FieldAction::Add(increment) => field.fit(old + i128::from(increment)),
         };
         if let Some(new) = new {
             field.write(bytes, new);
             changes += u64::from(grown || old != new);
         }
-        results.push(if matches!(field.action, Action::Set(_)) { new.map(|_| old) } else { new });
+        results.push(if matches!(field.action, FieldAction::Set(_)) { new.map(|_| old) } else { new });
     }
     if changes > 0 {
         exec.modified(key);
@@ -473,7 +473,8 @@ mod tests {
 
     #[test]
     fn fields_wrap_saturate_and_fail() {
-        let field = |signed, bits, overflow| Field { offset: 3, bits, signed, action: Action::Get, overflow };
+        let field =
+            |signed, bits, overflow| Field { offset: 3, bits, signed, action: FieldAction::Get, overflow };
         assert_eq!(field(true, 8, Overflow::Wrap).fit(128), Some(-128));
         assert_eq!(field(true, 8, Overflow::Wrap).fit(-129), Some(127));
         assert_eq!(field(false, 8, Overflow::Wrap).fit(-1), Some(255));

@@ -16,12 +16,12 @@ pub(super) const HANDLERS: Handlers = &[
     ("geodist", geodist),
     ("geohash", geohash),
     ("geopos", geopos),
-    ("georadius", |exec| search(exec, Form::Radius { stores: true })),
-    ("georadius_ro", |exec| search(exec, Form::Radius { stores: false })),
-    ("georadiusbymember", |exec| search(exec, Form::RadiusByMember { stores: true })),
-    ("georadiusbymember_ro", |exec| search(exec, Form::RadiusByMember { stores: false })),
-    ("geosearch", |exec| search(exec, Form::Search)),
-    ("geosearchstore", |exec| search(exec, Form::SearchStore)),
+    ("georadius", |exec| search(exec, SearchCommand::Radius { stores: true })),
+    ("georadius_ro", |exec| search(exec, SearchCommand::Radius { stores: false })),
+    ("georadiusbymember", |exec| search(exec, SearchCommand::RadiusByMember { stores: true })),
+    ("georadiusbymember_ro", |exec| search(exec, SearchCommand::RadiusByMember { stores: false })),
+    ("geosearch", |exec| search(exec, SearchCommand::Search)),
+    ("geosearchstore", |exec| search(exec, SearchCommand::SearchStore)),
 ];
 
 const NO_MEMBER: Error = Error::fixed("could not decode requested zset member");
@@ -157,7 +157,7 @@ fn reply_place(exec: &mut Exec<'_>, place: Place) {
 
 /// The command that searches. Where the middle and the shape stand depends on it, and whether the result may be stored.
 #[derive(Clone, Copy, PartialEq)]
-enum Form {
+enum SearchCommand {
     Radius { stores: bool },
     RadiusByMember { stores: bool },
     Search,
@@ -184,7 +184,7 @@ struct Query {
     store: Option<(usize, bool)>,
 }
 
-struct Found {
+struct FoundMember {
     member: Str,
     score: f64,
     place: Place,
@@ -217,29 +217,32 @@ fn of_member(zset: &Zset, member: &[u8]) -> Result<Place, Error> {
 }
 
 /// Reads the arguments. Without a sorted set, a member has no place, and there is nothing to find.
-fn parse(exec: &Exec<'_>, form: Form, zset: Option<&Zset>) -> Result<Query, Error> {
+fn parse(exec: &Exec<'_>, form: SearchCommand, zset: Option<&Zset>) -> Result<Query, Error> {
     let mut query = Query::default();
     let mut at = match form {
-        Form::Radius { .. } => {
+        SearchCommand::Radius { .. } => {
             query.middle = Some(place(exec, 2)?);
             circle(exec, 4, &mut query)?;
             6
         }
-        Form::RadiusByMember { .. } => {
+        SearchCommand::RadiusByMember { .. } => {
             if let Some(zset) = zset {
                 query.middle = Some(of_member(zset, exec.args[2])?);
                 circle(exec, 3, &mut query)?;
             }
             5
         }
-        Form::Search => 2,
-        Form::SearchStore => {
+        SearchCommand::Search => 2,
+        SearchCommand::SearchStore => {
             query.store = Some((1, false));
             3
         }
     };
-    let searches = matches!(form, Form::Search | Form::SearchStore);
-    let may_store = matches!(form, Form::Radius { stores: true } | Form::RadiusByMember { stores: true });
+    let searches = matches!(form, SearchCommand::Search | SearchCommand::SearchStore);
+    let may_store = matches!(
+        form,
+        SearchCommand::Radius { stores: true } | SearchCommand::RadiusByMember { stores: true }
+    );
     while at < exec.args.len() {
         let left = exec.args.len() - at;
         let by_place = query.middle.is_some() && !query.by_member;
@@ -262,7 +265,7 @@ fn parse(exec: &Exec<'_>, form: Form, zset: Option<&Zset>) -> Result<Query, Erro
                 query.store = Some((at + 1, option == b"storedist"));
                 at += 1;
             }
-            b"storedist" if form == Form::SearchStore => query.store = Some((1, true)),
+            b"storedist" if form == SearchCommand::SearchStore => query.store = Some((1, true)),
             b"frommember" if left > 1 && searches && !by_place => {
                 if let Some(zset) = zset {
                     query.middle = Some(of_member(zset, exec.args[at + 1])?);
@@ -308,7 +311,7 @@ fn parse(exec: &Exec<'_>, form: Form, zset: Option<&Zset>) -> Result<Query, Erro
 }
 
 /// All members inside the shape, cell by cell; with ANY no more than are wanted.
-fn find(exec: &mut Exec<'_>, zset: &Zset, middle: Place, shape: Shape, query: &Query) -> Vec<Found> {
+fn find(exec: &mut Exec<'_>, zset: &Zset, middle: Place, shape: Shape, query: &Query) -> Vec<FoundMember> {
     let limit = if query.any { query.count } else { usize::MAX };
     let (mut found, mut seen) = (Vec::new(), 0);
     for cell in shape.cells(middle) {
@@ -321,7 +324,7 @@ fn find(exec: &mut Exec<'_>, zset: &Zset, middle: Place, shape: Shape, query: &Q
             seen += 1;
             let place = Place::of_score(score);
             if let Some(distance) = shape.distance_within(middle, place) {
-                found.push(Found { member: member.to_str(), score, place, distance });
+                found.push(FoundMember { member: member.to_str(), score, place, distance });
             }
         }
     }
@@ -329,8 +332,8 @@ fn find(exec: &mut Exec<'_>, zset: &Zset, middle: Place, shape: Shape, query: &Q
     found
 }
 
-fn search(exec: &mut Exec<'_>, form: Form) -> Done {
-    let key = exec.args[if form == Form::SearchStore { 2 } else { 1 }];
+fn search(exec: &mut Exec<'_>, form: SearchCommand) -> Done {
+    let key = exec.args[if form == SearchCommand::SearchStore { 2 } else { 1 }];
     let zset: Option<Rc<Zset>> = exec.shared(key)?;
     let query = parse(exec, form, zset.as_deref())?;
     let mut found = match (zset, query.middle, query.shape) {
@@ -341,7 +344,7 @@ fn search(exec: &mut Exec<'_>, form: Form) -> Done {
     // Who wants so many wants the nearest, if he does not say otherwise.
     let order = query.order.or((query.count > 0 && !query.any).then_some(Ordering::Less));
     if let Some(order) = order {
-        let compare = |a: &Found, b: &Found| {
+        let compare = |a: &FoundMember, b: &FoundMember| {
             let by_distance = a.distance.total_cmp(&b.distance);
             if order == Ordering::Less { by_distance } else { by_distance.reverse() }
         };
@@ -359,7 +362,7 @@ fn search(exec: &mut Exec<'_>, form: Form) -> Done {
     exec.reply.array(found.len());
     let options =
         [query.with_distance, query.with_hash, query.with_place].into_iter().filter(|on| *on).count();
-    for Found { member, score, place, distance } in &found {
+    for FoundMember { member, score, place, distance } in &found {
         if options > 0 {
             exec.reply.array(options + 1);
         }
@@ -378,15 +381,15 @@ fn search(exec: &mut Exec<'_>, form: Form) -> Done {
 }
 
 /// Stores what was found, with the distances in a unit as scores if there is one.
-fn store(exec: &mut Exec<'_>, form: Form, key: &[u8], found: &[Found], unit: Option<f64>) {
+fn store(exec: &mut Exec<'_>, form: SearchCommand, key: &[u8], found: &[FoundMember], unit: Option<f64>) {
     let limits = &exec.node.limits;
     let mut result = Zset::new(usize::MAX, limits);
-    for Found { member, score, distance, .. } in found {
+    for FoundMember { member, score, distance, .. } in found {
         let score = unit.map_or(*score, |unit| distance / unit);
         result.add(score, member, AddOptions::default(), limits);
     }
     result.compact(limits);
-    let event = if form == Form::SearchStore { "geosearchstore" } else { "georadiusstore" };
+    let event = if form == SearchCommand::SearchStore { "geosearchstore" } else { "georadiusstore" };
     let result = (!found.is_empty()).then(|| Object::Zset(Rc::new(result)));
     exec.reply.integer(found.len() as i64);
     store_or_delete(exec, key, result, (notify::ZSET, event), found.len() as u64);

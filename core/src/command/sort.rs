@@ -20,7 +20,7 @@ use std::rc::Rc;
 pub(crate) const HANDLERS: Handlers =
     &[("sort", |exec| sort_generic(exec, false)), ("sort_ro", |exec| sort_generic(exec, true))];
 
-struct Options<'a> {
+struct SortOptions<'a> {
     descending: bool,
     alpha: bool,
     limit: Option<(i64, i64)>,
@@ -29,9 +29,9 @@ struct Options<'a> {
     store: Option<&'a [u8]>,
 }
 
-fn parse_options<'a>(exec: &Exec<'a>, read_only: bool) -> Result<Options<'a>, Error> {
+fn parse_options<'a>(exec: &Exec<'a>, read_only: bool) -> Result<SortOptions<'a>, Error> {
     let mut options =
-        Options { descending: false, alpha: false, limit: None, by: None, get: Vec::new(), store: None };
+        SortOptions { descending: false, alpha: false, limit: None, by: None, get: Vec::new(), store: None };
     let argc = exec.args.len();
     let cluster = exec.config().cluster_enabled;
     let all_keys = || exec.node.may_use_every_key(exec.client, exec.command, exec.args, key_flags::ACCESS);
@@ -212,7 +212,7 @@ fn load(object: Option<&Object>) -> Result<Vec<(Str, Weight)>, Error> {
 }
 
 /// Finds out what the elements are ordered by. The last error counts, as in Redis, which looks at all of them.
-fn weigh(exec: &mut Exec<'_>, options: &Options<'_>, elements: &mut [(Str, Weight)]) -> Done {
+fn weigh(exec: &mut Exec<'_>, options: &SortOptions<'_>, elements: &mut [(Str, Weight)]) -> Done {
     let mut failed = None;
     for (element, weight) in elements {
         let value = match options.by {

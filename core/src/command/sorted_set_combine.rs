@@ -12,13 +12,13 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 pub(crate) const HANDLERS: Handlers = &[
-    ("zunion", |exec| combine(exec, Operation::Union, Outcome::Reply)),
-    ("zinter", |exec| combine(exec, Operation::Inter, Outcome::Reply)),
-    ("zdiff", |exec| combine(exec, Operation::Diff, Outcome::Reply)),
-    ("zintercard", |exec| combine(exec, Operation::Inter, Outcome::Count)),
-    ("zunionstore", |exec| combine(exec, Operation::Union, Outcome::Store)),
-    ("zinterstore", |exec| combine(exec, Operation::Inter, Outcome::Store)),
-    ("zdiffstore", |exec| combine(exec, Operation::Diff, Outcome::Store)),
+    ("zunion", |exec| combine(exec, Operation::Union, ResultUse::Reply)),
+    ("zinter", |exec| combine(exec, Operation::Inter, ResultUse::Reply)),
+    ("zdiff", |exec| combine(exec, Operation::Diff, ResultUse::Reply)),
+    ("zintercard", |exec| combine(exec, Operation::Inter, ResultUse::Count)),
+    ("zunionstore", |exec| combine(exec, Operation::Union, ResultUse::Store)),
+    ("zinterstore", |exec| combine(exec, Operation::Inter, ResultUse::Store)),
+    ("zdiffstore", |exec| combine(exec, Operation::Diff, ResultUse::Store)),
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -30,7 +30,7 @@ enum Operation {
 
 /// What becomes of the result.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Outcome {
+enum ResultUse {
     Reply,
     Count,
     Store,
@@ -97,20 +97,20 @@ impl Members {
     }
 }
 
-struct Source {
+struct WeightedInput {
     members: Members,
     weight: f64,
 }
 
-struct Options {
+struct CombineOptions {
     aggregate: Aggregate,
     with_scores: bool,
     /// Stop counting here.
     limit: usize,
 }
 
-fn combine(exec: &mut Exec<'_>, operation: Operation, outcome: Outcome) -> Done {
-    let at = if outcome == Outcome::Store { 2 } else { 1 };
+fn combine(exec: &mut Exec<'_>, operation: Operation, outcome: ResultUse) -> Done {
+    let at = if outcome == ResultUse::Store { 2 } else { 1 };
     let numkeys = exec.integer(at)?;
     if numkeys < 1 {
         let name = exec.command.name();
@@ -126,14 +126,14 @@ fn combine(exec: &mut Exec<'_>, operation: Operation, outcome: Outcome) -> Done 
             Some(Object::Zset(zset)) => Members::Zset(Rc::clone(zset)),
             Some(_) => return Err(Error::WRONG_TYPE),
         };
-        sources.push(Source { members, weight: 1.0 });
+        sources.push(WeightedInput { members, weight: 1.0 });
     }
     let options = options(exec, end, operation, outcome, &mut sources)?;
     exec.node.work(Work::Elements, sources.iter().map(|source| source.members.len()).sum());
     if operation != Operation::Diff {
         sources.sort_by_key(|source| source.members.len());
     }
-    if outcome == Outcome::Count {
+    if outcome == ResultUse::Count {
         let mut count = 0;
         intersect(&sources, options.aggregate, |_, _| {
             count += 1;
@@ -173,7 +173,7 @@ fn combine(exec: &mut Exec<'_>, operation: Operation, outcome: Outcome) -> Done 
             true
         }),
     }
-    if outcome == Outcome::Store {
+    if outcome == ResultUse::Store {
         result.compact(&exec.node.limits);
         let event = match operation {
             Operation::Union => "zunionstore",
@@ -191,11 +191,11 @@ fn options(
     exec: &Exec<'_>,
     from: usize,
     operation: Operation,
-    outcome: Outcome,
-    sources: &mut [Source],
-) -> Result<Options, Error> {
-    let mut options = Options { aggregate: Aggregate::Sum, with_scores: false, limit: usize::MAX };
-    let weighs = operation != Operation::Diff && outcome != Outcome::Count;
+    outcome: ResultUse,
+    sources: &mut [WeightedInput],
+) -> Result<CombineOptions, Error> {
+    let mut options = CombineOptions { aggregate: Aggregate::Sum, with_scores: false, limit: usize::MAX };
+    let weighs = operation != Operation::Diff && outcome != ResultUse::Count;
     let mut index = from;
     while index < exec.args.len() {
         let left = exec.args.len() - index;
@@ -212,9 +212,9 @@ fn options(
                 b"max" => Aggregate::Max,
                 _ => return Err(Error::SYNTAX),
             };
-        } else if outcome == Outcome::Reply && exec.arg_is(index, "withscores") {
+        } else if outcome == ResultUse::Reply && exec.arg_is(index, "withscores") {
             options.with_scores = true;
-        } else if outcome == Outcome::Count && left >= 2 && exec.arg_is(index, "limit") {
+        } else if outcome == ResultUse::Count && left >= 2 && exec.arg_is(index, "limit") {
             index += 1;
             let limit = exec.integer(index).ok().filter(|&limit| limit >= 0);
             let limit = limit.ok_or(Error::fixed("LIMIT can't be negative"))?;
@@ -229,7 +229,7 @@ fn options(
 }
 
 /// Hands over what all have in common, the sources being sorted by their sizes, until `visit` says that it is enough.
-fn intersect(sources: &[Source], aggregate: Aggregate, mut visit: impl FnMut(Str, f64) -> bool) {
+fn intersect(sources: &[WeightedInput], aggregate: Aggregate, mut visit: impl FnMut(Str, f64) -> bool) {
     let [first, others @ ..] = sources else { return };
     first.members.for_each(|member, score| {
         let mut joined = or_zero(first.weight * score);

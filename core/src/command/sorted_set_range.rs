@@ -12,16 +12,16 @@ use std::ops::Range;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("zrange", |exec| range(exec, 1, None, None, false)),
-    ("zrevrange", |exec| range(exec, 1, Some(Kind::Rank), Some(true), false)),
-    ("zrangebyscore", |exec| range(exec, 1, Some(Kind::Score), Some(false), false)),
-    ("zrevrangebyscore", |exec| range(exec, 1, Some(Kind::Score), Some(true), false)),
-    ("zrangebylex", |exec| range(exec, 1, Some(Kind::Lex), Some(false), false)),
-    ("zrevrangebylex", |exec| range(exec, 1, Some(Kind::Lex), Some(true), false)),
+    ("zrevrange", |exec| range(exec, 1, Some(RangeBy::Rank), Some(true), false)),
+    ("zrangebyscore", |exec| range(exec, 1, Some(RangeBy::Score), Some(false), false)),
+    ("zrevrangebyscore", |exec| range(exec, 1, Some(RangeBy::Score), Some(true), false)),
+    ("zrangebylex", |exec| range(exec, 1, Some(RangeBy::Lex), Some(false), false)),
+    ("zrevrangebylex", |exec| range(exec, 1, Some(RangeBy::Lex), Some(true), false)),
     ("zrangestore", |exec| range(exec, 2, None, None, true)),
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum RangeBy {
     Rank,
     Score,
     Lex,
@@ -34,7 +34,13 @@ enum Bounds {
 }
 
 /// The source is argument `at`; the bounds follow it. `kind` and `reverse` are given by the command's name, or else by options.
-fn range(exec: &mut Exec<'_>, at: usize, kind: Option<Kind>, reverse: Option<bool>, storing: bool) -> Done {
+fn range(
+    exec: &mut Exec<'_>,
+    at: usize,
+    kind: Option<RangeBy>,
+    reverse: Option<bool>,
+    storing: bool,
+) -> Done {
     let (mut kind, mut reverse) = (kind, reverse);
     let (mut with_scores, mut offset, mut limit) = (false, 0, -1);
     let mut index = at + 3;
@@ -48,30 +54,30 @@ fn range(exec: &mut Exec<'_>, at: usize, kind: Option<Kind>, reverse: Option<boo
         } else if reverse.is_none() && exec.arg_is(index, "rev") {
             reverse = Some(true);
         } else if kind.is_none() && exec.arg_is(index, "bylex") {
-            kind = Some(Kind::Lex);
+            kind = Some(RangeBy::Lex);
         } else if kind.is_none() && exec.arg_is(index, "byscore") {
-            kind = Some(Kind::Score);
+            kind = Some(RangeBy::Score);
         } else {
             return Err(Error::SYNTAX);
         }
         index += 1;
     }
     let reverse = reverse.unwrap_or(false);
-    let kind = kind.unwrap_or(Kind::Rank);
-    if limit != -1 && kind == Kind::Rank {
+    let kind = kind.unwrap_or(RangeBy::Rank);
+    if limit != -1 && kind == RangeBy::Rank {
         return Err(Error::fixed(
             "syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX",
         ));
     }
-    if with_scores && kind == Kind::Lex {
+    if with_scores && kind == RangeBy::Lex {
         return Err(Error::fixed("syntax error, WITHSCORES not supported in combination with BYLEX"));
     }
     // Backwards, scores and members are given from the greatest to the least.
-    let (min, max) = if reverse && kind != Kind::Rank { (at + 2, at + 1) } else { (at + 1, at + 2) };
+    let (min, max) = if reverse && kind != RangeBy::Rank { (at + 2, at + 1) } else { (at + 1, at + 2) };
     let bounds = match kind {
-        Kind::Rank => Bounds::Rank(exec.integer(min)?, exec.integer(max)?),
-        Kind::Score => Bounds::Score(score_bounds(exec.args[min], exec.args[max])?),
-        Kind::Lex => Bounds::Lex(lex_bounds(exec.args[min], exec.args[max])?),
+        RangeBy::Rank => Bounds::Rank(exec.integer(min)?, exec.integer(max)?),
+        RangeBy::Score => Bounds::Score(score_bounds(exec.args[min], exec.args[max])?),
+        RangeBy::Lex => Bounds::Lex(lex_bounds(exec.args[min], exec.args[max])?),
     };
 
     let Some(zset) = exec.shared::<Zset>(exec.args[at])? else {
@@ -86,7 +92,7 @@ fn range(exec: &mut Exec<'_>, at: usize, kind: Option<Kind>, reverse: Option<boo
         // Its encoding grows as that of any sorted set, and a listpack knows no -0: so the order in which members come matters.
         // Only of a range of ranks is the length known beforehand.
         let limits = &exec.node.limits;
-        let mut result = if kind == Kind::Rank && ranks.len() > limits.zset_max_listpack_entries {
+        let mut result = if kind == RangeBy::Rank && ranks.len() > limits.zset_max_listpack_entries {
             Zset::new_tree(limits)
         } else {
             Zset::new(0, limits)

@@ -139,7 +139,7 @@ pub(super) fn push_entries(reply: &mut Reply, entries: Entries<'_>, count: usize
 }
 
 /// What XADD and XTRIM are told before the entry (`streamParseAddOrTrimArgsOrReply`).
-struct Options {
+struct AddOrTrimOptions {
     /// What to trim to, and the argument that says so.
     trim: Option<(Trim, usize)>,
     approx: bool,
@@ -152,10 +152,10 @@ struct Options {
     id_at: usize,
 }
 
-impl Options {
-    fn parse(exec: &Exec<'_>, xadd: bool) -> Result<Options, Error> {
+impl AddOrTrimOptions {
+    fn parse(exec: &Exec<'_>, xadd: bool) -> Result<AddOrTrimOptions, Error> {
         let mut options =
-            Options { trim: None, approx: false, limit: 0, no_mkstream: false, id: None, id_at: 0 };
+            AddOrTrimOptions { trim: None, approx: false, limit: 0, no_mkstream: false, id: None, id_at: 0 };
         let mut limit = None;
         let mut at = 2;
         while at < exec.args.len() {
@@ -243,7 +243,7 @@ fn with_exact<'a>(exec: &Exec<'a>, exact: &'a Option<(usize, String)>) -> Vec<&'
 
 /// `XADD key [NOMKSTREAM] [MAXLEN|MINID [=|~] threshold [LIMIT count]] *|id field value [field value …]`
 fn xadd(exec: &mut Exec<'_>) -> Done {
-    let options = Options::parse(exec, true)?;
+    let options = AddOrTrimOptions::parse(exec, true)?;
     let pairs = exec.args.get(options.id_at + 1..).unwrap_or_default();
     if pairs.len() < 2 || pairs.len() % 2 == 1 {
         return Err(Error::arity(exec.command.name()));
@@ -292,7 +292,7 @@ fn xadd(exec: &mut Exec<'_>) -> Done {
 
 /// `XTRIM key MAXLEN|MINID [=|~] threshold [LIMIT count]`
 fn xtrim(exec: &mut Exec<'_>) -> Done {
-    let options = Options::parse(exec, false)?;
+    let options = AddOrTrimOptions::parse(exec, false)?;
     let key = exec.args[1];
     let (gone, exact) = exec.write_stream(key)?.map_or((0, None), |stream| options.trim(stream));
     if gone > 0 {

@@ -106,7 +106,7 @@ enum Ttl {
 }
 
 #[derive(Clone, Copy)]
-struct Options {
+struct SetOptions {
     condition: Condition,
     ttl: Ttl,
     get: bool,
@@ -114,8 +114,8 @@ struct Options {
 
 /// The options of SET (`for_set`) and GETEX, from argument `from` on (`parseExtendedStringArgumentsOrReply`). The same
 /// option given twice is no error, two that exclude each other are.
-fn parse_options(exec: &Exec<'_>, from: usize, for_set: bool) -> Result<Options, Error> {
-    let mut options = Options { condition: Condition::Always, ttl: Ttl::Default, get: false };
+fn parse_options(exec: &Exec<'_>, from: usize, for_set: bool) -> Result<SetOptions, Error> {
+    let mut options = SetOptions { condition: Condition::Always, ttl: Ttl::Default, get: false };
     let mut index = from;
     while index < exec.args.len() {
         let has_next = index + 1 < exec.args.len();
@@ -190,7 +190,7 @@ enum Set {
 }
 
 /// Sets a string on SET's conditions, and propagates it; the reply to success is the caller's (`setGenericCommand`).
-fn set_generic(exec: &mut Exec<'_>, value_index: usize, options: Options) -> Result<Set, Error> {
+fn set_generic(exec: &mut Exec<'_>, value_index: usize, options: SetOptions) -> Result<Set, Error> {
     let (key, value) = (exec.args[1], exec.args[value_index]);
     let at = expire_at(exec, options.ttl)?;
     if options.get {
@@ -251,7 +251,7 @@ fn set(exec: &mut Exec<'_>) -> Done {
 
 /// `SETNX key value`
 fn setnx(exec: &mut Exec<'_>) -> Done {
-    let options = Options { condition: Condition::Absent, ttl: Ttl::Default, get: false };
+    let options = SetOptions { condition: Condition::Absent, ttl: Ttl::Default, get: false };
     let done = set_generic(exec, 2, options)?;
     exec.reply.integer(i64::from(done == Set::Done));
     Ok(())
@@ -259,7 +259,7 @@ fn setnx(exec: &mut Exec<'_>) -> Done {
 
 /// `SETEX key seconds value`, `PSETEX key milliseconds value`
 fn setex_generic(exec: &mut Exec<'_>, unit: Unit) -> Done {
-    let options = Options { condition: Condition::Always, ttl: Ttl::In(2, unit), get: false };
+    let options = SetOptions { condition: Condition::Always, ttl: Ttl::In(2, unit), get: false };
     set_generic(exec, 3, options)?;
     exec.reply.ok();
     Ok(())

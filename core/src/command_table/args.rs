@@ -72,17 +72,17 @@ pub struct Arg {
 /// Reads the notation of [`super::CommandSpec::args`]. Gives what it could read: the table's tests see to it that that
 /// is everything.
 pub fn parse_args(text: &'static str) -> Vec<Arg> {
-    Reader { rest: text }.list(0).0
+    NotationReader { rest: text }.list(0).0
 }
 
 /// How deep groups may nest.
 const DEPTH_MAX: usize = 16;
 
-struct Reader {
+struct NotationReader {
     rest: &'static str,
 }
 
-impl Reader {
+impl NotationReader {
     fn take(&mut self, prefix: &str) -> bool {
         match self.rest.strip_prefix(prefix) {
             Some(rest) => {

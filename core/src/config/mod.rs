@@ -204,7 +204,7 @@ impl Config {
     /// # Errors
     /// The line, its number and Redis's reason.
     pub fn parse_with(text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
-        let mut loader = Loader { config: Config::default(), save_seen: false, files };
+        let mut loader = ConfLoader { config: Config::default(), save_seen: false, files };
         loader.load(text, 0)?;
         let mut config = loader.config;
         let wrong: Vec<Missing> = (0..config.users.len())
@@ -246,14 +246,14 @@ pub(crate) fn password_hash(password: &[u8]) -> String {
     Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-struct Loader<'a> {
+struct ConfLoader<'a> {
     config: Config,
     /// The first `save` line replaces the default save points; later ones add to it.
     save_seen: bool,
     files: &'a mut dyn ConfigFiles,
 }
 
-impl Loader<'_> {
+impl ConfLoader<'_> {
     fn load(&mut self, text: &str, depth: u32) -> Result<(), ConfigError> {
         // Redis holds the text as a C string.
         if let Some((read, _)) = text.split_once('\0') {

@@ -36,12 +36,12 @@ pub(super) enum Expr {
     /// With its line.
     Global(StrId, u32),
     Function(Box<FunctionBody>),
-    Table(Vec<Item>),
+    Table(Vec<TableField>),
     /// Something, and what is done with it: indices and calls.
-    Path(Box<Expr>, Vec<Step>),
+    Path(Box<Expr>, Vec<Suffix>),
     Unary(Unary, Box<Expr>, u32),
     /// Operators, done from left to right.
-    Chain(Box<Expr>, Vec<Link>),
+    Chain(Box<Expr>, Vec<RightOperand>),
     Concat(Vec<Expr>, u32),
     /// In brackets: of several values the first.
     One(Box<Expr>),
@@ -49,28 +49,28 @@ pub(super) enum Expr {
 
 /// An operator with what stands at its right, and the line on which that ended.
 #[derive(Debug)]
-pub(super) struct Link {
+pub(super) struct RightOperand {
     pub op: Binary,
     pub right: Expr,
     pub line: u32,
 }
 
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum Suffix {
     Index { key: Expr, line: u32 },
     Call { arguments: Vec<Expr>, line: u32 },
     Method { name: StrId, arguments: Vec<Expr>, line: u32 },
 }
 
 #[derive(Debug)]
-pub(super) enum Item {
+pub(super) enum TableField {
     Next(Expr),
     Keyed(Expr, Expr),
 }
 
 #[derive(Debug)]
 pub(super) struct Statement {
-    pub what: Kind,
+    pub what: StatementKind,
     /// The line on which it began.
     pub begin: u32,
     /// The line on which it ended.
@@ -80,7 +80,7 @@ pub(super) struct Statement {
 pub(super) type Block = Vec<Statement>;
 
 #[derive(Debug)]
-pub(super) enum Kind {
+pub(super) enum StatementKind {
     Local(Vec<LocalId>, Vec<Expr>),
     LocalFunction(LocalId, Box<FunctionBody>),
     Assign(Vec<Expr>, Vec<Expr>),

@@ -4,7 +4,8 @@
 //! function captures has a cell, which its register names.
 
 use super::ast::{
-    Binary, Block, Captured, Expr, FunctionBody, Item, Kind, Link, LocalId, Statement, Step, Unary,
+    Binary, Block, Captured, Expr, FunctionBody, LocalId, RightOperand, Statement, StatementKind, Suffix,
+    TableField, Unary,
 };
 use super::code::{ALL, Compare, FIRST_CONSTANT, LocalRange, Op, Operand, Proto, Reg, UpvalueFrom};
 use super::lexer::Bad;
@@ -85,9 +86,9 @@ struct Compiler<'a> {
 
 /// The first operators of a chain.
 #[derive(Clone, Copy)]
-struct Part<'e> {
+struct ChainStart<'e> {
     first: &'e Expr,
-    links: &'e [Link],
+    links: &'e [RightOperand],
 }
 
 type Compiled<T = ()> = Result<T, Bad>;
@@ -194,22 +195,22 @@ impl Compiler<'_> {
 
     fn statement(&mut self, statement: &Statement) -> Compiled {
         self.line = match statement.what {
-            Kind::If(..)
-            | Kind::While(..)
-            | Kind::Do(_)
-            | Kind::Repeat(..)
-            | Kind::For(..)
-            | Kind::ForIn(..) => statement.begin,
+            StatementKind::If(..)
+            | StatementKind::While(..)
+            | StatementKind::Do(_)
+            | StatementKind::Repeat(..)
+            | StatementKind::For(..)
+            | StatementKind::ForIn(..) => statement.begin,
             _ => statement.line,
         };
         let free = self.free;
         match &statement.what {
-            Kind::Local(locals, values) => {
+            StatementKind::Local(locals, values) => {
                 self.values(values, locals.len())?;
                 self.free = free;
                 return self.declare(locals);
             }
-            Kind::LocalFunction(local, body) => {
+            StatementKind::LocalFunction(local, body) => {
                 let register = self.take(1)?;
                 if self.body.locals[*local].captured {
                     self.emit(Op::Nil { to: register, count: 1 });
@@ -223,12 +224,12 @@ impl Compiler<'_> {
                 self.free = free + 1;
                 return Ok(());
             }
-            Kind::Assign(targets, values) => self.assign(targets, values)?,
-            Kind::Call(call) => {
+            StatementKind::Assign(targets, values) => self.assign(targets, values)?,
+            StatementKind::Call(call) => {
                 self.path(call, None)?;
             }
-            Kind::Do(body) => self.block(body)?,
-            Kind::While(condition, body) => {
+            StatementKind::Do(body) => self.block(body)?,
+            StatementKind::While(condition, body) => {
                 let begin = self.here();
                 let exits = self.jumps(condition, false)?;
                 self.loop_body(
@@ -239,7 +240,7 @@ impl Compiler<'_> {
                     },
                 )?;
             }
-            Kind::Repeat(body, condition) => {
+            StatementKind::Repeat(body, condition) => {
                 let begin = self.here();
                 let mut again = Vec::new();
                 self.loop_body(
@@ -258,8 +259,8 @@ impl Compiler<'_> {
                     }
                 }
             }
-            Kind::If(arms, otherwise) => self.if_statement(arms, otherwise.as_ref())?,
-            Kind::For(variable, range, body) => {
+            StatementKind::If(arms, otherwise) => self.if_statement(arms, otherwise.as_ref())?,
+            StatementKind::For(variable, range, body) => {
                 let at = self.take(3)?;
                 for (register, part) in (at..).zip(range.iter()) {
                     self.expr(part, register)?;
@@ -278,7 +279,7 @@ impl Compiler<'_> {
                     },
                 )?;
             }
-            Kind::ForIn(variables, iterator, body) => {
+            StatementKind::ForIn(variables, iterator, body) => {
                 let at = self.take(3)?;
                 self.free = at.into();
                 self.values(iterator, 3)?;
@@ -300,8 +301,8 @@ impl Compiler<'_> {
                     },
                 )?;
             }
-            Kind::Return(values) => self.return_statement(values)?,
-            Kind::Break => {
+            StatementKind::Return(values) => self.return_statement(values)?,
+            StatementKind::Break => {
                 let jump = self.jump();
                 if let Some(breaks) = self.breaks.last_mut() {
                     breaks.push(jump);
@@ -464,7 +465,7 @@ impl Compiler<'_> {
     /// The table and the key that an assignment sets.
     fn place(&mut self, target: &Expr) -> Compiled<(Reg, Operand)> {
         let Expr::Path(first, steps) = target else { return Ok((0, 0)) };
-        let Some((Step::Index { key, line }, before)) = steps.split_last() else { return Ok((0, 0)) };
+        let Some((Suffix::Index { key, line }, before)) = steps.split_last() else { return Ok((0, 0)) };
         let table = self.steps(first, before)?;
         let key = self.operand(key)?;
         self.line = *line;
@@ -525,7 +526,7 @@ impl Compiler<'_> {
                 self.emit(Op::Varargs { to, count: wanted });
                 Ok(true)
             }
-            Expr::Path(_, steps) if !matches!(steps.last(), Some(Step::Index { .. })) => {
+            Expr::Path(_, steps) if !matches!(steps.last(), Some(Suffix::Index { .. })) => {
                 self.path(value, Some(wanted))?;
                 Ok(true)
             }
@@ -575,7 +576,7 @@ impl Compiler<'_> {
             }
             Expr::Path(first, steps) => {
                 let free = self.free;
-                if let Some((Step::Index { key, line }, before)) = steps.split_last() {
+                if let Some((Suffix::Index { key, line }, before)) = steps.split_last() {
                     let table = self.steps(first, before)?;
                     let key = self.operand(key)?;
                     self.line = *line;
@@ -611,7 +612,7 @@ impl Compiler<'_> {
                 self.line = *line;
                 self.emit(Op::Concat { to, first, last: first + parts.len() as Reg - 1 });
             }
-            Expr::Chain(first, links) => self.chain(Part { first, links }, to)?,
+            Expr::Chain(first, links) => self.chain(ChainStart { first, links }, to)?,
         }
         Ok(())
     }
@@ -677,14 +678,14 @@ impl Compiler<'_> {
     }
 
     /// A table in the last register in use: its items have to lie behind it.
-    fn table(&mut self, items: &[Item], table: Reg) -> Compiled {
-        let listed = items.iter().filter(|item| matches!(item, Item::Next(_))).count();
+    fn table(&mut self, items: &[TableField], table: Reg) -> Compiled {
+        let listed = items.iter().filter(|item| matches!(item, TableField::Next(_))).count();
         let new = self.emit(Op::NewTable { to: table, array: 0, hash: 0 });
         let free = self.free;
         let (mut waiting, mut done, mut open) = (0_u16, 0_u32, false);
         for (index, item) in items.iter().enumerate() {
             match item {
-                Item::Next(value) => {
+                TableField::Next(value) => {
                     if index + 1 == items.len() && self.open(value, ALL)? {
                         self.emit(Op::SetItems { table, count: ALL, first: done + 1 });
                         open = true;
@@ -700,7 +701,7 @@ impl Compiler<'_> {
                         self.free -= ITEMS_AT_ONCE;
                     }
                 }
-                Item::Keyed(key, value) => {
+                TableField::Keyed(key, value) => {
                     let free = self.free;
                     let key = self.operand(key)?;
                     let value = self.operand(value)?;
@@ -722,7 +723,7 @@ impl Compiler<'_> {
     // --- indices and calls ---
 
     /// The register that holds what a path gives; a variable's own if there are no steps.
-    fn steps(&mut self, first: &Expr, steps: &[Step]) -> Compiled<Reg> {
+    fn steps(&mut self, first: &Expr, steps: &[Suffix]) -> Compiled<Reg> {
         if steps.is_empty() {
             return self.register(first);
         }
@@ -739,12 +740,12 @@ impl Compiler<'_> {
     }
 
     /// Does the steps in the next free registers; the last one, if it is a call, gives so many values.
-    fn walk(&mut self, first: &Expr, steps: &[Step], wanted: u16) -> Compiled {
+    fn walk(&mut self, first: &Expr, steps: &[Suffix], wanted: u16) -> Compiled {
         let free = self.free;
         let at = self.take(1)?;
         // The first step can use a variable where it stands, unless it is a call.
         let mut from = match (first, steps.first()) {
-            (Expr::Local(local), Some(Step::Index { .. } | Step::Method { .. }))
+            (Expr::Local(local), Some(Suffix::Index { .. } | Suffix::Method { .. }))
                 if !self.body.locals[*local].captured =>
             {
                 self.registers[*local]
@@ -758,17 +759,17 @@ impl Compiler<'_> {
             let results = if index + 1 == steps.len() { wanted } else { 1 };
             self.free = u16::from(at) + 1;
             match step {
-                Step::Index { key, line } => {
+                Suffix::Index { key, line } => {
                     let key = self.operand(key)?;
                     self.line = *line;
                     self.emit(Op::GetTable { to: at, table: from, key });
                 }
-                Step::Call { arguments, line } => {
+                Suffix::Call { arguments, line } => {
                     let arguments = self.list(arguments)?;
                     self.line = *line;
                     self.emit(Op::Call { function: at, arguments, results });
                 }
-                Step::Method { name, arguments, line } => {
+                Suffix::Method { name, arguments, line } => {
                     let key = self.operand(&Expr::Text(*name))?;
                     self.line = *line;
                     self.free = u16::from(at) + 1;
@@ -788,7 +789,7 @@ impl Compiler<'_> {
 
     // --- operators ---
 
-    fn chain(&mut self, part: Part<'_>, to: Reg) -> Compiled {
+    fn chain(&mut self, part: ChainStart<'_>, to: Reg) -> Compiled {
         let free = self.free;
         let Some((last, before)) = part.links.split_last() else { return self.expr(part.first, to) };
         let work = self.scratch(to)?;
@@ -802,7 +803,14 @@ impl Compiler<'_> {
     }
 
     /// One operator of a chain. `left` is where the value so far stands, nothing before the first operator.
-    fn link(&mut self, first: &Expr, left: Option<Reg>, link: &Link, work: Reg, to: Reg) -> Compiled<Reg> {
+    fn link(
+        &mut self,
+        first: &Expr,
+        left: Option<Reg>,
+        link: &RightOperand,
+        work: Reg,
+        to: Reg,
+    ) -> Compiled<Reg> {
         let free = self.free;
         if let Binary::And | Binary::Or = link.op {
             match left {
@@ -845,7 +853,7 @@ impl Compiler<'_> {
     fn jumps(&mut self, expr: &Expr, truth: bool) -> Compiled<Vec<usize>> {
         match expr {
             Expr::Unary(Unary::Not, inner, _) => self.jumps(inner, !truth),
-            Expr::Chain(first, links) => self.jumps_of_part(Part { first, links }, truth),
+            Expr::Chain(first, links) => self.jumps_of_part(ChainStart { first, links }, truth),
             Expr::One(inner) if matches!(**inner, Expr::Chain(..) | Expr::Unary(Unary::Not, ..)) => {
                 self.jumps(inner, truth)
             }
@@ -859,13 +867,13 @@ impl Compiler<'_> {
         }
     }
 
-    fn jumps_of_part(&mut self, part: Part<'_>, truth: bool) -> Compiled<Vec<usize>> {
+    fn jumps_of_part(&mut self, part: ChainStart<'_>, truth: bool) -> Compiled<Vec<usize>> {
         let Some((last, before)) = part.links.split_last() else { return self.jumps(part.first, truth) };
         if let Binary::And | Binary::Or = last.op {
             // All of one kind at the end: `a and b and c` fails with the first that does.
             let run = part.links.iter().rev().take_while(|link| link.op == last.op).count();
             let (before, run) = part.links.split_at(part.links.len() - run);
-            let begin = Part { first: part.first, links: before };
+            let begin = ChainStart { first: part.first, links: before };
             // What decides the whole at once: a false part of `and`, a true one of `or`.
             let decides = last.op == Binary::Or;
             if truth == decides {
@@ -900,7 +908,7 @@ impl Compiler<'_> {
             self.operand(part.first)?
         } else {
             let register = self.take(1)?;
-            self.chain(Part { first: part.first, links: before }, register)?;
+            self.chain(ChainStart { first: part.first, links: before }, register)?;
             register.into()
         };
         let right = self.operand(&last.right)?;

@@ -1,7 +1,8 @@
 //! From words to a tree, with every name resolved.
 
 use super::ast::{
-    Binary, Block, Captured, Expr, FunctionBody, Item, Kind, Link, Local, LocalId, Statement, Step, Unary,
+    Binary, Block, Captured, Expr, FunctionBody, Local, LocalId, RightOperand, Statement, StatementKind,
+    Suffix, TableField, Unary,
 };
 use super::code::{Arith, Compare};
 use super::lexer::{Bad, Lexer, Token};
@@ -206,7 +207,7 @@ impl Parser<'_> {
             while !parser.ends_block() {
                 let begin = parser.lexer.line;
                 let what = parser.statement()?;
-                let is_last = matches!(what, Kind::Return(_) | Kind::Break);
+                let is_last = matches!(what, StatementKind::Return(_) | StatementKind::Break);
                 block.push(Statement { what, begin, line: parser.lexer.last_line });
                 parser.accept(";")?;
                 if is_last {
@@ -224,7 +225,7 @@ impl Parser<'_> {
         Ok(body)
     }
 
-    fn statement(&mut self) -> Result<Kind, Bad> {
+    fn statement(&mut self) -> Result<StatementKind, Bad> {
         let line = self.lexer.line;
         let Token::Word(word) = self.lexer.token else { return self.expression_statement() };
         match word {
@@ -235,13 +236,13 @@ impl Parser<'_> {
                 self.expect("do")?;
                 let body = self.loop_body()?;
                 self.expect_close("end", "while", line)?;
-                Ok(Kind::While(condition, body))
+                Ok(StatementKind::While(condition, body))
             }
             "do" => {
                 self.lexer.advance()?;
                 let body = self.block()?;
                 self.expect_close("end", "do", line)?;
-                Ok(Kind::Do(body))
+                Ok(StatementKind::Do(body))
             }
             "for" => self.for_statement(line),
             "repeat" => {
@@ -254,7 +255,7 @@ impl Parser<'_> {
                 let condition = self.expr()?;
                 self.scope().loops -= 1;
                 self.scope().visible.truncate(seen);
-                Ok(Kind::Repeat(body, condition))
+                Ok(StatementKind::Repeat(body, condition))
             }
             "function" => self.function_statement(line),
             "local" => {
@@ -264,20 +265,20 @@ impl Parser<'_> {
             "return" => {
                 self.lexer.advance()?;
                 let values = if self.ends_block() || self.is(";") { Vec::new() } else { self.exprs()? };
-                Ok(Kind::Return(values))
+                Ok(StatementKind::Return(values))
             }
             "break" => {
                 self.lexer.advance()?;
                 if self.scope().loops == 0 {
                     return Err(self.lexer.bad_word("no loop to break"));
                 }
-                Ok(Kind::Break)
+                Ok(StatementKind::Break)
             }
             _ => self.expression_statement(),
         }
     }
 
-    fn if_statement(&mut self, line: u32) -> Result<Kind, Bad> {
+    fn if_statement(&mut self, line: u32) -> Result<StatementKind, Bad> {
         let mut arms = Vec::new();
         loop {
             // `if` or `elseif`
@@ -291,10 +292,10 @@ impl Parser<'_> {
         }
         let otherwise = if self.accept("else")? { Some(self.block()?) } else { None };
         self.expect_close("end", "if", line)?;
-        Ok(Kind::If(arms, otherwise))
+        Ok(StatementKind::If(arms, otherwise))
     }
 
-    fn for_statement(&mut self, line: u32) -> Result<Kind, Bad> {
+    fn for_statement(&mut self, line: u32) -> Result<StatementKind, Bad> {
         self.lexer.advance()?;
         let name = self.name()?;
         if self.accept("=")? {
@@ -305,7 +306,7 @@ impl Parser<'_> {
             self.expect("do")?;
             let variable = self.new_local(name);
             let body = self.for_body(&[variable], line)?;
-            return Ok(Kind::For(variable, Box::new([first, last, step]), body));
+            return Ok(StatementKind::For(variable, Box::new([first, last, step]), body));
         }
         if !self.is(",") && !self.is("in") {
             return Err(self.lexer.bad_word("'=' or 'in' expected"));
@@ -319,7 +320,7 @@ impl Parser<'_> {
         let iterator = self.exprs()?;
         self.expect("do")?;
         let body = self.for_body(&variables, line)?;
-        Ok(Kind::ForIn(variables, iterator, body))
+        Ok(StatementKind::ForIn(variables, iterator, body))
     }
 
     fn for_body(&mut self, variables: &[LocalId], line: u32) -> Result<Block, Bad> {
@@ -331,7 +332,7 @@ impl Parser<'_> {
         Ok(body)
     }
 
-    fn function_statement(&mut self, line: u32) -> Result<Kind, Bad> {
+    fn function_statement(&mut self, line: u32) -> Result<StatementKind, Bad> {
         self.lexer.advance()?;
         let name = self.name()?;
         let first = self.variable(name)?;
@@ -340,23 +341,23 @@ impl Parser<'_> {
             is_method = self.is(":");
             self.lexer.advance()?;
             let key = Expr::Text(self.name()?);
-            steps.push(Step::Index { key, line });
+            steps.push(Suffix::Index { key, line });
         }
         let body = self.function(is_method, line)?;
         let target = if steps.is_empty() { first } else { Expr::Path(Box::new(first), steps) };
-        Ok(Kind::Assign(vec![target], vec![Expr::Function(Box::new(body))]))
+        Ok(StatementKind::Assign(vec![target], vec![Expr::Function(Box::new(body))]))
     }
 
-    fn local_function(&mut self) -> Result<Kind, Bad> {
+    fn local_function(&mut self) -> Result<StatementKind, Bad> {
         let name = self.name()?;
         let local = self.new_local(name);
         self.show(&[local])?;
         let line = self.lexer.line;
         let body = self.function(false, line)?;
-        Ok(Kind::LocalFunction(local, Box::new(body)))
+        Ok(StatementKind::LocalFunction(local, Box::new(body)))
     }
 
-    fn local_statement(&mut self) -> Result<Kind, Bad> {
+    fn local_statement(&mut self) -> Result<StatementKind, Bad> {
         let mut locals = Vec::new();
         loop {
             let name = self.name()?;
@@ -367,20 +368,20 @@ impl Parser<'_> {
         }
         let values = if self.accept("=")? { self.exprs()? } else { Vec::new() };
         self.show(&locals)?;
-        Ok(Kind::Local(locals, values))
+        Ok(StatementKind::Local(locals, values))
     }
 
-    fn expression_statement(&mut self) -> Result<Kind, Bad> {
+    fn expression_statement(&mut self) -> Result<StatementKind, Bad> {
         let first = self.path()?;
-        if matches!(&first, Expr::Path(_, steps) if !matches!(steps.last(), Some(Step::Index { .. }))) {
-            return Ok(Kind::Call(first));
+        if matches!(&first, Expr::Path(_, steps) if !matches!(steps.last(), Some(Suffix::Index { .. }))) {
+            return Ok(StatementKind::Call(first));
         }
         let mut targets = vec![first];
         loop {
             let last = targets.last();
             let can_be_set = match last {
                 Some(Expr::Local(_) | Expr::Upvalue(_) | Expr::Global(..)) => true,
-                Some(Expr::Path(_, steps)) => matches!(steps.last(), Some(Step::Index { .. })),
+                Some(Expr::Path(_, steps)) => matches!(steps.last(), Some(Suffix::Index { .. })),
                 _ => false,
             };
             if !can_be_set {
@@ -393,7 +394,7 @@ impl Parser<'_> {
             targets.push(next);
         }
         self.expect("=")?;
-        Ok(Kind::Assign(targets, self.exprs()?))
+        Ok(StatementKind::Assign(targets, self.exprs()?))
     }
 
     // --- expressions ---
@@ -442,10 +443,12 @@ impl Parser<'_> {
                     }
                     (None, left, right) => Expr::Concat(vec![left, right], line),
                     (Some(op), Expr::Chain(first, mut links), right) => {
-                        links.push(Link { op, right, line });
+                        links.push(RightOperand { op, right, line });
                         Expr::Chain(first, links)
                     }
-                    (Some(op), left, right) => Expr::Chain(Box::new(left), vec![Link { op, right, line }]),
+                    (Some(op), left, right) => {
+                        Expr::Chain(Box::new(left), vec![RightOperand { op, right, line }])
+                    }
                 };
             }
             Ok(left)
@@ -501,22 +504,22 @@ impl Parser<'_> {
             match self.lexer.token {
                 Token::Word(".") => {
                     self.lexer.advance()?;
-                    steps.push(Step::Index { key: Expr::Text(self.name()?), line });
+                    steps.push(Suffix::Index { key: Expr::Text(self.name()?), line });
                 }
                 Token::Word("[") => {
                     self.lexer.advance()?;
                     let key = self.expr()?;
                     self.expect("]")?;
-                    steps.push(Step::Index { key, line });
+                    steps.push(Suffix::Index { key, line });
                 }
                 Token::Word(":") => {
                     self.lexer.advance()?;
                     let name = self.name()?;
                     let line = self.lexer.line;
-                    steps.push(Step::Method { name, arguments: self.arguments()?, line });
+                    steps.push(Suffix::Method { name, arguments: self.arguments()?, line });
                 }
                 Token::Word("(" | "{") | Token::Text(_) => {
-                    steps.push(Step::Call { arguments: self.arguments()?, line });
+                    steps.push(Suffix::Call { arguments: self.arguments()?, line });
                 }
                 _ => break,
             }
@@ -559,7 +562,7 @@ impl Parser<'_> {
         Ok(Expr::Table(items))
     }
 
-    fn item(&mut self) -> Result<Item, Bad> {
+    fn item(&mut self) -> Result<TableField, Bad> {
         let token = self.lexer.token;
         let key = match token {
             Token::Name(name) if self.lexer.peek()? == Token::Word("=") => {
@@ -572,10 +575,10 @@ impl Parser<'_> {
                 self.expect("]")?;
                 key
             }
-            _ => return Ok(Item::Next(self.expr()?)),
+            _ => return Ok(TableField::Next(self.expr()?)),
         };
         self.expect("=")?;
-        Ok(Item::Keyed(key, self.expr()?))
+        Ok(TableField::Keyed(key, self.expr()?))
     }
 
     /// Parameters and body; the word `function` is behind us.

@@ -17,7 +17,7 @@ pub(crate) enum AclTask {
 }
 
 #[derive(Clone, Debug)]
-enum Stage {
+enum AclFileStage {
     Read(TextFile),
     Write(Sequence<&'static str>),
 }
@@ -29,7 +29,7 @@ pub(crate) struct AclJob {
     client: Option<ClientId>,
     path: Rc<str>,
     temporary: Rc<str>,
-    stage: Stage,
+    stage: AclFileStage,
 }
 
 impl Node {
@@ -38,7 +38,7 @@ impl Node {
         let path: Rc<str> = self.config.aclfile.as_str().into();
         let temporary: Rc<str> = format!("{path}.tmp-{}-{}", self.options.pid, self.now.wall_ms()).into();
         let stage = match task {
-            AclTask::Load => Stage::Read(TextFile::read(&path, FILE_LEN_MAX, &mut self.out)),
+            AclTask::Load => AclFileStage::Read(TextFile::read(&path, FILE_LEN_MAX, &mut self.out)),
             AclTask::Save => {
                 let bytes: Rc<[u8]> = self.acl.file().into_bytes().into();
                 let marks = [
@@ -49,7 +49,7 @@ impl Node {
                     "Syncing ACL directory for ACL SAVE",
                 ];
                 let steps = replace_file(&path, &temporary, bytes, marks);
-                Stage::Write(Sequence::start(steps, &mut self.out))
+                AclFileStage::Write(Sequence::start(steps, &mut self.out))
             }
         };
         self.acl_job = Some(Box::new(AclJob { client, path, temporary, stage }));
@@ -62,7 +62,7 @@ impl Node {
     pub(super) fn acl_file_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
         let Some(mut job) = self.acl_job.take() else { return false };
         match &mut job.stage {
-            Stage::Read(file) => {
+            AclFileStage::Read(file) => {
                 let Some(read) = file.on_disk(op, result, &mut self.out) else {
                     self.acl_job = Some(job);
                     return false;
@@ -77,7 +77,7 @@ impl Node {
                 self.acl_loaded(job.client, users);
                 true
             }
-            Stage::Write(sequence) => {
+            AclFileStage::Write(sequence) => {
                 match sequence.on_disk(op, result, &mut self.out) {
                     None => {
                         self.acl_job = Some(job);

@@ -59,7 +59,7 @@ pub(crate) struct ClusterPart {
     /// Messages that wait for the file to be durable.
     held: Vec<Output>,
     /// Bus connections that came while the data was loading.
-    waiting: Vec<Waiting>,
+    waiting: Vec<WaitingBusConn>,
     /// Bus connections that stand since before the start.
     standing: Option<Standing>,
     /// What came over them while nodes.conf was read.
@@ -68,7 +68,7 @@ pub(crate) struct ClusterPart {
 
 /// A bus connection that the node will know of once its data is there: until then it lies in the queue of the listening socket.
 #[derive(Clone, Debug)]
-struct Waiting {
+struct WaitingBusConn {
     conn: ConnId,
     /// The two ends as `ip:port`.
     peer: String,
@@ -306,7 +306,7 @@ impl Node {
             return;
         }
         let Some(part) = self.cluster.as_mut().filter(|part| part.machine.is_some()) else { return };
-        for Waiting { conn, peer, local, bytes } in std::mem::take(&mut part.waiting) {
+        for WaitingBusConn { conn, peer, local, bytes } in std::mem::take(&mut part.waiting) {
             self.emit(Output::Reading { conn, wanted: true });
             self.with_cluster(|cluster, cx| cluster.accepted(cx, conn, &peer, &local));
             self.bus_received(conn, bytes);
@@ -493,7 +493,7 @@ impl Node {
             // An UPDATE could change slots whose keys are still on their way.
             self.emit(Output::Reading { conn, wanted: false });
             if let Some(part) = &mut self.cluster {
-                part.waiting.push(Waiting { conn, peer, local, bytes: Vec::new() });
+                part.waiting.push(WaitingBusConn { conn, peer, local, bytes: Vec::new() });
             }
         } else {
             self.with_cluster(|cluster, cx| cluster.accepted(cx, conn, &peer, &local));

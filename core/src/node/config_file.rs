@@ -14,7 +14,7 @@ use std::rc::Rc;
 const FILE_LEN_MAX: usize = 16 << 20;
 
 #[derive(Clone, Debug)]
-enum Stage {
+enum RewriteStage {
     /// The old file is being read.
     Read(TextFile),
     /// The new file is being written; the mark tells the step for the log.
@@ -29,7 +29,7 @@ pub(crate) struct ConfigRewrite {
     temporary: Rc<str>,
     /// Whether every directive gets a line.
     with_defaults: bool,
-    stage: Stage,
+    stage: RewriteStage,
 }
 
 impl Node {
@@ -62,7 +62,7 @@ impl Node {
         };
         let path: Rc<str> = path.into();
         let temporary = format!("{path}.{}", self.rng.hex(6)).into();
-        let stage = Stage::Read(TextFile::read(&path, FILE_LEN_MAX, &mut self.out));
+        let stage = RewriteStage::Read(TextFile::read(&path, FILE_LEN_MAX, &mut self.out));
         self.config_rewrite = Some(ConfigRewrite { client, path, temporary, with_defaults, stage });
         self.block(client, Blocked::ConfigRewrite);
         Ok(())
@@ -72,7 +72,7 @@ impl Node {
     pub(super) fn config_rewrite_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
         let Some(mut job) = self.config_rewrite.take() else { return false };
         match &mut job.stage {
-            Stage::Read(file) => {
+            RewriteStage::Read(file) => {
                 let old = match file.on_disk(op, result, &mut self.out) {
                     None => {
                         self.config_rewrite = Some(job);
@@ -97,11 +97,11 @@ impl Node {
                     "sync config file dir",
                 ];
                 let steps = replace_file(&job.path, &job.temporary, new.into_bytes().into(), marks);
-                job.stage = Stage::Write(Sequence::start(steps, &mut self.out));
+                job.stage = RewriteStage::Write(Sequence::start(steps, &mut self.out));
                 self.config_rewrite = Some(job);
                 true
             }
-            Stage::Write(sequence) => {
+            RewriteStage::Write(sequence) => {
                 match sequence.on_disk(op, result, &mut self.out) {
                     None => {
                         // It may be another's operation: then nothing has changed.

@@ -1,6 +1,6 @@
 //! What gives way when memory is full: keys under `maxmemory`, clients under `maxmemory-clients` (evict.c and networking.c 7.0.15).
 //!
-//! Redis asks its allocator how much it uses. A deterministic node has none to ask: it keeps a [`Ledger`] of what its keys take
+//! Redis asks its allocator how much it uses. A deterministic node has none to ask: it keeps a [`KeyMemory`] of what its keys take
 //! by the estimate of [`crate::store::memory`]. A key that is about to change leaves the ledger, and comes back with its new size
 //! when the command is over; so the sum is exact whatever a command does, and costs nothing while `maxmemory` is 0. Redis
 //! bounds one round of eviction by time, we by the number of keys that this time is good for.
@@ -29,7 +29,7 @@ const KEYS_PER_US: f64 = 1.0;
 
 /// What the keys of all databases take, kept up to date change by change.
 #[derive(Clone, Debug, Default)]
-struct Ledger {
+struct KeyMemory {
     /// Bytes of keys and values, without the tables' entries, of all keys that are not in `changing`.
     bytes: u64,
     /// Keys that the running command may be changing.
@@ -40,7 +40,7 @@ struct Ledger {
 
 /// A key that may be evicted.
 #[derive(Clone, Debug)]
-struct Candidate {
+struct EvictionCandidate {
     /// The greater, the sooner it goes.
     score: u64,
     db: usize,
@@ -50,9 +50,9 @@ struct Candidate {
 /// The state of eviction.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Evictor {
-    ledger: Option<Ledger>,
+    ledger: Option<KeyMemory>,
     /// Ascending by score.
-    pool: Vec<Candidate>,
+    pool: Vec<EvictionCandidate>,
     /// Where the policies that take any key look next.
     next_db: usize,
     /// There is more to evict than one round could.
@@ -134,11 +134,12 @@ impl Node {
     }
 
     fn count_data(&mut self) {
-        let ledger = self.evict.ledger.get_or_insert_with(|| Ledger { stale: true, ..Ledger::default() });
+        let ledger =
+            self.evict.ledger.get_or_insert_with(|| KeyMemory { stale: true, ..KeyMemory::default() });
         if ledger.stale {
             let keys = self.dbs.iter().flat_map(|db| db.iter());
             let bytes = keys.map(|(key, entry, _)| size(key, &entry.object)).sum();
-            *ledger = Ledger { bytes, ..Ledger::default() };
+            *ledger = KeyMemory { bytes, ..KeyMemory::default() };
         }
     }
 
@@ -285,7 +286,7 @@ impl Node {
             if !any {
                 return None;
             }
-            while let Some(Candidate { db, key, .. }) = self.evict.pool.pop() {
+            while let Some(EvictionCandidate { db, key, .. }) = self.evict.pool.pop() {
                 // It may be gone since it was put here, or have lost its time to live.
                 let dict = &self.dbs[db];
                 if if all { dict.contains(&key) } else { dict.get_expire(&key).is_some() } {
@@ -312,10 +313,10 @@ impl Node {
             let pool = &mut self.evict.pool;
             let place = pool.partition_point(|other| other.score < score);
             if pool.len() < POOL_LEN {
-                pool.insert(place, Candidate { score, db, key });
+                pool.insert(place, EvictionCandidate { score, db, key });
             } else if place > 0 {
                 pool.remove(0);
-                pool.insert(place - 1, Candidate { score, db, key });
+                pool.insert(place - 1, EvictionCandidate { score, db, key });
             }
         }
     }

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 /// A command that holds the node.
 #[derive(Clone, Debug)]
-struct Call {
+struct HoldingCall {
     client: ClientId,
     command: CommandId,
     args: OwnedArgs,
@@ -36,7 +36,7 @@ pub struct Hold {
 pub(crate) struct Holds {
     /// The command that runs has just begun to hold the node.
     began: bool,
-    call: Option<Box<Call>>,
+    call: Option<Box<HoldingCall>>,
     pub last: Option<Hold>,
 }
 
@@ -68,7 +68,8 @@ impl Node {
             return false;
         }
         let since_us = self.now.mono_us;
-        self.holds.call = Some(Box::new(Call { client, command, args: own(args), since_us, spent_ns }));
+        self.holds.call =
+            Some(Box::new(HoldingCall { client, command, args: own(args), since_us, spent_ns }));
         self.holds.last = Some(Hold { command: command.name(), since_us, took_us: None });
         true
     }

@@ -27,7 +27,7 @@ use std::rc::Rc;
 
 /// Why the dataset is being loaded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Purpose {
+enum LoadPurpose {
     /// The node starts.
     Start,
     /// A snapshot came from the master.
@@ -54,7 +54,7 @@ pub(crate) struct Reload {
 pub(super) struct Loading {
     /// `None` while its items are being applied.
     loader: Option<Loader>,
-    purpose: Purpose,
+    purpose: LoadPurpose,
     /// The database that the commands of an append-only file have selected.
     db: usize,
     /// Enough has been loaded that events are looked at in between: clients are answered.
@@ -66,7 +66,7 @@ pub(super) struct Loading {
 }
 
 impl Loading {
-    fn new(loader: Loader, purpose: Purpose) -> Loading {
+    fn new(loader: Loader, purpose: LoadPurpose) -> Loading {
         Loading { loader: Some(loader), purpose, db: 0, hears: false, sleeps_until_us: None, refused: None }
     }
 }
@@ -156,7 +156,7 @@ impl Node {
             self.repl.make_backlog(config.repl_backlog_size);
         }
         let loader = Loader::start(self.now, config, self.limits.clone(), is_master, &mut self.out);
-        self.loads.from_disk = Some(Loading::new(loader, Purpose::Start));
+        self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::Start));
     }
 
     /// DEBUG RELOAD and LOADAOF: the client waits until the dataset has been saved (if it is to be) and loaded again.
@@ -197,7 +197,7 @@ impl Node {
             let path = config.dbfilename.clone();
             Loader::rdb_file(self.now, config, self.limits.clone(), &path, !self.is_replica(), &mut self.out)
         };
-        self.loads.from_disk = Some(Loading::new(loader, Purpose::Reload(reload)));
+        self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::Reload(reload)));
     }
 
     /// Empties all databases (`emptyData`).
@@ -301,7 +301,8 @@ impl Node {
                 self.load_key(db, &key, object, expire_at_ms, idle_s, freq);
             }
             LoadItem::Rdb(RdbItem::Expired { db, key }) => {
-                if self.loads.from_disk.as_ref().is_some_and(|loading| loading.purpose == Purpose::Start) {
+                if self.loads.from_disk.as_ref().is_some_and(|loading| loading.purpose == LoadPurpose::Start)
+                {
                     let verb: &[u8] = if self.config.lazyfree_lazy_expire { b"UNLINK" } else { b"DEL" };
                     self.feed_replicas(db, &[verb, &key]);
                 }
@@ -310,7 +311,7 @@ impl Node {
                 let is_taken = self.scripts.has_library_of(&code);
                 if is_taken
                     && !self.merges()
-                    && matches!(&self.loads.from_disk, Some(Loading { purpose: Purpose::Reload(_), .. }))
+                    && matches!(&self.loads.from_disk, Some(Loading { purpose: LoadPurpose::Reload(_), .. }))
                 {
                     loader.bad_library("Library already exists", &mut self.out);
                 } else if let Err(library) = self.load_stored_library(&code, &loader.origin()) {
@@ -348,7 +349,7 @@ impl Node {
     /// Whether what is loaded takes the place of what is there already (DEBUG RELOAD MERGE).
     fn merges(&self) -> bool {
         let purpose = self.loads.from_disk.as_ref().map(|loading| &loading.purpose);
-        matches!(purpose, Some(Purpose::Reload(Reload { merge: true, .. })))
+        matches!(purpose, Some(LoadPurpose::Reload(Reload { merge: true, .. })))
     }
 
     pub(super) fn load_key(
@@ -424,15 +425,16 @@ impl Node {
 
     fn loading_failed(&mut self) {
         let Some(loading) = self.loads.from_disk.take() else { return };
-        if matches!(loading.purpose, Purpose::FromMaster | Purpose::Reload(Reload { aof: false, .. })) {
+        if matches!(loading.purpose, LoadPurpose::FromMaster | LoadPurpose::Reload(Reload { aof: false, .. }))
+        {
             self.note(|node| Note::LoadedInPart(node.all_keys().collect()));
         }
         match loading.purpose {
-            Purpose::Start => self.out.exit(1),
-            Purpose::FromMaster => {
+            LoadPurpose::Start => self.out.exit(1),
+            LoadPurpose::FromMaster => {
                 self.transfer_failed("Failed trying to load the MASTER synchronization DB from disk");
             }
-            Purpose::Reload(reload) => {
+            LoadPurpose::Reload(reload) => {
                 self.end_reload(reload.client, Some("Error trying to load the RDB dump"));
             }
         }
@@ -444,15 +446,15 @@ impl Node {
         if loaded.rdb || loaded.aof.total_size > 0 {
             self.note(|_| Note::Loaded(if loaded.rdb { Source::Rdb } else { Source::Aof }));
         }
-        self.keep_files_not_whole(&loaded, loading.purpose == Purpose::FromMaster);
+        self.keep_files_not_whole(&loaded, loading.purpose == LoadPurpose::FromMaster);
         match loading.purpose {
-            Purpose::Start => self.started_up(loaded),
-            Purpose::FromMaster => {
+            LoadPurpose::Start => self.started_up(loaded),
+            LoadPurpose::FromMaster => {
                 let db = loaded.repl.stream_db.and_then(|db| usize::try_from(db).ok());
                 self.remove_sync_file();
                 self.transfer_loaded(db);
             }
-            Purpose::Reload(reload) => {
+            LoadPurpose::Reload(reload) => {
                 let text = if reload.aof {
                     "Append Only File loaded by DEBUG LOADAOF"
                 } else {
@@ -655,6 +657,6 @@ impl Node {
         let path = config.dbfilename.clone();
         let loader = Loader::rdb_file(self.now, config, self.limits.clone(), &path, false, &mut self.out);
         self.scripts.flush_libraries();
-        self.loads.from_disk = Some(Loading::new(loader, Purpose::FromMaster));
+        self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::FromMaster));
     }
 }

@@ -55,7 +55,7 @@ enum Owed {
 }
 
 #[derive(Clone, Debug)]
-struct Running {
+struct RunningMigration {
     client: ClientId,
     db: usize,
     request: MigrateRequest,
@@ -89,7 +89,7 @@ struct Cached {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Migrations {
     cached: BTreeMap<Target, Cached>,
-    running: Option<Box<Running>>,
+    running: Option<Box<RunningMigration>>,
     /// The commands that follow in the same transaction, and what those before it have changed.
     rest: Option<(VecDeque<OwnedArgs>, Vec<Pending>)>,
 }
@@ -157,7 +157,7 @@ impl Node {
                 (self.connect(&host, port_of(&request.target.1), ConnUse::Migration), false)
             }
         };
-        let running = Running {
+        let running = RunningMigration {
             client,
             db,
             request,
@@ -370,7 +370,7 @@ impl Node {
     }
 
     /// Propagates what was moved as a DEL and answers the client.
-    fn answer_migration(&mut self, running: &Running, error: Option<String>) {
+    fn answer_migration(&mut self, running: &RunningMigration, error: Option<String>) {
         let mut rest = self.migrations.rest.take();
         if let Some((_, pending)) = &mut rest {
             self.running.pending.append(pending);
@@ -422,7 +422,7 @@ impl Node {
 }
 
 /// Takes the next line out of what the target has sent.
-fn next_line(running: &mut Box<Running>) -> Option<Vec<u8>> {
+fn next_line(running: &mut Box<RunningMigration>) -> Option<Vec<u8>> {
     let line = &mut running.line;
     let (len, next) = match line.iter().position(|&byte| byte == b'\n') {
         Some(at) if at < LINE_LEN_MAX => (at, at + 1),

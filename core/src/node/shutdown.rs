@@ -13,7 +13,7 @@ use crate::replication::primary::{LinkState, replica_name};
 
 /// How far a shutdown is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Stage {
+enum ShutdownStage {
     /// Replicas catch up until this instant (wall clock, milliseconds).
     Replicas { deadline_ms: i64 },
     /// The append-only file is being made durable.
@@ -25,7 +25,7 @@ enum Stage {
 /// A shutdown under way.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shutdown {
-    stage: Stage,
+    stage: ShutdownStage,
     flags: ShutdownFlags,
 }
 
@@ -74,10 +74,10 @@ impl Node {
             self.pause_clients(Purpose::Shutdown, i64::MAX, true);
             self.log(LogLevel::Notice, "Waiting for replicas before shutting down.");
             let deadline_ms = self.now.wall_ms() + timeout_ms;
-            self.shutdown = Some(Shutdown { stage: Stage::Replicas { deadline_ms }, flags });
+            self.shutdown = Some(Shutdown { stage: ShutdownStage::Replicas { deadline_ms }, flags });
             return;
         }
-        self.shutdown = Some(Shutdown { stage: Stage::Aof, flags });
+        self.shutdown = Some(Shutdown { stage: ShutdownStage::Aof, flags });
         self.finish_shutdown();
     }
 
@@ -102,11 +102,11 @@ impl Node {
             }
             return;
         };
-        let Stage::Replicas { deadline_ms } = shutdown.stage else { return };
+        let ShutdownStage::Replicas { deadline_ms } = shutdown.stage else { return };
         if self.now.wall_ms() < deadline_ms && !self.replicas_caught_up() {
             return;
         }
-        self.shutdown = Some(Shutdown { stage: Stage::Aof, ..shutdown });
+        self.shutdown = Some(Shutdown { stage: ShutdownStage::Aof, ..shutdown });
         self.finish_shutdown();
     }
 
@@ -148,14 +148,14 @@ impl Node {
     /// How long a shutdown still waits for replicas, in milliseconds, if there is one.
     pub(crate) fn shutdown_in_ms(&self) -> Option<i64> {
         match self.shutdown?.stage {
-            Stage::Replicas { deadline_ms } => Some(deadline_ms - self.now.wall_ms()),
-            Stage::Aof | Stage::Save => Some(0),
+            ShutdownStage::Replicas { deadline_ms } => Some(deadline_ms - self.now.wall_ms()),
+            ShutdownStage::Aof | ShutdownStage::Save => Some(0),
         }
     }
 
     /// Whether the node does nothing but end.
     pub(super) fn ending(&self) -> bool {
-        self.shutdown.is_some_and(|shutdown| !matches!(shutdown.stage, Stage::Replicas { .. }))
+        self.shutdown.is_some_and(|shutdown| !matches!(shutdown.stage, ShutdownStage::Replicas { .. }))
     }
 
     /// The disk has answered: goes on with the shutdown if it was waiting for that.
@@ -163,8 +163,10 @@ impl Node {
         let Some(shutdown) = self.shutdown else { return };
         match shutdown.stage {
             // Under `always` the process ends as soon as that is done, and saves nothing.
-            Stage::Aof if self.aof.repairs() => {}
-            Stage::Aof if self.aof.durable() >= self.aof.position() || self.aof.write_error().is_some() => {
+            ShutdownStage::Aof if self.aof.repairs() => {}
+            ShutdownStage::Aof
+                if self.aof.durable() >= self.aof.position() || self.aof.write_error().is_some() =>
+            {
                 let flags = shutdown.flags;
                 let wanted = flags.has(ShutdownFlags::SAVE)
                     || (!self.config.save.is_empty() && !flags.has(ShutdownFlags::NOSAVE));
@@ -172,10 +174,10 @@ impl Node {
                     return self.exit_in_order();
                 }
                 self.log(LogLevel::Notice, "Saving the final RDB snapshot before exiting.");
-                self.shutdown = Some(Shutdown { stage: Stage::Save, ..shutdown });
+                self.shutdown = Some(Shutdown { stage: ShutdownStage::Save, ..shutdown });
                 self.start_save(false);
             }
-            Stage::Aof => {
+            ShutdownStage::Aof => {
                 // The first flush does nothing when it finds a write under way: what is left follows that one.
                 let config = std::rc::Rc::clone(&self.config);
                 self.aof.flush(self.now, &config, true, false, &mut self.out);
@@ -183,14 +185,14 @@ impl Node {
                     self.aof.fsync(self.now, &mut self.out);
                 }
             }
-            Stage::Save | Stage::Replicas { .. } => {}
+            ShutdownStage::Save | ShutdownStage::Replicas { .. } => {}
         }
     }
 
     /// The final snapshot has ended.
     pub(super) fn shutdown_saved(&mut self, ok: bool) {
         let Some(shutdown) = self.shutdown else { return };
-        if shutdown.stage != Stage::Save {
+        if shutdown.stage != ShutdownStage::Save {
             return;
         }
         if !ok {

@@ -57,7 +57,7 @@ pub enum FileStep {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
+enum FilePhase {
     Creating(OpId),
     Writing,
     Syncing(OpId),
@@ -70,7 +70,7 @@ pub struct FileJob<S> {
     path: Rc<str>,
     /// None once everything has been handed to the disk.
     source: Option<S>,
-    phase: Phase,
+    phase: FilePhase,
     in_flight: VecDeque<(OpId, usize)>,
     in_flight_bytes: usize,
     handed_over: u64,
@@ -83,7 +83,7 @@ impl<S: Source> FileJob<S> {
         FileJob {
             path,
             source: Some(source),
-            phase: Phase::Creating(op),
+            phase: FilePhase::Creating(op),
             in_flight: VecDeque::new(),
             in_flight_bytes: 0,
             handed_over: 0,
@@ -97,7 +97,7 @@ impl<S: Source> FileJob<S> {
 
     /// Whether [`FileJob::step`] has something to do now: bytes to make and room for them on the way to the disk.
     pub fn wants_step(&self) -> bool {
-        self.phase == Phase::Writing
+        self.phase == FilePhase::Writing
             && self.source.is_some()
             && self.in_flight_bytes + SNAPSHOT_SLICE_LEN <= SNAPSHOT_IN_FLIGHT_MAX
     }
@@ -129,16 +129,16 @@ impl<S: Source> FileJob<S> {
 
     fn sync_if_written(&mut self, out: &mut Outbox) {
         if self.source.is_none() && self.in_flight.is_empty() {
-            self.phase = Phase::Syncing(out.disk(DiskRequest::Fsync { path: self.path.clone() }));
+            self.phase = FilePhase::Syncing(out.disk(DiskRequest::Fsync { path: self.path.clone() }));
         }
     }
 
     /// Whether an operation is one of this job's that are under way.
     pub fn owns(&self, op: OpId) -> bool {
         match self.phase {
-            Phase::Creating(one) | Phase::Syncing(one) => one == op,
-            Phase::Writing => self.in_flight.iter().any(|(one, _)| *one == op),
-            Phase::Over => false,
+            FilePhase::Creating(one) | FilePhase::Syncing(one) => one == op,
+            FilePhase::Writing => self.in_flight.iter().any(|(one, _)| *one == op),
+            FilePhase::Over => false,
         }
     }
 
@@ -151,14 +151,14 @@ impl<S: Source> FileJob<S> {
         out: &mut Outbox,
     ) -> Option<Result<u64, (FileStep, DiskError)>> {
         match self.phase {
-            Phase::Creating(create) if create == op => match result {
+            FilePhase::Creating(create) if create == op => match result {
                 Ok(_) => {
-                    self.phase = Phase::Writing;
+                    self.phase = FilePhase::Writing;
                     None
                 }
                 Err(error) => self.fail(FileStep::Open, *error),
             },
-            Phase::Writing => {
+            FilePhase::Writing => {
                 let at = self.in_flight.iter().position(|(one, _)| *one == op)?;
                 let (_, len) = self.in_flight.remove(at)?;
                 self.in_flight_bytes -= len;
@@ -173,9 +173,9 @@ impl<S: Source> FileJob<S> {
                     Err(error) => self.fail(FileStep::Write, *error),
                 }
             }
-            Phase::Syncing(fsync) if fsync == op => match result {
+            FilePhase::Syncing(fsync) if fsync == op => match result {
                 Ok(_) => {
-                    self.phase = Phase::Over;
+                    self.phase = FilePhase::Over;
                     Some(Ok(self.handed_over))
                 }
                 Err(error) => self.fail(FileStep::Fsync, *error),
@@ -185,7 +185,7 @@ impl<S: Source> FileJob<S> {
     }
 
     fn fail(&mut self, step: FileStep, error: DiskError) -> Option<Result<u64, (FileStep, DiskError)>> {
-        self.phase = Phase::Over;
+        self.phase = FilePhase::Over;
         self.source = None;
         Some(Err((step, error)))
     }

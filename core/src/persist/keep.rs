@@ -19,7 +19,7 @@ pub struct Kept {
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Step {
+enum CopyStep {
     Read,
     /// Writing so many bytes; whether they are the last.
     Write(u64, bool),
@@ -31,7 +31,7 @@ enum Step {
 pub struct Copying {
     kept: Kept,
     offset: u64,
-    step: Step,
+    step: CopyStep,
     op: OpId,
 }
 
@@ -39,7 +39,7 @@ impl Copying {
     /// Begins to copy.
     pub fn start(kept: Kept, out: &mut Outbox) -> Copying {
         let op = read(&kept.path, 0, out);
-        Copying { kept, offset: 0, step: Step::Read, op }
+        Copying { kept, offset: 0, step: CopyStep::Read, op }
     }
 
     /// Gives up; a copy that is not whole goes.
@@ -60,24 +60,24 @@ impl Copying {
         }
         let copy = self.kept.copy.clone();
         match (self.step, result) {
-            (Step::Read, Err(DiskError::NotFound)) if self.offset == 0 => return Some(Ok(())),
-            (Step::Read, Ok(DiskReply::Bytes(bytes))) if !bytes.is_empty() => {
+            (CopyStep::Read, Err(DiskError::NotFound)) if self.offset == 0 => return Some(Ok(())),
+            (CopyStep::Read, Ok(DiskReply::Bytes(bytes))) if !bytes.is_empty() => {
                 let len = bytes.len() as u64;
-                self.step = Step::Write(len, len < u64::from(DISK_READ_LEN_MAX));
+                self.step = CopyStep::Write(len, len < u64::from(DISK_READ_LEN_MAX));
                 self.op = out.disk(DiskRequest::Append { path: copy, bytes: bytes.clone() });
             }
-            (Step::Write(len, last), Ok(reply)) if !matches!(reply, DiskReply::Written(written) if *written < len) =>
+            (CopyStep::Write(len, last), Ok(reply)) if !matches!(reply, DiskReply::Written(written) if *written < len) =>
             {
                 self.offset += len;
                 if last {
                     self.sync(out);
                 } else {
-                    self.step = Step::Read;
+                    self.step = CopyStep::Read;
                     self.op = read(&self.kept.path, self.offset, out);
                 }
             }
-            (Step::Read, Ok(_)) => self.sync(out),
-            (Step::Sync, Ok(_)) => {
+            (CopyStep::Read, Ok(_)) => self.sync(out),
+            (CopyStep::Sync, Ok(_)) => {
                 out.notice(format!(
                     "{} was kept as {copy}: it holds data that was left out here",
                     self.kept.path
@@ -93,7 +93,7 @@ impl Copying {
     }
 
     fn sync(&mut self, out: &mut Outbox) {
-        self.step = Step::Sync;
+        self.step = CopyStep::Sync;
         self.op = out.disk(DiskRequest::Fsync { path: self.kept.copy.clone() });
     }
 }

@@ -116,7 +116,7 @@ struct FileRead {
 }
 
 #[derive(Clone)]
-enum Stage {
+enum LoadStage {
     /// Looking into the folder of the append-only files.
     List(OpId),
     /// Reading the manifest.
@@ -154,7 +154,7 @@ pub struct Loader {
     limits: Limits,
     drop_expired: bool,
     exits: bool,
-    stage: Stage,
+    stage: LoadStage,
     /// Names in the folder of the append-only files; None if there is no folder.
     names: Option<Vec<String>>,
     manifest: Manifest,
@@ -175,7 +175,7 @@ impl Loader {
     /// file out.
     pub fn start(now: Now, config: Rc<Config>, limits: Limits, is_master: bool, out: &mut Outbox) -> Loader {
         let op = out.disk(DiskRequest::List { path: config.appenddirname.as_str().into() });
-        Loader::new(now, config, limits, is_master, true, Stage::List(op))
+        Loader::new(now, config, limits, is_master, true, LoadStage::List(op))
     }
 
     /// Starts loading one RDB file: one that came from a master, or for DEBUG RELOAD. A bad file does not end the process.
@@ -188,7 +188,7 @@ impl Loader {
         out: &mut Outbox,
     ) -> Loader {
         let op = out.disk(DiskRequest::Stat { path: path.into() });
-        Loader::new(now, config, limits, drop_expired, false, Stage::StatRdb(op, path.into()))
+        Loader::new(now, config, limits, drop_expired, false, LoadStage::StatRdb(op, path.into()))
     }
 
     fn new(
@@ -197,7 +197,7 @@ impl Loader {
         limits: Limits,
         drop_expired: bool,
         exits: bool,
-        stage: Stage,
+        stage: LoadStage,
     ) -> Loader {
         Loader {
             config,
@@ -221,7 +221,7 @@ impl Loader {
     /// How far it has come.
     pub fn progress(&self) -> LoadProgress {
         let mut progress = self.progress;
-        if let Stage::Aof(file) | Stage::Rdb(file) = &self.stage {
+        if let LoadStage::Aof(file) | LoadStage::Rdb(file) = &self.stage {
             let (offset, used, counts) = match &file.parser {
                 Parser::Unknown(_) => (0, 0, None),
                 Parser::Rdb(reader) => (reader.offset(), reader.used_memory(), Some(reader.counts())),
@@ -262,13 +262,13 @@ impl Loader {
 
     /// Whether the end of the last command is damaged.
     pub(crate) fn command_is_torn(&self) -> bool {
-        let Stage::Aof(file) = &self.stage else { return false };
+        let LoadStage::Aof(file) = &self.stage else { return false };
         matches!(&file.parser, Parser::Commands(reader) if reader.is_torn())
     }
 
     /// Whether loading has ended with an error.
     pub(crate) fn has_failed(&self) -> bool {
-        matches!(self.stage, Stage::Failed)
+        matches!(self.stage, LoadStage::Failed)
     }
 
     /// What was left out of the RDB file, once it is read.
@@ -278,7 +278,7 @@ impl Loader {
 
     /// Who wrote the RDB file that is being read.
     pub(crate) fn origin(&self) -> RdbOrigin {
-        if let Stage::Aof(file) | Stage::Rdb(file) = &self.stage
+        if let LoadStage::Aof(file) | LoadStage::Rdb(file) = &self.stage
             && let Parser::Rdb(reader) = &file.parser
         {
             return reader.origin().clone();
@@ -311,11 +311,11 @@ impl Loader {
 
     /// The append-only file that is read.
     fn aof_name(&self) -> &str {
-        if let Stage::Aof(file) = &self.stage { &file.name } else { "" }
+        if let LoadStage::Aof(file) = &self.stage { &file.name } else { "" }
     }
 
     fn fail(&mut self, out: &mut Outbox) {
-        self.stage = Stage::Failed;
+        self.stage = LoadStage::Failed;
         self.items.clear();
         if self.exits {
             out.exit(1);
@@ -327,21 +327,21 @@ impl Loader {
     /// Takes the result of a disk operation. Returns whether it was one of the loader's. Then ask for [`Loader::next_step`].
     pub fn on_disk(&mut self, now: Now, op: OpId, result: &DiskResult, out: &mut Outbox) -> bool {
         match &mut self.stage {
-            Stage::List(list) if *list == op => match result {
+            LoadStage::List(list) if *list == op => match result {
                 Ok(DiskReply::Names(names)) => self.listed(now, Some(names.clone()), out),
                 Ok(_) => self.listed(now, Some(Vec::new()), out),
                 Err(_) => self.listed(now, None, out),
             },
-            Stage::Manifest { op: read, .. } if *read == op => self.manifest_read(now, result, out),
-            Stage::StatOld(stat) if *stat == op => self.old_file(now, result.is_ok(), out),
-            Stage::Upgrade(sequence) if sequence.owns(op) => {
+            LoadStage::Manifest { op: read, .. } if *read == op => self.manifest_read(now, result, out),
+            LoadStage::StatOld(stat) if *stat == op => self.old_file(now, result.is_ok(), out),
+            LoadStage::Upgrade(sequence) if sequence.owns(op) => {
                 if let Some(ended) = sequence.on_disk(op, result, out) {
                     self.upgraded(now, ended, out);
                 }
             }
-            Stage::Sizes(stat) if *stat == op => self.size_known(now, result, out),
-            Stage::Truncate { op: truncate, .. } if *truncate == op => self.truncated(now, result, out),
-            Stage::StatRdb(stat, path) if *stat == op => {
+            LoadStage::Sizes(stat) if *stat == op => self.size_known(now, result, out),
+            LoadStage::Truncate { op: truncate, .. } if *truncate == op => self.truncated(now, result, out),
+            LoadStage::StatRdb(stat, path) if *stat == op => {
                 let path = path.clone();
                 match result {
                     Ok(reply) => {
@@ -351,13 +351,13 @@ impl Loader {
                         let parser = Parser::Rdb(Box::new(self.rdb_reader(options)));
                         let mut file = FileRead::new(path.clone(), path, parser, now);
                         file.read_on(out);
-                        self.stage = Stage::Rdb(Box::new(file));
+                        self.stage = LoadStage::Rdb(Box::new(file));
                     }
-                    Err(DiskError::NotFound) if self.exits => self.stage = Stage::Done,
+                    Err(DiskError::NotFound) if self.exits => self.stage = LoadStage::Done,
                     Err(error) => self.rdb_failed(error.strerror(), out),
                 }
             }
-            Stage::Aof(file) | Stage::Rdb(file) if file.op == Some(op) => match result {
+            LoadStage::Aof(file) | LoadStage::Rdb(file) if file.op == Some(op) => match result {
                 Ok(DiskReply::Bytes(bytes)) => {
                     file.op = None;
                     file.offset += bytes.len() as u64;
@@ -390,14 +390,14 @@ impl Loader {
     fn read_failed(&mut self, error: DiskError, out: &mut Outbox) {
         let text = error.strerror();
         match &self.stage {
-            Stage::Aof(file) if file.offset == 0 => {
+            LoadStage::Aof(file) if file.offset == 0 => {
                 let name = &file.name;
                 out.warning(format!(
                     "Fatal error: can't open the append log file {name} for reading: {text}"
                 ));
                 self.fail(out);
             }
-            Stage::Aof(file) => {
+            LoadStage::Aof(file) => {
                 out.warning(format!(
                     "Unrecoverable error reading the append only file {}: {text}",
                     file.name
@@ -427,7 +427,7 @@ impl Loader {
         self.names = names;
         if found {
             let op = read(&join(&folder, &manifest), 0, out);
-            self.stage = Stage::Manifest { op, text: Vec::new() };
+            self.stage = LoadStage::Manifest { op, text: Vec::new() };
         } else {
             self.manifest_known(now, out);
         }
@@ -435,7 +435,7 @@ impl Loader {
 
     fn manifest_read(&mut self, now: Now, result: &DiskResult, out: &mut Outbox) {
         let path = join(&self.config.appenddirname, &Manifest::file_name(&self.config.appendfilename));
-        let Stage::Manifest { op, text } = &mut self.stage else { return };
+        let LoadStage::Manifest { op, text } = &mut self.stage else { return };
         match result {
             Err(error) => {
                 out.warning(format!(
@@ -470,11 +470,11 @@ impl Loader {
         self.started_us = now.mono_us;
         if self.config.appendonly {
             let path = self.config.appendfilename.as_str().into();
-            self.stage = Stage::StatOld(out.disk(DiskRequest::Stat { path }));
+            self.stage = LoadStage::StatOld(out.disk(DiskRequest::Stat { path }));
         } else {
             self.result.aof.manifest = self.manifest.clone();
             let path: Rc<str> = self.config.dbfilename.as_str().into();
-            self.stage = Stage::StatRdb(out.disk(DiskRequest::Stat { path: path.clone() }), path);
+            self.stage = LoadStage::StatRdb(out.disk(DiskRequest::Stat { path: path.clone() }), path);
         }
     }
 
@@ -496,7 +496,7 @@ impl Loader {
         steps.push((Upgrade::Move, DiskRequest::Rename { from: name.as_str().into(), to }));
         steps.push((Upgrade::SyncDir, DiskRequest::FsyncDir { path: folder.as_str().into() }));
         steps.push((Upgrade::SyncDir, DiskRequest::FsyncDir { path: ".".into() }));
-        self.stage = Stage::Upgrade(Sequence::start(steps, out));
+        self.stage = LoadStage::Upgrade(Sequence::start(steps, out));
     }
 
     fn upgraded(&mut self, now: Now, ended: Result<(), (Upgrade, DiskError)>, out: &mut Outbox) {
@@ -524,14 +524,14 @@ impl Loader {
     fn ask_sizes(&mut self, now: Now, out: &mut Outbox) {
         self.result.aof.manifest = self.manifest.clone();
         if self.manifest.is_empty() {
-            self.stage = Stage::Done;
+            self.stage = LoadStage::Done;
             return;
         }
         let next = self.manifest.files().nth(self.files.len()).map(|file| file.name.clone());
         match next {
             Some(name) => {
                 let path = join(&self.config.appenddirname, &name);
-                self.stage = Stage::Sizes(out.disk(DiskRequest::Stat { path }));
+                self.stage = LoadStage::Sizes(out.disk(DiskRequest::Stat { path }));
             }
             None => {
                 let total = self.files.iter().map(|file| file.1).sum();
@@ -579,12 +579,12 @@ impl Loader {
                 let path = join(&self.config.appenddirname, name);
                 let mut file = FileRead::new(path, name.clone(), Parser::Unknown(Vec::new()), now);
                 file.read_on(out);
-                self.stage = Stage::Aof(Box::new(file));
+                self.stage = LoadStage::Aof(Box::new(file));
             }
             None => {
                 let seconds = (now.mono_us.saturating_sub(self.started_us)) as f64 / 1e6;
                 out.notice(format!("DB loaded from append only file: {seconds:.3} seconds"));
-                self.stage = Stage::Done;
+                self.stage = LoadStage::Done;
             }
         }
     }
@@ -611,9 +611,9 @@ impl Loader {
                 return LoadStep::Item(item);
             }
             let file = match &mut self.stage {
-                Stage::Done => return LoadStep::Done(self.result.clone()),
-                Stage::Failed => return LoadStep::Failed,
-                Stage::Aof(file) | Stage::Rdb(file) => file,
+                LoadStage::Done => return LoadStep::Done(self.result.clone()),
+                LoadStage::Failed => return LoadStep::Failed,
+                LoadStage::Aof(file) | LoadStage::Rdb(file) => file,
                 _ => return LoadStep::Wait,
             };
             match &mut file.parser {
@@ -655,7 +655,7 @@ impl Loader {
     fn detect(&mut self, out: &mut Outbox) -> bool {
         let drop_expired = None;
         let mut reader = self.rdb_reader(self.rdb_options(drop_expired));
-        let Stage::Aof(file) = &mut self.stage else { return true };
+        let LoadStage::Aof(file) = &mut self.stage else { return true };
         let Parser::Unknown(head) = &mut file.parser else { return true };
         if let Some(bytes) = file.ready.take() {
             head.extend_from_slice(&bytes);
@@ -686,7 +686,7 @@ impl Loader {
     }
 
     fn rdb_ended(&mut self, now: Now, out: &mut Outbox) {
-        let (Stage::Aof(file) | Stage::Rdb(file)) = &mut self.stage else { return };
+        let (LoadStage::Aof(file) | LoadStage::Rdb(file)) = &mut self.stage else { return };
         let Parser::Rdb(reader) = &mut file.parser else { return };
         (self.progress.keys_loaded, self.progress.keys_expired) = reader.counts();
         self.progress.rdb_used_memory = reader.used_memory();
@@ -694,8 +694,8 @@ impl Loader {
             self.result.not_whole.push(file.path.clone());
             self.left_out = reader.left_out().clone();
         }
-        if matches!(self.stage, Stage::Rdb(_)) {
-            let Stage::Rdb(file) = std::mem::replace(&mut self.stage, Stage::Done) else { return };
+        if matches!(self.stage, LoadStage::Rdb(_)) {
+            let LoadStage::Rdb(file) = std::mem::replace(&mut self.stage, LoadStage::Done) else { return };
             if let Parser::Rdb(reader) = &file.parser {
                 self.result.repl = reader.repl_info().clone();
                 self.progress.loaded_bytes = reader.offset();
@@ -707,7 +707,7 @@ impl Loader {
             }
             return;
         }
-        let Stage::Aof(file) = &mut self.stage else { return };
+        let LoadStage::Aof(file) = &mut self.stage else { return };
         let Parser::Rdb(rdb) = &mut file.parser else { return };
         if *file.name == *self.config.appendfilename {
             out.notice("Reading the remaining AOF tail...");
@@ -719,13 +719,13 @@ impl Loader {
     }
 
     fn rdb_error(&mut self, error: &RdbError, out: &mut Outbox) {
-        let (Stage::Aof(file) | Stage::Rdb(file)) = &self.stage else { return };
+        let (LoadStage::Aof(file) | LoadStage::Rdb(file)) = &self.stage else { return };
         let Parser::Rdb(reader) = &file.parser else { return };
         error.log(reader.offset(), out);
         // Redis goes on to report the failure only where it has not ended the process by then.
         if matches!(error, RdbError::Signature | RdbError::Version(_)) {
             match &self.stage {
-                Stage::Aof(file) => {
+                LoadStage::Aof(file) => {
                     let kind = if *file.name == *self.config.appendfilename {
                         format!("the RDB preamble of the AOF file {}", file.name)
                     } else {
@@ -745,7 +745,7 @@ impl Loader {
 
     /// Passes a command on, or keeps it until its transaction is whole. `before` is where the commands before it end.
     fn command(&mut self, command: Command, before: u64) {
-        let Stage::Aof(file) = &mut self.stage else { return };
+        let LoadStage::Aof(file) = &mut self.stage else { return };
         let is = |name: &[u8]| command[0].eq_ignore_ascii_case(name);
         match &mut file.transaction {
             None if is(b"MULTI") => file.transaction = Some((Vec::new(), before)),
@@ -760,7 +760,7 @@ impl Loader {
     }
 
     fn commands_ended(&mut self, now: Now, out: &mut Outbox) {
-        let Stage::Aof(file) = &self.stage else { return };
+        let LoadStage::Aof(file) = &self.stage else { return };
         if let Some((_, began)) = &file.transaction {
             out.warning(format!("Revert incomplete MULTI/EXEC transaction in AOF file {}", file.name));
             let began = *began;
@@ -773,13 +773,13 @@ impl Loader {
 
     /// The file ends inside a command or a transaction; `valid` bytes of it are good.
     fn cut_short(&mut self, valid: u64, out: &mut Outbox) {
-        let Stage::Aof(file) = &self.stage else { return };
+        let LoadStage::Aof(file) = &self.stage else { return };
         let (path, name, started_us) = (file.path.clone(), file.name.clone(), file.started_us);
         if self.config.aof_load_truncated {
             out.warning(format!("!!! Warning: short read while loading the AOF file {name}!!!"));
             out.warning(format!("!!! Truncating the AOF {name} at offset {valid} !!!"));
             let op = out.disk(DiskRequest::Truncate { path, len: valid });
-            self.stage = Stage::Truncate { op, name, started_us, len: valid };
+            self.stage = LoadStage::Truncate { op, name, started_us, len: valid };
         } else {
             unexpected_end(&name, out);
             self.fail(out);
@@ -787,7 +787,7 @@ impl Loader {
     }
 
     fn truncated(&mut self, now: Now, result: &DiskResult, out: &mut Outbox) {
-        let Stage::Truncate { name, started_us, len, .. } = &self.stage else { return };
+        let LoadStage::Truncate { name, started_us, len, .. } = &self.stage else { return };
         let (name, started_us, len) = (name.clone(), *started_us, *len);
         if let Err(error) = result {
             out.warning(format!("Error truncating the AOF file {name}: {}", error.strerror()));

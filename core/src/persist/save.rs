@@ -27,7 +27,7 @@ enum LastSteps {
 }
 
 #[derive(Clone, Debug)]
-struct Job<S> {
+struct SaveJob<S> {
     file: FileJob<S>,
     /// The copy of the file that this one replaces, if that must be kept.
     copying: Option<Copying>,
@@ -39,7 +39,7 @@ struct Job<S> {
     started_s: i64,
 }
 
-impl<S: Source> Job<S> {
+impl<S: Source> SaveJob<S> {
     /// The file is complete: it takes its place.
     fn replace(&mut self, out: &mut Outbox) {
         self.copying = None;
@@ -66,7 +66,7 @@ pub struct SaveOutcome {
 /// All there is to know about snapshots on disk. `S` is where the bytes come from.
 #[derive(Clone, Debug)]
 pub struct Saves<S> {
-    job: Option<Job<S>>,
+    job: Option<SaveJob<S>>,
     /// A file that no save may replace before it has been copied.
     kept: Option<Kept>,
     /// Wall clock in seconds of the last success (LASTSAVE); at first, when the node started.
@@ -195,7 +195,7 @@ impl<S: Source> Saves<S> {
         out: &mut Outbox,
     ) {
         self.count += 1;
-        self.job = Some(Job {
+        self.job = Some(SaveJob {
             file: FileJob::start(format!("temp-{pid}.rdb").into(), source, out),
             copying: None,
             last_steps: None,

@@ -62,7 +62,7 @@ impl std::fmt::Display for DecodeError {
 impl std::error::Error for DecodeError {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum AggregateKind {
     Array,
     Map,
     Set,
@@ -75,7 +75,7 @@ enum Kind {
 
 #[derive(Clone, Debug)]
 struct Frame {
-    kind: Kind,
+    kind: AggregateKind,
     left: usize,
     items: Vec<Value>,
 }
@@ -163,7 +163,7 @@ impl Decoder {
     fn deliver(&mut self, mut value: Value) -> Option<Value> {
         loop {
             let Some(frame) = self.stack.last_mut() else { return Some(value) };
-            if frame.kind == Kind::Described {
+            if frame.kind == AggregateKind::Described {
                 let items = std::mem::take(&mut frame.items);
                 self.stack.pop();
                 value = Value::Attribute(pairs(items), Box::new(value));
@@ -174,8 +174,8 @@ impl Decoder {
             if frame.left > 0 {
                 return None;
             }
-            if frame.kind == Kind::Attribute {
-                frame.kind = Kind::Described;
+            if frame.kind == AggregateKind::Attribute {
+                frame.kind = AggregateKind::Described;
                 return None;
             }
             let kind = frame.kind;
@@ -244,14 +244,14 @@ impl Decoder {
             return Err(DecodeError::TooLarge);
         }
         let (kind, left) = match mark {
-            b'*' => (Kind::Array, count),
-            b'~' => (Kind::Set, count),
-            b'>' => (Kind::Push, count),
-            b'%' => (Kind::Map, count * 2),
-            _ if count == 0 => (Kind::Described, 0),
-            _ => (Kind::Attribute, count * 2),
+            b'*' => (AggregateKind::Array, count),
+            b'~' => (AggregateKind::Set, count),
+            b'>' => (AggregateKind::Push, count),
+            b'%' => (AggregateKind::Map, count * 2),
+            _ if count == 0 => (AggregateKind::Described, 0),
+            _ => (AggregateKind::Attribute, count * 2),
         };
-        if left == 0 && kind != Kind::Described {
+        if left == 0 && kind != AggregateKind::Described {
             return Ok(Some(finish(kind, Vec::new())));
         }
         if self.stack.len() >= self.limits.depth_max {
@@ -297,12 +297,12 @@ fn pairs(items: Vec<Value>) -> Vec<(Value, Value)> {
     pairs
 }
 
-fn finish(kind: Kind, items: Vec<Value>) -> Value {
+fn finish(kind: AggregateKind, items: Vec<Value>) -> Value {
     match kind {
-        Kind::Map | Kind::Attribute | Kind::Described => Value::Map(pairs(items)),
-        Kind::Set => Value::Set(items),
-        Kind::Push => Value::Push(items),
-        Kind::Array => Value::Array(items),
+        AggregateKind::Map | AggregateKind::Attribute | AggregateKind::Described => Value::Map(pairs(items)),
+        AggregateKind::Set => Value::Set(items),
+        AggregateKind::Push => Value::Push(items),
+        AggregateKind::Array => Value::Array(items),
     }
 }
 

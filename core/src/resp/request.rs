@@ -177,7 +177,7 @@ impl<'a> Args<'a> {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Form {
+enum RequestForm {
     Unknown,
     Inline,
     Multibulk,
@@ -189,7 +189,7 @@ const BIG_ARG_LEN: i64 = 32 << 10;
 /// Reads one connection's requests; see the module's description for how the query buffer is handed over.
 #[derive(Clone, Debug)]
 pub struct RequestParser {
-    form: Form,
+    form: RequestForm,
     /// Everything before this byte of the request has been understood.
     at: usize,
     /// No line end stands in `at..scanned`.
@@ -215,7 +215,7 @@ impl RequestParser {
     /// A parser at the start of a connection.
     pub fn new() -> RequestParser {
         RequestParser {
-            form: Form::Unknown,
+            form: RequestForm::Unknown,
             at: 0,
             scanned: 0,
             left: 0,
@@ -228,7 +228,7 @@ impl RequestParser {
 
     /// Forgets a request that has been read in part.
     pub fn reset(&mut self) {
-        self.form = Form::Unknown;
+        self.form = RequestForm::Unknown;
         self.at = 0;
         self.scanned = 0;
         self.left = 0;
@@ -244,15 +244,15 @@ impl RequestParser {
         if self.done {
             self.reset();
         }
-        if self.form == Form::Unknown {
+        if self.form == RequestForm::Unknown {
             self.form = match buf.first() {
                 None => return Parsed::Incomplete,
-                Some(b'*') => Form::Multibulk,
-                Some(_) => Form::Inline,
+                Some(b'*') => RequestForm::Multibulk,
+                Some(_) => RequestForm::Inline,
             };
         }
         let parsed = match self.form {
-            Form::Multibulk => self.multibulk(buf, limits),
+            RequestForm::Multibulk => self.multibulk(buf, limits),
             _ => self.inline(buf, limits),
         };
         self.done = matches!(parsed, Parsed::Request { .. });
@@ -261,7 +261,7 @@ impl RequestParser {
 
     /// The arguments of the request that the last call of [`RequestParser::parse`] gave, in the same buffer.
     pub fn args<'a>(&'a self, buf: &'a [u8]) -> Args<'a> {
-        let bytes = if self.form == Form::Inline { &self.unescaped } else { buf };
+        let bytes = if self.form == RequestForm::Inline { &self.unescaped } else { buf };
         Args { bytes, ranges: &self.args }
     }
 

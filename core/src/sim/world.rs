@@ -512,7 +512,7 @@ impl World {
         let process = &mut self.procs[index as usize];
         process.life = life.clone();
         process.since_us = now;
-        let words = serde_words(&life);
+        let words = life_text(&life);
         self.s.trace.fold(Tag::Life, now, u64::from(index), 0);
         self.s.trace.fold_bytes(words.as_bytes());
         self.s.trace.note(now, || TraceKind::Process { node: index, life: life.clone() });
@@ -704,7 +704,7 @@ pub fn apply_changes(images: &mut BTreeMap<String, BTreeMap<String, Vec<u8>>>, c
 }
 
 /// A stable text of a life for the hash.
-fn serde_words(life: &Life) -> String {
+fn life_text(life: &Life) -> String {
     format!("{life:?}")
 }
 

@@ -17,7 +17,7 @@ const EPOCH_US: u64 = 1_700_000_000_000_000;
 const LATENCY_US: u64 = 1_000;
 const CRON_US: u64 = 100_000;
 
-enum What {
+enum Scheduled {
     Cron { node: usize, life: u32 },
     Accept { node: usize, conn: ConnId, peer: String },
     Connected { node: usize, conn: ConnId },
@@ -50,7 +50,7 @@ impl SlotKeys for BTreeMap<u16, usize> {
 pub(super) struct World {
     pub now_us: u64,
     pub machines: Vec<Machine>,
-    queue: BTreeMap<(u64, u64), What>,
+    queue: BTreeMap<(u64, u64), Scheduled>,
     seq: u64,
     peers: HashMap<(usize, ConnId), (usize, ConnId)>,
     accepted: u64,
@@ -109,7 +109,7 @@ impl World {
         found.filter(|&n| Self::ip(n) == host)
     }
 
-    fn at(&mut self, delay_us: u64, what: What) {
+    fn at(&mut self, delay_us: u64, what: Scheduled) {
         self.seq += 1;
         self.queue.insert((self.now_us + delay_us, self.seq), what);
     }
@@ -134,7 +134,7 @@ impl World {
         machine.cluster = Cluster::start(&mut cx, Some(conf.as_bytes())).expect("the file is good");
         let life = machine.life;
         self.carry_out(node);
-        self.at(CRON_US + 7 * node as u64, What::Cron { node, life });
+        self.at(CRON_US + 7 * node as u64, Scheduled::Cron { node, life });
     }
 
     /// Kills a node's process: its connections are reset.
@@ -144,7 +144,7 @@ impl World {
             self.peers.iter().filter(|((n, _), _)| *n == node).map(|(_, p)| *p).collect();
         broken.sort_unstable();
         for (peer, conn) in broken {
-            self.at(LATENCY_US, What::Closed { node: peer, conn, error: NetError::Eof });
+            self.at(LATENCY_US, Scheduled::Closed { node: peer, conn, error: NetError::Eof });
         }
         self.peers.retain(|(n, _), (p, _)| *n != node && *p != node);
     }
@@ -210,7 +210,7 @@ impl World {
                     assert!(durable, "nothing leaves before what it depends on is saved");
                     self.machines[node].cluster.sent(conn, bytes.len());
                     if let Some(&(peer, peer_conn)) = self.peers.get(&(node, conn)) {
-                        self.at(LATENCY_US, What::Bytes { node: peer, conn: peer_conn, bytes });
+                        self.at(LATENCY_US, Scheduled::Bytes { node: peer, conn: peer_conn, bytes });
                     }
                 }
                 Action::Close { conn } => {
@@ -218,7 +218,7 @@ impl World {
                         self.peers.remove(&(peer, peer_conn));
                         self.at(
                             LATENCY_US,
-                            What::Closed { node: peer, conn: peer_conn, error: NetError::Eof },
+                            Scheduled::Closed { node: peer, conn: peer_conn, error: NetError::Eof },
                         );
                     }
                 }
@@ -250,36 +250,38 @@ impl World {
                 self.peers.insert((node, conn), (peer, peer_conn));
                 self.peers.insert((peer, peer_conn), (node, conn));
                 let from = format!("{}:{}", Self::ip(node), 40_000 + self.accepted % 20_000);
-                self.at(LATENCY_US, What::Accept { node: peer, conn: peer_conn, peer: from });
-                self.at(2 * LATENCY_US, What::Connected { node, conn });
+                self.at(LATENCY_US, Scheduled::Accept { node: peer, conn: peer_conn, peer: from });
+                self.at(2 * LATENCY_US, Scheduled::Connected { node, conn });
             }
-            _ => self.at(LATENCY_US, What::Closed { node, conn, error: NetError::Refused }),
+            _ => self.at(LATENCY_US, Scheduled::Closed { node, conn, error: NetError::Refused }),
         }
     }
 
-    fn handle(&mut self, what: What) {
+    fn handle(&mut self, what: Scheduled) {
         match what {
-            What::Cron { node, life } if self.machines[node].alive && self.machines[node].life == life => {
+            Scheduled::Cron { node, life }
+                if self.machines[node].alive && self.machines[node].life == life =>
+            {
                 self.with(node, |cluster, cx| cluster.cron(cx));
-                self.at(CRON_US, What::Cron { node, life });
+                self.at(CRON_US, Scheduled::Cron { node, life });
             }
-            What::Accept { node, conn, peer } if self.machines[node].alive => {
+            Scheduled::Accept { node, conn, peer } if self.machines[node].alive => {
                 let local = format!("{}:{}", Self::ip(node), self.machines[node].config.bus_port());
                 self.with(node, |cluster, cx| cluster.accepted(cx, conn, &peer, &local));
             }
-            What::Connected { node, conn } if self.peers.contains_key(&(node, conn)) => {
+            Scheduled::Connected { node, conn } if self.peers.contains_key(&(node, conn)) => {
                 let local = format!("{}:51000", Self::ip(node));
                 self.with(node, |cluster, cx| cluster.connected(cx, conn, &local));
             }
-            What::Bytes { node, conn, bytes } => {
+            Scheduled::Bytes { node, conn, bytes } => {
                 let Some(&(peer, _)) = self.peers.get(&(node, conn)) else { return };
                 if self.cut.contains(&(node, peer)) {
-                    self.at(50_000, What::Bytes { node, conn, bytes });
+                    self.at(50_000, Scheduled::Bytes { node, conn, bytes });
                 } else {
                     self.with(node, |cluster, cx| cluster.received(cx, conn, &bytes));
                 }
             }
-            What::Closed { node, conn, error } => {
+            Scheduled::Closed { node, conn, error } => {
                 self.peers.remove(&(node, conn));
                 if self.machines[node].alive {
                     self.with(node, |cluster, cx| cluster.closed(cx, conn, error));

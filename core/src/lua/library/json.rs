@@ -358,7 +358,7 @@ impl Token {
     }
 }
 
-struct Reader<'a> {
+struct JsonReader<'a> {
     text: &'a [u8],
     at: usize,
     /// Where the last token began.
@@ -377,7 +377,7 @@ fn decode(lua: &mut Lua, args: Args) -> Done {
     }
     lua.burn(text.len() * 8);
     let module = settings(lua, args).clone();
-    let mut reader = Reader { text: &text, at: 0, begin: 0, depth: 0, module };
+    let mut reader = JsonReader { text: &text, at: 0, begin: 0, depth: 0, module };
     let token = reader.next();
     let value = reader.value(lua, token)?;
     match reader.next() {
@@ -386,7 +386,7 @@ fn decode(lua: &mut Lua, args: Args) -> Done {
     }
 }
 
-impl Reader<'_> {
+impl JsonReader<'_> {
     fn unexpected(&self, expected: &str, found: &Token) -> Fault {
         let (found, at) = (found.name(), self.begin + 1);
         Fault::new(format!("Expected {expected} but found {found} at character {at}"))

@@ -146,7 +146,7 @@ fn write_table(lua: &Lua, table: TableId, depth: u32, out: &mut Vec<u8>) -> Resu
 
 // --- reading ---
 
-struct Reader<'a> {
+struct MessagePackReader<'a> {
     rest: &'a [u8],
     depth: u32,
 }
@@ -164,7 +164,7 @@ fn unpack(lua: &mut Lua, args: Args, limit: i64, offset: i64) -> Done {
     lua.burn((length - offset as usize) * 4);
     let takes_all = limit == 0 && offset == 0;
     let limit = if takes_all { i64::MAX } else { limit };
-    let mut reader = Reader { rest: &text[offset as usize..], depth: 0 };
+    let mut reader = MessagePackReader { rest: &text[offset as usize..], depth: 0 };
     let mut values = Vec::new();
     while !reader.rest.is_empty() && (values.len() as i64) < limit {
         if values.len() >= 7900 {
@@ -183,7 +183,7 @@ fn too_many() -> Fault {
     Fault::new("stack overflow (too many return values at once; use unpack_one or unpack_limit instead.)")
 }
 
-impl Reader<'_> {
+impl MessagePackReader<'_> {
     fn take<const N: usize>(&mut self) -> Result<[u8; N], Fault> {
         let (bytes, rest) =
             self.rest.split_first_chunk::<N>().ok_or_else(|| Fault::new("Missing bytes in input."))?;

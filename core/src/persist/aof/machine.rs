@@ -52,7 +52,7 @@ pub struct AofFiles {
 
 /// The steps whose failure has a log line of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Step {
+enum LoggedStep {
     Mkdir,
     CreateIncr,
     RenameBase,
@@ -62,19 +62,19 @@ enum Step {
 }
 
 #[derive(Clone, Debug)]
-enum Phase<S> {
+enum RewritePhase<S> {
     Drain(S),
     Sync(S, OpId),
-    Open(S, Sequence<Step>, Manifest, Rc<str>),
+    Open(S, Sequence<LoggedStep>, Manifest, Rc<str>),
     Write(FileJob<S>),
     Install {
-        sequence: Sequence<Step>,
+        sequence: Sequence<LoggedStep>,
         manifest: Manifest,
         base_size: u64,
         base: Rc<str>,
         incr: Option<Rc<str>>,
     },
-    Clean(Sequence<Step>),
+    Clean(Sequence<LoggedStep>),
 }
 
 /// What a disk operation has done to a rewrite.
@@ -82,7 +82,7 @@ enum Turn<S> {
     /// Nothing, or there is more to come in this phase.
     Same,
     /// The next phase begins.
-    Next(Phase<S>),
+    Next(RewritePhase<S>),
     /// It has ended, well or badly.
     Over,
 }
@@ -90,7 +90,7 @@ enum Turn<S> {
 #[derive(Clone, Debug)]
 struct Rewrite<S> {
     pid: u32,
-    phase: Phase<S>,
+    phase: RewritePhase<S>,
 }
 
 /// What happens outside of rewrites.
@@ -100,7 +100,7 @@ enum Errand<S> {
     FirstBase { file: FileJob<S>, manifest: Manifest, base: Rc<str> },
     /// Opening the incremental file when the node starts; its name, size and whether it is new.
     Opening {
-        sequence: Sequence<Step>,
+        sequence: Sequence<LoggedStep>,
         manifest: Manifest,
         base: Option<Rc<str>>,
         incr: Rc<str>,
@@ -112,7 +112,7 @@ enum Errand<S> {
     /// Switching off: making it durable.
     Syncing(OpId),
     /// Storing a manifest that has forgotten its history.
-    Cleaning(Sequence<Step>),
+    Cleaning(Sequence<LoggedStep>),
 }
 
 /// What INFO shows in its section on persistence.
@@ -235,7 +235,7 @@ impl<S: Source> Aof<S> {
         self.state != AofState::Off
             && matches!(
                 self.rewrite.as_ref().map(|rewrite| &rewrite.phase),
-                Some(Phase::Drain(_) | Phase::Sync(..) | Phase::Open(..))
+                Some(RewritePhase::Drain(_) | RewritePhase::Sync(..) | RewritePhase::Open(..))
             )
     }
 
@@ -336,7 +336,7 @@ impl<S: Source> Aof<S> {
     }
 
     fn draining(&self) -> bool {
-        matches!(self.rewrite, Some(Rewrite { phase: Phase::Drain(_), .. }))
+        matches!(self.rewrite, Some(Rewrite { phase: RewritePhase::Drain(_), .. }))
     }
 
     /// Asks for an fsync now, whatever the policy (SHUTDOWN). [`Aof::durable`] tells when it has come about.
@@ -373,10 +373,12 @@ impl<S: Source> Aof<S> {
             _ => false,
         };
         let rewrite = match self.rewrite.as_ref().map(|rewrite| &rewrite.phase) {
-            Some(Phase::Write(file)) => file.owns(op),
-            Some(Phase::Open(_, sequence, ..) | Phase::Install { sequence, .. } | Phase::Clean(sequence)) => {
-                sequence.owns(op)
-            }
+            Some(RewritePhase::Write(file)) => file.owns(op),
+            Some(
+                RewritePhase::Open(_, sequence, ..)
+                | RewritePhase::Install { sequence, .. }
+                | RewritePhase::Clean(sequence),
+            ) => sequence.owns(op),
             _ => false,
         };
         errand || rewrite
@@ -396,10 +398,10 @@ impl<S: Source> Aof<S> {
         if self.draining() {
             self.tail.flush(now, config, true, false, out);
             if self.tail.is_drained()
-                && let Some(Rewrite { pid, phase: Phase::Drain(source) }) = self.rewrite.take()
+                && let Some(Rewrite { pid, phase: RewritePhase::Drain(source) }) = self.rewrite.take()
             {
                 let phase = match self.tail.fsync(now, out) {
-                    Some(op) => Phase::Sync(source, op),
+                    Some(op) => RewritePhase::Sync(source, op),
                     None => self.open_phase(config, source, out),
                 };
                 self.rewrite = Some(Rewrite { pid, phase });
@@ -461,9 +463,9 @@ impl<S: Source> Aof<S> {
         out: &mut Outbox,
     ) {
         let folder = config.appenddirname.as_str();
-        let mut steps = vec![(Step::Mkdir, DiskRequest::Mkdir { path: folder.into() })];
+        let mut steps = vec![(LoggedStep::Mkdir, DiskRequest::Mkdir { path: folder.into() })];
         let base_name = base.map(|(temp, name)| {
-            steps.push((Step::RenameBase, DiskRequest::Rename { from: temp, to: join(folder, &name) }));
+            steps.push((LoggedStep::RenameBase, DiskRequest::Rename { from: temp, to: join(folder, &name) }));
             name
         });
         let (incr, new) = match manifest.incr.last() {
@@ -471,10 +473,10 @@ impl<S: Source> Aof<S> {
             None => (manifest.new_incr(&config.appendfilename), true),
         };
         if new {
-            steps.push((Step::CreateIncr, DiskRequest::Create { path: join(folder, &incr) }));
-            steps.push((Step::SyncDir, DiskRequest::FsyncDir { path: folder.into() }));
+            steps.push((LoggedStep::CreateIncr, DiskRequest::Create { path: join(folder, &incr) }));
+            steps.push((LoggedStep::SyncDir, DiskRequest::FsyncDir { path: folder.into() }));
             let store = manifest.store(folder, &config.appendfilename);
-            steps.extend(store.map(|(step, request)| (Step::Manifest(step), request)));
+            steps.extend(store.map(|(step, request)| (LoggedStep::Manifest(step), request)));
         }
         let size = if new { 0 } else { size };
         let sequence = Sequence::start(steps, out);
@@ -597,7 +599,7 @@ impl<S: Source> Aof<S> {
     pub fn kill_rewrite(&mut self, out: &mut Outbox) {
         let Some(rewrite) = self.rewrite.take() else { return };
         out.notice(format!("Killing running AOF rewrite child: {}", rewrite.pid));
-        if let Phase::Write(file) = &rewrite.phase {
+        if let RewritePhase::Write(file) = &rewrite.phase {
             out.disk(DiskRequest::Remove { path: file.path().clone() });
         }
         self.rewrite_started_s = -1;
@@ -658,14 +660,14 @@ impl<S: Source> Aof<S> {
     pub fn start_rewrite(&mut self, now: Now, config: &Config, source: S, pid: u32, out: &mut Outbox) {
         self.feeder.forget_db();
         self.rewrite_started_s = now.wall_s();
-        self.rewrite = Some(Rewrite { pid, phase: Phase::Drain(source) });
+        self.rewrite = Some(Rewrite { pid, phase: RewritePhase::Drain(source) });
         self.go_on(now, config, out);
     }
 
-    fn open_phase(&mut self, config: &Config, source: S, out: &mut Outbox) -> Phase<S> {
+    fn open_phase(&mut self, config: &Config, source: S, out: &mut Outbox) -> RewritePhase<S> {
         let folder = config.appenddirname.as_str();
         let mut manifest = self.manifest.clone();
-        let mut steps = vec![(Step::Mkdir, DiskRequest::Mkdir { path: folder.into() })];
+        let mut steps = vec![(LoggedStep::Mkdir, DiskRequest::Mkdir { path: folder.into() })];
         let mut incr: Rc<str> = "".into();
         if self.state != AofState::Off {
             incr = if self.state == AofState::On {
@@ -673,20 +675,21 @@ impl<S: Source> Aof<S> {
             } else {
                 temp_incr_name(config).into()
             };
-            steps.push((Step::CreateIncr, DiskRequest::Create { path: join(folder, &incr) }));
+            steps.push((LoggedStep::CreateIncr, DiskRequest::Create { path: join(folder, &incr) }));
         }
         if self.state == AofState::On {
-            steps.push((Step::SyncDir, DiskRequest::FsyncDir { path: folder.into() }));
+            steps.push((LoggedStep::SyncDir, DiskRequest::FsyncDir { path: folder.into() }));
             let store = manifest.store(folder, &config.appendfilename);
-            steps.extend(store.map(|(step, request)| (Step::Manifest(step), request)));
+            steps.extend(store.map(|(step, request)| (LoggedStep::Manifest(step), request)));
         }
-        Phase::Open(source, Sequence::start(steps, out), manifest, incr)
+        RewritePhase::Open(source, Sequence::start(steps, out), manifest, incr)
     }
 
     /// Whether [`Aof::step`] has something to do now.
     pub fn wants_step(&self) -> bool {
         let first = matches!(&self.errand, Some(Errand::FirstBase { file, .. }) if file.wants_step());
-        first || matches!(&self.rewrite, Some(Rewrite { phase: Phase::Write(file), .. }) if file.wants_step())
+        first
+            || matches!(&self.rewrite, Some(Rewrite { phase: RewritePhase::Write(file), .. }) if file.wants_step())
     }
 
     /// Makes one slice of a new base.
@@ -695,7 +698,7 @@ impl<S: Source> Aof<S> {
         if let Some(Errand::FirstBase { file, .. }) = &mut self.errand {
             made += file.step(out);
         }
-        if let Some(Rewrite { phase: Phase::Write(file), .. }) = &mut self.rewrite {
+        if let Some(Rewrite { phase: RewritePhase::Write(file), .. }) = &mut self.rewrite {
             made += file.step(out);
         }
         made
@@ -712,10 +715,10 @@ impl<S: Source> Aof<S> {
         let Some(Rewrite { pid, mut phase }) = self.rewrite.take() else { return };
         let turn = match &mut phase {
             // Belongs to the tail; if it failed, that has been logged, and the rewrite goes on as in Redis.
-            Phase::Sync(source, fsync) if *fsync == op => {
+            RewritePhase::Sync(source, fsync) if *fsync == op => {
                 Turn::Next(self.open_phase(config, source.clone(), out))
             }
-            Phase::Open(source, sequence, manifest, incr) => match sequence.on_disk(op, result, out) {
+            RewritePhase::Open(source, sequence, manifest, incr) => match sequence.on_disk(op, result, out) {
                 None => Turn::Same,
                 Some(Ok(())) => {
                     let manifest = std::mem::take(manifest);
@@ -728,7 +731,7 @@ impl<S: Source> Aof<S> {
                     Turn::Over
                 }
             },
-            Phase::Write(file) => match file.on_disk(op, result, out) {
+            RewritePhase::Write(file) => match file.on_disk(op, result, out) {
                 None => Turn::Same,
                 Some(Ok(size)) => {
                     let temp = file.path().clone();
@@ -743,7 +746,7 @@ impl<S: Source> Aof<S> {
                     Turn::Over
                 }
             },
-            Phase::Install { sequence, manifest, base_size, base, incr } => {
+            RewritePhase::Install { sequence, manifest, base_size, base, incr } => {
                 match sequence.on_disk(op, result, out) {
                     None => Turn::Same,
                     Some(Ok(())) => {
@@ -753,7 +756,7 @@ impl<S: Source> Aof<S> {
                     Some(Err((step, error))) => {
                         let folder = config.appenddirname.as_str();
                         match step {
-                            Step::RenameBase => out.warning(format!(
+                            LoggedStep::RenameBase => out.warning(format!(
                                 "Error trying to rename the temporary AOF base file {} into {}: {}",
                                 temp_base_name(pid),
                                 join(folder, base),
@@ -763,7 +766,7 @@ impl<S: Source> Aof<S> {
                         }
                         // Redis removes the new base even when the manifest that names it has its name already and only the
                         // folder could not be made durable; the next start would then find a file missing.
-                        if step != Step::Manifest(ManifestStep::FsyncDir) {
+                        if step != LoggedStep::Manifest(ManifestStep::FsyncDir) {
                             out.disk(DiskRequest::Remove { path: join(folder, base) });
                         }
                         self.rewrite_failed(now, config, temp_base_name(pid).into(), out);
@@ -771,7 +774,7 @@ impl<S: Source> Aof<S> {
                     }
                 }
             }
-            Phase::Clean(sequence) => match sequence.on_disk(op, result, out) {
+            RewritePhase::Clean(sequence) => match sequence.on_disk(op, result, out) {
                 None => Turn::Same,
                 Some(ended) => {
                     if let Err((step, error)) = ended {
@@ -801,7 +804,7 @@ impl<S: Source> Aof<S> {
         incr: &Rc<str>,
         pid: u32,
         out: &mut Outbox,
-    ) -> Phase<S> {
+    ) -> RewritePhase<S> {
         if self.state != AofState::Off {
             out.notice(format!("Creating AOF incr file {incr} on background rewrite"));
             self.closed_size += self.tail.size();
@@ -812,7 +815,7 @@ impl<S: Source> Aof<S> {
         self.scheduled = false;
         self.rewrite_started_s = now.wall_s();
         out.notice(format!("Background append only file rewriting started by pid {pid}"));
-        Phase::Write(FileJob::start(temp_base_name(pid).into(), source, out))
+        RewritePhase::Write(FileJob::start(temp_base_name(pid).into(), source, out))
     }
 
     fn install_phase(
@@ -821,24 +824,25 @@ impl<S: Source> Aof<S> {
         temp: Rc<str>,
         base_size: u64,
         out: &mut Outbox,
-    ) -> Phase<S> {
+    ) -> RewritePhase<S> {
         let folder = config.appenddirname.as_str();
         let mut manifest = self.manifest.clone();
         let base = manifest.new_base(&config.appendfilename, config.aof_use_rdb_preamble);
-        let mut steps = vec![(Step::RenameBase, DiskRequest::Rename { from: temp, to: join(folder, &base) })];
+        let mut steps =
+            vec![(LoggedStep::RenameBase, DiskRequest::Rename { from: temp, to: join(folder, &base) })];
         let mut incr = None;
         if self.state == AofState::WaitRewrite {
             let name = manifest.new_incr(&config.appendfilename);
             let from = join(folder, &temp_incr_name(config));
-            steps.push((Step::RenameIncr, DiskRequest::Rename { from, to: join(folder, &name) }));
+            steps.push((LoggedStep::RenameIncr, DiskRequest::Rename { from, to: join(folder, &name) }));
             self.tail.held = true;
             incr = Some(name);
         }
         manifest.retire_incr(self.state != AofState::Off);
-        steps.push((Step::SyncDir, DiskRequest::FsyncDir { path: folder.into() }));
+        steps.push((LoggedStep::SyncDir, DiskRequest::FsyncDir { path: folder.into() }));
         let store = manifest.store(folder, &config.appendfilename);
-        steps.extend(store.map(|(step, request)| (Step::Manifest(step), request)));
-        Phase::Install { sequence: Sequence::start(steps, out), manifest, base_size, base, incr }
+        steps.extend(store.map(|(step, request)| (LoggedStep::Manifest(step), request)));
+        RewritePhase::Install { sequence: Sequence::start(steps, out), manifest, base_size, base, incr }
     }
 
     /// The new base is in place.
@@ -876,7 +880,7 @@ impl<S: Source> Aof<S> {
         self.consecutive_failures = 0;
         self.last_rewrite_s = now.wall_s() - self.rewrite_started_s;
         match self.forget_history(config, out) {
-            Some(sequence) => Turn::Next(Phase::Clean(sequence)),
+            Some(sequence) => Turn::Next(RewritePhase::Clean(sequence)),
             None => {
                 self.finished(out);
                 Turn::Over
@@ -885,7 +889,7 @@ impl<S: Source> Aof<S> {
     }
 
     /// Removes the files that are history and stores a manifest without them (`aofDelHistoryFiles`).
-    fn forget_history(&mut self, config: &Config, out: &mut Outbox) -> Option<Sequence<Step>> {
+    fn forget_history(&mut self, config: &Config, out: &mut Outbox) -> Option<Sequence<LoggedStep>> {
         if config.aof_disable_auto_gc || self.manifest.history.is_empty() {
             return None;
         }
@@ -903,7 +907,7 @@ impl<S: Source> Aof<S> {
             out.disk(DiskRequest::Remove { path: join(folder, &file.name) });
         }
         let store = self.manifest.store(folder, &config.appendfilename);
-        Some(Sequence::start(store.map(|(step, request)| (Step::Manifest(step), request)), out))
+        Some(Sequence::start(store.map(|(step, request)| (LoggedStep::Manifest(step), request)), out))
     }
 
     fn finished(&mut self, out: &mut Outbox) {
@@ -965,18 +969,20 @@ fn base_failure(step: FileStep, error: DiskError) -> String {
     }
 }
 
-fn log_failure(step: Step, error: DiskError, config: &Config, incr: &str, out: &mut Outbox) {
+fn log_failure(step: LoggedStep, error: DiskError, config: &Config, incr: &str, out: &mut Outbox) {
     let (folder, text) = (config.appenddirname.as_str(), error.strerror());
     out.warning(match step {
-        Step::Mkdir => format!("Can't open or create append-only dir {folder}: {text}"),
-        Step::CreateIncr => format!("Can't open the append-only file {incr}: {text}"),
-        Step::RenameBase => format!("Error moving temp append only file on the final destination: {text}"),
-        Step::RenameIncr => format!(
+        LoggedStep::Mkdir => format!("Can't open or create append-only dir {folder}: {text}"),
+        LoggedStep::CreateIncr => format!("Can't open the append-only file {incr}: {text}"),
+        LoggedStep::RenameBase => {
+            format!("Error moving temp append only file on the final destination: {text}")
+        }
+        LoggedStep::RenameIncr => format!(
             "Error trying to rename the temporary AOF incr file {} into {}: {text}",
             join(folder, &temp_incr_name(config)),
             join(folder, incr)
         ),
-        Step::SyncDir => format!("Fail to fsync AOF directory {folder}: {text}."),
-        Step::Manifest(step) => step.failure(folder, &config.appendfilename, text),
+        LoggedStep::SyncDir => format!("Fail to fsync AOF directory {folder}: {text}."),
+        LoggedStep::Manifest(step) => step.failure(folder, &config.appendfilename, text),
     });
 }

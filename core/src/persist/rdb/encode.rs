@@ -122,7 +122,7 @@ pub fn object_version(object: &Object) -> u16 {
 
 /// How far a value is written.
 #[derive(Clone)]
-enum Place {
+enum ValueProgress {
     Start,
     /// Nodes of a list, members of a sorted set, or parts of a stream, that are written.
     Index(usize),
@@ -136,13 +136,13 @@ enum Place {
 #[derive(Clone)]
 pub struct Body {
     object: Object,
-    place: Place,
+    place: ValueProgress,
 }
 
 impl Body {
     /// Nothing is written yet.
     pub fn new(object: Object) -> Body {
-        Body { object, place: Place::Start }
+        Body { object, place: ValueProgress::Start }
     }
 
     /// Goes on writing until `out` has `len` bytes or all is written; true in the latter case.
@@ -228,37 +228,41 @@ impl Body {
     }
 }
 
-fn dict_start<'a>(place: &'a mut Place, out: &mut Vec<u8>, len: usize) -> &'a mut DictPosition {
-    if !matches!(place, Place::Dict(_)) {
+fn dict_start<'a>(place: &'a mut ValueProgress, out: &mut Vec<u8>, len: usize) -> &'a mut DictPosition {
+    if !matches!(place, ValueProgress::Dict(_)) {
         push_len(out, len as u64);
-        *place = Place::Dict(DictPosition::default());
+        *place = ValueProgress::Dict(DictPosition::default());
     }
     match place {
-        Place::Dict(position) => position,
+        ValueProgress::Dict(position) => position,
         _ => unreachable!("the place was made one in a table above"),
     }
 }
 
-fn expiring_start<'a>(place: &'a mut Place, out: &mut Vec<u8>, hash: &Hash) -> (i64, &'a mut DictPosition) {
-    if !matches!(place, Place::Expiring(..)) {
+fn expiring_start<'a>(
+    place: &'a mut ValueProgress,
+    out: &mut Vec<u8>,
+    hash: &Hash,
+) -> (i64, &'a mut DictPosition) {
+    if !matches!(place, ValueProgress::Expiring(..)) {
         let first_ms = first_ms(hash);
         out.extend_from_slice(&first_ms.to_le_bytes());
         push_len(out, hash.len() as u64);
-        *place = Place::Expiring(first_ms, DictPosition::default());
+        *place = ValueProgress::Expiring(first_ms, DictPosition::default());
     }
     match place {
-        Place::Expiring(first_ms, position) => (*first_ms, position),
+        ValueProgress::Expiring(first_ms, position) => (*first_ms, position),
         _ => unreachable!("the place was made one in a table with times above"),
     }
 }
 
-fn index_start<'a>(place: &'a mut Place, out: &mut Vec<u8>, len: usize) -> &'a mut usize {
-    if !matches!(place, Place::Index(_)) {
+fn index_start<'a>(place: &'a mut ValueProgress, out: &mut Vec<u8>, len: usize) -> &'a mut usize {
+    if !matches!(place, ValueProgress::Index(_)) {
         push_len(out, len as u64);
-        *place = Place::Index(0);
+        *place = ValueProgress::Index(0);
     }
     match place {
-        Place::Index(index) => index,
+        ValueProgress::Index(index) => index,
         _ => unreachable!("the place was made an index above"),
     }
 }

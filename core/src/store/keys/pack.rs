@@ -24,7 +24,7 @@ const LISTS_OVERHEAD: usize = 96;
 
 /// Where an entry is in its group, and what is known of it.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Place {
+struct EntryPlace {
     slot: u8,
     at: u8,
     /// [`BORROWED`], [`EXPIRES`], and [`EMBSTR`] or [`RAW`] where the value lies among the texts.
@@ -47,7 +47,7 @@ const RAW: u8 = 8;
 struct GroupPatch {
     group: u8,
     len: usize,
-    places: Box<[Place]>,
+    places: Box<[EntryPlace]>,
     /// The access clock of each place.
     clocks: Box<[u32]>,
     /// The values of those places that say so.
@@ -88,7 +88,7 @@ impl Value<'_> {
 /// What changed in a group, place by place, while a patch is made.
 #[derive(Default)]
 struct Changes {
-    places: Vec<Place>,
+    places: Vec<EntryPlace>,
     clocks: Vec<u32>,
     texts: Vec<Rc<[u8]>>,
     objects: Vec<Object>,
@@ -110,7 +110,7 @@ impl Changes {
             }
             None => self.objects.push(object.clone()),
         }
-        self.places.push(Place { slot, at, flags });
+        self.places.push(EntryPlace { slot, at, flags });
         self.clocks.push(entry.lru);
     }
 
@@ -178,7 +178,7 @@ impl GroupPatch {
     }
 
     /// What is other than in the base: where, its access clock, and its value.
-    fn entries(&self) -> impl Iterator<Item = (Place, u32, Value<'_>)> {
+    fn entries(&self) -> impl Iterator<Item = (EntryPlace, u32, Value<'_>)> {
         let (mut texts, mut objects) = (self.texts.iter(), self.objects.iter());
         self.places.iter().zip(&self.clocks).map_while(move |(place, clock)| {
             let value = match place.flags & (EMBSTR | RAW) {
@@ -458,7 +458,7 @@ mod tests {
             "the groups are those before"
         );
         let (own, own_too) = (patch.unshared(None), patch_too.unshared(None));
-        let key = size_of::<Place>() + size_of::<u32>() + size_of::<Rc<[u8]>>();
+        let key = size_of::<EntryPlace>() + size_of::<u32>() + size_of::<Rc<[u8]>>();
         let group = size_of::<GroupPatch>() + LISTS_OVERHEAD + 2 * size_of::<Rc<GroupPatch>>();
         let value = Object::string(&[b'b'; 64]).unshared(None);
         assert!(own <= 3_334 * (key + value) + 128 * group && own < plain / 3, "{own} of {plain}");

@@ -68,7 +68,7 @@ fn bytes_of_redis() {
 }
 
 #[derive(Clone, Debug)]
-enum Step {
+enum ListpackEdit {
     Insert(usize, Vec<u8>),
     Replace(usize, Vec<u8>),
     Delete(usize, usize),
@@ -85,13 +85,13 @@ fn element() -> impl Strategy<Value = Vec<u8>> {
     ]
 }
 
-fn step() -> impl Strategy<Value = Step> {
+fn step() -> impl Strategy<Value = ListpackEdit> {
     prop_oneof![
-        4 => (any::<usize>(), element()).prop_map(|(at, bytes)| Step::Insert(at, bytes)),
-        1 => (any::<usize>(), element()).prop_map(|(at, bytes)| Step::Replace(at, bytes)),
-        1 => (any::<usize>(), 0..4usize).prop_map(|(at, count)| Step::Delete(at, count)),
-        1 => any::<usize>().prop_map(Step::Split),
-        1 => any::<i64>().prop_map(Step::PushInt),
+        4 => (any::<usize>(), element()).prop_map(|(at, bytes)| ListpackEdit::Insert(at, bytes)),
+        1 => (any::<usize>(), element()).prop_map(|(at, bytes)| ListpackEdit::Replace(at, bytes)),
+        1 => (any::<usize>(), 0..4usize).prop_map(|(at, count)| ListpackEdit::Delete(at, count)),
+        1 => any::<usize>().prop_map(ListpackEdit::Split),
+        1 => any::<i64>().prop_map(ListpackEdit::PushInt),
     ]
 }
 
@@ -102,34 +102,34 @@ proptest! {
         for step in steps {
             let place = |pack: &Listpack, at: usize| pack.seek(at as i64).unwrap_or(pack.end());
             match step {
-                Step::Insert(at, bytes) => {
+                ListpackEdit::Insert(at, bytes) => {
                     let at = at % (model.len() + 1);
                     pack.insert(place(&pack, at), &bytes);
                     model.insert(at, bytes);
                 }
-                Step::PushInt(value) => {
+                ListpackEdit::PushInt(value) => {
                     pack.push_int(value);
                     model.push(value.to_string().into_bytes());
                 }
-                Step::Replace(at, bytes) if !model.is_empty() => {
+                ListpackEdit::Replace(at, bytes) if !model.is_empty() => {
                     let at = at % model.len();
                     pack.replace(place(&pack, at), &bytes);
                     model[at] = bytes;
                 }
-                Step::Delete(at, count) => {
+                ListpackEdit::Delete(at, count) => {
                     let at = at % (model.len() + 1);
                     let end = (at + count).min(model.len());
                     prop_assert_eq!(pack.delete(place(&pack, at), count), end - at);
                     model.drain(at..end);
                 }
-                Step::Split(at) => {
+                ListpackEdit::Split(at) => {
                     let at = at % (model.len() + 1);
                     let tail = pack.split_off(place(&pack, at));
                     prop_assert_eq!(Listpack::from_bytes(tail.as_bytes().to_vec()), Ok(tail.clone()));
                     prop_assert_eq!((pack.len(), tail.len()), (at, model.len() - at));
                     pack.append(&tail);
                 }
-                Step::Replace(..) => {}
+                ListpackEdit::Replace(..) => {}
             }
             let read: Vec<Vec<u8>> = pack.iter().map(|v| v.to_cow().into_owned()).collect();
             prop_assert_eq!(&read, &model);

@@ -78,7 +78,7 @@ fn nodes_as_redis_cuts_them() {
 }
 
 #[derive(Clone, Debug)]
-enum Step {
+enum ListEdit {
     Push(End, Vec<u8>),
     Pop(End),
     Insert(usize, Vec<u8>, bool),
@@ -89,7 +89,7 @@ enum Step {
     Clone,
 }
 
-fn step() -> impl Strategy<Value = Step> {
+fn step() -> impl Strategy<Value = ListEdit> {
     let element = || {
         prop_oneof![
             (0..5u8).prop_map(|i| i.to_string().into_bytes()),
@@ -99,14 +99,14 @@ fn step() -> impl Strategy<Value = Step> {
     };
     let end = || prop_oneof![Just(End::Head), Just(End::Tail)];
     prop_oneof![
-        8 => (end(), element()).prop_map(|(end, bytes)| Step::Push(end, bytes)),
-        2 => end().prop_map(Step::Pop),
-        4 => (any::<usize>(), element(), any::<bool>()).prop_map(|(at, bytes, after)| Step::Insert(at, bytes, after)),
-        2 => (any::<usize>(), element()).prop_map(|(at, bytes)| Step::Set(at, bytes)),
-        1 => (any::<usize>(), 0..9usize).prop_map(|(at, count)| Step::RemoveRange(at, count)),
-        1 => (0..4usize, 0..4usize).prop_map(|(front, back)| Step::Trim(front, back)),
-        1 => (any::<usize>(), 0..3usize, end()).prop_map(|(at, count, end)| Step::RemoveValue(at, count, end)),
-        1 => Just(Step::Clone),
+        8 => (end(), element()).prop_map(|(end, bytes)| ListEdit::Push(end, bytes)),
+        2 => end().prop_map(ListEdit::Pop),
+        4 => (any::<usize>(), element(), any::<bool>()).prop_map(|(at, bytes, after)| ListEdit::Insert(at, bytes, after)),
+        2 => (any::<usize>(), element()).prop_map(|(at, bytes)| ListEdit::Set(at, bytes)),
+        1 => (any::<usize>(), 0..9usize).prop_map(|(at, count)| ListEdit::RemoveRange(at, count)),
+        1 => (0..4usize, 0..4usize).prop_map(|(front, back)| ListEdit::Trim(front, back)),
+        1 => (any::<usize>(), 0..3usize, end()).prop_map(|(at, count, end)| ListEdit::RemoveValue(at, count, end)),
+        1 => Just(ListEdit::Clone),
     ]
 }
 
@@ -127,36 +127,36 @@ proptest! {
         for step in steps {
             let len = model.len();
             match step {
-                Step::Push(End::Head, bytes) => {
+                ListEdit::Push(End::Head, bytes) => {
                     list.push(End::Head, &bytes);
                     model.push_front(bytes);
                 }
-                Step::Push(End::Tail, bytes) => {
+                ListEdit::Push(End::Tail, bytes) => {
                     list.push(End::Tail, &bytes);
                     model.push_back(bytes);
                 }
-                Step::Pop(end) => {
+                ListEdit::Pop(end) => {
                     let expected = if end == End::Head { model.pop_front() } else { model.pop_back() };
                     prop_assert_eq!(list.pop(end).map(|s| s.to_vec()), expected);
                 }
-                Step::Insert(at, bytes, after) if len > 0 => {
+                ListEdit::Insert(at, bytes, after) if len > 0 => {
                     list.insert(at % len, &bytes, after);
                     model.insert(at % len + usize::from(after), bytes);
                 }
-                Step::Set(at, bytes) if len > 0 => {
+                ListEdit::Set(at, bytes) if len > 0 => {
                     prop_assert!(list.set((at % len) as i64, &bytes));
                     model[at % len] = bytes;
                 }
-                Step::RemoveRange(at, count) if len > 0 => {
+                ListEdit::RemoveRange(at, count) if len > 0 => {
                     list.remove_range(at % len..at % len + count);
                     model.drain(at % len..(at % len + count).min(len));
                 }
-                Step::Trim(front, back) => {
+                ListEdit::Trim(front, back) => {
                     let kept = front..len.saturating_sub(back);
                     list.trim(kept.clone());
                     model = model.into_iter().take(kept.end).skip(front).collect();
                 }
-                Step::RemoveValue(at, count, end) if len > 0 => {
+                ListEdit::RemoveValue(at, count, end) if len > 0 => {
                     let value = model[at % len].clone();
                     let wanted = if count == 0 { usize::MAX } else { count };
                     let mut hits: Vec<usize> = (0..len).filter(|&i| model[i] == value).collect();
@@ -168,7 +168,7 @@ proptest! {
                     hits.sort_unstable();
                     hits.iter().rev().for_each(|&i| { model.remove(i); });
                 }
-                Step::Clone => clones.push((list.clone(), model.clone())),
+                ListEdit::Clone => clones.push((list.clone(), model.clone())),
                 _ => {}
             }
             prop_assert_eq!(list.len(), model.len());
