@@ -142,7 +142,7 @@ pub enum Work {
     LoadedKeys,
     /// Bytes read while loading.
     LoadedBytes,
-    /// Forks.
+    /// Children that were forked to write a snapshot.
     Forks,
     /// Pages of memory at the forks.
     ForkPages,

@@ -283,12 +283,12 @@ pub enum Input {
     Closed {
         /// The connection.
         conn: ConnId,
-        /// Why.
+        /// What ended the connection or kept it from opening.
         error: NetError,
     },
     /// A disk operation completed.
     Disk {
-        /// Which one.
+        /// The number that the node gave the operation in [`Output::Disk`].
         op: OpId,
         /// What it gave.
         result: Result<DiskReply, DiskError>,

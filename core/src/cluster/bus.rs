@@ -288,7 +288,7 @@ pub enum Body<'a> {
         /// The extensions.
         extensions: &'a [u8],
     },
-    /// FAIL.
+    /// FAIL: a majority of the masters cannot reach a node.
     Fail {
         /// The name of the node that is down, unchecked.
         about: &'a [u8],
@@ -300,7 +300,7 @@ pub enum Body<'a> {
         /// The message.
         message: &'a [u8],
     },
-    /// UPDATE.
+    /// UPDATE: the receiver has an outdated view of who serves some slots.
     Update {
         /// The config epoch of the node that it is about.
         config_epoch: u64,
@@ -309,7 +309,7 @@ pub enum Body<'a> {
         /// The slots it serves.
         slots: &'a Bitmap,
     },
-    /// MODULE.
+    /// MODULE: a message from a module to the same module on another node.
     Module {
         /// The module's number, in the byte order that the module chose.
         id: u64,
@@ -453,7 +453,7 @@ impl<'a> Message<'a> {
     /// Decodes one whole message, whose length [`frame_len`] told.
     ///
     /// # Errors
-    /// See [`Invalid`].
+    /// The bytes are no valid message.
     pub fn parse(bytes: &'a [u8]) -> Result<Message<'a>, Invalid> {
         let total = bytes.len() as u64;
         if u16_at(bytes, 8) != VERSION {

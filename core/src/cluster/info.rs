@@ -22,7 +22,7 @@ pub struct SlotRange {
 /// A node as CLUSTER SHARDS shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShardNode {
-    /// Which one.
+    /// Its place in the table of nodes.
     pub idx: NodeIdx,
     /// `master` or `replica`.
     pub role: &'static str,

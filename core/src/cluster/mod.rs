@@ -263,14 +263,14 @@ pub enum Action {
     },
     /// Send bytes over a bus connection, after every earlier [`Action::SaveConfig`] with `fsync` is durable.
     Send {
-        /// Which one.
+        /// The bus connection.
         conn: ConnId,
         /// One or more whole messages.
         bytes: Vec<u8>,
     },
     /// Close a bus connection, dropping what was not sent. The cluster never mentions it again.
     Close {
-        /// Which one.
+        /// The bus connection.
         conn: ConnId,
     },
     /// Write nodes.conf anew. A failure is fatal: `Fatal: can't update cluster config file.` and exit code 1.
@@ -371,9 +371,9 @@ const NO_MANUAL_FAILOVER: ManualFailover =
 /// How many messages went each way, by type ([`bus::kind`]).
 #[derive(Clone, Debug, Default)]
 pub struct MessageStats {
-    /// Sent.
+    /// How many messages of each type were sent.
     pub sent: [u64; bus::kind::COUNT],
-    /// Received.
+    /// How many messages of each type were received.
     pub received: [u64; bus::kind::COUNT],
 }
 

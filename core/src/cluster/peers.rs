@@ -272,7 +272,7 @@ pub struct ClusterNode {
     pub ping_sent_ms: i64,
     /// When it last answered, as far as this node or a believable gossip knows.
     pub pong_received_ms: i64,
-    /// See [`flag`].
+    /// Its role and health, as bits of [`flag`].
     pub flags: u16,
     /// Its client port.
     pub port: u16,

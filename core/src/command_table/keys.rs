@@ -39,7 +39,7 @@ impl<T: AsRef<[u8]>> ArgList for [T] {
 /// One key among a request's arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KeyRef {
-    /// Which argument.
+    /// Its position in the request; the command's name is at 0.
     pub index: usize,
     /// What the command does with it, bits of [`key_flags`]; 0 where Redis does not say.
     pub flags: u16,
@@ -300,18 +300,18 @@ fn bitfield_reads_only<A: ArgList + ?Sized>(args: &A) -> bool {
 pub mod channel_flags {
     /// The argument is a pattern.
     pub const PATTERN: u8 = 1;
-    /// Subscribes.
+    /// The command subscribes to the channel, which the ACL must allow.
     pub const SUBSCRIBE: u8 = 2;
-    /// Unsubscribes.
+    /// The command unsubscribes from the channel, which is always allowed.
     pub const UNSUBSCRIBE: u8 = 4;
-    /// Publishes.
+    /// The command publishes to the channel, which the ACL must allow.
     pub const PUBLISH: u8 = 8;
 }
 
 /// One channel among a request's arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ChannelRef {
-    /// Which argument.
+    /// Its position in the request; the command's name is at 0.
     pub index: usize,
     /// Bits of [`channel_flags`].
     pub flags: u8,

@@ -43,7 +43,7 @@ pub mod flags {
     pub const READONLY: u32 = 1 << 1;
     /// May make memory grow: refused when out of memory.
     pub const DENYOOM: u32 = 1 << 2;
-    /// Administration.
+    /// For administrators: in `@admin` and `@dangerous`, and not shown to MONITOR.
     pub const ADMIN: u32 = 1 << 4;
     /// Pub/Sub.
     pub const PUBSUB: u32 = 1 << 5;

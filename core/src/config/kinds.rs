@@ -166,9 +166,9 @@ conf_enum! {
 conf_enum! {
     /// `loglevel`: the least serious line that is logged.
     Verbosity {
-        /// Everything.
+        /// Every line, also those for developers.
         Debug = 0 "debug",
-        /// Much.
+        /// Routine events too, such as clients that connect.
         Verbose = 1 "verbose",
         /// What a production server wants.
         Notice = 2 "notice",
@@ -192,9 +192,9 @@ conf_enum! {
 conf_enum! {
     /// `enable-debug-command` and its like: who may do what is dangerous.
     ProtectedAction {
-        /// Nobody.
+        /// No connection may.
         No = 0 "no",
-        /// Everybody.
+        /// Every connection may.
         Yes = 1 "yes",
         /// Connections from this machine.
         Local = 2 "local",
@@ -225,7 +225,7 @@ conf_enum! {
     SanitizeDump {
         /// Only the outside.
         No = 0 "no",
-        /// Everything.
+        /// Every element of every payload.
         Yes = 1 "yes",
         /// Everything that clients send.
         Clients = 2 "clients",
@@ -235,9 +235,9 @@ conf_enum! {
 conf_enum! {
     /// `acl-pubsub-default`: which channels a new user may use.
     AclPubsubDefault {
-        /// All.
+        /// Every channel, as with the rule `&*`.
         Allchannels = 8 "allchannels",
-        /// None.
+        /// No channel, until a rule allows one.
         Resetchannels = 0 "resetchannels",
     }
 }
@@ -245,13 +245,13 @@ conf_enum! {
 conf_enum! {
     /// `supervised`: who watches the process.
     Supervised {
-        /// Upstart.
+        /// Upstart; accepted, and without effect here.
         Upstart = 3 "upstart",
-        /// systemd.
+        /// systemd, which is told when the server is ready.
         Systemd = 2 "systemd",
         /// Found out from the environment.
         Auto = 1 "auto",
-        /// Nobody.
+        /// No supervisor is told anything.
         No = 0 "no",
     }
 }

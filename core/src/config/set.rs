@@ -37,7 +37,7 @@ pub enum SetError {
     Failed {
         /// Which, as the reply names it.
         argument: Vec<u8>,
-        /// Why.
+        /// The reason that the error reply gives, if there is one.
         reason: Option<String>,
     },
 }

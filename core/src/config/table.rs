@@ -47,7 +47,7 @@ pub type Check = fn(&[u8]) -> Result<(), &'static str>;
 /// How a number is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Decimal.
+    /// A decimal number without a unit.
     Plain,
     /// Bytes, with units such as `mb`.
     Memory,
@@ -59,7 +59,7 @@ pub enum Unit {
 
 /// Properties of directives.
 pub mod flags {
-    /// None.
+    /// No flag is set.
     pub const NONE: u8 = 0;
     /// CONFIG SET refuses it.
     pub const IMMUTABLE: u8 = 1;

@@ -62,7 +62,7 @@ pub struct Multi {
     pub aborted: bool,
     /// The flags of all queued commands or'ed, and of their inverses, as `mstate.cmd_flags` and `cmd_inv_flags` in Redis.
     pub flags: u32,
-    /// See `flags`.
+    /// The flags that at least one queued command lacks.
     pub inverse_flags: u32,
     /// Bytes held by the queue; part of CLIENT LIST's `multi-mem`.
     pub memory: usize,
@@ -152,7 +152,7 @@ pub struct Client {
     pub watched: Vec<(usize, Box<[u8]>, bool)>,
     /// A watched key changed, so EXEC fails.
     pub cas_dirty: bool,
-    /// Channels.
+    /// The channels that it has subscribed to with SUBSCRIBE.
     pub channels: BTreeSet<Box<[u8]>>,
     /// Patterns, in the order of subscription for UNSUBSCRIBE without arguments.
     pub patterns: BTreeSet<Box<[u8]>>,
@@ -193,7 +193,7 @@ pub struct Client {
 /// What a replica wants to find in its snapshot (`rdb-filter-only`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SnapshotFilter {
-    /// Everything.
+    /// Every command gets its reply.
     #[default]
     All,
     /// Function libraries, as `redis-cli --functions-rdb` does.

@@ -19,7 +19,7 @@ enum Access {
     At(u32),
     /// The clock is a counter of uses that decays, under a time in minutes.
     Counted {
-        /// Now.
+        /// The present time in minutes, as the LFU clock counts it.
         minutes: u32,
         /// After how many minutes a counter loses one.
         decay: i32,

@@ -139,7 +139,7 @@ impl Rate {
 /// What INFO shows per second.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Rates {
-    /// Commands.
+    /// Commands per second.
     pub commands: Rate,
     /// Bytes in.
     pub net_input: Rate,

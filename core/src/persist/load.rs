@@ -147,7 +147,7 @@ enum LoadStage {
     Failed,
 }
 
-/// See the module.
+/// Reads a node's RDB file or append-only files, and gives their keys and commands one by one.
 #[derive(Clone)]
 pub struct Loader {
     config: Rc<Config>,

@@ -1,4 +1,4 @@
-//! Coroutines.
+//! Lua's library `coroutine`.
 
 use super::super::call::{Status, Thread};
 use super::{module, native};

@@ -1,4 +1,4 @@
-//! Numbers.
+//! Lua's library `math`.
 
 use super::{module, register};
 use crate::lua::{Args, Fault, Lua, Outcome, TableId, Value};

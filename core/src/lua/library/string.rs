@@ -1,4 +1,4 @@
-//! Texts.
+//! Lua's library `string`.
 
 use super::base::upvalue;
 use super::format::format;

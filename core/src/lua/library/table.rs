@@ -1,4 +1,4 @@
-//! Lists.
+//! Lua's library `table`.
 
 use super::bad_key;
 use super::base::{upvalue, writable};

@@ -29,9 +29,9 @@ const DELAY_MAX_MINUTES: i64 = 60;
 /// Whether the append-only file is in use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AofState {
-    /// No.
+    /// Changes are not appended.
     Off,
-    /// Yes.
+    /// Every change is appended.
     On,
     /// It was switched on and becomes valid when the rewrite that this needs has ended.
     WaitRewrite,
@@ -148,7 +148,7 @@ pub struct AofInfo {
     pub delayed_fsyncs: u64,
 }
 
-/// See the module. `S` is where the bytes of a new base come from.
+/// A node's append-only files, and the rewrite that runs. `S` is where the bytes of a new base come from.
 #[derive(Clone, Debug)]
 pub struct Aof<S> {
     state: AofState,

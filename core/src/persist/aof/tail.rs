@@ -30,7 +30,7 @@ struct Repair {
     logged: bool,
 }
 
-/// See the module.
+/// The incremental file that is appended to, and the bytes that wait for it.
 #[derive(Clone, Debug, Default)]
 pub struct Tail {
     path: Option<Rc<str>>,

@@ -123,7 +123,7 @@ impl<'a> Cursor<'a> {
     /// A length. A special encoding in its place counts as its number, as in Redis.
     ///
     /// # Errors
-    /// See [`DecodeError`].
+    /// The input ends early or is damaged.
     pub fn length(&mut self) -> Result<u64, DecodeError> {
         Ok(self.length_or_encoding()?.0)
     }
@@ -131,7 +131,7 @@ impl<'a> Cursor<'a> {
     /// A string.
     ///
     /// # Errors
-    /// See [`DecodeError`].
+    /// The input ends early or is damaged.
     pub fn string(&mut self) -> Result<Cow<'a, [u8]>, DecodeError> {
         let (len, encoded) = self.length_or_encoding()?;
         if !encoded {

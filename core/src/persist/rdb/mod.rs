@@ -170,13 +170,13 @@ pub(crate) mod length {
     pub const BITS_64: u8 = 0x81;
     /// The top two bits of a string in a special encoding.
     pub const ENCODED: u8 = 0xc0;
-    /// The special encodings: integers of 8, 16 and 32 bits, and LZF.
+    /// A string stored as an integer of 8 bits.
     pub const INT_8: u8 = 0;
-    /// See [`INT_8`].
+    /// A string stored as an integer of 16 bits.
     pub const INT_16: u8 = 1;
-    /// See [`INT_8`].
+    /// A string stored as an integer of 32 bits.
     pub const INT_32: u8 = 2;
-    /// See [`INT_8`].
+    /// A string compressed with LZF.
     pub const LZF: u8 = 3;
 }
 

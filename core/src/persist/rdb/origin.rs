@@ -9,10 +9,10 @@ const LISTED_MAX: usize = 10_000;
 /// A product that writes RDB files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RdbProduct {
-    /// Redis.
+    /// Redis, or any server that does not call itself Valkey.
     #[default]
     Redis,
-    /// Valkey.
+    /// The file begins with `VALKEY` or has the field `valkey-ver`.
     Valkey,
 }
 

@@ -36,7 +36,7 @@ pub(super) fn is_known(version: u16, max: u16) -> bool {
 /// The value in a payload. With `skip_checksum` (`DEBUG SET-SKIP-CHECKSUM-VALIDATION`) any checksum will do.
 ///
 /// # Errors
-/// See [`PayloadError`].
+/// The version or the checksum is wrong, or the value is damaged.
 pub fn parse_payload(payload: &[u8], limits: &Limits, skip_checksum: bool) -> Result<Object, PayloadError> {
     parse_payload_up_to(payload, limits, skip_checksum, VERSION_MAX)
 }
@@ -44,7 +44,7 @@ pub fn parse_payload(payload: &[u8], limits: &Limits, skip_checksum: bool) -> Re
 /// The same, where payloads of later versions than `version_max` are refused (`rdb-version-max`).
 ///
 /// # Errors
-/// See [`PayloadError`].
+/// The version or the checksum is wrong, or the value is damaged.
 pub fn parse_payload_up_to(
     payload: &[u8],
     limits: &Limits,

@@ -87,7 +87,7 @@ enum State {
     Over,
 }
 
-/// See the module.
+/// Takes an RDB file in pieces of any size, and gives its keys and libraries one by one.
 #[derive(Clone)]
 pub struct RdbReader {
     options: RdbReadOptions,
