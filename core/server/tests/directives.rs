@@ -7,28 +7,59 @@ use vitrine_core::config::directives;
 /// The heading of the table of directives that have no effect.
 const HEADING: &str = "## Lines that have no effect";
 
-/// All code that could read a directive, without the table that declares them.
+/// The simulator, and the files that only parse and print directives.
+const NO_READERS: [&str; 4] = ["src/sim", "config/table.rs", "config/special.rs", "config/rewrite.rs"];
+
+/// The code that could act on a directive, without tests.
 fn code(folder: &Path, text: &mut String) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
+        let name = path.file_stem().unwrap().to_str().unwrap();
+        if name.ends_with("tests") || NO_READERS.iter().any(|end| path.ends_with(end)) {
+            continue;
+        }
         if path.is_dir() {
             code(&path, text);
-        } else if path.extension().is_some_and(|end| end == "rs")
-            && !path.ends_with("config/table.rs")
-            && !path.ends_with("tests.rs")
-        {
-            text.push_str(&fs::read_to_string(&path).unwrap());
+        } else if path.extension().is_some_and(|end| end == "rs") {
+            text.push_str(&statements(&fs::read_to_string(&path).unwrap()));
         }
     }
 }
 
-/// Whether the field of a directive is read: `.name`, and no longer name that begins like it.
-fn is_read(code: &str, field: &str) -> bool {
-    let field = format!(".{field}");
-    code.match_indices(&field).any(|(at, _)| {
-        let next = code[at + field.len()..].chars().next();
-        !next.is_some_and(|next| next.is_ascii_alphanumeric() || next == '_')
+/// A file without its comments and tests, and with each chain of fields in one line.
+fn statements(file: &str) -> String {
+    let lines = file.lines().take_while(|line| *line != "mod tests {").map(str::trim);
+    lines.filter(|line| !line.starts_with("//")).collect::<Vec<_>>().join("\n").replace("\n.", ".")
+}
+
+fn is_in_name(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_'
+}
+
+/// Whether `owner.field` is read. A longer name, a method and an assignment do not count.
+fn reads(code: &str, owner: &str, field: &str) -> bool {
+    code.match_indices(&format!("{owner}.{field}")).any(|(at, found)| {
+        let after = &code[at + found.len()..];
+        let is_whole = !code[..at].ends_with(is_in_name) && !after.starts_with(is_in_name);
+        is_whole && !after.starts_with('(') && !after.starts_with(" = ") && !after.starts_with(" =\n")
     })
+}
+
+#[test]
+fn only_a_read_of_the_configuration_counts() {
+    let is_read = |file| reads(&statements(file), "config", "port");
+    assert!(is_read("if self\n    .config\n    .port == 0"));
+    for file in [
+        "link.port",
+        "tls_config.port",
+        "config.ports",
+        "config.port()",
+        "config.port = 1",
+        "// config.port",
+        "mod tests {\nconfig.port",
+    ] {
+        assert!(!is_read(file), "{file}");
+    }
 }
 
 #[test]
@@ -37,12 +68,18 @@ fn a_directive_that_nothing_reads_is_documented() {
     let mut text = String::new();
     code(&root.join("core/src"), &mut text);
     code(&root.join("core/server/src"), &mut text);
+    let config = fs::read_to_string(root.join("core/src/config/mod.rs")).unwrap();
+    let methods = statements(config.split("\nimpl Config {").nth(1).unwrap().split("\n}").next().unwrap());
     let docs = fs::read_to_string(root.join("docs/SERVER.md")).unwrap();
     let section = docs.split(HEADING).nth(1).unwrap_or_else(|| panic!("{HEADING} is missing"));
-    let section = section.split("\n## ").next().unwrap();
+    let rows = section.split("\n## ").next().unwrap().lines();
+    let listed: String = rows.filter_map(|row| row.split('|').nth(1)).collect();
     let is_silent = |name: &&str| {
-        // Special directives are read and written by functions of their own.
-        !is_read(&text, &name.replace(['-', '.'], "_")) && !section.contains(&format!("`{name}`"))
+        let field = name.replace(['-', '.'], "_");
+        let is_read = reads(&text, "config", &field)
+            || reads(&text, "config()", &field)
+            || reads(&methods, "self", &field);
+        !is_read && !listed.contains(&format!("`{name}`"))
     };
     let silent: Vec<&str> = directives().map(|directive| directive.name).filter(is_silent).collect();
     assert!(silent.is_empty(), "nothing reads these, and docs/SERVER.md does not say why: {silent:?}");

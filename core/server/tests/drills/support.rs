@@ -9,7 +9,6 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use vitrine_core::command::{handler, table};
 use vitrine_core::resp::{Decoder, Value};
 use vitrine_launch::server::spawn;
 use vitrine_launch::{NotReady, Port, redis, wait_until_ready};
@@ -446,8 +445,7 @@ pub fn fill(client: &mut Client) {
     client.args(&[b"SET", b"binary \0\r\n\xff", b"\0\r\n\xfe and spaces"]);
     let big = vec![b'x'; 100_000];
     client.args(&[b"SET", b"compressible", &big]);
-    // What the engine does not have yet cannot be handed over; a group is part of the drill as soon as it is there.
-    for line in [
+    client.run_all(&[
         "ZADD zset 1 a 2.5 b -inf c +inf d",
         "GEOADD geo 13.361389 38.115556 Palermo",
         "PFADD hll a b c",
@@ -455,23 +453,13 @@ pub fn fill(client: &mut Client) {
         "XADD stream 2-5 other 1 more 2",
         "XGROUP CREATE stream group 0",
         "XREADGROUP GROUP group consumer COUNT 1 STREAMS stream >",
-    ] {
-        let name = line.split(' ').next().unwrap_or_default().to_lowercase();
-        if has_command(&name.replace("xgroup", "xgroup|create")) {
-            client.run_all(&[line]);
-        }
-    }
+    ]);
     // One that has expired and is deleted by the time anybody compares.
     client.run_all(&["SET passes by PX 1"]);
     wait_eq("a key expires", 5, "(nil)", || client.run("GET passes"));
     if client.run("SELECT 9") == "OK" {
         client.run_all(&["SET other database", "RPUSH list x y", "SELECT 0"]);
     }
-}
-
-/// Whether the engine has a command (`config|get`).
-pub fn has_command(name: &str) -> bool {
-    table::lookup_full(name.as_bytes()).and_then(handler).is_some()
 }
 
 /// Everything a server holds, to be compared: each key's type, value and time of expiry, by database.

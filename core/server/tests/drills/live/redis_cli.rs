@@ -2,7 +2,7 @@
 //! starts, refuses to start, and ends.
 
 use crate::support::{
-    Client, Folder, Kind, PATIENCE, Server, contents, fill, has_command, redis_cli, text, tool, wait_for,
+    Client, Folder, Kind, PATIENCE, Server, contents, fill, redis_cli, text, tool, wait_for,
 };
 use std::fs::{self, File};
 use std::process::Command;
@@ -113,32 +113,28 @@ fn walks_pipes_and_snapshots() {
     assert_eq!((theirs.run("DBSIZE"), theirs.run("FCALL one 0")), ("0".to_owned(), "1".to_owned()));
 }
 
-/// The tests of redis-benchmark whose commands every version of the engine has.
+/// The tests of redis-benchmark that are run.
 const BENCHMARKS: &str =
-    "ping_inline,ping_mbulk,set,get,incr,lpush,rpush,lpop,rpop,sadd,hset,spop,lrange_100,mset";
+    "ping_inline,ping_mbulk,set,get,incr,lpush,rpush,lpop,rpop,sadd,hset,spop,lrange_100,mset,zadd,zpopmin";
 
 #[test]
 fn benchmark_runs() {
     let server = Server::start(Kind::Ours, &[]);
     let port = server.port.to_string();
-    let with_sorted_sets = has_command("zadd") && has_command("zpopmin");
-    let tests = if with_sorted_sets { format!("{BENCHMARKS},zadd,zpopmin") } else { BENCHMARKS.to_owned() };
     for pipeline in ["1", "16"] {
         let ran = tool(
             redis::program("redis-benchmark"),
-            &["-p", &port, "-q", "-n", "2000", "-P", pipeline, "-r", "1000", "-t", &tests],
+            &["-p", &port, "-q", "-n", "2000", "-P", pipeline, "-r", "1000", "-t", BENCHMARKS],
             b"",
         );
         assert_eq!(ran.code, Some(0), "{ran:?}");
         assert!(!ran.out.contains("rror") && !ran.err.contains("rror"), "{ran:?}");
         let results = ran.out.matches("requests per second").count();
-        assert!(results >= tests.split(',').count(), "{results} results:\n{}", ran.out);
+        assert!(results >= BENCHMARKS.split(',').count(), "{results} results:\n{}", ran.out);
     }
-    if with_sorted_sets {
-        let ran = tool(redis::program("redis-benchmark"), &["-p", &port, "-q", "-n", "2000"], b"");
-        assert_eq!(ran.code, Some(0), "{ran:?}");
-        assert!(!ran.out.contains("rror") && !ran.err.contains("rror"), "{ran:?}");
-    }
+    let ran = tool(redis::program("redis-benchmark"), &["-p", &port, "-q", "-n", "2000"], b"");
+    assert_eq!(ran.code, Some(0), "{ran:?}");
+    assert!(!ran.out.contains("rror") && !ran.err.contains("rror"), "{ran:?}");
 }
 
 #[test]
