@@ -56,6 +56,8 @@ impl World {
             A::Disconnect { client } => self.client_event(client, ClientEvent::Disconnect),
             A::StartWorkload { name, workload } => return Some(self.begin_workload(name, *workload)),
             A::StopWorkload { name } => self.end_workload(&name),
+            A::MoveSlots { slots, to } => return self.begin_slot_move(&slots, &to),
+            A::StopMovingSlots => self.stop_slot_move(),
         }
         None
     }

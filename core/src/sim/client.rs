@@ -14,6 +14,7 @@ use crate::sim::net::{Net, Owner};
 use crate::sim::process::Process;
 use crate::sim::queue::{ConnRef, Ev, Sched};
 use crate::sim::setup::NodeSetup;
+use crate::sim::slot_move::Mover;
 use crate::sim::terminal::{Answer, TermLine, Terminal};
 use crate::sim::trace::{Tag, TraceKind, cut};
 use crate::sim::workload::Load;
@@ -159,6 +160,7 @@ pub(crate) enum Kind {
     Plain(Plain),
     Terminal(Box<Terminal>),
     Former(Box<Former>),
+    Mover(Box<Mover>),
     /// Shared with checkpoints until its next event.
     Load(Rc<Load>),
 }
@@ -177,6 +179,7 @@ impl Kind {
             Kind::Plain(plain) => plain.on(io, event),
             Kind::Terminal(terminal) => terminal.on(io, event),
             Kind::Former(former) => former.on(io, event),
+            Kind::Mover(mover) => mover.on(io, event),
             Kind::Load(load) => {
                 if let ClientEvent::Timer = event {
                     Rc::make_mut(load).on_timer(io);
@@ -231,6 +234,7 @@ impl Client {
             Kind::Plain(plain) => plain.replies.len() * 64 + plain.bytes.as_ref().map_or(0, Vec::len),
             Kind::Terminal(terminal) => terminal.lines_kept() * 200,
             Kind::Former(_) => 4 << 10,
+            Kind::Mover(mover) => mover.weight(),
             Kind::Load(load) => load.weight(),
         };
         size_of::<Client>() + kept

@@ -244,6 +244,11 @@ impl Net {
         self.free_if_over(conn);
     }
 
+    /// Whether the process at one side still has the connection open.
+    pub fn is_open(&mut self, conn: ConnRef, side: usize) -> bool {
+        self.get(conn).is_some_and(|c| c.ends[side].open)
+    }
+
     /// Begins to connect. The answer comes as [`Notice::Connected`] or [`Notice::Closed`].
     pub fn connect(&mut self, s: &mut Sched, from: u32, owner: Owner, host: &str, port: u16) -> ConnRef {
         let to = self.reach(host, port);

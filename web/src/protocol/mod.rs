@@ -55,7 +55,7 @@ pub enum ToWorker {
         line: String,
     },
     /// A line that types a command into a node's terminal (`A1> SET a 1`), shown as every line; the answer comes with the reply, and
-    /// is an error if that is one.
+    /// is an error if that is one. For `move-slots` the answer comes at the end of the move, and says how it ended.
     Edit {
         /// The answer's id.
         id: u32,
@@ -94,17 +94,6 @@ pub enum ToWorker {
         /// The question.
         question: AnyQuestion,
     },
-    /// Move slots to a node, live; the answer comes at the end and says how it ended.
-    Reshard {
-        /// The answer's id.
-        id: u32,
-        /// The target, a master by name.
-        to: String,
-        /// Which slots, as ranges with both ends.
-        slots: Vec<(u16, u16)>,
-    },
-    /// Stop moving slots behind the command that runs now.
-    StopReshard,
     /// A command on a connection of its own, for scripts and for the inspector's explicit questions.
     Command {
         /// The answer's id.

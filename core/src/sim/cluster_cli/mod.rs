@@ -16,12 +16,14 @@
 //! | `check.rs` | `info`, `check`, `call`, `set-timeout`, and how a cluster is read |
 //! | `fix.rs` | `fix` |
 //! | `reshard.rs` | `reshard`, `rebalance`, and how a slot is moved |
+//! | `chosen.rs` | the same for chosen slots, which redis-cli has no command for: the line `move-slots` |
 //! | `grow.rs` | `create`, `add-node`, `del-node` |
 //!
 //! Three things differ. A node that does not answer is given up after a while instead of never. The tool has one connection at a time. And
 //! `create` need not spread replicas over hosts: every node of a world has one of its own.
 
 mod check;
+mod chosen;
 mod fix;
 mod grow;
 mod nodes;
@@ -29,8 +31,9 @@ mod options;
 mod reshard;
 mod run;
 
+pub(crate) use chosen::Master;
 pub(crate) use options::{Options, help};
-pub(crate) use run::{ClusterCli, Event, Wish};
+pub(crate) use run::{ClusterCli, Event, Move, Wish};
 
 use nodes::Addr;
 use run::{Cx, Go, Next, State};

@@ -34,7 +34,7 @@ pub(crate) struct Options {
     pub only_replicas: bool,
     pub verbose: bool,
     pub user: Option<String>,
-    pub password: Option<String>,
+    pub password: Option<Vec<u8>>,
 }
 
 /// As C's: the number that a text begins with, or 0.
@@ -46,14 +46,9 @@ pub(super) fn atoi(text: &str) -> i64 {
     if text.starts_with('-') { -n } else { n }
 }
 
-impl Options {
-    /// Reads a line's arguments behind `redis-cli` (`parseOptions`). `None` if they do not ask for the cluster manager.
-    pub fn parse(args: &[String]) -> Option<Result<Options, String>> {
-        args.iter().any(|a| a == "--cluster").then(|| Options::read(args))
-    }
-
-    fn read(args: &[String]) -> Result<Options, String> {
-        let mut options = Options {
+impl Default for Options {
+    fn default() -> Options {
+        Options {
             command: String::new(),
             args: Vec::new(),
             replicas: 0,
@@ -77,7 +72,18 @@ impl Options {
             verbose: false,
             user: None,
             password: None,
-        };
+        }
+    }
+}
+
+impl Options {
+    /// Reads a line's arguments behind `redis-cli` (`parseOptions`). `None` if they do not ask for the cluster manager.
+    pub fn parse(args: &[String]) -> Option<Result<Options, String>> {
+        args.iter().any(|a| a == "--cluster").then(|| Options::read(args))
+    }
+
+    fn read(args: &[String]) -> Result<Options, String> {
+        let mut options = Options::default();
         let mut rest = args.iter().peekable();
         while let Some(option) = rest.next() {
             let flag = match option.as_str() {
@@ -125,7 +131,7 @@ impl Options {
                 "--cluster-timeout" => options.timeout_ms = atoi(value),
                 "--cluster-pipeline" => options.pipeline = atoi(value),
                 "--cluster-threshold" => options.threshold = of_decimal(value).unwrap_or(0.0) as f32,
-                "-a" | "--pass" => options.password = Some(value.clone()),
+                "-a" | "--pass" => options.password = Some(value.clone().into_bytes()),
                 "--user" => options.user = Some(value.clone()),
                 _ => return Err(bad()),
             }
@@ -134,9 +140,15 @@ impl Options {
     }
 
     /// What a new connection says first; `None` without a password.
-    pub fn auth(&self) -> Option<Vec<&str>> {
+    pub fn auth(&self) -> Option<Vec<&[u8]>> {
         let password = self.password.as_deref()?;
-        Some(std::iter::once("AUTH").chain(self.user.as_deref()).chain([password]).collect())
+        Some(
+            std::iter::once("AUTH")
+                .chain(self.user.as_deref())
+                .map(str::as_bytes)
+                .chain([password])
+                .collect(),
+        )
     }
 }
 

@@ -15,7 +15,7 @@ pub(super) enum How {
     Said,
     /// The same, and the nodes' slots are changed in what the tool knows.
     SaidAndNoted,
-    /// Noted alone.
+    /// Nothing is printed; the slots are changed in what the tool knows.
     Quiet,
     /// Said; the slot's state on the nodes is not touched.
     Cold,
@@ -52,12 +52,8 @@ pub(super) fn move_slot(
         let (from, to) = (&state.nodes[source].at, &state.nodes[target].at);
         cx.say(format!("Moving slot {slot} from {from} to {to}: "));
     }
-    if !cold {
-        for (on, other, status) in [(target, source, "importing"), (source, target, "migrating")] {
-            if let Err(why) = set_slot(cx, state, on, other, slot, status)? {
-                return Ok(Err(why));
-            }
-        }
+    if !cold && let Err(why) = open_slot(cx, state, way)? {
+        return Ok(Err(why));
     }
     let moved = migrate_keys(cx, state, way, said)?;
     if said {
@@ -67,14 +63,7 @@ pub(super) fn move_slot(
         return Ok(moved);
     }
     if !cold {
-        // The target first: it tells the others. If it crashed before it knew, the slot would be without an owner.
-        if let Err(why) = set_slot(cx, state, target, target, slot, "node")? {
-            return Ok(Err(why));
-        }
-        // A source that has lost its last slot may have become a replica by now.
-        if let Err(why) = set_slot(cx, state, source, target, slot, "node")?
-            && !why.starts_with("ERR Please use SETSLOT only with masters.")
-        {
+        if let Err(why) = assign_slot(cx, state, way)? {
             return Ok(Err(why));
         }
         for i in 0..state.nodes.len() {
@@ -94,36 +83,64 @@ pub(super) fn move_slot(
     Ok(Ok(()))
 }
 
-/// `clusterManagerMigrateKeysInSlot`.
+/// The target imports the slot, then the source migrates it. From now on the source answers ASK for keys that it does not have.
+pub(super) fn open_slot(cx: &mut Cx<'_>, state: &State, way: Move) -> Result<Result<(), String>, Stop> {
+    if let Err(why) = set_slot(cx, state, way.target, way.source, way.slot, "importing")? {
+        return Ok(Err(why));
+    }
+    set_slot(cx, state, way.source, way.target, way.slot, "migrating")
+}
+
+/// Tells the target and the source that the target owns the slot.
+pub(super) fn assign_slot(cx: &mut Cx<'_>, state: &State, way: Move) -> Result<Result<(), String>, Stop> {
+    // The target first: it tells the others. If it crashed before it knew, the slot would be without an owner.
+    if let Err(why) = set_slot(cx, state, way.target, way.target, way.slot, "node")? {
+        return Ok(Err(why));
+    }
+    Ok(match set_slot(cx, state, way.source, way.target, way.slot, "node")? {
+        // A source that has lost its last slot may have become a replica by now.
+        Err(why) if why.starts_with("ERR Please use SETSLOT only with masters.") => Ok(()),
+        told => told,
+    })
+}
+
+/// Moves all keys of a slot (`clusterManagerMigrateKeysInSlot`).
 fn migrate_keys(cx: &mut Cx<'_>, state: &State, way: Move, dots: bool) -> Result<Result<(), String>, Stop> {
-    let from = &state.nodes[way.source].at;
     loop {
-        let ask = format!("CLUSTER GETKEYSINSLOT {} {}", way.slot, state.options.pipeline);
-        let keys = match cx.ask_node(from, &ask)? {
-            Ok(keys) => keys,
-            Err(Failure::Error(why)) => {
-                cx.node_err(from, &why);
-                return Ok(Err(why));
-            }
-            Err(Failure::Gone) => return Ok(Err(String::new())),
-        };
-        let keys = keys.as_array().unwrap_or_default();
-        if keys.is_empty() {
-            return Ok(Ok(()));
-        }
-        match migrate(cx, state, way, keys, false)? {
+        match migrate_batch(cx, state, way)? {
+            Err(why) => return Ok(Err(why)),
+            Ok(0) => return Ok(Ok(())),
+            Ok(keys) if dots => cx.say(".".repeat(keys)),
             Ok(_) => {}
-            Err(Failure::Gone) => return Ok(Err(String::new())),
-            Err(Failure::Error(why)) => {
-                if let Err(why) = migrate_again(cx, state, way, keys, why)? {
-                    return Ok(Err(why));
-                }
-            }
-        }
-        if dots {
-            cx.say(".".repeat(keys.len()));
         }
     }
+}
+
+/// Moves the next keys of a slot, and gives their number: 0 once the source has none.
+pub(super) fn migrate_batch(
+    cx: &mut Cx<'_>,
+    state: &State,
+    way: Move,
+) -> Result<Result<usize, String>, Stop> {
+    let from = &state.nodes[way.source].at;
+    let ask = format!("CLUSTER GETKEYSINSLOT {} {}", way.slot, state.options.pipeline);
+    let keys = match cx.ask_node(from, &ask)? {
+        Ok(keys) => keys,
+        Err(Failure::Error(why)) => {
+            cx.node_err(from, &why);
+            return Ok(Err(why));
+        }
+        Err(Failure::Gone) => return Ok(Err(String::new())),
+    };
+    let keys = keys.as_array().unwrap_or_default();
+    if keys.is_empty() {
+        return Ok(Ok(0));
+    }
+    Ok(match migrate(cx, state, way, keys, false)? {
+        Ok(_) => Ok(keys.len()),
+        Err(Failure::Gone) => Err(String::new()),
+        Err(Failure::Error(why)) => migrate_again(cx, state, way, keys, why)?.map(|()| keys.len()),
+    })
 }
 
 fn migrate(
@@ -141,11 +158,9 @@ fn migrate(
     if replace {
         args.push(b"REPLACE");
     }
-    match (&options.user, &options.password) {
-        (Some(user), Some(password)) => {
-            args.extend([b"AUTH2".as_slice(), user.as_bytes(), password.as_bytes()])
-        }
-        (None, Some(password)) => args.extend([b"AUTH".as_slice(), password.as_bytes()]),
+    match (&options.user, options.password.as_deref()) {
+        (Some(user), Some(password)) => args.extend([b"AUTH2".as_slice(), user.as_bytes(), password]),
+        (None, Some(password)) => args.extend([b"AUTH".as_slice(), password]),
         _ => {}
     }
     args.push(b"KEYS");

@@ -71,7 +71,7 @@ pub(super) type Reply = Result<Rc<Value>, Failure>;
 
 /// The way of one slot.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Move {
+pub(crate) struct Move {
     pub slot: u16,
     /// By their places in [`State::nodes`].
     pub source: usize,
@@ -97,6 +97,8 @@ pub(super) struct State {
     /// Slots that the fix is about, with the nodes that have keys of them.
     pub slots: Rc<Vec<(u16, Vec<usize>)>>,
     pub moves: Rc<Vec<Move>>,
+    /// How many keys went with chosen slots.
+    pub keys: u64,
     /// The node that a command is about, by place.
     pub chosen: Option<usize>,
     /// The order of a rebalance, and the two places in it.
@@ -287,8 +289,8 @@ impl Output {
 /// One run of the tool.
 #[derive(Clone)]
 pub(crate) struct ClusterCli {
-    phase: Phase,
-    state: State,
+    pub(super) phase: Phase,
+    pub(super) state: State,
     log: Vec<Event>,
     /// How many pieces of text the present phase has printed.
     printed: usize,
@@ -309,6 +311,7 @@ impl ClusterCli {
             quiet: false,
             slots: Rc::default(),
             moves: Rc::default(),
+            keys: 0,
             chosen: None,
             order: Rc::default(),
             ends: (0, 0),

@@ -48,7 +48,7 @@ impl World {
         if is_terminal { Ok(()) } else { Err(format!("there is no terminal {client}; open one first")) }
     }
 
-    fn room_for_a_client(&self) -> Result<(), String> {
+    pub(crate) fn room_for_a_client(&self) -> Result<(), String> {
         if self.clients.len() < CLIENTS_MAX {
             return Ok(());
         }
@@ -227,6 +227,12 @@ impl World {
                 self.check_workload(name, workload)?;
                 None
             }
+            A::MoveSlots { slots, to } => {
+                self.plan_slot_move(slots, to)?;
+                self.node_index(to)
+            }
+            A::StopMovingSlots if self.moves_slots() => None,
+            A::StopMovingSlots => return Err("No slots are moving. There is nothing to stop.".into()),
             A::StopWorkload { name } => {
                 self.running_workload(name)?;
                 None

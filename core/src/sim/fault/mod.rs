@@ -149,6 +149,10 @@ pub enum Action {
     StopWorkload { name: String },
     /// The host of a node that is not running gets another address, as a pod does that is scheduled anew.
     Readdress { node: String, ip: String },
+    /// Slots begin to move to a master, with their keys. Each range has its first and its last slot.
+    MoveSlots { slots: Vec<(u16, u16)>, to: String },
+    /// The move of slots ends after the command that runs now.
+    StopMovingSlots,
 }
 
 impl Fault {
@@ -177,6 +181,7 @@ impl Action {
             Action::TypeLine { line, .. } => line.len(),
             Action::WriteConf { conf, .. } => conf.len(),
             Action::StartWorkload { .. } => size_of::<Workload>() + 64,
+            Action::MoveSlots { slots, .. } => size_of_val(slots.as_slice()) + 64,
             _ => 64,
         }
     }

@@ -8,6 +8,7 @@ pub(crate) enum Value {
     Number(i128),
     Names(Vec<String>),
     Groups(Vec<Vec<String>>),
+    Ranges(Vec<(u16, u16)>),
 }
 
 /// The arguments of a line by name, and the words that were there.
@@ -67,6 +68,10 @@ impl Args {
         self.with(name, Value::Groups(groups.to_vec()))
     }
 
+    pub fn ranges(self, name: &'static str, ranges: &[(u16, u16)]) -> Args {
+        self.with(name, Value::Ranges(ranges.to_vec()))
+    }
+
     pub fn flag(mut self, word: &'static str, on: bool) -> Args {
         if on {
             self.words.push(word);
@@ -116,6 +121,13 @@ impl Args {
     pub fn get_names(&self, name: &str) -> Vec<String> {
         match self.get(name) {
             Some(Value::Names(names)) => names.clone(),
+            _ => Vec::new(),
+        }
+    }
+
+    pub fn get_ranges(&self, name: &str) -> Vec<(u16, u16)> {
+        match self.get(name) {
+            Some(Value::Ranges(ranges)) => ranges.clone(),
             _ => Vec::new(),
         }
     }

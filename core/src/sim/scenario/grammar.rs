@@ -65,6 +65,8 @@ pub enum Kind {
     Block,
     /// One of these words, with what each means.
     Choice(&'static [(&'static str, &'static str)]),
+    /// Slots and ranges of slots, with commas between them.
+    SlotRanges,
 }
 
 impl Kind {
@@ -86,6 +88,7 @@ impl Kind {
             Kind::Times => "a whole factor such as 10x".into(),
             Kind::Seed => "a number, decimal or 0x hexadecimal".into(),
             Kind::Slots => "slots such as 0-5460".into(),
+            Kind::SlotRanges => "slots from 0 to 16383 without blanks, such as 0-99,200".into(),
             Kind::Hash => "16 hexadecimal digits".into(),
             Kind::Text | Kind::Bytes => "a word, or text in quotes".into(),
             Kind::Rest => "a line for redis-cli".into(),
@@ -272,6 +275,10 @@ fn show(kind: Kind, value: &Value) -> String {
         (Kind::Slots, Value::Number(n)) => format!("{}-{}", n >> 16, n & 0xffff),
         (Kind::Hash, Value::Number(n)) => format!("{:016x}", unsigned(n)),
         (_, Value::Number(n)) => n.to_string(),
+        (_, Value::Ranges(ranges)) => {
+            let range = |&(a, b): &(u16, u16)| if a == b { a.to_string() } else { format!("{a}-{b}") };
+            ranges.iter().map(range).collect::<Vec<_>>().join(",")
+        }
         (_, Value::Names(names)) => names.iter().map(|n| show_name(n)).collect::<Vec<_>>().join(" "),
         (_, Value::Groups(groups)) if groups.is_empty() => "none".to_string(),
         (_, Value::Groups(groups)) => {

@@ -260,10 +260,13 @@ impl<'a> Matcher<'a> {
                 number(units::number(digits).filter(|n| u32::try_from(*n).is_ok()))
             }
             Kind::Slots => {
-                let (first, last) = text.split_once('-')?;
-                let slot = |text| units::number(text).filter(|n| *n < u64::from(SLOTS));
-                let (first, last) = (slot(first)?, slot(last)?);
-                (first <= last).then_some(Value::Number(i128::from(first << 16 | last)))
+                let (first, last) = slot_range(text.split_once('-')?)?;
+                Some(Value::Number(i128::from(first) << 16 | i128::from(last)))
+            }
+            Kind::SlotRanges => {
+                let ranges =
+                    text.split(',').map(|part| slot_range(part.split_once('-').unwrap_or((part, part))));
+                ranges.collect::<Option<_>>().map(Value::Ranges)
             }
             Kind::Hash => {
                 let fits = text.len() == 16 && text.bytes().all(|b| b.is_ascii_hexdigit());
@@ -364,4 +367,10 @@ impl<'a> Matcher<'a> {
         args.values.push((name, value));
         Some(at)
     }
+}
+
+/// Reads the first and the last slot of a range.
+fn slot_range((first, last): (&str, &str)) -> Option<(u16, u16)> {
+    let slot = |text| u16::try_from(units::number(text)?).ok().filter(|&slot| slot < SLOTS);
+    Some((slot(first)?, slot(last)?)).filter(|(first, last)| first <= last)
 }

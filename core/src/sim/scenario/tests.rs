@@ -43,6 +43,13 @@ fn any_arg(rng: &mut Rng, args: Args, name: &'static str, kind: Kind) -> Args {
             args.num(name, any_number(rng, u32_max))
         }
         Kind::Number(most) => args.num(name, any_number(rng, most)),
+        Kind::SlotRanges => {
+            let ranges = (0..1 + rng.below(3)).map(|_| {
+                let last = any_number(rng, 16_383);
+                (any_number(rng, last) as u16, last as u16)
+            });
+            args.ranges(name, &ranges.collect::<Vec<_>>())
+        }
         Kind::Slots => {
             let last = any_number(rng, 16_383);
             args.num(name, any_number(rng, last) << 16 | last)
@@ -107,6 +114,7 @@ fn full_args(parts: &'static [Part], choice: usize, mut args: Args) -> Args {
             Part::Arg(name, Kind::Choice(words)) => args.text(name, words[words.len() - 1].0),
             Part::Arg(name, Kind::Number(_) | Kind::Millis | Kind::Seed | Kind::Percent) => args.num(name, 7),
             Part::Arg(name, Kind::Slots) => args.num(name, 7 << 16 | 9),
+            Part::Arg(name, Kind::SlotRanges) => args.ranges(name, &[(7, 9), (11, 11)]),
             Part::Arg(name, Kind::Bytes) => args.bytes(name, b"x"),
             Part::Arg(name, Kind::Names | Kind::NamesTill(_)) => args.names(name, &["X".into(), "Y".into()]),
             Part::Arg(name, Kind::Groups) => args.groups(name, &[vec!["X".into()], vec!["Y".into()]]),

@@ -117,6 +117,12 @@ pub(crate) static ROWS: &[Verb] = &[
     row(G::Clients, "disconnect", "disconnect", &[N],
         "A plain client closes its connection.",
         "disconnect 1", |a| act(Action::Disconnect { client: a.get_num("N") })),
+    row(G::Clients, "move-slots", "move-slots", &[Arg("SLOTS", Kind::SlotRanges), Word("to"), NODE],
+        "Begins to move these slots with their keys to a master, with the commands of `redis-cli --cluster reshard`. One move runs at a time.",
+        "move-slots 0-99,200 to B1", |a| act(Action::MoveSlots { slots: a.get_ranges("SLOTS"), to: node(a) })),
+    row(G::Clients, "move-slots-stop", "move-slots", &[Word("stop")],
+        "Ends the move after the command that runs now. A slot may stay half moved; moving it again finishes it.",
+        "move-slots stop", |_| act(Action::StopMovingSlots)),
 
     row(G::Process, "resume", "resume", &[NODE],
         "SIGCONT: a paused process continues.",
@@ -338,6 +344,8 @@ pub(crate) fn line_of_action(action: &Action) -> (&'static str, Args) {
         X::Send { client, bytes } => ("send", Args::new().num("N", *client).bytes("BYTES", bytes)),
         X::Disconnect { client } => ("disconnect", Args::new().num("N", *client)),
         X::StartWorkload { name, workload } => super::workload::line_of_workload(name, workload),
+        X::MoveSlots { slots, to } => ("move-slots", with_node(to).ranges("SLOTS", slots)),
+        X::StopMovingSlots => ("move-slots-stop", Args::new()),
         X::StopWorkload { name } => ("workload-stop", Args::new().text("NAME", name)),
     }
 }

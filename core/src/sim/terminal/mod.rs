@@ -13,12 +13,15 @@ mod loopback;
 mod print;
 mod tool;
 
+pub(crate) use print::{lost_words, text_of};
+pub(crate) use tool::migrate_timeout_us;
+
 use crate::config::text::split_args;
 use crate::host::NetError;
 use crate::resp::Value;
 use crate::sim::chunks::Chunks;
 use crate::sim::client::{ClientEvent, Io};
-use print::{lost_words, may_run_twice, prints_raw, text_of, waits_by_design};
+use print::{may_run_twice, prints_raw, waits_by_design};
 use serde::Serialize;
 use std::collections::VecDeque;
 use std::rc::Rc;

@@ -5,7 +5,7 @@ use crate::host::NetError;
 use crate::resp::Value;
 
 /// hiredis's words for the end of a connection.
-pub(super) fn lost_words(error: NetError) -> &'static str {
+pub(crate) fn lost_words(error: NetError) -> &'static str {
     if error == NetError::Eof { "Server closed the connection" } else { error.strerror() }
 }
 
@@ -63,7 +63,7 @@ fn beginning(reply: &Value, room: &mut usize) -> Value {
     }
 }
 
-pub(super) fn text_of(reply: &Value, raw: bool) -> String {
+pub(crate) fn text_of(reply: &Value, raw: bool) -> String {
     if let Some(text) = invalidated(reply) {
         return text;
     }

@@ -162,7 +162,12 @@ impl Terminal {
 
 /// How long a reply is waited for: MIGRATE says itself how long it may take.
 fn patience_us(args: &[Vec<u8>]) -> u64 {
+    ANSWER_TIMEOUT_US.saturating_add(migrate_timeout_us(args))
+}
+
+/// The timeout that a MIGRATE names, in microseconds; 0 for any other command.
+pub(crate) fn migrate_timeout_us(args: &[Vec<u8>]) -> u64 {
     let own = args.first().filter(|name| name.eq_ignore_ascii_case(b"migrate")).and_then(|_| args.get(5));
     let own_ms: u64 = own.and_then(|t| std::str::from_utf8(t).ok()?.parse().ok()).unwrap_or(0);
-    ANSWER_TIMEOUT_US.saturating_add(own_ms.saturating_mul(1000))
+    own_ms.saturating_mul(1000)
 }

@@ -71,6 +71,7 @@ impl Again {
             Action::OpenTerminal { .. } | Action::AddClient { .. } => true,
             // One that has ended begins again under the number that it has.
             Action::StartWorkload { name, .. } => time.world().workload_number(name).is_none(),
+            Action::MoveSlots { .. } => time.world().slot_move().is_none(),
             _ => false,
         };
         let made = self.translated(action).and_then(|action| time.act(action).ok());

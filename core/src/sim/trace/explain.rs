@@ -52,6 +52,8 @@ pub fn action_words(action: &Action) -> String {
             format!("the workload {name} begins with {} clients", workload.clients)
         }
         A::StopWorkload { name } => format!("the workload {name} is stopped"),
+        A::MoveSlots { to, .. } => format!("slots begin to move to {to}"),
+        A::StopMovingSlots => "the move of slots is stopped".to_string(),
     }
 }
 

@@ -29,7 +29,7 @@ pub struct SlotMap {
     pub keys: usize,
     /// Slots on their way, as the nodes tell of them.
     pub moving: Vec<Moving>,
-    /// The move that the page has begun, if it goes on.
+    /// The move of the line `move-slots`, if one runs.
     pub progress: Option<Progress>,
 }
 
@@ -92,7 +92,7 @@ impl Question for Slots {
             levels: keys.iter().map(|&keys| level(keys)).collect(),
             keys: self.chosen.iter().flat_map(of).sum(),
             moving: moving(world, &views),
-            progress: engine.reshard_progress(),
+            progress: engine.slot_move_progress(),
         })
     }
 }

@@ -10,6 +10,8 @@ use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::ui::{Act, Done, Make, Once, value_of};
 use std::rc::Rc;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::line_of;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -80,7 +82,8 @@ pub fn SlotMap(props: &Props) -> Html {
         Callback::from(move |_: MouseEvent| {
             let (to, slots, over) = (to.clone(), slots.clone(), own.clone());
             own.set(Move::Runs);
-            let make: Make = Box::new(move |id| ToWorker::Reshard { id, to, slots });
+            let line = line_of(&Action::MoveSlots { slots, to });
+            let make: Make = Box::new(move |id| ToWorker::Edit { id, line });
             let done: Done = Box::new(move |answer| {
                 let said = |answer| if let Answer::Said(text) = answer { text } else { String::new() };
                 over.set(Move::Ended(answer.map(said)));
@@ -106,7 +109,7 @@ pub fn SlotMap(props: &Props) -> Html {
                 <label class="field"><span>{ "to" }</span><select id="slot-target" aria-label="Target" onchange={typed(&target)}>{ for masters.iter().map(|m| html! {
                     <option value={m.to_string()} selected={*m == to}>{ m.to_string() }</option> }) }</select></label></div>
             <div class="row">
-                if busy { <button class="btn" id="slot-stop" onclick={props.act.reform(|_: MouseEvent| Act::Send(ToWorker::StopReshard))}>{ "Stop the move" }</button> }
+                if busy { <button class="btn" id="slot-stop" onclick={props.act.reform(|_: MouseEvent| Act::Line(line_of(&Action::StopMovingSlots)))}>{ "Stop the move" }</button> }
                 else { <button class="btn" id="slot-go" disabled={choice.left == 0} onclick={begin}>
                     { format!("Move {} with {keys} to {to}", words::count(choice.left, "slot", "slots")) }</button> }
             </div>

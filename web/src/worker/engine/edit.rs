@@ -4,7 +4,8 @@
 use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
 use crate::protocol::Answer;
 use vitrine_core::resp::Value;
-use vitrine_core::sim::scenario::Whom;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use vitrine_core::sim::terminal::{TermKind, TermLine};
 
 /// A line that was typed into a terminal and has no reply yet.
@@ -17,12 +18,12 @@ pub struct Awaited {
 
 impl Awaited {
     /// A line that is about to be typed.
-    pub fn new(terminal: u32, text: &str) -> Awaited {
+    fn new(terminal: u32, text: &str) -> Awaited {
         Awaited { terminal, text: text.to_owned(), taken: false }
     }
 
     /// A terminal printed something: the reply if it is that, or why there is none, in the terminal's words.
-    pub fn hear(&mut self, terminal: u32, line: &TermLine) -> Option<Result<Value, String>> {
+    fn hear(&mut self, terminal: u32, line: &TermLine) -> Option<Result<Value, String>> {
         if self.terminal != terminal {
             return None;
         }
@@ -38,8 +39,15 @@ impl Awaited {
 }
 
 impl Engine {
-    /// Runs a line such as `A1> SET a 1` and shows it as every line; the answer comes with the reply.
+    /// Runs a line such as `A1> SET a 1` and shows it as every line; the answer comes with the reply, or at the end of `move-slots`.
     pub(super) fn edit(&mut self, id: u32, line: &str) {
+        if let Ok(Command::Act(Action::MoveSlots { .. })) = parse_line(line) {
+            match self.line(CLUSTER_TAB, line) {
+                Ok(_) => self.move_shown.asked = Some(id),
+                Err(why) => self.answer(id, Err(why)),
+            }
+            return;
+        }
         let awaited = line.split_once("> ").and_then(|(node, text)| {
             let terminal =
                 self.terminals.console.terminal(&mut self.time, Whom::Node(node.to_owned())).ok()?;

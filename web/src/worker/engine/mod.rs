@@ -15,13 +15,12 @@ mod pace;
 mod packets;
 mod queue;
 mod readiness;
-mod reshard;
+mod slot_move;
 mod terminals;
 mod travel;
 mod write_lesson;
 
 use crate::panels::charts::samples::Samples;
-use crate::panels::slots::question::Progress;
 use crate::protocol::model::{Boot, BootNode};
 use crate::protocol::{Answer, FromWorker, State, ToWorker};
 use crate::shared::new_cluster::{SIX_NODES, scenario_text};
@@ -99,8 +98,7 @@ pub struct Engine {
     queues: queue::Queues,
     /// Commands of panes that wait for their replies, with who asked.
     edits: Vec<(u32, edit::Awaited)>,
-    /// Slots on their way, if the visitor moves some.
-    reshard: Option<reshard::Reshard>,
+    move_shown: slot_move::MoveShown,
     /// The lesson that is open, if one is.
     lesson: Option<lesson::LessonRun>,
     scripts: Scripts,
@@ -147,7 +145,7 @@ impl Engine {
             asking: None,
             queues: queue::Queues::default(),
             edits: Vec::new(),
-            reshard: None,
+            move_shown: slot_move::MoveShown::default(),
             lesson: None,
             scripts: Scripts::default(),
             jobs: VecDeque::new(),
@@ -208,11 +206,6 @@ impl Engine {
     /// What the charts are drawn from.
     pub fn samples(&self) -> &Samples {
         &Memory::of(self.world()).samples
-    }
-
-    /// How far the move of slots is that the visitor began, if one goes on.
-    pub fn reshard_progress(&self) -> Option<Progress> {
-        self.reshard.as_ref().map(reshard::Reshard::progress)
     }
 
     /// Messages for the page.
@@ -289,8 +282,6 @@ impl Engine {
                 self.answer(id, result.map(Answer::Said));
             }
             ToWorker::Edit { id, line } => self.edit(id, &line),
-            ToWorker::Reshard { id, to, slots } => self.reshard(id, &to, &slots),
-            ToWorker::StopReshard => self.stop_reshard(),
             ToWorker::Ready { id } => self.answer_when_ready(id),
             ToWorker::Scenario { id, text } => match begin::player(&text) {
                 Ok(player) => self.jobs.push_back(jobs::Job::scenario(id, player)),
@@ -344,7 +335,6 @@ impl Engine {
         self.go_on_with_queues();
         self.take_terminals();
         self.explain_failover();
-        self.go_on_resharding();
         if self.scripts.busy() {
             let mut answers = Vec::new();
             self.scripts.poll(&mut self.time, &mut answers);

@@ -60,10 +60,10 @@ impl Engine {
         }
     }
 
-    /// How many events happen between two looks at the clock and at what came in. A script, and slots that move, wait for every single
+    /// How many events happen between two looks at the clock and at what came in. A script waits for every single
     /// reply: one that came in the middle of a slice must not be seen at its end, where time may be held.
     pub(super) fn events_per_look(&self) -> u64 {
-        if self.reshard.is_some() || self.scripts.busy() { 1 } else { EVENTS_PER_LOOK }
+        if self.scripts.busy() { 1 } else { EVENTS_PER_LOOK }
     }
 
     /// Lets time go on for up to `budget_ms` of wall time. Gives whether there is more to do at once.

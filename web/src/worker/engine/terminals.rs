@@ -168,6 +168,7 @@ impl Engine {
     /// Takes what the terminals printed: who waits for a reply hears it, and the page shows it.
     pub(super) fn take_terminals(&mut self) {
         self.follow_past_terminals();
+        self.show_slot_move();
         // What goes to the tab of `each>` as well.
         let mut copies: Vec<(u64, TermEntry)> = Vec::new();
         for (tab, terminal) in self.open_terminals() {
@@ -184,9 +185,6 @@ impl Engine {
                 self.hear_edits(terminal, line);
                 if let Some(lesson) = &mut self.lesson {
                     lesson.hear(tab, terminal, line);
-                }
-                if let Some(moving) = &mut self.reshard {
-                    moving.hear(terminal, line);
                 }
             }
             self.terminals.follow_writes(tab, &lines);
@@ -223,7 +221,8 @@ impl Engine {
     }
 }
 
-fn entry(line: TermLine) -> TermEntry {
+/// A line of a terminal as the page gets it.
+pub(super) fn entry(line: TermLine) -> TermEntry {
     let from = line.from;
     let kind = match line.kind {
         terminal::TermKind::Input => TermKind::Typed,

@@ -4,8 +4,8 @@ mod begin;
 mod crowd;
 mod files;
 mod lesson;
-mod reshard;
 mod same_instant;
+mod slot_move;
 mod written_lessons;
 
 use super::*;

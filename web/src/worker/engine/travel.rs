@@ -205,7 +205,7 @@ impl Engine {
         for (id, result) in answers {
             self.answer(id, result.map(Answer::Reply));
         }
-        self.forget_reshard();
+        self.resume_slot_move();
         self.forget_edits();
         self.queues = Default::default();
         self.drop_script();

@@ -1,0 +1,78 @@
+//! Moves chosen slots with the steps of `reshard`, which only takes a number of slots.
+//!
+//! There is no check of the cluster first, so a slot that was left half moved can be moved again. Each batch of keys is a phase, so the progress
+//! can be read in the middle of a slot.
+
+use super::nodes::{Addr, Node};
+use super::options::Options;
+use super::reshard::{assign_slot, migrate_batch, open_slot, set_slot};
+use super::run::{ClusterCli, Cx, Go, Move, Next, State};
+use std::rc::Rc;
+
+/// A node that gives slots, gets them, or is told of their new owner.
+pub(crate) struct Master {
+    /// Its number in the world.
+    pub node: u32,
+    pub name: String,
+    pub id: String,
+    pub ip: String,
+    pub port: u16,
+    /// Its `requirepass`.
+    pub password: Option<Vec<u8>>,
+}
+
+impl ClusterCli {
+    /// The tool for moves that all have the same target. They name nodes by their places in `masters`.
+    pub fn for_moves(masters: &[Master], moves: Vec<Move>) -> ClusterCli {
+        let password = moves.first().and_then(|way| masters[way.target].password.clone());
+        let node = |master: &Master| Node {
+            id: master.id.clone(),
+            ..Node::new(Addr { ip: master.ip.clone(), port: master.port }, 0)
+        };
+        let mut cli = ClusterCli::new(Options { password, ..Options::default() });
+        cli.state.nodes = Rc::new(masters.iter().map(node).collect());
+        cli.state.moves = Rc::new(moves);
+        cli.phase = open;
+        cli
+    }
+
+    /// The moves that are done, and those that are not.
+    pub fn moves(&self) -> (&[Move], &[Move]) {
+        self.state.moves.split_at(self.state.at)
+    }
+
+    /// How many keys have moved.
+    pub fn keys_moved(&self) -> u64 {
+        self.state.keys
+    }
+}
+
+fn open(cx: &mut Cx<'_>, state: &mut State) -> Go {
+    let Some(&way) = state.moves.get(state.at) else { return Ok(Next::End) };
+    Ok(open_slot(cx, state, way)?.map_or(Next::End, |()| Next::Go(migrate)))
+}
+
+fn migrate(cx: &mut Cx<'_>, state: &mut State) -> Go {
+    let Ok(keys) = migrate_batch(cx, state, state.moves[state.at])? else { return Ok(Next::End) };
+    state.keys += keys as u64;
+    Ok(Next::Go(if keys == 0 { assign } else { migrate }))
+}
+
+fn assign(cx: &mut Cx<'_>, state: &mut State) -> Go {
+    Ok(assign_slot(cx, state, state.moves[state.at])?.map_or(Next::End, |()| Next::Go(tell_next)))
+}
+
+/// Tells the next of the other masters. One that fails is left out from then on: it learns the owners by gossip.
+fn tell_next(cx: &mut Cx<'_>, state: &mut State) -> Go {
+    let Move { slot, source, target } = state.moves[state.at];
+    let mut rest = state.chosen.map_or(0, |told| told + 1)..state.nodes.len();
+    state.chosen = rest.find(|&i| i != source && i != target && !state.nodes[i].gone);
+    let Some(other) = state.chosen else {
+        state.at += 1;
+        return Ok(Next::Go(open));
+    };
+    if set_slot(cx, state, other, target, slot, "node")?.is_err() {
+        state.node_mut(other).gone = true;
+    }
+    Ok(Next::Go(tell_next))
+}
