@@ -7,13 +7,13 @@ use crate::panels::latency::question::Latency;
 use crate::panels::memory::question::Memory;
 use crate::panels::question::Question;
 use crate::panels::replication::question::Replication;
-use crate::protocol::{Answer, FromWorker, ToWorker};
+use crate::protocol::{Answer, FromWorker, ToEngine};
 use crate::shell::asking::answer_of;
 use crate::worker::engine::Engine;
 
 /// Asks the engine as the page does.
 pub(crate) fn told<Q: Question>(engine: &mut Engine, question: Q) -> Result<Q::Answer, String> {
-    engine.handle(ToWorker::Ask { id: 77, question: question.into() });
+    engine.handle(ToEngine::Ask { id: 77, question: question.into() });
     answers(engine, 77).and_then(answer_of::<Q>)
 }
 
@@ -28,8 +28,8 @@ pub(crate) fn formed() -> Engine {
 /// Types lines into the cluster's terminal and lets a second pass.
 pub(crate) fn typed(engine: &mut Engine, lines: &[&str]) {
     for line in lines {
-        engine.handle(ToWorker::Type { tab: 0, line: (*line).to_owned() });
-        engine.handle(ToWorker::RunUntil { id: 0, until_us: 50_000, relative: true });
+        engine.handle(ToEngine::Type { tab: 0, line: (*line).to_owned() });
+        engine.handle(ToEngine::RunUntil { id: 0, until_us: 50_000, relative: true });
         while engine.advance(&|| 0.0, 1.0) {}
     }
 }
@@ -43,7 +43,7 @@ fn answers(engine: &mut Engine, wanted: u32) -> Result<Answer, String> {
 }
 
 pub(crate) fn hash(engine: &mut Engine) -> String {
-    engine.handle(ToWorker::TraceHash { id: 78 });
+    engine.handle(ToEngine::TraceHash { id: 78 });
     match answers(engine, 78) {
         Ok(Answer::Hash(hash)) => hash,
         other => panic!("{other:?}"),
@@ -168,7 +168,7 @@ fn a_huge_value_is_read_in_part() {
 fn the_lens_shows_commands_and_how_much_of_them_is_durable() {
     let mut engine = formed();
     typed(&mut engine, &["SET {t}a 1"]);
-    engine.handle(ToWorker::RunUntil { id: 0, until_us: 3_000_000, relative: true });
+    engine.handle(ToEngine::RunUntil { id: 0, until_us: 3_000_000, relative: true });
     while engine.advance(&|| 0.0, 1.0) {}
     let node =
         ["A1", "B1", "C1"].into_iter().find(|n| engine.world().node(n).unwrap().status().keys > 0).unwrap();
@@ -206,10 +206,10 @@ fn what_the_page_asks_is_in_no_slow_log_and_no_count() {
     let mut own = 0;
     for node in ["A1", "B1", "C1"] {
         engine
-            .handle(ToWorker::Line { id: 5, line: format!("{node}> CONFIG SET slowlog-log-slower-than 0") });
-        engine.handle(ToWorker::Line { id: 5, line: format!("{node}> SLOWLOG RESET") });
+            .handle(ToEngine::Line { id: 5, line: format!("{node}> CONFIG SET slowlog-log-slower-than 0") });
+        engine.handle(ToEngine::Line { id: 5, line: format!("{node}> SLOWLOG RESET") });
         typed(&mut engine, &[]);
-        engine.handle(ToWorker::RunUntil { id: 0, until_us: 50_000, relative: true });
+        engine.handle(ToEngine::RunUntil { id: 0, until_us: 50_000, relative: true });
         while engine.advance(&|| 0.0, 1.0) {}
         let found = told(&mut engine, Latency { node: node.to_owned() }).unwrap();
         let slow: Vec<&str> = found.slow.iter().map(|entry| entry.line.as_str()).collect();

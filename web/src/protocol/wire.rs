@@ -82,20 +82,20 @@ pub fn heard(data: &JsValue) -> Result<FromWorker, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::{Answer, Reply, ToWorker};
+    use crate::protocol::{Answer, Reply, ToEngine, ToWorker};
 
     #[test]
     fn a_message_comes_back_as_it_went() {
         let list = Reply::List(vec![Reply::Null, Reply::Integer(-7), Reply::Bytes(vec![0, 255].into())]);
         let answer = FromWorker::Answer { id: 9, result: Ok(Answer::Reply(list)) };
         assert_eq!(from_bytes(&to_bytes(&answer).unwrap()), Ok(answer));
-        let line = ToWorker::Line { id: 1, line: "crash A1".into() };
+        let line = ToWorker::from(ToEngine::Line { id: 1, line: "crash A1".into() });
         assert_eq!(from_bytes(&to_bytes(&line).unwrap()), Ok(line));
     }
 
     #[test]
     fn bytes_that_are_no_message_are_refused() {
-        let bytes = to_bytes(&ToWorker::Line { id: 1, line: "crash A1".into() }).unwrap();
+        let bytes = to_bytes(&ToWorker::from(ToEngine::Line { id: 1, line: "crash A1".into() })).unwrap();
         assert!(from_bytes::<ToWorker>(&bytes[..bytes.len() - 1]).is_err());
         assert!(from_bytes::<ToWorker>(&[&bytes[..], &[0]].concat()).is_err());
         assert!(from_bytes::<ToWorker>(&[255; 4]).is_err());

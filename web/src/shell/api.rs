@@ -13,7 +13,7 @@ use crate::panels::share::question::{RealServers, TraceLines};
 use crate::panels::share::real_servers::now_us;
 use crate::panels::stage::picture;
 use crate::protocol::model::Node;
-use crate::protocol::{Answer, Reply, State, ToWorker};
+use crate::protocol::{Answer, Reply, State, ToEngine, ToHost, ToWorker};
 use crate::shared::seeds::seed_text;
 use crate::shared::words;
 use crate::shell::asking::answer_of;
@@ -78,9 +78,9 @@ fn node_to_js(node: &Node, all: &[Node]) -> Result<JsValue, JsValue> {
 }
 
 impl Vitrine {
-    fn promise(
+    fn promise<M: Into<ToWorker>>(
         &self,
-        make: impl FnOnce(u32) -> ToWorker + 'static,
+        make: impl FnOnce(u32) -> M + 'static,
         then: impl FnOnce(Answer) -> Result<JsValue, JsValue> + 'static,
     ) -> Promise {
         let send = self.send.clone();
@@ -93,11 +93,11 @@ impl Vitrine {
                     Err(why) => reject.call1(&JsValue::NULL, &why),
                 };
             });
-            send(Box::new(make), done);
+            send(Box::new(move |id| make(id).into()), done);
         })
     }
 
-    fn done(&self, make: impl FnOnce(u32) -> ToWorker + 'static) -> Promise {
+    fn done<M: Into<ToWorker>>(&self, make: impl FnOnce(u32) -> M + 'static) -> Promise {
         self.promise(make, |_| Ok(JsValue::UNDEFINED))
     }
 
@@ -109,14 +109,14 @@ impl Vitrine {
     ) -> Promise {
         let question = question.into();
         self.promise(
-            move |id| ToWorker::Ask { id, question },
+            move |id| ToEngine::Ask { id, question },
             |answer| then(answer_of::<Q>(answer).map_err(|why| error(&why))?),
         )
     }
 
     fn state_then(&self, then: impl FnOnce(State) -> Result<JsValue, JsValue> + 'static) -> Promise {
         self.promise(
-            |id| ToWorker::State { id },
+            |id| ToEngine::State { id },
             |answer| match answer {
                 Answer::State(state) => then(*state),
                 _ => Err(error("The engine answered something else.")),
@@ -178,7 +178,7 @@ impl Vitrine {
         };
         let node = (node != "cluster").then_some(node);
         self.promise(
-            move |id| ToWorker::Run { id, node, args },
+            move |id| ToEngine::Command { id, node, args },
             |answer| match answer {
                 Answer::Reply(Reply::Error(text)) => Err(error(&text)),
                 Answer::Reply(reply) => Ok(reply_to_js(reply)),
@@ -191,16 +191,16 @@ impl Vitrine {
     pub fn run(&self, how: JsValue) -> Promise {
         let number = |name: &str| Reflect::get(&how, &name.into()).ok().and_then(|v| v.as_f64());
         if !how.is_object() {
-            return self.done(|id| ToWorker::Playing { id, playing: true });
+            return self.done(|id| ToEngine::Playing { id, playing: true });
         }
         match (number("untilUs"), number("forUs")) {
-            (Some(until), _) => self.done(move |id| ToWorker::RunUntil {
+            (Some(until), _) => self.done(move |id| ToEngine::RunUntil {
                 id,
                 until_us: until.max(0.0) as u64,
                 relative: false,
             }),
             (_, Some(span)) => {
-                self.done(move |id| ToWorker::RunUntil { id, until_us: span.max(0.0) as u64, relative: true })
+                self.done(move |id| ToEngine::RunUntil { id, until_us: span.max(0.0) as u64, relative: true })
             }
             _ => Promise::reject(&error("run: say { untilUs } or { forUs }, or nothing.")),
         }
@@ -208,17 +208,17 @@ impl Vitrine {
 
     /// Holds time.
     pub fn pause(&self) -> Promise {
-        self.done(|id| ToWorker::Playing { id, playing: false })
+        self.done(|id| ToEngine::Playing { id, playing: false })
     }
 
     /// Processes one event; time is held then.
     pub fn step(&self) -> Promise {
-        self.done(|id| ToWorker::StepOne { id })
+        self.done(|id| ToEngine::StepOne { id })
     }
 
     /// Sets the speed, 0.001 to 1000 virtual seconds per second.
     pub fn speed(&self, times: f64) -> Promise {
-        self.done(move |id| ToWorker::SetSpeed { id, times })
+        self.done(move |id| ToEngine::Speed { id, times })
     }
 
     /// `{ nowUs, playing, speed, seed, steps }`.
@@ -242,14 +242,14 @@ impl Vitrine {
     /// The running hash of everything that happened in this world, in 16 hexadecimal digits.
     #[wasm_bindgen(js_name = traceHash)]
     pub fn trace_hash(&self) -> Promise {
-        self.promise(|id| ToWorker::TraceHash { id }, hash)
+        self.promise(|id| ToEngine::TraceHash { id }, hash)
     }
 
     /// Resolves with the virtual instant once the cluster is ready: `cluster_state:ok` on every node that is up, all
     /// 16384 slots served.
     pub fn ready(&self) -> Promise {
         self.promise(
-            |id| ToWorker::Ready { id },
+            |id| ToEngine::Ready { id },
             |answer| match answer {
                 Answer::Time(at) => Ok((at as f64).into()),
                 _ => Err(error("The engine answered something else.")),
@@ -270,31 +270,31 @@ impl Vitrine {
                 ));
             }
         };
-        self.done(|id| ToWorker::Reset { id, seed })
+        self.done(|id| ToHost::Reset { id, seed })
     }
 
     /// Plays the text of a scenario (or a link to one) in a world of its own beside the one on the page, and resolves with its trace hash, which
     /// is the same everywhere; rejects with the first line that could not be carried out or did not hold.
     #[wasm_bindgen(js_name = runScenario)]
     pub fn run_scenario(&self, scenario: String) -> Promise {
-        self.promise(move |id| ToWorker::Scenario { id, text: scenario }, hash)
+        self.promise(move |id| ToEngine::Scenario { id, text: scenario }, hash)
     }
 
     /// Runs a line of the language for scenarios (docs/SCENARIO.md), as typed behind `:` in the terminal: `"crash A1 keeping torn"`. Resolves with
     /// what there is to say, and rejects with why it cannot be done or does not hold.
     pub fn line(&self, text: String) -> Promise {
-        self.promise(move |id| ToWorker::Line { id, line: text }, said)
+        self.promise(move |id| ToEngine::Line { id, line: text }, said)
     }
 
     /// The run so far as the text of a scenario, which gives it again; `scenario(true)` gives a link to it instead.
     pub fn scenario(&self, link: Option<bool>) -> Promise {
         let link = link.unwrap_or(false);
-        self.promise(move |id| ToWorker::Share { id, link }, said)
+        self.promise(move |id| ToEngine::Share { id, link }, said)
     }
 
     /// Puts another world in the place of this one: the text of a scenario, or a link to one. Nothing happens in it before `run()`.
     pub fn open(&self, scenario: String) -> Promise {
-        self.done(move |id| ToWorker::Open { id, text: scenario, wait: true })
+        self.done(move |id| ToHost::Open { id, text: scenario, wait: true })
     }
 
     /// How all acknowledged writes are now: `{ safe, atRisk, lost, pending, cause, … }`; `ledger("lost")` (or `"at-risk"`, `"safe"`) the newest of them as
@@ -344,7 +344,7 @@ impl Vitrine {
 
     /// The run so far as the text of a lesson.
     pub fn lesson(&self) -> Promise {
-        self.promise(|id| ToWorker::WriteLesson { id }, said)
+        self.promise(|id| ToEngine::WriteLesson { id }, said)
     }
 
     /// The stage as the text of an SVG file.
@@ -358,7 +358,7 @@ impl Vitrine {
     /// Ends the engine by a panic, to see what the page does then. Resolves never; the page offers a restart.
     #[wasm_bindgen(js_name = panicEngine)]
     pub fn panic_engine(&self) -> Promise {
-        self.done(|_| ToWorker::Panic)
+        self.done(|_| ToHost::Panic)
     }
 }
 

@@ -23,7 +23,7 @@ use crate::panels::files::view as files;
 use crate::panels::share::view as share;
 use crate::protocol::files::FilesState;
 use crate::protocol::model::{Boot, Frame, NodeIndex, Phase};
-use crate::protocol::{FromWorker, Storage, ToWorker};
+use crate::protocol::{FromWorker, Storage, ToEngine, ToHost, ToWorker};
 use crate::shared::snapshot::Shared;
 use crate::shell::file_drop::PageFile;
 use crate::shell::link::Incoming;
@@ -147,7 +147,7 @@ impl Component for App {
             },
             Msg::Drawn(at_ms) => {
                 self.pacing.refreshed(at_ms);
-                self.connection.send(&ToWorker::Drawn);
+                self.connection.send(ToHost::Drawn);
                 false
             }
             Msg::Shown => {
@@ -168,7 +168,7 @@ impl App {
         match message {
             FromWorker::Hello => {
                 let fresh = std::mem::take(&mut self.start_fresh);
-                self.connection.greet(&ToWorker::Start {
+                self.connection.greet(ToWorker::Start {
                     seed: None,
                     fresh,
                     open: address::run(),
@@ -219,7 +219,7 @@ impl App {
         }
         if let Some(instant) = address::instant() {
             let line = format!("run until {instant}");
-            self.connection.ask(|id| ToWorker::Quiet { id, line }, |_| {});
+            self.connection.ask(|id| ToEngine::Quiet { id, line }, |_| {});
         }
         self.begin_lessons(&boot);
         self.world.boot = Some(Shared::new(boot));
@@ -316,13 +316,14 @@ impl App {
 impl App {
     fn act(&mut self, ctx: &Context<Self>, act: Act) -> bool {
         match act {
-            Act::Send(message) => self.send(&message),
+            Act::Send(message) => self.connection.send(message),
+            Act::Speed(times) => self.set_speed(times),
             Act::Line(line) => {
                 self.overlays.menu = None;
-                self.run(ctx, |id| ToWorker::Line { id, line });
+                self.run(ctx, |id| ToEngine::Line { id, line });
             }
             Act::Quiet(line) => {
-                self.run(ctx, |id| ToWorker::Quiet { id, line });
+                self.run(ctx, |id| ToEngine::Quiet { id, line });
                 return false;
             }
             Act::Ask(make, done) => {
@@ -357,7 +358,7 @@ impl App {
             Act::Dialog(sheet) => {
                 if self.overlays.sheet == Some(Sheet::Files) && sheet != Some(Sheet::Files) {
                     self.files = Files::default();
-                    self.connection.send(&ToWorker::PutFilesAway);
+                    self.connection.send(ToHost::PutFilesAway);
                 }
                 self.overlays.show_sheet(sheet);
             }
@@ -382,11 +383,10 @@ impl App {
         true
     }
 
-    fn send(&mut self, message: &ToWorker) {
-        self.connection.send(message);
-        if let ToWorker::Speed(speed) = message {
-            self.clock.speed = *speed;
-        }
+    /// The slider shows the speed at once, before the next frame does.
+    fn set_speed(&mut self, times: f64) {
+        self.connection.ask(|id| ToEngine::Speed { id, times }, |_| {});
+        self.clock.speed = times;
     }
 
     /// Lets the worker look at files that were dropped or chosen.
@@ -395,7 +395,7 @@ impl App {
             self.files = Files::default();
         }
         let (message, files) = self.files.add(files);
-        self.connection.send_with(&message, &files);
+        self.connection.send_with(message.into(), files);
     }
 
     /// How far the worker is with the files. A lone text needs no question.
@@ -418,7 +418,7 @@ impl App {
     }
 
     /// Runs lines of the language for scenarios; why one cannot be done is said.
-    fn run(&mut self, ctx: &Context<Self>, make: impl FnOnce(u32) -> ToWorker) {
+    fn run(&mut self, ctx: &Context<Self>, make: impl FnOnce(u32) -> ToEngine) {
         let scope = ctx.link().clone();
         self.connection.ask(make, move |result| {
             if let Err(why) = result {
@@ -441,7 +441,7 @@ impl App {
             if !keep {
                 self.armed = None;
             }
-            self.run(ctx, |id| ToWorker::Line { id, line });
+            self.run(ctx, |id| ToEngine::Line { id, line });
         }
         true
     }
@@ -456,7 +456,7 @@ impl App {
     fn raise_wall(&mut self, ctx: &Context<Self>) {
         let line = self.armed.take().and_then(|armed| armed.wall(&self.world.cluster));
         if let Some(line) = line {
-            self.run(ctx, |id| ToWorker::Line { id, line });
+            self.run(ctx, |id| ToEngine::Line { id, line });
         }
     }
 
@@ -464,7 +464,7 @@ impl App {
         // On a phone the reply is on another panel than what asked for it.
         self.view.panel = Panel::Term;
         self.terminals.typed(tab, &line);
-        self.connection.send(&ToWorker::Type { tab, line });
+        self.connection.send(ToEngine::Type { tab, line });
     }
 
     fn copy_seed(&mut self) {

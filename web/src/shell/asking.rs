@@ -1,7 +1,7 @@
 //! How a panel keeps asking the engine something: again on every beat of the page, never twice at once, with the last answer shown.
 
 use crate::panels::question::Question;
-use crate::protocol::{Answer, ToWorker, wire};
+use crate::protocol::{Answer, ToEngine, wire};
 use crate::shell::ui::{Act, Done, Make, Once};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -19,7 +19,7 @@ pub fn ask_once<Q: Question>(
     done: impl FnOnce(Result<Q::Answer, String>) + 'static,
 ) {
     let question = question.into();
-    let make: Make = Box::new(move |id| ToWorker::Ask { id, question });
+    let make: Make = Box::new(move |id| ToEngine::Ask { id, question }.into());
     let done: Done = Box::new(move |answer| done(answer.and_then(answer_of::<Q>)));
     act.emit(Act::Ask(Once::new(make), Once::new(done)));
 }

@@ -3,9 +3,9 @@
 use crate::panels::lesson::progress::{InThisTab, Progress};
 use crate::panels::lesson::text::{Lesson, PanelName};
 use crate::panels::share::view::ask;
-use crate::protocol::ToWorker;
 use crate::protocol::lesson::{Learn, LessonState};
 use crate::protocol::model::Boot;
+use crate::protocol::{ToEngine, ToHost};
 use crate::shell::app::App;
 use crate::shell::link::window;
 use crate::shell::state::lessons::{LessonText, OpenLesson, Source};
@@ -115,7 +115,7 @@ impl App {
     /// There is a cluster in this browser after all, which nobody wants a lesson in.
     fn unwelcome(&mut self) {
         if std::mem::take(&mut self.lessons.welcomes) && self.lessons.open.is_some() {
-            ask(&self.act, |id| ToWorker::LeaveLesson { id }, |_| {});
+            ask(&self.act, |id| ToHost::LeaveLesson { id }, |_| {});
             self.close_lesson();
         }
     }
@@ -231,7 +231,7 @@ impl App {
         self.view.folded = false;
         ask(
             &self.act,
-            move |id| ToWorker::Lesson { id, text, step: step as u32, own },
+            move |id| ToEngine::Lesson { id, text, step: step as u32, own },
             move |answer| {
                 if let Err(why) = answer {
                     said.emit(Act::Notice(Some(why)));
@@ -245,7 +245,7 @@ impl App {
         let said = self.act.clone();
         ask(
             &self.act,
-            move |id| ToWorker::Learn { id, what },
+            move |id| ToEngine::Learn { id, what },
             move |answer| {
                 if let Err(why) = answer {
                     said.emit(Act::Notice(Some(why)));
@@ -278,7 +278,7 @@ impl App {
     fn leave_lesson(&mut self) {
         if self.lessons.open.is_some() {
             self.lessons.progress.note(WELCOME, u32::MAX);
-            ask(&self.act, |id| ToWorker::LeaveLesson { id }, |_| {});
+            ask(&self.act, |id| ToHost::LeaveLesson { id }, |_| {});
         }
         self.close_lesson();
     }

@@ -1,6 +1,6 @@
 //! What is said over the stage, with what can be done about it.
 
-use crate::protocol::{Answer, Storage, ToWorker};
+use crate::protocol::{Answer, Storage, ToHost};
 use crate::shell::download;
 use crate::shell::ui::{Act, Done, Make, Once};
 use yew::prelude::*;
@@ -58,14 +58,14 @@ impl Notice {
 /// Asks the worker for something; what goes wrong is said here.
 fn asking(
     act: &Callback<Act>,
-    make: fn(u32) -> ToWorker,
+    make: fn(u32) -> ToHost,
     done: fn(&Callback<Act>, Answer) -> Result<(), String>,
 ) -> Callback<MouseEvent> {
     let said = act.clone();
     act.reform(move |_| {
         let said = said.clone();
         let (make, done): (Make, Done) = (
-            Box::new(make),
+            Box::new(move |id| make(id).into()),
             Box::new(move |answer| {
                 if let Err(why) = answer.and_then(|answer| done(&said, answer)) {
                     said.emit(Act::Notice(Some(why)));
@@ -85,7 +85,7 @@ fn close(act: &Callback<Act>, _: Answer) -> Result<(), String> {
 pub fn bring_back(act: &Callback<Act>) -> Callback<MouseEvent> {
     asking(
         act,
-        |id| ToWorker::BringBack { id },
+        |id| ToHost::BringBack { id },
         |act, answer| {
             act.emit(Act::Dialog(None));
             close(act, answer)
@@ -97,7 +97,7 @@ pub fn bring_back(act: &Callback<Act>) -> Callback<MouseEvent> {
 pub fn save_cluster(act: &Callback<Act>) -> Callback<MouseEvent> {
     asking(
         act,
-        |id| ToWorker::Backup { id },
+        |id| ToHost::Backup { id },
         |_, answer| match answer {
             Answer::Said(text) => download::text("cluster.vitrine.json", &text),
             _ => Ok(()),
@@ -109,7 +109,7 @@ pub fn save_cluster(act: &Callback<Act>) -> Callback<MouseEvent> {
 fn choices(act: &Callback<Act>) -> Html {
     let again = act.reform(|_: MouseEvent| Act::Restart { fresh: false });
     let save = save_cluster(act);
-    let replace = asking(act, |id| ToWorker::TakePlace { id }, close);
+    let replace = asking(act, |id| ToHost::TakePlace { id }, close);
     html! { <>
         <button class="btn btn--sm" id="storage-again" onclick={again}>{ "Try again" }</button>
         <button class="btn btn--sm" id="storage-save" onclick={save}>{ "Save stored cluster" }</button>

@@ -1,6 +1,6 @@
 //! A command that a pane types into a node's terminal, shown before it is run, with what became of it.
 
-use crate::protocol::ToWorker;
+use crate::protocol::ToEngine;
 use crate::shell::ui::{Act, Done, Make, Once};
 use yew::prelude::*;
 
@@ -35,7 +35,7 @@ pub fn RunLine(props: &Props) -> Html {
         props.act.reform(move |_: MouseEvent| {
             last.set(held.then(|| (line.clone(), Fate::Waits)));
             let (line, of, last) = (line.clone(), line.clone(), last.clone());
-            let make: Make = Box::new(move |id| ToWorker::Edit { id, line });
+            let make: Make = Box::new(move |id| ToEngine::Edit { id, line }.into());
             let done: Done = Box::new(move |reply| last.set(reply.err().map(|why| (of, Fate::Refused(why)))));
             Act::Ask(Once::new(make), Once::new(done))
         })

@@ -1,6 +1,5 @@
 //! The top bar: time in all its forms, the seed, theme and help.
 
-use crate::protocol::ToWorker;
 use crate::protocol::model::Phase;
 use crate::shared::words;
 use crate::shell::ui::{Act, Sheet, icon, value_of};
@@ -80,7 +79,7 @@ pub fn TopBar(props: &Props) -> Html {
         words::SPEEDS[(value.clamp(-3, 3) + 3) as usize]
     };
     // What is passed on the way is not worth a line.
-    let slide = act.reform(move |event: InputEvent| Act::Send(ToWorker::Speed(notched(&event))));
+    let slide = act.reform(move |event: InputEvent| Act::Speed(notched(&event)));
     let chosen = act.reform(move |event: Event| speed_line(notched(&event)));
     let moves = props.playing || props.going;
     let label = if moves { "Pause" } else { "Play" };

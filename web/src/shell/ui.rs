@@ -8,7 +8,7 @@ use crate::panels::faults::{Family, Row};
 use crate::panels::ledger::view as ledger;
 use crate::panels::why::view as why;
 use crate::protocol::model::NodeIndex;
-use crate::protocol::{Answer, ToWorker};
+use crate::protocol::{Answer, ToEngine, ToWorker};
 use crate::shell::file_drop::PageFile;
 use crate::shell::lessons::LessonAct;
 use std::cell::RefCell;
@@ -36,6 +36,8 @@ impl<T> Once<T> {
 /// What the visitor did.
 pub enum Act {
     Send(ToWorker),
+    /// The slider chose so many virtual seconds per wall second.
+    Speed(f64),
     /// Lines of the language for scenarios are run in order; the cluster's terminal shows them.
     Line(String),
     /// A line about time alone is run, and not shown.
@@ -176,8 +178,8 @@ pub fn run_line(
     done: impl FnOnce(Result<(), String>) + 'static,
 ) {
     let make: Make = Box::new(move |id| match quiet {
-        true => ToWorker::Quiet { id, line },
-        false => ToWorker::Line { id, line },
+        true => ToEngine::Quiet { id, line }.into(),
+        false => ToEngine::Line { id, line }.into(),
     });
     let done: Done = Box::new(move |answer| done(answer.map(|_| ())));
     act.emit(Act::Ask(Once::new(make), Once::new(done)));

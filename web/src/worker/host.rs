@@ -1,8 +1,7 @@
 //! An engine with the browser around it: its slices, its frames, what it is told of the storage, and what is opened in its place.
 
 use crate::protocol::files::FilesState;
-use crate::protocol::{Answer, FromWorker, ToWorker};
-use crate::shared::seeds::seed_text;
+use crate::protocol::{Answer, FromWorker, ToEngine, ToHost};
 use crate::storage::keeper::{Found, Keeper, Tab};
 use crate::storage::records::Records;
 use crate::storage::wait::wall_ms;
@@ -112,44 +111,51 @@ impl Host {
     }
 
     /// Takes in a message of the page, with the files that came with it.
-    pub fn handle(&mut self, message: ToWorker, files: Vec<File>) {
+    pub fn handle(&mut self, message: ToHost, files: Vec<File>) {
         match message {
-            ToWorker::Bring { paths, wall_us } => self.bring(&paths, files, wall_us.max(0.0) as u64),
-            ToWorker::PlanFiles(plan) => {
+            ToHost::Bring { paths, wall_us } => self.bring(&paths, files, wall_us.max(0.0) as u64),
+            ToHost::PlanFiles(plan) => {
                 if let Some(files) = &mut self.files {
                     files.plan(plan);
                 }
             }
-            ToWorker::OpenFiles { id, offer } => self.open_files(id, offer as usize),
-            ToWorker::PutFilesAway => self.put_files_away(),
-            ToWorker::Drawn => {
+            ToHost::OpenFiles { id, offer } => self.open_files(id, offer as usize),
+            ToHost::PutFilesAway => self.put_files_away(),
+            ToHost::Drawn => {
                 self.drawn = true;
                 self.slice(FRAME_SLICE_MS);
                 return;
             }
-            ToWorker::Backup { id } => self.ask_store(id, |store| async move { save(&store).await }),
-            ToWorker::Before { id } => self.ask_store(id, |store| async move {
+            ToHost::Backup { id } => self.ask_store(id, |store| async move { save(&store).await }),
+            ToHost::Before { id } => self.ask_store(id, |store| async move {
                 let meta = store.meta_before().await?;
                 Ok(meta.map(|meta| meta.describe()).unwrap_or_default())
             }),
-            ToWorker::BringBack { id } => self.bring_back(id),
-            ToWorker::LeaveLesson { id } => self.leave_lesson(id),
-            ToWorker::TakePlace { id } => {
+            ToHost::BringBack { id } => self.bring_back(id),
+            ToHost::LeaveLesson { id } => self.leave_lesson(id),
+            ToHost::TakePlace { id } => {
                 let result = self.keeper.take_place().map(|()| Answer::Done);
                 post(&FromWorker::Answer { id, result });
             }
-            message => match self.engine.handle(message) {
-                Flow::Done => {}
-                Flow::Reset { id, seed } => {
-                    let seed = seed.unwrap_or_else(|| seed_text(chance()));
-                    match new_engine(Some(&seed)) {
-                        Ok(engine) => self.replace(id, engine),
-                        Err(why) => post(&FromWorker::Answer { id, result: Err(why) }),
-                    }
-                }
-                Flow::Begin { id, engine } => self.replace(id, *engine),
-                Flow::Lesson { id, engine } => self.enter_lesson(id, engine),
-            },
+            ToHost::Reset { id, seed } => self.replace_or_refuse(id, new_engine(seed.as_deref())),
+            ToHost::Open { id, text, wait } => {
+                let opened = if backup::is_one(&text) {
+                    Engine::open_backup(&text)
+                } else {
+                    Engine::open(&text, wait)
+                };
+                self.replace_or_refuse(id, opened);
+            }
+            ToHost::Panic => panic!("the page asked for it"),
+        }
+        self.flush();
+    }
+
+    /// Hands a message to the engine of the world that is shown.
+    pub fn pass_on(&mut self, message: ToEngine) {
+        match self.engine.handle(message) {
+            Flow::Done => {}
+            Flow::Lesson { id, engine } => self.enter_lesson(id, engine),
         }
         self.flush();
     }
@@ -203,7 +209,12 @@ impl Host {
         self.before = None;
         let world = records.and_then(Records::into_world);
         let world = world.and_then(|world| world.ok_or_else(|| "There is no previous cluster.".into()));
-        match world.and_then(|world| Engine::of_stored(&world)) {
+        self.replace_or_refuse(id, world.and_then(|world| Engine::of_stored(&world)));
+    }
+
+    /// Another world in place of this one, if it could be made.
+    fn replace_or_refuse(&mut self, id: u32, made: Result<Engine, String>) {
+        match made {
             Ok(engine) => self.replace(id, engine),
             Err(why) => post(&FromWorker::Answer { id, result: Err(why) }),
         }

@@ -69,16 +69,7 @@ pub fn run() {
         Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             let (data, files) = wire::apart(event.data());
             match wire::received(&data) {
-                Ok(ToWorker::Start { seed, fresh, open, tab, left }) => {
-                    begin(host.clone(), Start { seed, fresh, open, tab: Tab { id: tab, left } });
-                }
-                Ok(message) => match &mut *host.borrow_mut() {
-                    Stage::Running(host) => host.handle(message, files),
-                    Stage::Early(waiting) => match message {
-                        ToWorker::Ping(n) => post(&FromWorker::Pong(n)),
-                        message => waiting.push((message, files)),
-                    },
-                },
+                Ok(message) => deliver(&host, message, files),
                 Err(error) => {
                     post(&FromWorker::Fatal {
                         cause: format!("The worker does not understand its page: {error}"),
@@ -92,17 +83,29 @@ pub fn run() {
     post(&FromWorker::Hello);
 }
 
+/// Hands a message to its receiver, or keeps it until that is there.
+fn deliver(shared: &Shared, message: ToWorker, files: Vec<File>) {
+    match (message, &mut *shared.borrow_mut()) {
+        (ToWorker::Start { seed, fresh, open, tab, left }, _) => {
+            begin(shared.clone(), Start { seed, fresh, open, tab: Tab { id: tab, left } });
+        }
+        (ToWorker::Ping(n), _) => post(&FromWorker::Pong(n)),
+        (message, Stage::Early(waiting)) => waiting.push((message, files)),
+        (ToWorker::Host(message), Stage::Running(host)) => host.handle(message, files),
+        (ToWorker::Engine(message), Stage::Running(host)) => host.pass_on(message),
+    }
+}
+
 /// Makes the world and starts the clockwork.
 fn begin(shared: Shared, start: Start) {
     wasm_bindgen_futures::spawn_local(async move {
         match Host::start(start).await {
-            Ok(mut host) => {
-                if let Stage::Early(waiting) = &mut *shared.borrow_mut() {
-                    std::mem::take(waiting)
-                        .into_iter()
-                        .for_each(|(message, files)| host.handle(message, files));
+            Ok(host) => {
+                if let Stage::Early(waiting) = shared.replace(Stage::Running(Box::new(host))) {
+                    for (message, files) in waiting {
+                        deliver(&shared, message, files);
+                    }
                 }
-                *shared.borrow_mut() = Stage::Running(Box::new(host));
                 clockwork(shared);
             }
             Err(cause) => post(&FromWorker::Fatal { cause }),

@@ -1,7 +1,7 @@
 //! Files that were brought to the page: what they are, what is in them, and the one question, where the data is to go.
 
 use crate::panels::share::view::ask;
-use crate::protocol::ToWorker;
+use crate::protocol::ToHost;
 use crate::protocol::files::{DataSeen, FilesState, OfferSeen, Outlook, Plan, Reading};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
@@ -45,7 +45,7 @@ pub fn open(offer: &OfferSeen, at: u32, act: &Callback<Act>) -> Result<(), Strin
     let done = act.clone();
     ask(
         act,
-        move |id| ToWorker::OpenFiles { id, offer: at },
+        move |id| ToHost::OpenFiles { id, offer: at },
         move |answer| {
             if answer.is_ok() {
                 done.emit(Act::Dialog(None));
@@ -156,7 +156,7 @@ fn data_seen(data: &DataSeen) -> Html {
 
 /// The question: one node, or a cluster of how many?
 fn plan(plan: Plan, outlook: &Outlook, act: &Callback<Act>) -> Html {
-    let send = |plan: Plan| Act::Send(ToWorker::PlanFiles(plan));
+    let send = |plan: Plan| Act::Send(ToHost::PlanFiles(plan).into());
     let layout = |cluster: Option<(u32, u32)>, says: &'static str, id: &'static str| {
         let onchange = act.reform(move |_: Event| send(Plan { cluster, ..plan }));
         html! { <label><input type="radio" name="layout" {id} checked={plan.cluster.is_some() == cluster.is_some()} {onchange} /><span>{ says }</span></label> }

@@ -6,7 +6,7 @@
 use super::scenario_fields;
 use crate::panels::free_play::scenario_fields::FieldPlace;
 use crate::panels::share::view::{ask, begin};
-use crate::protocol::{Answer, ToWorker};
+use crate::protocol::{Answer, ToHost};
 use crate::shared::new_cluster::{SIX_NODES, scenario_text};
 use crate::shared::words;
 use crate::shell::dialog::Dialog;
@@ -97,7 +97,7 @@ fn use_before(act: &Callback<Act>) -> UseStateHandle<String> {
     use_effect_with((), move |()| {
         ask(
             &act,
-            |id| ToWorker::Before { id },
+            |id| ToHost::Before { id },
             move |answer| {
                 if let Ok(Answer::Said(what)) = answer {
                     found.set(what);

@@ -60,7 +60,7 @@ pub fn obstacles(lesson: &Lesson, step: usize, cluster: &Cluster) -> Vec<Obstacl
 mod tests {
     use super::*;
     use crate::panels::tests::formed;
-    use crate::protocol::{Answer, FromWorker, ToWorker};
+    use crate::protocol::{Answer, FromWorker, ToEngine};
 
     #[test]
     fn what_the_lesson_breaks_is_no_obstacle() {
@@ -68,10 +68,10 @@ mod tests {
         let lesson = Lesson::parse(text).unwrap();
         let mut engine = formed();
         for line in ["crash A1", "kill B1", "cut C1 C2"] {
-            engine.handle(ToWorker::Line { id: 1, line: line.into() });
+            engine.handle(ToEngine::Line { id: 1, line: line.into() });
         }
         engine.take_out();
-        engine.handle(ToWorker::State { id: 2 });
+        engine.handle(ToEngine::State { id: 2 });
         let state = engine.take_out().into_iter().find_map(|message| match message {
             FromWorker::Answer { id: 2, result: Ok(Answer::State(state)) } => Some(state),
             _ => None,

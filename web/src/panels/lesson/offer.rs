@@ -4,7 +4,7 @@ use super::text::Lesson;
 use super::view::beginning;
 use super::words::Writer;
 use crate::panels::share::view::ask;
-use crate::protocol::{Answer, ToWorker};
+use crate::protocol::{Answer, ToEngine};
 use crate::shared::words::count;
 use crate::shell::dialog::Dialog;
 use crate::shell::lessons::LessonAct;
@@ -28,7 +28,7 @@ pub fn use_rehearsal(of: &LessonText, act: &Callback<Act>) -> UseStateHandle<Opt
         result.set(None);
         ask(
             &act,
-            move |id| ToWorker::Rehearse { id, text },
+            move |id| ToEngine::Rehearse { id, text },
             move |answer| match answer {
                 Ok(Answer::Said(why)) if !why.is_empty() => result.set(Some(Err(why))),
                 _ => result.set(Some(Ok(()))),

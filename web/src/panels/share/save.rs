@@ -3,7 +3,7 @@
 use super::question::TraceLines;
 use super::view::{ask, open_as_lesson};
 use crate::panels::stage::picture;
-use crate::protocol::{Answer, ToWorker};
+use crate::protocol::{Answer, ToEngine, ToHost};
 use crate::shell::asking::ask_once;
 use crate::shell::download;
 use crate::shell::ui::{Act, Sheet};
@@ -105,8 +105,8 @@ fn save(kind: Saveable, act: &Callback<Act>, done: Callback<Result<(), String>>)
     };
     match kind {
         Saveable::RealServers => act.emit(Act::Dialog(Some(Sheet::RealServers))),
-        Saveable::Scenario => ask(act, |id| ToWorker::Share { id, link: false }, text("run.vitrine")),
-        Saveable::Cluster => ask(act, |id| ToWorker::Backup { id }, text("cluster.vitrine.json")),
+        Saveable::Scenario => ask(act, |id| ToEngine::Share { id, link: false }, text("run.vitrine")),
+        Saveable::Cluster => ask(act, |id| ToHost::Backup { id }, text("cluster.vitrine.json")),
         Saveable::Lesson => open_as_lesson(act, done),
         Saveable::Trace => ask_once(act, TraceLines { last_us: TRACE_US }, move |answer| {
             done.emit(answer.and_then(|lines| download::text("trace.jsonl", &lines)));

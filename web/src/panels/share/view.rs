@@ -1,7 +1,7 @@
 //! Giving a run away: the link and the files; and links that come in.
 
 use crate::panels::share::save::Saves;
-use crate::protocol::{Answer, ToWorker};
+use crate::protocol::{Answer, ToEngine, ToHost, ToWorker};
 use crate::shell::dialog::Dialog;
 use crate::shell::lessons::{self, LessonAct};
 use crate::shell::link;
@@ -15,12 +15,12 @@ use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 
 /// Asks the worker; the answer goes to `done`.
-pub fn ask(
+pub fn ask<M: Into<ToWorker>>(
     act: &Callback<Act>,
-    make: impl FnOnce(u32) -> ToWorker + 'static,
+    make: impl FnOnce(u32) -> M + 'static,
     done: impl FnOnce(Result<Answer, String>) + 'static,
 ) {
-    let (make, done): (Make, Done) = (Box::new(make), Box::new(done));
+    let (make, done): (Make, Done) = (Box::new(move |id| make(id).into()), Box::new(done));
     act.emit(Act::Ask(Once::new(make), Once::new(done)));
 }
 
@@ -29,7 +29,7 @@ pub fn begin(act: &Callback<Act>, text: String, wait: bool, wrong: &Callback<Str
     let (wrong, done) = (wrong.clone(), act.clone());
     ask(
         act,
-        move |id| ToWorker::Open { id, text, wait },
+        move |id| ToHost::Open { id, text, wait },
         move |answer| match answer {
             Ok(_) => done.emit(Act::Dialog(None)),
             Err(why) => wrong.emit(why),
@@ -42,7 +42,7 @@ pub fn export(act: &Callback<Act>) {
     let said = act.clone();
     ask(
         act,
-        |id| ToWorker::Share { id, link: false },
+        |id| ToEngine::Share { id, link: false },
         move |answer| {
             let text = match answer {
                 Ok(Answer::Said(text)) => download::text("run.vitrine", &text),
@@ -61,7 +61,7 @@ pub fn open_as_lesson(act: &Callback<Act>, done: Callback<Result<(), String>>) {
     let said = act.clone();
     ask(
         act,
-        |id| ToWorker::WriteLesson { id },
+        |id| ToEngine::WriteLesson { id },
         move |answer| {
             let opened = match answer {
                 Ok(Answer::Said(text)) => lessons::read(Source::Text, &text),
@@ -117,7 +117,7 @@ pub fn Share(props: &ShareProps) -> Html {
         use_effect_with((), move |()| {
             ask(
                 &act,
-                |id| ToWorker::Share { id, link: true },
+                |id| ToEngine::Share { id, link: true },
                 move |answer| {
                     shown.set(Some(match answer {
                         Ok(Answer::Said(link)) => Ok(address::of_run(&link)),
@@ -181,7 +181,7 @@ pub fn follow_address(act: Callback<Act>) {
         let (busy, said) = (busy.clone(), act.clone());
         ask(
             &act,
-            move |id| ToWorker::Open { id, text, wait: true },
+            move |id| ToHost::Open { id, text, wait: true },
             move |answer| {
                 busy.set(false);
                 if let Err(why) = answer {

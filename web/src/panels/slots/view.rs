@@ -4,7 +4,7 @@ use super::layout::{chosen, count, put, ranges};
 use super::map::Map;
 use super::question::{self, MoveSide, Moving, Progress};
 use crate::protocol::model::{Cluster, SLOTS};
-use crate::protocol::{Answer, ToWorker};
+use crate::protocol::{Answer, ToEngine};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
@@ -83,7 +83,7 @@ pub fn SlotMap(props: &Props) -> Html {
             let (to, slots, over) = (to.clone(), slots.clone(), own.clone());
             own.set(Move::Runs);
             let line = line_of(&Action::MoveSlots { slots, to });
-            let make: Make = Box::new(move |id| ToWorker::Edit { id, line });
+            let make: Make = Box::new(move |id| ToEngine::Edit { id, line }.into());
             let done: Done = Box::new(move |answer| {
                 let said = |answer| if let Answer::Said(text) = answer { text } else { String::new() };
                 over.set(Move::Ended(answer.map(said)));

@@ -6,7 +6,7 @@ pub mod prompt;
 
 use crate::panels::terminal::prompt::Prompt;
 use crate::protocol::model::{Cluster, NodeIndex, by_shard};
-use crate::protocol::{Answer, TermEntry, TermKind, ToWorker};
+use crate::protocol::{Answer, TermEntry, TermKind, ToEngine};
 use crate::shared::snapshot::Shared;
 use crate::shell::state::terminals::TermTab;
 use crate::shell::ui::{Act, Done, Make, Once};
@@ -63,7 +63,7 @@ fn use_risk(tab: u16, news: usize, beat: u64, act: &Callback<Act>) -> Rc<String>
     let act = act.clone();
     let state = risk.clone();
     use_effect_with((tab, news, if unsafe_yet { beat / RISK_BEATS } else { 0 }), move |_| {
-        let make: Make = Box::new(move |id| ToWorker::Risk { id, tab });
+        let make: Make = Box::new(move |id| ToEngine::Risk { id, tab }.into());
         let done: Done = Box::new(move |answer| {
             if let Ok(Answer::Said(text)) = answer {
                 state.set(Rc::new(text));

@@ -5,7 +5,7 @@
 //! could come next; an answer to an older line is thrown away.
 
 use super::paste;
-use crate::protocol::{Answer, Candidate, Completion, INTERRUPT, Syntax, ToWorker};
+use crate::protocol::{Answer, Candidate, Completion, INTERRUPT, Syntax, ToEngine};
 use crate::shell::ui::{Act, Done, Make, Once};
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -136,7 +136,7 @@ impl Hand {
             return;
         }
         let (tab, hand) = (self.tab, self.clone());
-        let make: Make = Box::new(move |id| ToWorker::Complete { id, tab, line: text, cursor: caret });
+        let make: Make = Box::new(move |id| ToEngine::Complete { id, tab, line: text, cursor: caret }.into());
         let done: Done = Box::new(move |answer| {
             let Ok(Answer::Completion(found)) = answer else { return };
             let mut line = hand.line.borrow_mut();
@@ -243,7 +243,7 @@ impl Hand {
                 }
                 self.put("", 0);
                 self.line.borrow_mut().search = None;
-                self.act.emit(Act::Send(ToWorker::Type { tab: self.tab, line: INTERRUPT.into() }));
+                self.act.emit(Act::Send(ToEngine::Type { tab: self.tab, line: INTERRUPT.into() }.into()));
             }
             _ => return false,
         }

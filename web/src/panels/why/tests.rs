@@ -4,7 +4,7 @@ use super::question::{Because, Fact, Why};
 use crate::panels::stage::headline::remark;
 use crate::panels::tests::told;
 use crate::protocol::model::{LaneState, TapeItem, TapeMark};
-use crate::protocol::{FromWorker, ToWorker};
+use crate::protocol::{FromWorker, ToEngine};
 use crate::worker::engine::Engine;
 use crate::worker::memory::Memory;
 
@@ -22,13 +22,13 @@ impl Run {
     }
 
     fn pass(&mut self, ms: u64) -> &mut Run {
-        self.0.handle(ToWorker::RunUntil { id: 0, until_us: ms * 1000, relative: true });
+        self.0.handle(ToEngine::RunUntil { id: 0, until_us: ms * 1000, relative: true });
         while self.0.advance(&|| 0.0, 1.0) {}
         self
     }
 
     fn line(&mut self, line: &str) -> &mut Run {
-        self.0.handle(ToWorker::Line { id: 1, line: line.into() });
+        self.0.handle(ToEngine::Line { id: 1, line: line.into() });
         self
     }
 

@@ -41,31 +41,31 @@ impl Connection {
     }
 
     /// The worker listens: `first` goes before everything that waited for this.
-    pub fn greet(&mut self, first: &ToWorker) {
+    pub fn greet(&mut self, first: ToWorker) {
         self.greeted = true;
         self.send(first);
         for (message, files) in std::mem::take(&mut self.early) {
-            self.send_with(&message, &files);
+            self.send_with(message, files);
         }
     }
 
     /// Sends a message; one that comes before the worker listens waits for that.
-    pub fn send(&mut self, message: &ToWorker) {
-        self.send_with(message, &[]);
+    pub fn send(&mut self, message: impl Into<ToWorker>) {
+        self.send_with(message.into(), Vec::new());
     }
 
     /// Sends a message, and files with it.
-    pub fn send_with(&mut self, message: &ToWorker, files: &[File]) {
+    pub fn send_with(&mut self, message: ToWorker, files: Vec<File>) {
         match &self.link {
-            Some(link) if self.greeted => link.send(message, files),
-            _ => self.early.push((message.clone(), files.to_vec())),
+            Some(link) if self.greeted => link.send(&message, &files),
+            _ => self.early.push((message, files)),
         }
     }
 
     /// Sends the question that `make` makes of its id; `done` gets the answer.
-    pub fn ask(
+    pub fn ask<M: Into<ToWorker>>(
         &mut self,
-        make: impl FnOnce(u32) -> ToWorker,
+        make: impl FnOnce(u32) -> M,
         done: impl FnOnce(Result<Answer, String>) + 'static,
     ) {
         if !self.is_running() {
@@ -74,7 +74,7 @@ impl Connection {
         }
         self.last_id += 1;
         self.waiting.insert(self.last_id, Box::new(done));
-        self.send(&make(self.last_id));
+        self.send(make(self.last_id));
     }
 
     pub fn answered(&mut self, id: u32, result: Result<Answer, String>) {
@@ -113,7 +113,7 @@ impl Connection {
         self.pings_missed += 1;
         if self.greeted {
             self.pings += 1;
-            self.send(&ToWorker::Ping(self.pings));
+            self.send(ToWorker::Ping(self.pings));
         }
         let too_long = self.pings_missed > PINGS_MISSED_MAX;
         too_long && !std::mem::replace(&mut self.silent, true)

@@ -1,6 +1,6 @@
 //! Files that were brought to the page, until something is made of them or the visitor puts them away.
 
-use crate::protocol::ToWorker;
+use crate::protocol::ToHost;
 use crate::protocol::files::FilesState;
 use crate::shared::snapshot::Shared;
 use crate::shell::file_drop::PageFile;
@@ -19,10 +19,10 @@ impl Files {
     }
 
     /// Adds files; one of the same path takes the place of the one before. Gives the message about all, and what goes with it.
-    pub fn add(&mut self, files: Vec<PageFile>) -> (ToWorker, Vec<File>) {
+    pub fn add(&mut self, files: Vec<PageFile>) -> (ToHost, Vec<File>) {
         self.brought.retain(|old| files.iter().all(|new| new.path != old.path));
         self.brought.extend(files);
         let (paths, files) = self.brought.iter().map(|file| (file.path.clone(), file.file.clone())).unzip();
-        (ToWorker::Bring { paths, wall_us: js_sys::Date::now() * 1000.0 }, files)
+        (ToHost::Bring { paths, wall_us: js_sys::Date::now() * 1000.0 }, files)
     }
 }

@@ -22,10 +22,9 @@ mod write_lesson;
 
 use crate::panels::charts::samples::Samples;
 use crate::protocol::model::{Boot, BootNode};
-use crate::protocol::{Answer, FromWorker, State, ToWorker};
+use crate::protocol::{Answer, FromWorker, State, ToEngine};
 use crate::shared::new_cluster::{SIX_NODES, scenario_text};
 use crate::shared::seeds::seed_text;
-use crate::storage::backup;
 use crate::worker::cluster_snapshot::Gatherer;
 use crate::worker::engine::begin::Beginning;
 use crate::worker::engine::durable::Durable;
@@ -53,27 +52,13 @@ const RECORDS: usize = 1 << 14;
 
 /// What [`Engine::handle`] leaves to its caller.
 pub enum Flow {
-    /// Nothing.
+    /// The engine has done all there is to do.
     Done,
-    /// The world is to be thrown away for a new one.
-    Reset {
-        /// The answer's id.
-        id: u32,
-        /// The new seed, if one was given.
-        seed: Option<String>,
-    },
     /// The world of a lesson takes the place of this one, which is left as it is until the lesson is left.
     Lesson {
         /// The answer's id.
         id: u32,
         /// The lesson's world.
-        engine: Box<Engine>,
-    },
-    /// The world gives way to another.
-    Begin {
-        /// The answer's id.
-        id: u32,
-        /// The other.
         engine: Box<Engine>,
     },
 }
@@ -218,96 +203,64 @@ impl Engine {
     }
 
     /// Takes in a message of the page.
-    pub fn handle(&mut self, message: ToWorker) -> Flow {
+    pub fn handle(&mut self, message: ToEngine) -> Flow {
         match message {
-            // The caller deals with these: they are about the browser's storage, its files and the display.
-            ToWorker::Start { .. }
-            | ToWorker::Drawn
-            | ToWorker::Backup { .. }
-            | ToWorker::Before { .. }
-            | ToWorker::Bring { .. }
-            | ToWorker::PlanFiles(_)
-            | ToWorker::OpenFiles { .. }
-            | ToWorker::PutFilesAway
-            | ToWorker::BringBack { .. }
-            | ToWorker::LeaveLesson { .. }
-            | ToWorker::TakePlace { .. } => {}
-            ToWorker::Reset { id, seed } => return Flow::Reset { id, seed },
-            ToWorker::Open { id, text, wait } => {
-                let engine = if backup::is_one(&text) {
-                    Engine::open_backup(&text)
-                } else {
-                    Engine::open(&text, wait)
-                };
-                match engine {
-                    Ok(engine) => return Flow::Begin { id, engine: Box::new(engine) },
-                    Err(why) => self.answer(id, Err(why)),
-                }
-            }
-            ToWorker::Lesson { id, text, step, own } => {
+            ToEngine::Lesson { id, text, step, own } => {
                 return self.open_lesson(id, &text, step as usize, own);
             }
-            ToWorker::Learn { id, what } => return self.learn(id, &what),
-            ToWorker::Playing { id, playing } => {
+            ToEngine::Learn { id, what } => return self.learn(id, &what),
+            ToEngine::Playing { id, playing } => {
                 self.play(playing);
                 self.answer(id, Ok(Answer::Done));
             }
-            ToWorker::StepOne { id } => {
+            ToEngine::StepOne { id } => {
                 self.step();
                 self.answer(id, Ok(Answer::Done));
             }
-            ToWorker::Speed(times) => self.set_speed(times),
-            ToWorker::SetSpeed { id, times } => {
+            ToEngine::Speed { id, times } => {
                 self.set_speed(times);
                 self.answer(id, Ok(Answer::Done));
             }
-            ToWorker::RunUntil { id, until_us, relative } => {
+            ToEngine::RunUntil { id, until_us, relative } => {
                 let from = if relative { self.now_us() } else { 0 };
                 self.set_out(FastForward::to(from.saturating_add(until_us)).answering(id));
             }
-            ToWorker::Type { tab, line } => {
+            ToEngine::Type { tab, line } => {
                 if let Err(why) = self.type_line(tab, &line) {
                     self.note(tab, why);
                 }
             }
-            ToWorker::Command { id, node, args } => {
-                let nodes = &self.time.world().setup().nodes;
-                let name = node.and_then(|n| nodes.get(usize::from(n))).map(|n| n.name.clone());
-                self.command(id, name, args);
-            }
-            ToWorker::Run { id, node, args } => self.command(id, node, args),
-            ToWorker::Line { id, line } => self.line_asked(id, &line),
-            ToWorker::Quiet { id, line } => {
+            ToEngine::Command { id, node, args } => self.command(id, node, args),
+            ToEngine::Line { id, line } => self.line_asked(id, &line),
+            ToEngine::Quiet { id, line } => {
                 let result = self.quiet_line(&line);
                 self.answer(id, result.map(Answer::Said));
             }
-            ToWorker::Edit { id, line } => self.edit(id, &line),
-            ToWorker::Ready { id } => self.answer_when_ready(id),
-            ToWorker::Scenario { id, text } => match begin::player(&text) {
+            ToEngine::Edit { id, line } => self.edit(id, &line),
+            ToEngine::Ready { id } => self.answer_when_ready(id),
+            ToEngine::Scenario { id, text } => match begin::player(&text) {
                 Ok(player) => self.jobs.push_back(jobs::Job::scenario(id, player)),
                 Err(why) => self.answer(id, Err(why)),
             },
-            ToWorker::Rehearse { id, text } => self.rehearse(id, &text),
-            ToWorker::WriteLesson { id } => self.answer(id, self.write_lesson().map(Answer::Said)),
-            ToWorker::Ping(n) => self.out.push(FromWorker::Pong(n)),
-            ToWorker::Panic => panic!("the page asked for it"),
-            ToWorker::Complete { id, tab, line, cursor } => {
+            ToEngine::Rehearse { id, text } => self.rehearse(id, &text),
+            ToEngine::WriteLesson { id } => self.answer(id, self.write_lesson().map(Answer::Said)),
+            ToEngine::Complete { id, tab, line, cursor } => {
                 self.answer(id, Ok(Answer::Completion(self.complete(tab, &line, cursor))));
             }
-            ToWorker::Risk { id, tab } => self.answer(id, Ok(Answer::Said(self.risk(tab)))),
-            ToWorker::Ask { id, question } => {
+            ToEngine::Risk { id, tab } => self.answer(id, Ok(Answer::Said(self.risk(tab)))),
+            ToEngine::Ask { id, question } => {
                 let answer = question.answer(self);
                 self.answer(id, answer.map(|bytes| Answer::ToQuestion(bytes.into())));
             }
-            ToWorker::TraceHash { id } => {
+            ToEngine::TraceHash { id } => {
                 let hash = format!("{:016x}", self.time.world().hash());
                 self.answer(id, Ok(Answer::Hash(hash)));
             }
-            ToWorker::State { id } => {
+            ToEngine::State { id } => {
                 let state = self.state();
                 self.answer(id, Ok(Answer::State(Box::new(state))));
             }
-            ToWorker::Share { id, link } => self.answer(id, self.share(link).map(Answer::Said)),
+            ToEngine::Share { id, link } => self.answer(id, self.share(link).map(Answer::Said)),
         }
         Flow::Done
     }

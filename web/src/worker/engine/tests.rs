@@ -28,7 +28,7 @@ fn run_until(engine: &mut Engine, what: &str, mut holds: impl FnMut(&mut Engine)
             return;
         }
         let to = engine.now_us() + 10_000;
-        engine.handle(ToWorker::RunUntil { id: 0, until_us: to, relative: false });
+        engine.handle(ToEngine::RunUntil { id: 0, until_us: to, relative: false });
         while engine.advance(&|| 0.0, 1.0) {}
     }
     panic!("{what}: not after {} virtual seconds", engine.now_us() / 1_000_000);
@@ -46,7 +46,7 @@ fn formed(seed: u64) -> Engine {
 
 fn ask(engine: &mut Engine, id: u32, node: Option<&str>, line: &str) -> Result<Reply, String> {
     let args = crate::shared::words::split_args(line).unwrap().into_iter().map(Into::into).collect();
-    engine.handle(ToWorker::Run { id, node: node.map(Into::into), args });
+    engine.handle(ToEngine::Command { id, node: node.map(Into::into), args });
     let mut got = None;
     run_until(engine, line, |engine| {
         engine.release(u64::MAX);
@@ -86,7 +86,7 @@ fn six_nodes_form_serve_fail_over_and_come_back() {
     }
     let owner = engine.state().cluster.nodes.iter().filter(|n| n.master).map(|n| n.keys).sum::<u64>();
     assert_eq!(owner, 5);
-    engine.handle(ToWorker::Type { tab: 0, line: "2 RPUSH list x".into() });
+    engine.handle(ToEngine::Type { tab: 0, line: "2 RPUSH list x".into() });
     run_until(&mut engine, "two more writes", |engine| acknowledged(engine) == 7);
 
     line(&mut engine, "crash A1").unwrap();
@@ -146,9 +146,9 @@ fn a_cluster_comes_back_from_its_durable_files_as_soon_as_it_was_formed() {
 #[test]
 fn a_ready_cluster_says_so_though_time_is_held() {
     let mut engine = formed(4);
-    engine.handle(ToWorker::Playing { id: 0, playing: false });
+    engine.handle(ToEngine::Playing { id: 0, playing: false });
     engine.take_out();
-    engine.handle(ToWorker::Ready { id: 9 });
+    engine.handle(ToEngine::Ready { id: 9 });
     let out = engine.take_out();
     assert!(matches!(out[..], [FromWorker::Answer { id: 9, result: Ok(Answer::Time(_)) }]), "{out:?}");
 }
@@ -156,7 +156,7 @@ fn a_ready_cluster_says_so_though_time_is_held() {
 #[test]
 fn replies_wait_for_the_commit_that_covers_them() {
     let mut engine = formed(3);
-    engine.handle(ToWorker::Type { tab: 0, line: "SET k v".into() });
+    engine.handle(ToEngine::Type { tab: 0, line: "SET k v".into() });
     run_until(&mut engine, "a reply", |engine| engine.holds());
     let said = |out: Vec<FromWorker>| {
         let entries = out.into_iter().filter_map(|m| match m {
@@ -179,7 +179,7 @@ fn bytes(line: &str) -> Vec<serde_bytes::ByteBuf> {
 }
 
 /// The answer to a question that is answered at once.
-fn at_once(engine: &mut Engine, message: ToWorker) -> Result<Answer, String> {
+fn at_once(engine: &mut Engine, message: ToEngine) -> Result<Answer, String> {
     engine.take_out();
     engine.handle(message);
     let answer = engine.take_out().into_iter().find_map(|m| match m {
@@ -190,7 +190,7 @@ fn at_once(engine: &mut Engine, message: ToWorker) -> Result<Answer, String> {
 }
 
 fn line(engine: &mut Engine, line: &str) -> Result<Answer, String> {
-    at_once(engine, ToWorker::Line { id: 77, line: line.into() })
+    at_once(engine, ToEngine::Line { id: 77, line: line.into() })
 }
 
 /// All that the terminals printed since the last call, once everything is released.
@@ -229,7 +229,7 @@ fn looking_changes_nothing() {
 #[test]
 fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
     let mut engine = formed(6);
-    engine.handle(ToWorker::Type { tab: 2, line: ":pause B1 for 2s".into() });
+    engine.handle(ToEngine::Type { tab: 2, line: ":pause B1 for 2s".into() });
     let text = printed(&mut engine);
     assert!(text.contains(&":pause B1 for 2s".to_owned()), "{text:?}");
     assert_eq!(engine.state().cluster.nodes[1].process, Process::Paused);
@@ -251,7 +251,7 @@ fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
         said.iter().any(|t| t == "PONG")
     });
     let completion =
-        at_once(&mut engine, ToWorker::Complete { id: 77, tab: 0, line: ":crash A".into(), cursor: 8 });
+        at_once(&mut engine, ToEngine::Complete { id: 77, tab: 0, line: ":crash A".into(), cursor: 8 });
     let Ok(Answer::Completion(completion)) = completion else { panic!("{completion:?}") };
     assert_eq!(completion.start, 7);
     let names: Vec<&str> = completion.candidates.iter().map(|c| c.text.as_str()).collect();
@@ -260,7 +260,7 @@ fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
     for head in [":each> ", ":A1> ", ":say A1 ", ":again "] {
         let typed = format!("{head}CLUSTER FO");
         let cursor = typed.len();
-        let found = at_once(&mut engine, ToWorker::Complete { id: 77, tab: 0, line: typed, cursor });
+        let found = at_once(&mut engine, ToEngine::Complete { id: 77, tab: 0, line: typed, cursor });
         let Ok(Answer::Completion(found)) = found else { panic!("{found:?}") };
         assert_eq!((found.start, found.candidates[0].text.as_str()), (head.len() + 8, "FORGET"), "{head}");
     }
@@ -352,10 +352,10 @@ fn goto_before_start_is_refused() {
 fn a_command_that_waits_is_told_that_time_was_taken_away() {
     let mut engine = formed(10);
     pass(&mut engine, 1_000_000);
-    engine.handle(ToWorker::Run { id: 5, node: Some("A1".into()), args: bytes("BLPOP {b}none 0") });
+    engine.handle(ToEngine::Command { id: 5, node: Some("A1".into()), args: bytes("BLPOP {b}none 0") });
     pass(&mut engine, 100_000);
     engine.take_out();
-    engine.handle(ToWorker::Line { id: 77, line: "goto 1s".into() });
+    engine.handle(ToEngine::Line { id: 77, line: "goto 1s".into() });
     let answers: Vec<_> = engine.take_out().into_iter().collect();
     let told = answers.iter().any(|m| matches!(m, FromWorker::Answer { id: 5, result: Err(_) }));
     assert!(told, "{answers:?}");
@@ -367,7 +367,7 @@ fn a_command_that_waits_is_told_that_time_was_taken_away() {
 /// Carries out a line and everything that it sets going.
 fn whole(engine: &mut Engine, text: &str) -> Result<(), String> {
     engine.take_out();
-    engine.handle(ToWorker::Line { id: 77, line: text.into() });
+    engine.handle(ToEngine::Line { id: 77, line: text.into() });
     while engine.advance(&|| 0.0, 1.0) {}
     let answer = engine.take_out().into_iter().find_map(|m| match m {
         FromWorker::Answer { id: 77, result } => Some(result.map(|_| ())),
@@ -384,7 +384,7 @@ fn a_line_about_time_can_be_carried_out_unseen() {
     line(&mut engine, "step").unwrap();
     printed(&mut engine);
     let quiet =
-        |engine: &mut Engine, line: &str| at_once(engine, ToWorker::Quiet { id: 77, line: line.into() });
+        |engine: &mut Engine, line: &str| at_once(engine, ToEngine::Quiet { id: 77, line: line.into() });
     quiet(&mut engine, "back").unwrap();
     assert_eq!((engine.world().hash(), engine.time.here().step), (hash, step));
     quiet(&mut engine, &format!("goto {}us", now_us - 300_000)).unwrap();
@@ -464,7 +464,7 @@ fn a_tape_that_begins_anew_is_in_order_though_a_master_is_cut_off_now() {
 fn nothing_is_done_again_where_nothing_was_broken() {
     let mut engine = formed(13);
     pass(&mut engine, 500_000);
-    engine.handle(ToWorker::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::Playing { id: 0, playing: true });
     let why = whole(&mut engine, "again CONFIG SET appendfsync always").unwrap_err();
     assert!(why.contains("There is no fault"), "{why}");
     assert!(!engine.in_the_past());
@@ -626,12 +626,12 @@ fn shows(engine: &mut Engine, tab: u16, what: &str) -> String {
 }
 
 fn type_into(engine: &mut Engine, tab: u16, line: &str) {
-    engine.handle(ToWorker::Type { tab, line: line.into() });
+    engine.handle(ToEngine::Type { tab, line: line.into() });
 }
 
 /// Runs a script's command on a node, and gives what the cluster's tab shows meanwhile and a moment after.
 fn watched(engine: &mut Engine, node: &str, line: &str) -> String {
-    engine.handle(ToWorker::Run { id: 1, node: Some(node.into()), args: bytes(line) });
+    engine.handle(ToEngine::Command { id: 1, node: Some(node.into()), args: bytes(line) });
     let until = engine.now_us() + 100_000;
     let mut text = String::new();
     run_until(engine, line, |engine| {
@@ -689,7 +689,7 @@ fn each_shows_all_nodes_in_one_order_until_it_is_interrupted() {
 fn a_write_at_risk_is_said_to_be_until_it_is_safe() {
     let mut engine = formed(6);
     let risk = |engine: &mut Engine| {
-        engine.handle(ToWorker::Risk { id: 9, tab: 0 });
+        engine.handle(ToEngine::Risk { id: 9, tab: 0 });
         let mut answers = engine.take_out().into_iter().filter_map(|m| match m {
             FromWorker::Answer { id: 9, result: Ok(Answer::Said(text)) } => Some(text),
             _ => None,
@@ -697,7 +697,7 @@ fn a_write_at_risk_is_said_to_be_until_it_is_safe() {
         answers.next_back().unwrap()
     };
     assert_eq!(risk(&mut engine), "");
-    engine.handle(ToWorker::Line { id: 1, line: "cut C1 C2".into() });
+    engine.handle(ToEngine::Line { id: 1, line: "cut C1 C2".into() });
     type_into(&mut engine, 0, "SET foo bar");
     shows(&mut engine, 0, "OK");
     assert_eq!(risk(&mut engine), "at risk, only on C1");
@@ -710,7 +710,7 @@ fn a_write_at_risk_is_said_to_be_until_it_is_safe() {
 fn a_pane_learns_how_its_command_ended_when_the_reply_comes() {
     let mut engine = formed(7);
     let edit = |engine: &mut Engine, line: &str| {
-        engine.handle(ToWorker::Edit { id: 8, line: line.into() });
+        engine.handle(ToEngine::Edit { id: 8, line: line.into() });
         let mut answer = None;
         run_until(engine, line, |engine| {
             answer = engine.take_out().into_iter().find_map(|m| match m {
@@ -728,12 +728,12 @@ fn a_pane_learns_how_its_command_ended_when_the_reply_comes() {
     type_into(&mut engine, 1, "GET");
     assert_eq!(edit(&mut engine, "A1> PING"), Ok(Answer::Done));
     assert!(edit(&mut engine, "D1> PING").unwrap_err().contains("D1"));
-    engine.handle(ToWorker::Line { id: 1, line: "crash A1".into() });
+    engine.handle(ToEngine::Line { id: 1, line: "crash A1".into() });
     let why = edit(&mut engine, "A1> PING").unwrap_err();
     assert!(why.contains("10.0.0.1:7001"), "{why}");
     // One whose answer never comes, because the world is taken back, is told so.
-    engine.handle(ToWorker::Edit { id: 8, line: "B1> PING".into() });
-    engine.handle(ToWorker::Line { id: 2, line: "back".into() });
+    engine.handle(ToEngine::Edit { id: 8, line: "B1> PING".into() });
+    engine.handle(ToEngine::Line { id: 2, line: "back".into() });
     let told =
         |m: FromWorker| matches!(m, FromWorker::Answer { id: 8, result: Err(why) } if why == TAKEN_AWAY);
     assert!(engine.take_out().into_iter().any(told));

@@ -21,7 +21,7 @@ pub(super) fn started(engine: &mut Engine) {
 
 /// Plays an opened world to the end of its lines, a slice of wall time after the other.
 fn played(engine: &mut Engine) {
-    engine.handle(ToWorker::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::Playing { id: 0, playing: true });
     let clock = std::cell::Cell::new(0.0);
     for _ in 0..200_000 {
         if !engine.plays() {
@@ -33,7 +33,7 @@ fn played(engine: &mut Engine) {
     panic!("the scenario goes on at {} us", engine.now_us());
 }
 
-fn answer(engine: &mut Engine, message: impl FnOnce(u32) -> ToWorker) -> Result<Answer, String> {
+fn answer(engine: &mut Engine, message: impl FnOnce(u32) -> ToEngine) -> Result<Answer, String> {
     const ID: u32 = 77;
     engine.take_out();
     engine.handle(message(ID));
@@ -45,7 +45,7 @@ fn answer(engine: &mut Engine, message: impl FnOnce(u32) -> ToWorker) -> Result<
 }
 
 fn line(engine: &mut Engine, line: &str) {
-    let done = answer(engine, |id| ToWorker::Line { id, line: line.into() });
+    let done = answer(engine, |id| ToEngine::Line { id, line: line.into() });
     done.unwrap_or_else(|why| panic!("{line}: {why}"));
 }
 
@@ -58,7 +58,7 @@ fn list(engine: &mut Engine, class: Class) -> Vec<Write> {
 }
 
 fn shared(engine: &mut Engine, link: bool) -> Result<String, String> {
-    match answer(engine, |id| ToWorker::Share { id, link })? {
+    match answer(engine, |id| ToEngine::Share { id, link })? {
         Answer::Said(text) => Ok(text),
         other => panic!("{other:?}"),
     }
@@ -105,7 +105,7 @@ fn expectations_of(n: usize) -> String {
 #[test]
 fn a_shared_run_is_the_same_to_the_last_byte_wherever_it_is_opened() {
     let mut engine = formed(5);
-    engine.handle(ToWorker::Type { tab: 0, line: "SET color blue".into() });
+    engine.handle(ToEngine::Type { tab: 0, line: "SET color blue".into() });
     run_until(&mut engine, "it is answered", |engine| acknowledged(engine) == 1);
     line(&mut engine, "crash A1 for 5s");
     let to = engine.now_us() + 12_000_000;
@@ -206,7 +206,7 @@ fn a_replica_without_a_cluster_has_a_replicas_lane() {
         }
         panic!("{states:?}");
     };
-    engine.handle(ToWorker::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::Playing { id: 0, playing: true });
     until(&mut engine, [LaneState::Master, LaneState::Replica]);
     line(&mut engine, "redisslave1> AUTH abc123");
     line(&mut engine, "redisslave1> REPLICAOF NO ONE");
@@ -218,7 +218,7 @@ fn a_node_that_is_refused_says_why_where_it_was_started() {
     let mut engine = formed(3);
     line(&mut engine, "kill A1");
     line(&mut engine, "write-conf A1 \"port 7001\\nappendfsync sometimes\\n\"");
-    let why = answer(&mut engine, |id| ToWorker::Line { id, line: "start A1".into() }).unwrap_err();
+    let why = answer(&mut engine, |id| ToEngine::Line { id, line: "start A1".into() }).unwrap_err();
     assert!(why.starts_with("A1 refused to start: ") && why.contains("appendfsync"), "{why}");
     line(&mut engine, "write-conf A1 \"port 7001\\ncluster-enabled yes\\n\"");
     line(&mut engine, "start A1");

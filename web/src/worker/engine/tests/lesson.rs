@@ -18,7 +18,7 @@ fn opened(step: usize) -> Engine {
 }
 
 fn learn(engine: &mut Engine, what: Learn) -> Result<(), String> {
-    assert!(matches!(engine.handle(ToWorker::Learn { id: 5, what }), Flow::Done));
+    assert!(matches!(engine.handle(ToEngine::Learn { id: 5, what }), Flow::Done));
     let answer = engine.take_out().into_iter().find_map(|message| match message {
         FromWorker::Answer { id: 5, result } => Some(result.map(drop)),
         _ => None,
@@ -60,7 +60,7 @@ fn a_check_holds_however_it_came_to_be() {
 #[test]
 fn time_stands_still_while_a_question_is_open() {
     let mut engine = opened(1);
-    engine.handle(ToWorker::Playing { id: 1, playing: true });
+    engine.handle(ToEngine::Playing { id: 1, playing: true });
     let asked = state(&mut engine);
     assert_eq!((asked.step, asked.question), (1, Some(0)));
     let now_us = engine.now_us();
@@ -105,7 +105,7 @@ fn a_step_begins_again_with_and_without_its_past() {
 fn a_check_that_cannot_hold_is_found_with_its_line() {
     let mut engine = Engine::new(1).unwrap();
     let said = |engine: &mut Engine, text: &str| {
-        engine.handle(ToWorker::Rehearse { id: 9, text: text.into() });
+        engine.handle(ToEngine::Rehearse { id: 9, text: text.into() });
         let tick = std::cell::Cell::new(0.0);
         let clock = || {
             tick.set(tick.get() + 0.01);
@@ -137,7 +137,7 @@ fn a_check_that_cannot_hold_is_found_with_its_line() {
 #[test]
 fn a_run_becomes_a_lesson() {
     let mut engine = formed(7);
-    engine.handle(ToWorker::Playing { id: 1, playing: true });
+    engine.handle(ToEngine::Playing { id: 1, playing: true });
     assert!(engine.write_lesson().unwrap_err().contains("Nothing was done"));
     type_into(&mut engine, 0, "SET color blue");
     wait(&mut engine);

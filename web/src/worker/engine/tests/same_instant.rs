@@ -4,7 +4,7 @@ use super::line;
 use crate::panels::ledger::question::Class;
 use crate::panels::why::question::{Fact, Why};
 use crate::panels::{self, AnyQuestion};
-use crate::protocol::ToWorker;
+use crate::protocol::ToEngine;
 use crate::shell::state::tape::TapeState;
 use crate::shell::state::world::WorldState;
 use crate::worker::engine::Engine;
@@ -63,7 +63,7 @@ impl Page {
     fn run(&mut self, to_us: u64, frame_us: u64) {
         while self.engine.now_us() < to_us {
             let until_us = to_us.min(self.engine.now_us() + frame_us);
-            self.engine.handle(ToWorker::RunUntil { id: 0, until_us, relative: false });
+            self.engine.handle(ToEngine::RunUntil { id: 0, until_us, relative: false });
             self.draw();
         }
     }
