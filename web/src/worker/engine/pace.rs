@@ -96,7 +96,7 @@ impl Engine {
         if self.fast_forward.is_some() {
             return Some(self.go_on_fast());
         }
-        if self.lesson_is_bound() {
+        if self.lesson_walks() {
             // A lesson on its way looks at its checks as often as one that a learner does.
             self.pass(self.now_us() + LESSON_LOOK_US, self.events_per_look());
             return Some(false);

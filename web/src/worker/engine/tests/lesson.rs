@@ -161,3 +161,14 @@ fn a_run_becomes_a_lesson() {
     }
     assert_eq!(played.lesson_arrived(), Some(Ok(())), "{text}");
 }
+
+#[test]
+fn a_lesson_can_lose_its_present_step_while_it_is_prepared() {
+    let mut engine = Engine::new(7).unwrap();
+    engine.handle(ToEngine::Lesson { id: 1, text: TEXT.into(), step: 1, own: true });
+    assert_eq!(engine.lesson_arrived(), None);
+    let text = TEXT.split_once("## Guess").unwrap().0.to_owned();
+    learn(&mut engine, Learn::Rewrite { text }).unwrap();
+    run_until(&mut engine, "the lesson begins", |engine| engine.lesson_arrived().is_some());
+    assert_eq!(state(&mut engine).step, 0);
+}

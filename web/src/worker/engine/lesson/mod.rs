@@ -1,0 +1,374 @@
+//! A lesson in this world: what there is to do, and what of it is so.
+//!
+//! A lesson has a world of its own, but for the first one, which begins in the visitor's new cluster. To come to a step without its past, as
+//! after a reload, everything before it is done as the text says, as fast as the machine can. In the same way a text is tried to its end.
+
+mod step;
+
+use super::{CLUSTER_TAB, Engine, Flow};
+use crate::panels::lesson::text::{Lesson, Task};
+use crate::protocol::FromWorker;
+use crate::protocol::lesson::{Learn, LessonState, TaskState};
+use std::rc::Rc;
+use step::StepRun;
+use vitrine_core::sim::scenario::{Command, Remark, TimeCommand};
+use vitrine_core::sim::terminal::TermLine;
+use vitrine_core::sim::timeline::{BranchId, Place, Timeline};
+
+/// How often the checks are looked at, in virtual microseconds.
+pub(super) const LOOK_US: u64 = 10_000;
+
+/// What a lesson is doing.
+enum LessonPhase {
+    /// The lines before the first step are played. The lesson is in the phase `then` afterwards.
+    Preparing { then: Box<LessonPhase> },
+    /// The lesson does its own steps, up to this one; the number of steps means its end.
+    Walking { to: usize },
+    /// The learner does the present step.
+    Learning,
+    /// A line of the lesson did not hold while it was prepared or walked. The learner can go on from there.
+    Failed { why: String },
+}
+
+/// A lesson that is open.
+pub(super) struct LessonRun {
+    phase: LessonPhase,
+    step: StepRun,
+    /// Whether it plays in the visitor's own cluster.
+    own: bool,
+    /// Where each step began.
+    begins: Vec<Option<(BranchId, Place)>>,
+    /// When the checks were looked at last, in virtual microseconds.
+    looked_us: u64,
+    /// What the page was told last.
+    sent: Option<LessonState>,
+}
+
+impl LessonRun {
+    fn new(lesson: Rc<Lesson>, step: usize, own: bool, then: LessonPhase) -> LessonRun {
+        LessonRun {
+            phase: LessonPhase::Preparing { then: Box::new(then) },
+            begins: vec![None; lesson.steps.len()],
+            step: StepRun::new(lesson, step),
+            own,
+            looked_us: 0,
+            sent: None,
+        }
+    }
+
+    fn is_preparing(&self) -> bool {
+        matches!(self.phase, LessonPhase::Preparing { .. })
+    }
+
+    /// Whether it is the learner's turn.
+    fn has_arrived(&self) -> bool {
+        matches!(self.phase, LessonPhase::Learning | LessonPhase::Failed { .. })
+    }
+
+    /// A step begins here.
+    fn begin(&mut self, step: usize, time: &Timeline) {
+        self.begins[step] = Some((time.branch(), time.here()));
+        self.step.begin(step, time.world());
+    }
+
+    /// A terminal printed something, so the checks are due.
+    pub fn hear(&mut self, tab: u16, terminal: u32, line: &TermLine) {
+        self.step.hear(tab, terminal, line);
+        self.looked_us = 0;
+    }
+
+    fn state(&self) -> LessonState {
+        LessonState {
+            step: self.step.number as u32,
+            preparing: !self.has_arrived(),
+            failed: if let LessonPhase::Failed { why } = &self.phase { why.clone() } else { String::new() },
+            tasks: self.step.tasks.clone(),
+            question: self.step.open_question().map(|at| at as u32),
+            done: self.has_arrived() && self.step.waits_for().is_none(),
+            late: self.step.late(),
+            actions: self.step.actions.count,
+            own: self.own,
+        }
+    }
+}
+
+impl Engine {
+    /// The world of a lesson. It begins with a step, as if everything before it had been done.
+    ///
+    /// # Errors
+    /// There can be no such world.
+    pub fn of_lesson(lesson: Rc<Lesson>, step: usize) -> Result<Engine, String> {
+        let mut engine = Engine::of_scenario(&lesson.world)?;
+        let then = if step > 0 { LessonPhase::Walking { to: step } } else { LessonPhase::Learning };
+        engine.lesson = Some(LessonRun::new(lesson, 0, false, then));
+        Ok(engine)
+    }
+
+    /// Begins a lesson in this world, if it has the nodes that the lesson means. Gives whether it does.
+    pub(super) fn begin_lesson_here(&mut self, lesson: &Rc<Lesson>, step: usize) -> bool {
+        let names = |setup: &vitrine_core::sim::Setup| {
+            setup.nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>()
+        };
+        let fits = names(&lesson.world.setup) == names(self.time.world().setup());
+        if fits {
+            self.lesson = Some(LessonRun::new(lesson.clone(), step, true, LessonPhase::Learning));
+        }
+        fits
+    }
+
+    /// Opens a lesson: in this world, if it is to be the visitor's own and has the nodes for it, or else in another.
+    pub(super) fn open_lesson(&mut self, id: u32, text: &str, step: usize, own: bool) -> Flow {
+        let result = match Lesson::parse(text) {
+            Ok(lesson) if own && self.begin_lesson_here(&lesson, step) => Ok(()),
+            Ok(lesson) => match Engine::of_lesson(lesson, step) {
+                Ok(engine) => return Flow::Lesson { id, engine: Box::new(engine) },
+                Err(why) => Err(why),
+            },
+            Err(problem) => Err(problem.to_string()),
+        };
+        self.answer(id, result.map(|()| crate::protocol::Answer::Done));
+        self.look_at_lesson();
+        Flow::Done
+    }
+
+    /// No lesson any more.
+    pub fn end_lesson(&mut self) {
+        if self.lesson.take().is_some() {
+            self.out.push(FromWorker::Lesson(None));
+        }
+    }
+
+    /// Whether a lesson is open in this world.
+    pub fn has_lesson(&self) -> bool {
+        self.lesson.is_some()
+    }
+
+    /// Whether the world of a lesson is being prepared, for which time passes as fast as it can.
+    pub(super) fn prepares_lesson(&self) -> bool {
+        self.plays() && self.lesson.is_some()
+    }
+
+    /// Whether a lesson does its steps by itself now.
+    pub(super) fn lesson_walks(&self) -> bool {
+        self.lesson.as_ref().is_some_and(|lesson| matches!(lesson.phase, LessonPhase::Walking { .. }))
+    }
+
+    /// The lines that prepare the lesson's world are over.
+    pub(super) fn lesson_prepared(&mut self, wrong: Option<&Remark>) {
+        let (Some(run), Some(remark)) = (&mut self.lesson, wrong) else { return };
+        if let LessonPhase::Preparing { then } = &mut run.phase {
+            let number = run.step.lesson.world_lines.get(remark.step).copied().unwrap_or_default();
+            **then =
+                LessonPhase::Failed { why: format!("Line {number}: `{}`: {}.", remark.line, remark.why) };
+        }
+    }
+
+    /// What the learner does.
+    pub(super) fn learn(&mut self, id: u32, what: &Learn) -> Flow {
+        let result = match what {
+            Learn::Run { task } => self.run_task(*task as usize),
+            Learn::Answer { task, answer } => self.choose(*task as usize, *answer),
+            Learn::Next => self.next_step(),
+            Learn::Rewrite { text } => self.rewrite_lesson(text),
+            Learn::Restart { step } => match self.restart_step(*step as usize) {
+                Ok(Some(engine)) => return Flow::Lesson { id, engine },
+                other => other.map(drop),
+            },
+        };
+        self.answer(id, result.map(|()| crate::protocol::Answer::Done));
+        self.look_at_lesson();
+        Flow::Done
+    }
+
+    fn lesson_run(&mut self) -> Result<&mut LessonRun, String> {
+        self.lesson
+            .as_mut()
+            .filter(|lesson| !lesson.is_preparing())
+            .ok_or_else(|| "The lesson is not ready yet.".to_owned())
+    }
+
+    fn run_task(&mut self, at: usize) -> Result<(), String> {
+        let run = self.lesson_run()?;
+        if let Some(question) = run.step.open_question().filter(|question| *question < at) {
+            return Err(format!("Answer the question first ({}).", question + 1));
+        }
+        let lesson = run.step.lesson.clone();
+        let Some(Task::Line(line)) = lesson.steps[run.step.number].tasks.get(at) else {
+            return Err("There is no such line.".into());
+        };
+        if let Some(TaskState::Line { run, .. }) = run.step.tasks.get_mut(at) {
+            *run = true;
+        }
+        match &line.command {
+            Command::Say { .. } => {
+                self.terminals.console.carry_out(&mut self.time, &line.command)?;
+                self.take_terminals();
+            }
+            command => drop(self.line(CLUSTER_TAB, &command.to_string())?),
+        }
+        // Somebody who runs a line wants to see what comes of it.
+        match &line.command {
+            Command::Time(TimeCommand::RunFor { .. } | TimeCommand::RunUntil { .. }) => {
+                self.lesson_run()?.step.goes_on = true
+            }
+            _ if !self.pace.playing && self.fast_forward.is_none() => self.play(true),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn choose(&mut self, at: usize, answer: u32) -> Result<(), String> {
+        let run = self.lesson_run()?;
+        let Some(TaskState::Question { chosen: chosen @ None, .. }) = run.step.tasks.get_mut(at) else {
+            return Err("This question is answered already.".into());
+        };
+        *chosen = Some(answer);
+        run.step.asked = false;
+        if std::mem::take(&mut run.step.goes_on) {
+            self.play(true);
+        }
+        Ok(())
+    }
+
+    /// The lesson has another text; what is to be done in the present step begins anew.
+    fn rewrite_lesson(&mut self, text: &str) -> Result<(), String> {
+        let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
+        let run = self.lesson.as_mut().ok_or("There is no lesson.")?;
+        run.step.number = run.step.number.min(lesson.steps.len() - 1);
+        run.begins.resize(lesson.steps.len(), None);
+        run.step.lesson = lesson;
+        if !run.is_preparing() {
+            run.begin(run.step.number, &self.time);
+        }
+        Ok(())
+    }
+
+    fn next_step(&mut self) -> Result<(), String> {
+        let step = &self.lesson_run()?.step;
+        if step.waits_for().is_some() || step.is_last() {
+            return Err("This step is not done yet.".into());
+        }
+        if let Some(run) = &mut self.lesson {
+            run.begin(run.step.number + 1, &self.time);
+        }
+        Ok(())
+    }
+
+    /// Back to where a step began. Without that past, gives another world that comes there.
+    fn restart_step(&mut self, step: usize) -> Result<Option<Box<Engine>>, String> {
+        let Some(mut run) = self.lesson.take() else { return Err("There is no lesson.".into()) };
+        if step >= run.step.lesson.steps.len() {
+            self.lesson = Some(run);
+            return Err("There is no such step.".into());
+        }
+        if let Some((branch, place)) = run.begins[step].filter(|_| run.has_arrived()) {
+            let gone = self.travel(|time| {
+                time.go_to_branch(branch, None)?;
+                time.go_to_step(place.step)?;
+                // Time goes on from here, and must not play the learner's first try again.
+                time.branch_off()
+            });
+            if gone.is_ok() {
+                run.begins[step + 1..].fill(None);
+                run.begin(step, &self.time);
+                self.lesson = Some(run);
+                self.play(true);
+                return Ok(None);
+            }
+        }
+        let engine = Engine::of_lesson(run.step.lesson.clone(), step);
+        self.lesson = Some(run);
+        engine.map(|engine| Some(Box::new(engine)))
+    }
+
+    /// Looks at the checks if something may have changed, and tells the page what has.
+    pub(super) fn follow_lesson(&mut self) {
+        let now_us = self.now_us();
+        let due = |lesson: &LessonRun| now_us >= lesson.looked_us + LOOK_US || now_us < lesson.looked_us;
+        if self.lesson.as_ref().is_some_and(due) {
+            self.look_at_lesson();
+        }
+    }
+
+    pub(super) fn look_at_lesson(&mut self) {
+        let Some(mut run) = self.lesson.take() else { return };
+        let ready = !self.plays() && !self.starting();
+        if ready && let LessonPhase::Preparing { then } = run.phase {
+            run.phase = *then;
+            run.begin(run.step.number, &self.time);
+            if self.fast_forward.is_none() {
+                self.play(true);
+            }
+        }
+        if !run.is_preparing() {
+            run.looked_us = self.now_us();
+            run.step.look(self.time.world());
+        }
+        if run.has_arrived() {
+            self.hold_time(&mut run);
+        }
+        let state = run.state();
+        if run.sent.as_ref() != Some(&state) {
+            run.sent = Some(state.clone());
+            self.out.push(FromWorker::Lesson(Some(state)));
+        }
+        self.lesson = Some(run);
+        if let (Some(phase), Some(run)) = (self.walk_on(), &mut self.lesson) {
+            run.phase = phase;
+        }
+    }
+
+    /// Does what the text says next, if the lesson walks to a step. Gives the next phase once the walk is over.
+    fn walk_on(&mut self) -> Option<LessonPhase> {
+        let run = self.lesson.as_ref().filter(|_| self.fast_forward.is_none())?;
+        let LessonPhase::Walking { to } = run.phase else { return None };
+        let (step, done) = (&run.step, run.step.waits_for().is_none());
+        let failed = |why| LessonPhase::Failed { why };
+        if step.number >= to {
+            return Some(LessonPhase::Learning);
+        }
+        if done && step.is_last() {
+            return Some(step.wrong_answer().map_or(LessonPhase::Learning, failed));
+        }
+        if step.awaits_reply(self.now_us()) {
+            return None;
+        }
+        let failure = match step.lesson.next(&LessonState { done, ..run.state() }) {
+            Some(Learn::Run { task }) => self.run_task(task as usize).err(),
+            Some(Learn::Answer { task, answer }) => self.choose(task as usize, answer).err(),
+            Some(Learn::Next) => step.wrong_answer().or_else(|| self.next_step().err()),
+            _ => step.late_line(self.now_us()),
+        };
+        failure.map(failed)
+    }
+
+    /// How far the lesson is, if one is open.
+    #[cfg(test)]
+    pub fn lesson_state(&self) -> Option<LessonState> {
+        self.lesson.as_ref().map(LessonRun::state)
+    }
+
+    /// How a lesson ended that was on its way to a step: nothing while it is.
+    pub fn lesson_arrived(&self) -> Option<Result<(), String>> {
+        match &self.lesson.as_ref()?.phase {
+            LessonPhase::Preparing { .. } | LessonPhase::Walking { .. } => None,
+            LessonPhase::Learning => Some(Ok(())),
+            LessonPhase::Failed { why } => Some(Err(why.clone())),
+        }
+    }
+
+    /// Time stands still while a question is open, and goes on after time that was let pass at once.
+    fn hold_time(&mut self, run: &mut LessonRun) {
+        if self.fast_forward.is_some() {
+            return;
+        }
+        if run.step.open_question().is_some() {
+            if !std::mem::replace(&mut run.step.asked, true) {
+                run.step.goes_on |= self.pace.playing;
+                self.play(false);
+            }
+        } else if std::mem::take(&mut run.step.goes_on) {
+            self.play(true);
+        }
+    }
+}
