@@ -1,4 +1,5 @@
 //! Files in and out: what people bring to a cluster, and what they take away from it. Nothing here needs a browser.
 
 pub mod incoming;
+pub mod numbers;
 pub mod outgoing;

@@ -1,22 +1,8 @@
 //! Numbers and times as the page writes them: thousands parted by a no-break space, no unit without its number.
 
 use vitrine_core::resp::quoting::{self, quote};
-
-/// A no-break space.
-const NBSP: char = '\u{a0}';
-
-/// `1284991` as `1 284 991`, with no-break spaces.
-pub fn thousands(n: u64) -> String {
-    let digits = n.to_string();
-    let mut out = String::with_capacity(digits.len() + digits.len() / 3);
-    for (i, c) in digits.chars().enumerate() {
-        if i > 0 && (digits.len() - i).is_multiple_of(3) {
-            out.push(NBSP);
-        }
-        out.push(c);
-    }
-    out
-}
+use vitrine_files::numbers::NBSP;
+pub use vitrine_files::numbers::{bytes, thousands};
 
 /// `1 key`, `12 000 keys`: for counts that can be large.
 pub fn amount(n: u64, one: &str, many: &str) -> String {
@@ -59,15 +45,6 @@ pub fn latency(us: u64) -> String {
         0 => "–".to_owned(),
         1_000..100_000 => format!("{:.1}{NBSP}ms", us as f64 / 1e3),
         _ => duration(us),
-    }
-}
-
-/// A number of bytes: `84 B`, `61 kB`, `12.7 MB`.
-pub fn bytes(n: u64) -> String {
-    match n {
-        0..10_000 => format!("{}{NBSP}B", thousands(n)),
-        10_000..1_000_000 => format!("{}{NBSP}kB", n / 1000),
-        _ => format!("{:.1}{NBSP}MB", n as f64 / 1e6),
     }
 }
 

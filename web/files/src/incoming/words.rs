@@ -1,14 +1,6 @@
 //! Numbers and lists as sentences have them.
 
-/// A number of bytes: `84 B`, `61 kB`, `12.7 MB`.
-pub(crate) fn bytes(n: u64) -> String {
-    match n {
-        0..1_000 => format!("{n} B"),
-        1_000..1_000_000 => format!("{} kB", n / 1_000),
-        1_000_000..1_000_000_000 => format!("{:.1} MB", n as f64 / 1e6),
-        _ => format!("{:.1} GB", n as f64 / 1e9),
-    }
-}
+pub(crate) use crate::numbers::bytes;
 
 /// `1 key`, `2 keys`.
 pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
@@ -53,9 +45,5 @@ mod tests {
         assert_eq!(list::<&str>(&[]), "");
         assert_eq!(list(&["a", "b", "c"]), "a, b and c");
         assert_eq!(list(&["a", "b", "c", "d", "e", "f"]), "a, b, c, d and 2 others");
-        assert_eq!(
-            (bytes(999), bytes(61_200), bytes(12_700_000)),
-            ("999 B".into(), "61 kB".into(), "12.7 MB".into())
-        );
     }
 }
