@@ -12,6 +12,11 @@ impl World {
         setup
     }
 
+    /// Whether a node has another address than in the setup.
+    pub fn has_new_addresses(&self) -> bool {
+        self.setup().nodes.iter().zip(&self.procs).any(|(node, process)| node.ip != process.ip)
+    }
+
     /// The number of the node that is reached at a port of a host, which is a name or an address.
     pub fn node_of_address(&self, host: &str, port: u16) -> Option<u32> {
         self.net.reach(host, port).filter(|&index| self.program_of(index).is_some())

@@ -223,11 +223,11 @@ impl Engine {
 
     /// The head of this world's scenario, to be kept with its files; empty for the usual six nodes.
     pub fn head(&self) -> String {
-        let nodes = self.world().setup_now().nodes;
-        if nodes == self.world().setup().nodes {
+        if !self.world().has_new_addresses() {
             return self.begin.text.clone();
         }
         // The files know the nodes by their new addresses.
+        let nodes = self.world().setup_now().nodes;
         let moved = |setup| Scenario::new(Setup { nodes, ..setup }).to_text();
         setup_of(&self.begin.text, self.seed).map_or_else(|_| self.begin.text.clone(), moved)
     }
