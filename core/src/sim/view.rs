@@ -241,8 +241,8 @@ impl World {
             return self.node_of_id(cluster.nodes()[cluster.myself().slaveof?].name.as_str());
         }
         let link = node.repl.master.as_ref()?;
-        let host = self.net.reach(&link.host, link.port)?;
-        (self.procs.get(host as usize)?.port == link.port).then_some(host)
+        self.node_of_address(&link.host, link.port)
+            .filter(|&node| self.procs[node as usize].port == link.port)
     }
 
     /// The active faults that may keep one node from hearing another.

@@ -83,7 +83,7 @@ impl Server {
         let config = state.config();
         let mut first = first_lines(place, index);
         if let (Some(master), false) = (&config.replicaof, config.cluster_enabled) {
-            let index = node_at(world, &master.host);
+            let index = world.node_of_address(&master.host, master.port).map(|node| node as usize);
             if index.is_none() {
                 remarks.push(format!("{folder} replicates {}, which is no node here.", master.host));
             }
@@ -206,11 +206,6 @@ fn first_lines(place: &Place, index: usize) -> Vec<String> {
         lines.extend(["cluster", "replica"].map(|role| format!("{role}-announce-ip {}", place.address)));
     }
     lines
-}
-
-/// The number of the node that a `replicaof` means: by address, or by name.
-fn node_at(world: &World, host: &str) -> Option<usize> {
-    world.setup_now().nodes.iter().position(|node| node.ip == host || node.name.eq_ignore_ascii_case(host))
 }
 
 /// The slots on their way out of a node or into it, by its nodes.conf: `[7->-id]`.

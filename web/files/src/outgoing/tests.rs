@@ -71,6 +71,15 @@ fn a_master_and_its_replica_need_no_cluster() {
 }
 
 #[test]
+fn a_master_is_found_by_its_port_where_nodes_share_an_address() {
+    let lines = "node one ip 127.0.0.1 port 7001\nnode two ip 127.0.0.1 port 7002\nnode three ip 127.0.0.1 port 7003\n\
+        conf three add <<END\nreplicaof 127.0.0.1 7002\nEND\nrun for 10s\n";
+    let saved = real_servers(&world(lines), &Place::typed("::1", "9000", "").unwrap(), WALL_US).unwrap();
+    let conf = text(&unpacked(&saved), "three/redis.conf");
+    assert!(conf.contains("replicaof ::1 9001\n"), "{conf}");
+}
+
+#[test]
 fn what_was_changed_while_it_ran_stays_changed() {
     let lines = "nodes one\nrun for 1s\none> ACL SETUSER app on >secret ~app:* +get\nexpect ok\n\
                  one> CONFIG SET maxmemory 100mb\nexpect ok\n";
