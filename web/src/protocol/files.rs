@@ -35,7 +35,7 @@ impl FilesState {
     }
 }
 
-/// A file.
+/// A file that was brought, as the dialog lists it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FileSeen {
     /// Its path and what it is, in a sentence.
@@ -56,7 +56,6 @@ pub enum OfferSeen {
     Lesson {
         /// Where it is from.
         path: String,
-        /// Its text.
         text: String,
     },
     /// Start servers as they are described.

@@ -14,7 +14,7 @@ pub enum Learn {
     Answer {
         /// Which of the step's tasks the question is.
         task: u32,
-        /// Which answer.
+        /// The answer's number, from 0.
         answer: u32,
     },
     /// The next step begins, in the world as it is.
@@ -26,7 +26,7 @@ pub enum Learn {
     },
     /// Back to the beginning of a step that was reached, or on to another as if all before it had been done.
     Restart {
-        /// Which.
+        /// The step's number, from 0.
         step: u32,
     },
 }
@@ -68,7 +68,6 @@ pub enum TaskState {
     },
     /// A check, and whether it has held.
     Check(bool),
-    /// A question.
     Question {
         /// The answer that was chosen.
         chosen: Option<u32>,

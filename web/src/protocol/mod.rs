@@ -30,20 +30,19 @@ pub enum FromWorker {
     Waiting(String),
     /// A world begins; everything the page knew of another is void.
     Boot(Box<Boot>),
-    /// What changed.
+    /// What changed since the last frame.
     Frame(Box<Frame>),
     /// New lines of the terminal.
     Terminal {
-        /// Which tab.
+        /// 0 is `cluster -c`; node n has tab n + 1.
         tab: u16,
-        /// The lines.
         entries: Vec<TermEntry>,
         /// The prompt now: `10.0.0.1:7001>`.
         prompt: String,
         /// Whether a command is still waiting for its reply.
         busy: bool,
     },
-    /// An answer.
+    /// The answer to a message that has an id.
     Answer {
         /// The question's id.
         id: u32,
@@ -59,10 +58,7 @@ pub enum FromWorker {
     /// The cluster that was stored gave way to this one and is kept beside; which one, in a few words.
     KeptBefore(String),
     /// The engine cannot go on.
-    Fatal {
-        /// Why.
-        cause: String,
-    },
+    Fatal { cause: String },
     /// I am here.
     Pong(u32),
 }
@@ -117,7 +113,7 @@ pub struct Candidate {
 pub struct Syntax {
     /// What comes before the argument.
     pub before: String,
-    /// The argument.
+    /// The argument at the cursor.
     pub here: String,
     /// What comes after it.
     pub after: String,
@@ -139,7 +135,6 @@ pub struct State {
     pub seed: String,
     /// How many events the world has processed.
     pub steps: u64,
-    /// The cluster.
     pub cluster: Cluster,
 }
 
@@ -152,11 +147,9 @@ pub enum Reply {
     Status(String),
     /// An error, with its code.
     Error(String),
-    /// A number.
     Integer(i64),
     /// A floating point number.
     Double(f64),
-    /// A boolean.
     Bool(bool),
     /// A string of bytes.
     Bytes(serde_bytes::ByteBuf),
@@ -198,9 +191,9 @@ impl TermEntry {
 pub enum TermKind {
     /// What was typed.
     Typed,
-    /// A reply.
+    /// A node's reply that is no error.
     Reply,
-    /// An error.
+    /// An error reply, or why a line failed.
     Error,
     /// `-> Redirected to slot …`.
     Redirect,

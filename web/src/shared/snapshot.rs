@@ -3,7 +3,7 @@
 use std::ops::Deref;
 use std::rc::Rc;
 
-/// See the module.
+/// A value that is compared by its address.
 pub struct Shared<T>(Rc<T>);
 
 impl<T> Shared<T> {

@@ -27,7 +27,7 @@ impl Inspected<'_> {
     }
 }
 
-/// See [`Inspected::props`].
+/// What a tab of the inspector needs to ask about its node.
 #[derive(Clone, PartialEq, Properties)]
 pub struct NodeProps {
     /// The node's name.

@@ -16,7 +16,6 @@ pub const BLOCK_LEN: u64 = 64 << 10;
 pub struct Name {
     /// The node's name.
     pub node: String,
-    /// The path.
     pub path: String,
 }
 

@@ -36,7 +36,7 @@ const TRIES: u32 = 3;
 const TRY_AGAIN_MS: i32 = 250;
 
 /// Where the outcome of something the browser does will be.
-type Outcome<E> = Rc<RefCell<Option<Result<(), E>>>>;
+type PendingResult<E> = Rc<RefCell<Option<Result<(), E>>>>;
 
 /// What the page knows of its tab when it starts the worker.
 pub struct Tab {
@@ -53,14 +53,14 @@ struct Commit {
     meta: Meta,
     /// Whether another world was stored until then.
     replaced: bool,
-    ended: Outcome<CutError>,
+    ended: PendingResult<CutError>,
     /// For how long it has been waited for, and when that was last counted, in milliseconds.
     waited_ms: f64,
     looked_ms: f64,
 }
 
 /// A store that this tab writes.
-struct Disk {
+struct OwnedStore {
     names: Names,
     runs: u32,
     commit: Option<Commit>,
@@ -78,15 +78,15 @@ struct Disk {
     /// Commits that failed one after the other.
     failed: u32,
     /// The sign of life that is on its way, where there is no Web Lock.
-    beat: Option<Outcome<WriteError>>,
+    beat: Option<PendingResult<WriteError>>,
     /// When the last one began, in milliseconds.
     beat_ms: f64,
 }
 
-impl Disk {
+impl OwnedStore {
     /// A store whose next cut is a whole one.
-    fn anew(expected: Expected, keep_before: bool) -> Disk {
-        Disk {
+    fn anew(expected: Expected, keep_before: bool) -> OwnedStore {
+        OwnedStore {
             names: Names::default(),
             runs: 0,
             commit: None,
@@ -104,18 +104,18 @@ impl Disk {
     }
 }
 
-/// See the module.
+/// Commits an engine's disks, and tells the page how the storage fares.
 pub struct Keeper {
     /// The browser's storage, if this tab may write there.
     store: Option<Store>,
     /// Nothing while the cluster is in memory alone.
-    disk: Option<Disk>,
+    disk: Option<OwnedStore>,
     lock: Lock,
     told: Option<Storage>,
 }
 
 /// What [`Keeper::open`] found.
-pub enum Found {
+pub enum StoreContent {
     /// A world, or none.
     World(Option<Box<Stored>>),
     /// Something that could not be read, or that this tab may not touch. The page was told.
@@ -134,14 +134,14 @@ async fn patiently<T: 'static>(
 
 impl Keeper {
     /// Makes this tab the owner of the browser's storage, and reads what is there.
-    pub async fn open(tab: Tab) -> (Keeper, Found) {
+    pub async fn open(tab: Tab) -> (Keeper, StoreContent) {
         let mut keeper = Keeper { store: None, disk: None, lock: Lock::Missing, told: None };
         let storage = match keeper.find(tab).await {
-            Ok(world) => return (keeper, Found::World(world.map(Box::new))),
+            Ok(world) => return (keeper, StoreContent::World(world.map(Box::new))),
             Err(storage) => storage,
         };
         keeper.tell(storage);
-        (keeper, Found::Closed)
+        (keeper, StoreContent::Closed)
     }
 
     async fn find(&mut self, tab: Tab) -> Result<Option<Stored>, Storage> {
@@ -170,7 +170,7 @@ impl Keeper {
         let read = |store: Store| async move { store.db().await?.read().await?.into_world() };
         let world = self.try_again(&store, read).await.map_err(|why| Storage::Spared { why })?;
         let meta = world.as_ref().map(|world| world.meta.clone());
-        self.disk = Some(Disk::anew(Expected::World(meta), world.is_some()));
+        self.disk = Some(OwnedStore::anew(Expected::World(meta), world.is_some()));
         Ok(world)
     }
 
@@ -214,7 +214,7 @@ impl Keeper {
     pub fn take_place(&mut self) -> Result<(), String> {
         let Some(store) = &self.store else { return Err("This tab has no storage to write to.".into()) };
         store.reconnect();
-        self.disk = Some(Disk::anew(Expected::Anything, false));
+        self.disk = Some(OwnedStore::anew(Expected::Anything, false));
         Ok(())
     }
 
@@ -224,7 +224,7 @@ impl Keeper {
             let stored = disk.begun || disk.keep_before.get();
             // A commit on its way is of the world that ends; it is waited for, so that the next one finds what it expects.
             let (commit, expected) = (disk.commit.take(), disk.expected.clone());
-            *disk = Disk { commit, beat: disk.beat.take(), ..Disk::anew(expected, stored) };
+            *disk = OwnedStore { commit, beat: disk.beat.take(), ..OwnedStore::anew(expected, stored) };
         }
         self.told = None;
     }
@@ -395,7 +395,7 @@ async fn beat(store: &Store) -> Result<(), WriteError> {
     }
 }
 
-impl Disk {
+impl OwnedStore {
     /// Begins a cut of everything that is there.
     fn write_all(&mut self, store: &Store, engine: &mut Engine) {
         engine.record();

@@ -18,7 +18,7 @@ const SILENCE_MS: f64 = 4000.0;
 /// How often a tab that wants the store looks at the record.
 const LOOK_MS: i32 = 200;
 
-/// The record.
+/// Says which tab may write the store.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Owner {
     /// The tab, as a random number in hexadecimal.

@@ -35,7 +35,7 @@ pub fn crowd(nodes: usize) -> bool {
 }
 
 /// What a node says of itself, and of its cluster if it is in one.
-type Said = Option<(NodeStatus, Option<ClusterView>)>;
+type NodeReport = Option<(NodeStatus, Option<ClusterView>)>;
 
 /// What has to be remembered of a run to describe its nodes.
 #[derive(Clone, Default)]
@@ -147,10 +147,10 @@ impl Gatherer {
     }
 
     /// What every node says of itself; from now on it is known by its id.
-    fn ask_all(&mut self, world: &World) -> Vec<Said> {
+    fn ask_all(&mut self, world: &World) -> Vec<NodeReport> {
         let many = crowd(world.setup().nodes.len());
         let view = |n: &vitrine_core::node::Node| if many { n.cluster_glance() } else { n.cluster_view() };
-        let said: Vec<Said> = world.nodes().map(|n| n.map(|n| (n.status(), view(n)))).collect();
+        let said: Vec<NodeReport> = world.nodes().map(|n| n.map(|n| (n.status(), view(n)))).collect();
         for (i, said) in said.iter().enumerate() {
             if let Some((_, Some(view))) = said {
                 self.note_id(&view.name, i as NodeIndex);
@@ -160,7 +160,7 @@ impl Gatherer {
     }
 
     /// All nodes, with what one of them alone does not tell: who its master is outside of a cluster, its shard, and how far it is behind.
-    fn nodes(&mut self, world: &World, entries: &[NodeEntry], said: &[Said]) -> Vec<Node> {
+    fn nodes(&mut self, world: &World, entries: &[NodeEntry], said: &[NodeReport]) -> Vec<Node> {
         let mut nodes: Vec<Node> = (0..entries.len()).map(|i| self.node(i, &entries[i], &said[i])).collect();
         for (i, node) in nodes.iter_mut().enumerate() {
             node.p99_us = world.answers(i as u32).quantile(990);
@@ -184,7 +184,7 @@ impl Gatherer {
     }
 
     /// Of a node that has been down for as long as anybody looked, the others say what it is.
-    fn describe_silent(&self, nodes: &mut [Node], view: &ClusterView, said: &[Said]) {
+    fn describe_silent(&self, nodes: &mut [Node], view: &ClusterView, said: &[NodeReport]) {
         for other in &view.nodes {
             let Some(i) = self.by_id(&other.name).map(usize::from).filter(|&i| said[i].is_none()) else {
                 continue;
@@ -219,7 +219,7 @@ impl Gatherer {
     }
 
     /// What a node says of itself, with what its host knows; of one that is down, what it said last.
-    fn node(&self, i: usize, entry: &NodeEntry, said: &Said) -> Node {
+    fn node(&self, i: usize, entry: &NodeEntry, said: &NodeReport) -> Node {
         let mut node =
             self.last[i].as_deref().cloned().unwrap_or_else(|| unknown(&entry.name, self.shards[i]));
         node.addr = format!("{}:{}", entry.ip, entry.port);
@@ -280,7 +280,7 @@ impl Gatherer {
     }
 
     /// What a node thinks of the others. Of a crowd it is not asked whom it does not know: all or none, as it knows most of them or not.
-    fn beliefs(&self, said: &Said, nodes: usize) -> Option<Row> {
+    fn beliefs(&self, said: &NodeReport, nodes: usize) -> Option<Row> {
         let c = said.as_ref()?.1.as_ref()?;
         let usual = if c.known * 2 > nodes { Belief::Ok } else { Belief::Unknown };
         let seen = c.nodes.iter().filter_map(|n| {
@@ -332,7 +332,7 @@ fn unknown(name: &str, shard: u16) -> Node {
     }
 }
 
-fn process(life: &Life, said: &Said) -> Process {
+fn process(life: &Life, said: &NodeReport) -> Process {
     match (life, said) {
         (Life::Running, Some((status, _))) if status.loading => Process::Loading,
         (Life::Running, _) => Process::Up,
@@ -407,7 +407,7 @@ fn cuts(world: &World, nodes: usize) -> Vec<(NodeIndex, NodeIndex)> {
 fn reference_view<'a>(
     world: &World,
     reference: Option<usize>,
-    said: &'a [Said],
+    said: &'a [NodeReport],
 ) -> Option<Cow<'a, ClusterView>> {
     let at = reference?;
     if crowd(said.len()) {
@@ -420,7 +420,7 @@ fn reference_view<'a>(
 }
 
 /// Masters that are up and claim what the reference gives to others; without a reference, what all claim.
-fn add_rivals(cluster: &mut Cluster, said: &[Said], no_reference: bool) {
+fn add_rivals(cluster: &mut Cluster, said: &[NodeReport], no_reference: bool) {
     for (i, node) in cluster.nodes.iter().enumerate() {
         let view = said[i].as_ref().and_then(|said| said.1.as_ref());
         let Some(me) = view.and_then(|view| view.nodes.iter().find(|n| n.myself)) else { continue };
@@ -490,7 +490,7 @@ fn isolated(group_of: &[usize], cuts: &[(NodeIndex, NodeIndex)]) -> Vec<bool> {
 }
 
 /// The node whose view the page shows where nodes disagree.
-fn reference(nodes: &[Node], group_of: &[usize], said: &[Said]) -> Option<usize> {
+fn reference(nodes: &[Node], group_of: &[usize], said: &[NodeReport]) -> Option<usize> {
     let mut masters = vec![0_usize; nodes.len()];
     for (node, &group) in nodes.iter().zip(group_of) {
         masters[group] += usize::from(node.master && node.process.is_up());

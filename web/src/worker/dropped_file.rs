@@ -6,7 +6,7 @@ use std::io;
 use vitrine_files::incoming::ReadAt;
 use web_sys::{File, FileReaderSync};
 
-/// See the module.
+/// A file of the browser that can be read at any offset.
 pub struct DroppedFile {
     file: File,
     reader: FileReaderSync,

@@ -17,7 +17,7 @@ const FILES_SHOWN_MAX: usize = 200;
 /// How many of the biggest keys are shown.
 const BIGGEST_SHOWN: usize = 5;
 
-/// See the module.
+/// Files from the moment they are brought until a world is made of them.
 pub struct BroughtFiles {
     offers: Vec<Offer>,
     survey: Option<Survey>,
@@ -37,7 +37,7 @@ struct Making {
 }
 
 /// What came of a step.
-pub enum Step {
+pub enum FilesProgress {
     /// There is nothing to do.
     Idle,
     /// There is more to do.
@@ -115,7 +115,7 @@ impl BroughtFiles {
     }
 
     /// Reads on, about a megabyte.
-    pub fn step(&mut self) -> Step {
+    pub fn step(&mut self) -> FilesProgress {
         if let Some(mut making) = self.build.take() {
             return match making.build.step() {
                 Err(problem) => self.made(making.id, Err(problem.to_string())),
@@ -131,7 +131,7 @@ impl BroughtFiles {
                 }
             };
         }
-        let Some(survey) = &mut self.survey else { return Step::Idle };
+        let Some(survey) = &mut self.survey else { return FilesProgress::Idle };
         let progress = match survey.step() {
             Ok(progress) if !progress.finished => {
                 return self.reads(Reading { makes: false, done: progress.done, total: progress.total });
@@ -150,20 +150,20 @@ impl BroughtFiles {
             }
         }
         self.look_ahead();
-        Step::More
+        FilesProgress::More
     }
 
-    fn reads(&mut self, reading: Reading) -> Step {
+    fn reads(&mut self, reading: Reading) -> FilesProgress {
         self.state.reading = Some(reading);
         self.changed = true;
-        Step::More
+        FilesProgress::More
     }
 
-    fn made(&mut self, id: u32, made: Result<Box<Engine>, String>) -> Step {
+    fn made(&mut self, id: u32, made: Result<Box<Engine>, String>) -> FilesProgress {
         if let Err(why) = &made {
             self.refuse(why.clone());
         }
-        Step::Made(id, made)
+        FilesProgress::Made(id, made)
     }
 
     /// The world that was made of the files cannot be used.

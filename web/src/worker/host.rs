@@ -2,13 +2,13 @@
 
 use crate::protocol::files::FilesState;
 use crate::protocol::{Answer, FromWorker, ToEngine, ToHost};
-use crate::storage::keeper::{Found, Keeper, Tab};
+use crate::storage::keeper::{Keeper, StoreContent, Tab};
 use crate::storage::records::Records;
 use crate::storage::wait::wall_ms;
 use crate::storage::{backup, store::Store};
 use crate::worker::dropped_file::DroppedFile;
 use crate::worker::engine::{Engine, Flow};
-use crate::worker::files::{BroughtFiles, Step};
+use crate::worker::files::{BroughtFiles, FilesProgress};
 use crate::worker::{chance, new_engine, post};
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -40,25 +40,25 @@ pub struct Start {
 }
 
 /// A world that reads its files beside the one on the page, which it takes the place of if it can.
-struct Candidate {
+struct LoadingWorld {
     id: u32,
     engine: Box<Engine>,
 }
 
 /// The records of a world that is brought back, once they are read.
-type Awaited = Rc<RefCell<Option<Result<Records, String>>>>;
+type PendingRecords = Rc<RefCell<Option<Result<Records, String>>>>;
 
-/// See the module.
+/// Owns the engine that is shown, and connects it to the display, the storage and files.
 pub struct Host {
     engine: Engine,
     /// The visitor's own cluster while a lesson has another in its place. It stands still, and is the only one that is stored.
     own: Option<Box<Engine>>,
     keeper: Keeper,
-    candidate: Option<Candidate>,
+    candidate: Option<LoadingWorld>,
     /// Files that were brought, until something is made of them.
     files: Option<BroughtFiles>,
     /// Who asked for the world before this one, and where it will be.
-    before: Option<(u32, Awaited)>,
+    before: Option<(u32, PendingRecords)>,
     /// Whether the page has drawn the last frame. It sets the beat: a frame at the worker's own would come twice between two
     /// refreshes of the display and then not at all, and who cannot draw as fast would be sent more and more.
     drawn: bool,
@@ -80,7 +80,7 @@ impl Host {
             None => (None, None),
         };
         let mut engine = opened;
-        if let (Found::World(Some(stored)), None, false) = (found, &engine, start.fresh) {
+        if let (StoreContent::World(Some(stored)), None, false) = (found, &engine, start.fresh) {
             match Engine::of_stored(&stored) {
                 Ok(restored) => {
                     engine = Some(restored);
@@ -188,7 +188,7 @@ impl Host {
 
     /// Reads the world that was stored before this one, to put it in the place of this one.
     fn bring_back(&mut self, id: u32) {
-        let read = Awaited::default();
+        let read = PendingRecords::default();
         match self.keeper.store() {
             None => *read.borrow_mut() = Some(Err("This tab cannot use the browser's storage.".into())),
             Some(store) => {
@@ -301,7 +301,7 @@ impl Host {
 
     fn put_files_away(&mut self) {
         self.files = None;
-        if let Some(Candidate { id, .. }) = self.candidate.take() {
+        if let Some(LoadingWorld { id, .. }) = self.candidate.take() {
             post(&FromWorker::Answer { id, result: Err("It was stopped.".into()) });
         }
     }
@@ -312,14 +312,14 @@ impl Host {
         let until_ms = wall_ms() + budget_ms;
         let more = loop {
             match files.step() {
-                Step::Idle => break false,
-                Step::More if wall_ms() < until_ms => {}
-                Step::More => break true,
-                Step::Made(id, Ok(engine)) => {
-                    self.candidate = Some(Candidate { id, engine });
+                FilesProgress::Idle => break false,
+                FilesProgress::More if wall_ms() < until_ms => {}
+                FilesProgress::More => break true,
+                FilesProgress::Made(id, Ok(engine)) => {
+                    self.candidate = Some(LoadingWorld { id, engine });
                     break true;
                 }
-                Step::Made(id, Err(why)) => {
+                FilesProgress::Made(id, Err(why)) => {
                     post(&FromWorker::Answer { id, result: Err(why) });
                     break false;
                 }
@@ -339,7 +339,7 @@ impl Host {
         if refused.is_none() && candidate.engine.starting() {
             return true;
         }
-        if let Some(Candidate { id, engine }) = self.candidate.take() {
+        if let Some(LoadingWorld { id, engine }) = self.candidate.take() {
             match refused {
                 Some(why) => {
                     if let Some(files) = &mut self.files {

@@ -53,17 +53,17 @@ pub(crate) fn chance() -> u64 {
 }
 
 /// The worker's one state: what waits until the world is there, then a host.
-enum Stage {
+enum WorkerState {
     Early(Vec<(ToWorker, Vec<File>)>),
     Running(Box<Host>),
 }
 
-type Shared = Rc<RefCell<Stage>>;
+type SharedState = Rc<RefCell<WorkerState>>;
 
 /// Serves the page, for as long as it is open.
 pub fn run() {
     std::panic::set_hook(Box::new(|info| post(&FromWorker::Fatal { cause: info.to_string() })));
-    let host: Shared = Rc::new(RefCell::new(Stage::Early(Vec::new())));
+    let host: SharedState = Rc::new(RefCell::new(WorkerState::Early(Vec::new())));
     let on_message = {
         let host = host.clone();
         Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
@@ -84,24 +84,24 @@ pub fn run() {
 }
 
 /// Hands a message to its receiver, or keeps it until that is there.
-fn deliver(shared: &Shared, message: ToWorker, files: Vec<File>) {
+fn deliver(shared: &SharedState, message: ToWorker, files: Vec<File>) {
     match (message, &mut *shared.borrow_mut()) {
         (ToWorker::Start { seed, fresh, open, tab, left }, _) => {
             begin(shared.clone(), Start { seed, fresh, open, tab: Tab { id: tab, left } });
         }
         (ToWorker::Ping(n), _) => post(&FromWorker::Pong(n)),
-        (message, Stage::Early(waiting)) => waiting.push((message, files)),
-        (ToWorker::Host(message), Stage::Running(host)) => host.handle(message, files),
-        (ToWorker::Engine(message), Stage::Running(host)) => host.pass_on(message),
+        (message, WorkerState::Early(waiting)) => waiting.push((message, files)),
+        (ToWorker::Host(message), WorkerState::Running(host)) => host.handle(message, files),
+        (ToWorker::Engine(message), WorkerState::Running(host)) => host.pass_on(message),
     }
 }
 
 /// Makes the world and starts the clockwork.
-fn begin(shared: Shared, start: Start) {
+fn begin(shared: SharedState, start: Start) {
     wasm_bindgen_futures::spawn_local(async move {
         match Host::start(start).await {
             Ok(host) => {
-                if let Stage::Early(waiting) = shared.replace(Stage::Running(Box::new(host))) {
+                if let WorkerState::Early(waiting) = shared.replace(WorkerState::Running(Box::new(host))) {
                     for (message, files) in waiting {
                         deliver(&shared, message, files);
                     }
@@ -114,15 +114,15 @@ fn begin(shared: Shared, start: Start) {
 }
 
 /// Runs slices for ever: at once again while there is work, after a rest otherwise.
-fn clockwork(shared: Shared) {
+fn clockwork(shared: SharedState) {
     let Ok(channel) = MessageChannel::new() else {
         post(&FromWorker::Fatal { cause: "This browser has no MessageChannel.".into() });
         return;
     };
     let tick = Closure::<dyn FnMut()>::new(move || {
         let more = match &mut *shared.borrow_mut() {
-            Stage::Running(host) => host.slice(SLICE_MS),
-            Stage::Early(_) => false,
+            WorkerState::Running(host) => host.slice(SLICE_MS),
+            WorkerState::Early(_) => false,
         };
         schedule(more);
     });

@@ -32,7 +32,7 @@ const WAITERS: [&str; 11] = [
     "XREADGROUP",
 ];
 
-struct Running {
+struct RunningCommand {
     id: u32,
     args: Vec<Vec<u8>>,
     /// When the node that is asked now was asked.
@@ -54,7 +54,7 @@ struct Script {
     /// Whether it follows redirections.
     cluster: bool,
     queue: VecDeque<(u32, Vec<Vec<u8>>)>,
-    running: Option<Running>,
+    running: Option<RunningCommand>,
     /// Between MULTI and EXEC nothing may be sent that the script did not ask for.
     in_multi: bool,
 }
@@ -146,7 +146,7 @@ impl Script {
             return;
         }
         let Some((id, args)) = self.queue.pop_front() else { return };
-        self.running = Some(Running {
+        self.running = Some(RunningCommand {
             id,
             args,
             asked_us: time.world().now_us(),

@@ -2,7 +2,7 @@
 
 use super::check::{self, covered};
 use super::nodes::{Addr, SLOTS, SlotSet};
-use super::reshard::{How, move_slot, set_slot};
+use super::reshard::{MoveMode, move_slot, set_slot};
 use super::run::{Cx, Failure, Go, Move, Next, Reply, State, Stop};
 use crate::resp::Value;
 use std::rc::Rc;
@@ -56,7 +56,7 @@ fn set(
     })
 }
 
-fn moved(cx: &mut Cx<'_>, state: &mut State, way: Move, how: How) -> Result<bool, Stop> {
+fn moved(cx: &mut Cx<'_>, state: &mut State, way: Move, how: MoveMode) -> Result<bool, Stop> {
     Ok(match move_slot(cx, state, way, how)? {
         Ok(()) => true,
         // What went wrong while keys moved was said already.
@@ -239,12 +239,12 @@ fn open_slot(cx: &mut Cx<'_>, state: &mut State, slot: u16) -> Result<bool, Stop
         (&[source], &[target]) => {
             let (from, to) = (&nodes[source].at, &nodes[target].at);
             cx.say(format!(">>> Case 1: Moving slot {slot} from {from} to {to}\n"));
-            moved(cx, state, Move { slot, source, target }, How::SaidAndNoted)
+            moved(cx, state, Move { slot, source, target }, MoveMode::SaidAndNoted)
         }
         (&[], [_, ..]) => {
             cx.say(format!(">>> Case 2: Moving all the {slot} slot keys to its owner {}\n", nodes[owner].at));
             for &i in importing.iter().filter(|&&i| i != owner) {
-                if !moved(cx, state, Move { slot, source: i, target: owner }, How::Cold)? {
+                if !moved(cx, state, Move { slot, source: i, target: owner }, MoveMode::Cold)? {
                     return Ok(false);
                 }
                 cx.say(format!(">>> Setting {slot} as STABLE in {}\n", nodes[i].at));
@@ -319,7 +319,7 @@ fn case_of_many_importers(
         cx.say(format!(
             ">>> Case 3: Moving slot {slot} from {from} to {to} and closing it on all the other importing nodes.\n"
         ));
-        if !moved(cx, state, Move { slot, source, target }, How::Said)? {
+        if !moved(cx, state, Move { slot, source, target }, MoveMode::Said)? {
             return Ok(Some(false));
         }
     } else {
@@ -361,7 +361,7 @@ pub(super) fn many_owners(
         if !set(cx, state, i, owner, slot, "node")? {
             return Ok(false);
         }
-        if count > 0 && !moved(cx, state, Move { slot, source: i, target: owner }, How::Cold)? {
+        if count > 0 && !moved(cx, state, Move { slot, source: i, target: owner }, MoveMode::Cold)? {
             return Ok(false);
         }
     }
@@ -454,7 +454,7 @@ fn cover_next(cx: &mut Cx<'_>, state: &mut State) -> Go {
         let way = Move { slot, source, target: owner };
         let fixed = set(cx, state, source, owner, slot, "NODE")?
             && set(cx, state, source, owner, slot, "IMPORTING")?
-            && moved(cx, state, way, How::Cold)?
+            && moved(cx, state, way, MoveMode::Cold)?
             && stable(cx, state, source, slot)?;
         if !fixed {
             return Ok(Next::Go(check::many_owners));

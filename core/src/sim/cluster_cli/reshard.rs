@@ -10,7 +10,7 @@ use std::rc::Rc;
 
 /// How a slot moves (`CLUSTER_MANAGER_OPT_…`).
 #[derive(Clone, Copy)]
-pub(super) enum How {
+pub(super) enum MoveMode {
     /// Said, a dot for each key.
     Said,
     /// The same, and the nodes' slots are changed in what the tool knows.
@@ -44,10 +44,10 @@ pub(super) fn move_slot(
     cx: &mut Cx<'_>,
     state: &mut State,
     way: Move,
-    how: How,
+    how: MoveMode,
 ) -> Result<Result<(), String>, Stop> {
     let Move { slot, source, target } = way;
-    let (said, cold) = (!matches!(how, How::Quiet), matches!(how, How::Cold));
+    let (said, cold) = (!matches!(how, MoveMode::Quiet), matches!(how, MoveMode::Cold));
     if said {
         let (from, to) = (&state.nodes[source].at, &state.nodes[target].at);
         cx.say(format!("Moving slot {slot} from {from} to {to}: "));
@@ -76,7 +76,7 @@ pub(super) fn move_slot(
             }
         }
     }
-    if matches!(how, How::SaidAndNoted | How::Quiet) {
+    if matches!(how, MoveMode::SaidAndNoted | MoveMode::Quiet) {
         state.node_mut(source).slots.set(slot, false);
         state.node_mut(target).slots.set(slot, true);
     }
@@ -381,7 +381,7 @@ fn plan(cx: &mut Cx<'_>, state: &mut State) -> Go {
 
 fn reshard_next(cx: &mut Cx<'_>, state: &mut State) -> Go {
     let Some(&way) = state.moves.get(state.at) else { return Ok(Next::End) };
-    if let Err(why) = move_slot(cx, state, way, How::Said)? {
+    if let Err(why) = move_slot(cx, state, way, MoveMode::Said)? {
         if !why.is_empty() {
             cx.err(format!("clusterManagerMoveSlot failed: {why}\n"));
         }
@@ -513,7 +513,7 @@ fn balance_next(cx: &mut Cx<'_>, state: &mut State) -> Go {
         return Ok(Next::Go(balance_pair));
     };
     if !state.options.simulate
-        && let Err(why) = move_slot(cx, state, way, How::Quiet)?
+        && let Err(why) = move_slot(cx, state, way, MoveMode::Quiet)?
     {
         cx.err(format!("*** clusterManagerMoveSlot: {why}\n"));
         return Ok(Next::End);

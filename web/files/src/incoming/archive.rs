@@ -3,7 +3,7 @@
 //! Only the list of files is read here; the files are unpacked when they are used ([`super::brought`]). The limits are far above what people bring,
 //! and what it costs to find that an archive is beyond them is bounded, whatever it says of itself.
 
-use super::brought::{BOMB_RATIO_MIN, Brought, Entry, ReadAt, Window};
+use super::brought::{BOMB_RATIO_MIN, Brought, ReadAt, Window, ZipEntry};
 use super::note::{ArchiveProblem, Problem};
 use std::cell::Cell;
 use std::io::ErrorKind;
@@ -83,7 +83,7 @@ pub(super) fn open(zip: &Brought, inner_left: &mut u64) -> Result<Vec<Brought>, 
             CompressionMethod::Deflated => true,
             other => return Err(Problem::Archive(ArchiveProblem::Method { name: format!("{other:?}") })),
         };
-        let entry = Entry {
+        let entry = ZipEntry {
             archive: Rc::clone(&source),
             header_start: entry.header_start(),
             packed_len: entry.compressed_size(),

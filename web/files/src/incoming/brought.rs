@@ -58,12 +58,12 @@ pub struct Brought {
 #[derive(Clone)]
 enum Content {
     Plain(Rc<dyn ReadAt>),
-    Entry(Rc<Entry>),
+    Entry(Rc<ZipEntry>),
     Gzip(Rc<Content>),
 }
 
 /// A file in a zip.
-pub(super) struct Entry {
+pub(super) struct ZipEntry {
     pub archive: Rc<dyn ReadAt>,
     /// Where its own header begins in the archive; the packed bytes follow it.
     pub header_start: u64,
@@ -91,7 +91,7 @@ impl Brought {
         Brought { path: clean(path).into(), content: Content::Plain(source) }
     }
 
-    pub(super) fn from_entry(path: &str, entry: Entry) -> Brought {
+    pub(super) fn from_entry(path: &str, entry: ZipEntry) -> Brought {
         Brought { path: path.into(), content: Content::Entry(Rc::new(entry)) }
     }
 
@@ -191,7 +191,7 @@ impl Content {
     }
 }
 
-impl Entry {
+impl ZipEntry {
     /// Where the packed bytes begin: behind a header whose length is in it (APPNOTE.TXT, 4.3.7).
     fn data_start(&self) -> io::Result<u64> {
         let mut header = [0; 30];

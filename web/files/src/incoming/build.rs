@@ -42,12 +42,12 @@ pub struct Ready {
 /// The world in the making. See [`Build::step`].
 pub struct Build {
     ready: Ready,
-    tasks: VecDeque<Task>,
+    tasks: VecDeque<BuildTask>,
     done: u64,
     total: u64,
 }
 
-enum Task {
+enum BuildTask {
     /// A file goes to a node as it is.
     Copy { node: String, path: String, file: Brought, from: Option<Reading> },
     /// Keys go to the node of their slot.
@@ -131,7 +131,7 @@ impl Build {
     fn spread(&mut self, sets: &[KeySet], report: &Report, choice: Choice) {
         self.total += sets.iter().map(KeySet::stored_len).sum::<u64>();
         let spread = Spread::new(sets, report, choice, &self.ready.setup);
-        self.tasks.push_back(Task::Spread(Box::new(spread)));
+        self.tasks.push_back(BuildTask::Spread(Box::new(spread)));
     }
 
     /// Gives every node of the setup's cluster its nodes.conf, so that the cluster is there at once.
@@ -185,7 +185,7 @@ impl Build {
 
     fn copy(&mut self, node: &str, path: String, file: &Brought) {
         self.total += file.stored_len();
-        self.tasks.push_back(Task::Copy { node: node.to_owned(), path, file: file.clone(), from: None });
+        self.tasks.push_back(BuildTask::Copy { node: node.to_owned(), path, file: file.clone(), from: None });
     }
 
     /// Reads about a megabyte. Drop the build to stop it.
@@ -196,7 +196,7 @@ impl Build {
         let (mut over, mut now) = (true, 0);
         match self.tasks.front_mut() {
             None => {}
-            Some(Task::Copy { node, path, file, from }) => {
+            Some(BuildTask::Copy { node, path, file, from }) => {
                 let reading = match from.take() {
                     Some(reading) => from.insert(reading),
                     None => from.insert(file.read().map_err(|e| read_problem(&e, 0))?),
@@ -210,7 +210,7 @@ impl Build {
                 }
                 now = reading.position();
             }
-            Some(Task::Spread(spread)) => {
+            Some(BuildTask::Spread(spread)) => {
                 over = spread.step()?;
                 now = spread.done();
                 if over {
@@ -263,7 +263,7 @@ struct Spread {
     sets: VecDeque<KeySet>,
     reader: Option<KeyReader>,
     done: u64,
-    files: Vec<Target>,
+    files: Vec<TargetNode>,
     /// Which of them has a slot.
     of_slot: Vec<usize>,
     cluster: bool,
@@ -275,7 +275,7 @@ struct Spread {
     twice: u64,
 }
 
-struct Target {
+struct TargetNode {
     node: String,
     /// The folder and the name of its append-only file, if it has one.
     aof: Option<(String, String)>,
@@ -303,7 +303,7 @@ impl Spread {
             let conf = setup.nodes.iter().find(|n| n.name == node).map_or("", |n| n.conf.as_str());
             let config = Config::parse(conf).unwrap_or_default();
             let aof = config.appendonly.then_some((config.appenddirname, config.appendfilename));
-            Target { node, aof, dump: config.dbfilename, file: ShardFile::new(share) }
+            TargetNode { node, aof, dump: config.dbfilename, file: ShardFile::new(share) }
         };
         Spread {
             sets: sets.iter().cloned().collect(),
@@ -375,7 +375,7 @@ impl Spread {
 
     fn take_files(&mut self) -> Vec<(String, String, Vec<u8>)> {
         let mut files = Vec::new();
-        for Target { node, aof, dump, file } in self.files.drain(..) {
+        for TargetNode { node, aof, dump, file } in self.files.drain(..) {
             let Some((folder, name)) = aof else {
                 files.push((node, dump, file.finish()));
                 continue;

@@ -29,7 +29,7 @@ pub enum OtherDatabases {
     LeaveOut,
 }
 
-/// The answer.
+/// What the visitor chose for the data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Choice {
     /// Where the data goes.
@@ -43,7 +43,7 @@ pub struct Choice {
 pub enum Obstacle {
     /// There are keys in other databases than 0: choose [`OtherDatabases`], or one node.
     OtherDatabases {
-        /// The databases.
+        /// The numbers of the databases.
         databases: Vec<usize>,
         /// How many keys are in them.
         keys: u64,
@@ -52,7 +52,7 @@ pub enum Obstacle {
     },
     /// Several files have keys of the same name: the first one counts.
     SameNames {
-        /// How many.
+        /// How many keys have a name that came before.
         keys: u64,
     },
     /// Keys that seem to belong together will be on different nodes. Nothing needs to be done for the data.

@@ -69,10 +69,10 @@ pub(super) fn find<'a>(found: &'a [Found], from: &str, path: &str) -> Option<&'a
 /// Reads a brought redis.conf.
 pub(super) fn read(text: &str, path: &str, found: &[Found]) -> Conf {
     let mut reader =
-        Reader { conf: Conf::default(), found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
+        ConfReader { conf: Conf::default(), found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
     reader.lines(text, path, 0);
     reader.ports();
-    let Reader { mut conf, newer, .. } = reader;
+    let ConfReader { mut conf, newer, .. } = reader;
     let newer = newer.into_iter().map(|(version, directives)| Note::Newer { version, directives });
     conf.notes.splice(0..0, newer);
     accept(&mut conf);
@@ -91,7 +91,7 @@ pub(super) fn read_file(file: &Brought, found: &[Found]) -> Result<Conf, super::
     Ok(conf)
 }
 
-struct Reader<'a> {
+struct ConfReader<'a> {
     conf: Conf,
     found: &'a [Found],
     /// Directives that came later, by version.
@@ -101,7 +101,7 @@ struct Reader<'a> {
 }
 
 /// What becomes of a line.
-enum Line {
+enum LineVerdict {
     Keep,
     /// It is another one here.
     Change(String),
@@ -111,7 +111,7 @@ enum Line {
     Done,
 }
 
-impl Reader<'_> {
+impl ConfReader<'_> {
     fn lines(&mut self, text: &str, path: &str, depth: u32) {
         for (index, raw) in text.split('\n').enumerate() {
             if self.conf.text.len() > LEN_MAX {
@@ -137,7 +137,7 @@ impl Reader<'_> {
             let Some((name, values)) = args.split_first() else { continue };
             let name = name.to_ascii_lowercase();
             match self.line(&name, values, path, depth) {
-                Line::Keep => match (refused(line, &name), line.split_once(" #")) {
+                LineVerdict::Keep => match (refused(line, &name), line.split_once(" #")) {
                     (None, _) => self.push(&raw),
                     // Notes have comments behind directives, which Redis takes for further arguments.
                     (_, Some((before, _))) if refused(before, &name).is_none() => {
@@ -150,9 +150,9 @@ impl Reader<'_> {
                     }
                     (Some(why), _) => self.drop_line(number, line, Some(why)),
                 },
-                Line::Change(new) => self.push(&new),
-                Line::Drop(why) => self.drop_line(number, line, why),
-                Line::Done => {}
+                LineVerdict::Change(new) => self.push(&new),
+                LineVerdict::Drop(why) => self.drop_line(number, line, why),
+                LineVerdict::Done => {}
             }
         }
     }
@@ -171,27 +171,27 @@ impl Reader<'_> {
         }
     }
 
-    fn line(&mut self, name: &str, values: &[String], path: &str, depth: u32) -> Line {
+    fn line(&mut self, name: &str, values: &[String], path: &str, depth: u32) -> LineVerdict {
         let value = values.first().map_or("", String::as_str);
         if let Some(old) = newer::old_name(name) {
-            return Line::Change(format!("{old} {}", quote(value.as_bytes())));
+            return LineVerdict::Change(format!("{old} {}", quote(value.as_bytes())));
         }
         if let Some(version) = newer::version_of(name) {
             self.newer.entry(version).or_default().push(name.to_owned());
-            return Line::Drop(None);
+            return LineVerdict::Drop(None);
         }
         let why = match name {
             "include" => return self.include(value, path, depth),
             "aclfile" if !value.is_empty() => return self.aclfile(value, path),
             "port" => {
                 self.plain_port = Some(value.to_owned());
-                return Line::Keep;
+                return LineVerdict::Keep;
             }
             "tls-port" => {
                 self.tls_port = Some(value.to_owned()).filter(|port| port != "0");
-                return Line::Drop(None);
+                return LineVerdict::Drop(None);
             }
-            name if name.starts_with("tls-") => return Line::Drop(None),
+            name if name.starts_with("tls-") => return LineVerdict::Drop(None),
             "loadmodule" => {
                 let module = words::file_name(value);
                 format!("modules do not run here, so the commands of {module} are missing")
@@ -204,11 +204,11 @@ impl Reader<'_> {
                 match values {
                     [from, _] if !known(from) => "Redis 7.0 has no such command".into(),
                     [_, to] if known(to) => "there is a command of the new name".into(),
-                    _ => return Line::Keep,
+                    _ => return LineVerdict::Keep,
                 }
             }
             name if name.contains('.') => "it configures a module, and modules do not run here".into(),
-            "protected-mode" if value.eq_ignore_ascii_case("yes") => return Line::Drop(None),
+            "protected-mode" if value.eq_ignore_ascii_case("yes") => return LineVerdict::Drop(None),
             "cluster-announce-ip"
             | "cluster-announce-port"
             | "cluster-announce-bus-port"
@@ -218,12 +218,12 @@ impl Reader<'_> {
             | "slave-announce-ip"
             | "slave-announce-port"
             | "bind-source-addr" => "the nodes have addresses of their own here".into(),
-            _ => return Line::Keep,
+            _ => return LineVerdict::Keep,
         };
-        Line::Drop(Some(why))
+        LineVerdict::Drop(Some(why))
     }
 
-    fn include(&mut self, named: &str, path: &str, depth: u32) -> Line {
+    fn include(&mut self, named: &str, path: &str, depth: u32) -> LineVerdict {
         let found = self.found;
         let pattern = words::file_name(named);
         let files: Vec<&Brought> = if pattern.contains(['*', '?', '[']) {
@@ -236,12 +236,12 @@ impl Reader<'_> {
                 None => {
                     let instead = "The lines in it are missing: drop it together with this one.".into();
                     self.conf.notes.push(Note::FileMissing { path: named.to_owned(), instead });
-                    return Line::Drop(None);
+                    return LineVerdict::Drop(None);
                 }
             }
         };
         if depth >= DEPTH_MAX {
-            return Line::Drop(Some("the files include one another".into()));
+            return LineVerdict::Drop(Some("the files include one another".into()));
         }
         for file in files {
             if let Ok((text, _)) = read_text(file) {
@@ -249,16 +249,16 @@ impl Reader<'_> {
                 self.lines(&text, file.path(), depth + 1);
             }
         }
-        Line::Done
+        LineVerdict::Done
     }
 
-    fn aclfile(&mut self, named: &str, path: &str) -> Line {
+    fn aclfile(&mut self, named: &str, path: &str) -> LineVerdict {
         let text = find(self.found, path, named).and_then(|file| read_text(file).ok());
         let Some((text, _)) = text else {
             let instead =
                 "Without it there are no users, and everybody may log in: drop it together with this one.";
             self.conf.notes.push(Note::FileMissing { path: named.to_owned(), instead: instead.into() });
-            return Line::Drop(None);
+            return LineVerdict::Drop(None);
         };
         // A server with one bad user does not start. As lines of a redis.conf, the engine says which are bad.
         let users: String = text
@@ -279,7 +279,7 @@ impl Reader<'_> {
         }
         let own = words::file_name(named).to_owned();
         self.conf.files.insert(own.clone(), good.into_bytes());
-        Line::Change(format!("aclfile {}", quote(own.as_bytes())))
+        LineVerdict::Change(format!("aclfile {}", quote(own.as_bytes())))
     }
 
     /// A server that only speaks TLS, or only listens on a Unix socket, has a port all the same here.

@@ -295,11 +295,11 @@ pub(super) enum Item {
 
 /// A [`KeySet`] being read.
 pub(super) struct KeyReader {
-    stage: Stage,
+    stage: OpenFile,
     total: u64,
 }
 
-enum Stage {
+enum OpenFile {
     Rdb { from: Reading, reader: Box<RdbReader>, piece: Vec<u8>, fed: u64 },
     Aof(Box<AofLoad>),
 }
@@ -316,9 +316,9 @@ impl KeyReader {
         let stage = match &set.parts {
             Parts::Dump(file, _) => {
                 let from = file.read().map_err(|e| Problem::Unreadable { why: e.to_string() })?;
-                Stage::Rdb { from, reader: Box::new(reader()), piece: vec![0; STEP_LEN], fed: 0 }
+                OpenFile::Rdb { from, reader: Box::new(reader()), piece: vec![0; STEP_LEN], fed: 0 }
             }
-            Parts::Aof { files, has_base, .. } => Stage::Aof(Box::new(AofLoad::new(files, *has_base)?)),
+            Parts::Aof { files, has_base, .. } => OpenFile::Aof(Box::new(AofLoad::new(files, *has_base)?)),
         };
         Ok(KeyReader { stage, total: set.stored_len() })
     }
@@ -326,8 +326,8 @@ impl KeyReader {
     /// How many bytes are read, and how many there are.
     pub fn progress(&self) -> (u64, u64) {
         let done = match &self.stage {
-            Stage::Rdb { from, .. } => from.position(),
-            Stage::Aof(load) => load.position(),
+            OpenFile::Rdb { from, .. } => from.position(),
+            OpenFile::Aof(load) => load.position(),
         };
         (done.min(self.total), self.total)
     }
@@ -335,8 +335,8 @@ impl KeyReader {
     /// What the file has and the engine cannot hold: data of modules, and of types that are newer.
     pub fn left_out(&self) -> Option<&RdbLeftOut> {
         match &self.stage {
-            Stage::Rdb { reader, .. } => Some(reader.left_out()),
-            Stage::Aof(load) => load.left_out(),
+            OpenFile::Rdb { reader, .. } => Some(reader.left_out()),
+            OpenFile::Aof(load) => load.left_out(),
         }
     }
 
@@ -346,8 +346,8 @@ impl KeyReader {
     /// What is wrong with the file.
     pub fn step(&mut self, take: &mut dyn FnMut(Item) -> Result<(), Problem>) -> Result<bool, Problem> {
         let (from, reader, piece, fed) = match &mut self.stage {
-            Stage::Aof(load) => return load.step(take),
-            Stage::Rdb { from, reader, piece, fed } => (from, reader, piece, fed),
+            OpenFile::Aof(load) => return load.step(take),
+            OpenFile::Rdb { from, reader, piece, fed } => (from, reader, piece, fed),
         };
         match from.read(piece) {
             Ok(0) => reader.finish(),

@@ -78,7 +78,7 @@ impl Topology {
 
 /// A line of a brought nodes.conf.
 #[derive(Clone, Debug)]
-struct Line {
+struct NodeLine {
     id: String,
     port: u16,
     flags: Vec<String>,
@@ -89,8 +89,8 @@ struct Line {
     has_address: bool,
 }
 
-impl Line {
-    fn parse(line: &str) -> Option<Line> {
+impl NodeLine {
+    fn parse(line: &str) -> Option<NodeLine> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let [id, address, flags, master, _, _, epoch, _, slots @ ..] = words.as_slice() else { return None };
         if !is_id(id) {
@@ -99,7 +99,7 @@ impl Line {
         let address = address.split([',', '@']).next().unwrap_or_default();
         let (host, port) = address.rsplit_once(':')?;
         let flags: Vec<String> = flags.split(',').map(str::to_owned).collect();
-        Some(Line {
+        Some(NodeLine {
             id: (*id).to_owned(),
             port: port.parse().ok()?,
             has_address: !host.is_empty()
@@ -124,7 +124,7 @@ impl Line {
 /// The view of one node: its nodes.conf.
 #[derive(Clone, Debug, Default)]
 pub(super) struct View {
-    lines: Vec<Line>,
+    lines: Vec<NodeLine>,
     current_epoch: u64,
     last_vote: u64,
 }
@@ -132,7 +132,7 @@ pub(super) struct View {
 impl View {
     /// Reads a nodes.conf, or what CLUSTER NODES said.
     pub fn parse(text: &str) -> View {
-        let lines: Vec<Line> = text.lines().filter_map(Line::parse).collect();
+        let lines: Vec<NodeLine> = text.lines().filter_map(NodeLine::parse).collect();
         let newest = lines.iter().map(|line| line.epoch).max().unwrap_or(0);
         let mut view = View { lines, current_epoch: newest, last_vote: 0 };
         let vars = text.lines().filter(|line| line.trim_start().starts_with("vars"));
@@ -188,13 +188,14 @@ impl Cluster {
         let Some(newest) = newest else { return Cluster::default() };
         let owner: BTreeMap<&str, usize> =
             views.iter().enumerate().filter_map(|(at, view)| Some((view.myself()?, at))).collect();
-        let alive =
-            |line: &&Line| owner.contains_key(line.id.as_str()) || (line.has_address && !line.has("fail"));
+        let alive = |line: &&NodeLine| {
+            owner.contains_key(line.id.as_str()) || (line.has_address && !line.has("fail"))
+        };
         let all = &views[newest].lines;
-        let known: Vec<&Line> = all.iter().filter(alive).collect();
+        let known: Vec<&NodeLine> = all.iter().filter(alive).collect();
         let ids: BTreeSet<&str> = known.iter().map(|line| line.id.as_str()).collect();
-        let is_master = |line: &&&Line| !line.has("slave") || !ids.contains(line.master.as_str());
-        let mut masters: Vec<&&Line> = known.iter().filter(is_master).collect();
+        let is_master = |line: &&&NodeLine| !line.has("slave") || !ids.contains(line.master.as_str());
+        let mut masters: Vec<&&NodeLine> = known.iter().filter(is_master).collect();
         masters.sort_by_key(|line| (line.first_slot().is_none(), line.first_slot(), line.id.clone()));
         let mut nodes = Vec::new();
         for (shard, master) in masters.iter().enumerate() {
@@ -254,17 +255,17 @@ impl Cluster {
     }
 }
 
-fn ranges(line: &Line) -> impl Iterator<Item = (u16, u16)> {
+fn ranges(line: &NodeLine) -> impl Iterator<Item = (u16, u16)> {
     line.slots.iter().filter_map(|slots| {
         let (first, last) = slots.split_once('-').unwrap_or((slots, slots));
         Some((first.parse().ok()?, last.parse().ok()?))
     })
 }
 
-fn span(line: &Line) -> Option<(u16, u16)> {
+fn span(line: &NodeLine) -> Option<(u16, u16)> {
     Some((ranges(line).map(|range| range.0).min()?, ranges(line).map(|range| range.1).max()?))
 }
 
-fn slot_count(line: &Line) -> usize {
+fn slot_count(line: &NodeLine) -> usize {
     ranges(line).map(|(first, last)| usize::from(last.saturating_sub(first)) + 1).sum()
 }

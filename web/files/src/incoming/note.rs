@@ -60,7 +60,7 @@ pub enum Problem {
     },
     /// A command of an append-only file, or a file beside it, could not be loaded: what the server's log says.
     NotLoaded {
-        /// The lines.
+        /// Lines of the node's log.
         log: Vec<String>,
     },
     /// There is nothing to make a cluster of, or it cannot be made.

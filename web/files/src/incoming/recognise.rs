@@ -54,7 +54,7 @@ pub enum Kind {
 /// A file and what it is. Its `Display` says it: `backup/dump.rdb: a dump of Redis 7.2.4, 12.7 MB`.
 #[derive(Clone, Debug)]
 pub struct Found {
-    /// The file.
+    /// Its path and its bytes.
     pub file: Brought,
     /// What it is.
     pub kind: Kind,

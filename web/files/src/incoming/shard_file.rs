@@ -8,7 +8,7 @@ use vitrine_core::persist::crc64::crc64;
 use vitrine_core::persist::rdb::encode::{Body, Encoder, object_type, object_version, push_len};
 use vitrine_core::persist::rdb::{VERSION, opcode};
 
-/// See the module.
+/// A dump that is being written.
 pub(super) struct ShardFile {
     out: Vec<u8>,
     encoder: Encoder,

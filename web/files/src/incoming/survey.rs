@@ -53,7 +53,7 @@ pub struct Progress {
 /// The keys of one type.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TypeCount {
-    /// How many.
+    /// How many keys have this type.
     pub keys: u64,
     /// What they take in a server's memory, in bytes, about.
     pub bytes: u64,

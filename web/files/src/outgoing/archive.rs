@@ -9,7 +9,7 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 const SLICE_LEN: usize = 1 << 20;
 const SECONDS_A_DAY: u64 = 86_400;
 
-/// See the module.
+/// A zip that is being written.
 pub struct Archive {
     zip: ZipWriter<Cursor<Vec<u8>>>,
     options: SimpleFileOptions,

@@ -27,7 +27,7 @@ use vitrine_core::sim::World;
 /// A cluster as files.
 #[derive(Clone, Debug)]
 pub struct RealServers {
-    /// The archive.
+    /// The bytes of the zip file.
     pub zip: Vec<u8>,
     /// The oldest servers that can read it.
     pub versions: Versions,

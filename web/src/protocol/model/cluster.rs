@@ -124,7 +124,7 @@ pub struct ActiveFault {
     pub label: String,
     /// The nodes that it is about.
     pub nodes: Vec<NodeIndex>,
-    /// Since when.
+    /// When it began, in virtual microseconds.
     pub since_us: u64,
     /// When it ends by itself; none if it lasts until it is ended.
     pub until_us: Option<u64>,

@@ -55,7 +55,7 @@ pub struct BootNode {
 /// What changed since the last one. At most one per display frame.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Frame {
-    /// Virtual time.
+    /// Virtual time in microseconds.
     pub now_us: u64,
     /// Whether virtual time moves with the wall clock.
     pub playing: bool,

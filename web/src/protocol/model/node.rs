@@ -133,11 +133,9 @@ impl Process {
 pub enum LinkState {
     /// It is a master, or follows nobody.
     None,
-    /// Online.
     Online,
     /// A full synchronisation is under way.
     Syncing,
-    /// Down.
     Down,
 }
 

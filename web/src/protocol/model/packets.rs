@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 pub enum Kind {
     /// A question about life.
     Ping,
-    /// Its answer.
+    /// The answer to a ping.
     Pong,
     /// The first packet to a node not met before.
     Meet,
@@ -51,9 +51,7 @@ pub struct Message {
 /// How many packets a pair of nodes exchanged since the last frame.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Traffic {
-    /// The one.
     pub a: NodeIndex,
-    /// The other.
     pub b: NodeIndex,
     /// Packets both ways.
     pub packets: u32,

@@ -8,18 +8,16 @@ use serde::{Deserialize, Serialize};
 pub enum TapeItem {
     /// From this instant on a node is in this state.
     Lane {
-        /// The node.
         node: NodeIndex,
-        /// Since when.
+        /// When it began, in virtual microseconds.
         at_us: u64,
         /// How its lane is drawn from here.
         state: LaneState,
     },
     /// A mark on a node's lane or, without a node, on the row of faults.
     Mark {
-        /// The node.
         node: Option<NodeIndex>,
-        /// When.
+        /// In virtual microseconds.
         at_us: u64,
         /// Its shape.
         mark: TapeMark,
@@ -58,25 +56,25 @@ pub enum LaneState {
 pub enum TapeMark {
     /// Power loss.
     Crash,
-    /// Killed.
+    /// SIGKILL.
     Kill,
     /// Asked to end.
     Shutdown,
-    /// Stopped.
+    /// SIGSTOP.
     Pause,
-    /// Goes on.
+    /// SIGCONT.
     Resume,
-    /// Started.
+    /// A process was started.
     Restart,
-    /// A wall.
+    /// A partition began.
     Wall,
     /// A wall or cut ended.
     Heal,
-    /// FAIL.
+    /// A node was marked FAIL.
     Fail,
     /// Asks for votes.
     Ballot,
-    /// Voted.
+    /// A master gave its vote.
     Vote,
     /// Became master.
     Up,

@@ -73,7 +73,7 @@ impl OpenLesson {
     }
 }
 
-/// See the module.
+/// What the page knows of lessons.
 #[derive(Default)]
 pub struct Lessons {
     pub open: Option<OpenLesson>,

@@ -26,7 +26,7 @@ const IN_ADDRESS: &str = "#s=";
 /// A script that carries out more lines than this between two looks does not show them.
 const SHOWN_MAX: usize = 32;
 
-/// See the module.
+/// Where a world came from, and the lines of its scenario that are still to come.
 #[derive(Default)]
 pub(super) struct Beginning {
     /// The head of the scenario as text; empty for the usual six nodes.

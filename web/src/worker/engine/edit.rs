@@ -9,17 +9,17 @@ use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use vitrine_core::sim::terminal::{TermKind, TermLine};
 
 /// A line that was typed into a terminal and has no reply yet.
-pub struct Awaited {
+pub struct AwaitedReply {
     terminal: u32,
     text: String,
     /// Whether the terminal has taken it up: a reply before that is another line's.
     taken: bool,
 }
 
-impl Awaited {
+impl AwaitedReply {
     /// A line that is about to be typed.
-    fn new(terminal: u32, text: &str) -> Awaited {
-        Awaited { terminal, text: text.to_owned(), taken: false }
+    fn new(terminal: u32, text: &str) -> AwaitedReply {
+        AwaitedReply { terminal, text: text.to_owned(), taken: false }
     }
 
     /// A terminal printed something: the reply if it is that, or why there is none, in the terminal's words.
@@ -51,7 +51,7 @@ impl Engine {
         let awaited = line.split_once("> ").and_then(|(node, text)| {
             let terminal =
                 self.terminals.console.terminal(&mut self.time, Whom::Node(node.to_owned())).ok()?;
-            Some(Awaited::new(terminal, text))
+            Some(AwaitedReply::new(terminal, text))
         });
         self.edits.extend(awaited.map(|awaited| (id, awaited)));
         if let Err(why) = self.line(CLUSTER_TAB, line) {

@@ -13,7 +13,7 @@ const CROWD_REFRESH_MS: f64 = 300.0;
 
 /// What every frame says of time.
 #[derive(PartialEq)]
-struct Clock {
+struct FrameClock {
     now_us: u64,
     playing: bool,
     going: bool,
@@ -35,7 +35,7 @@ struct Refresh {
 #[derive(Default)]
 pub(super) struct Sent {
     cluster: Option<Cluster>,
-    clock: Option<Clock>,
+    clock: Option<FrameClock>,
     time: Option<Time>,
     refresh: Option<Refresh>,
     /// The last record of the trace whose packet the page was told of.
@@ -69,7 +69,7 @@ impl Engine {
         let cluster = self.refresh_due(time.travels).then(|| Memory::cluster(self.time.world()));
         let tape = self.new_on_tape();
         let (messages, dropped, traffic) = self.packets();
-        let clock = Clock {
+        let clock = FrameClock {
             now_us: self.now_us(),
             playing: self.pace.playing,
             going: self.fast_forward.is_some(),

@@ -12,10 +12,10 @@ const LESSON_EVENTS_MAX: u64 = 20_000_000;
 /// Something that is played, with who asked.
 pub(super) struct Job {
     id: u32,
-    what: What,
+    what: JobKind,
 }
 
-enum What {
+enum JobKind {
     Scenario(Box<Player>),
     /// A lesson on its way to its end.
     Lesson(Box<Engine>),
@@ -24,17 +24,17 @@ enum What {
 impl Job {
     /// A scenario, which is played to its end.
     pub fn scenario(id: u32, player: Player) -> Job {
-        Job { id, what: What::Scenario(Box::new(player)) }
+        Job { id, what: JobKind::Scenario(Box::new(player)) }
     }
 
     /// Goes on for as long as there is time; gives the answer once it is over.
     fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Answer, String>> {
         match &mut self.what {
-            What::Scenario(player) => {
+            JobKind::Scenario(player) => {
                 while !player.go_on(EVENTS_PER_LOOK) && has_time() {}
                 player.is_over().then(|| begin::hash_of(player.outcome()).map(Answer::Hash))
             }
-            What::Lesson(engine) => loop {
+            JobKind::Lesson(engine) => loop {
                 if let Some(result) = engine.lesson_arrived() {
                     return Some(Ok(Answer::Said(result.err().unwrap_or_default())));
                 }
@@ -55,7 +55,7 @@ impl Job {
 impl Engine {
     /// Tries whether a lesson can be done to its end as it says. A newer text takes the place of one that is still being tried.
     pub(super) fn rehearse(&mut self, id: u32, text: &str) {
-        let is_lesson = |job: &Job| matches!(job.what, What::Lesson(_));
+        let is_lesson = |job: &Job| matches!(job.what, JobKind::Lesson(_));
         let (olds, others): (Vec<Job>, Vec<Job>) =
             std::mem::take(&mut self.jobs).into_iter().partition(is_lesson);
         self.jobs = others.into();
@@ -64,7 +64,7 @@ impl Engine {
         }
         let made = Lesson::parse(text).map_err(|problem| problem.to_string());
         match made.and_then(|lesson| Engine::of_lesson(lesson.clone(), lesson.steps.len())) {
-            Ok(engine) => self.jobs.push_back(Job { id, what: What::Lesson(Box::new(engine)) }),
+            Ok(engine) => self.jobs.push_back(Job { id, what: JobKind::Lesson(Box::new(engine)) }),
             Err(why) => self.answer(id, Ok(Answer::Said(why))),
         }
     }

@@ -63,7 +63,7 @@ pub enum Flow {
     },
 }
 
-/// See the module. Each part of it that has a file of its own has its state there too.
+/// One world, and all that follows it for the page. Each part of it that has a file of its own has its state there too.
 pub struct Engine {
     time: Timeline,
     seed: u64,
@@ -74,7 +74,7 @@ pub struct Engine {
     pace: Pace,
     /// Time that goes on as fast as it can, up to something.
     fast_forward: Option<FastForward>,
-    /// See [`Engine::take_ended_way`].
+    /// Whether a fast-forward was answered, and the frame of its end is still to be sent.
     ended_way: bool,
     terminals: Terminals,
     /// Who asked for the line that is being carried out.
@@ -82,7 +82,7 @@ pub struct Engine {
     /// Lines that run one after the other.
     queues: queue::Queues,
     /// Commands of panes that wait for their replies, with who asked.
-    edits: Vec<(u32, edit::Awaited)>,
+    edits: Vec<(u32, edit::AwaitedReply)>,
     move_shown: slot_move::MoveShown,
     /// The lesson that is open, if one is.
     lesson: Option<lesson::LessonRun>,
@@ -168,7 +168,7 @@ impl Engine {
         self.seed
     }
 
-    /// Virtual time.
+    /// Virtual time in microseconds.
     pub fn now_us(&self) -> u64 {
         self.time.world().now_us()
     }

@@ -49,7 +49,7 @@ pub(super) fn servers(
     incoming: &Incoming,
     used: &mut BTreeSet<String>,
 ) -> Result<Servers, Problem> {
-    let reader = Reader::open(file, incoming)?;
+    let reader = ComposeReader::open(file, incoming)?;
     let services = reader.services();
     let mut servers = Servers { from: file.path().to_owned(), ..Servers::default() };
     let (chosen, others): (Vec<_>, Vec<_>) = services.into_iter().partition(Service::is_server);
@@ -122,15 +122,15 @@ fn block_in_notes(text: &str) -> Option<&str> {
     Some(block.split_once('\n')?.1)
 }
 
-struct Reader<'a> {
+struct ComposeReader<'a> {
     path: &'a str,
     incoming: &'a Incoming,
     root: Yaml,
     variables: Variables,
 }
 
-impl<'a> Reader<'a> {
-    fn open(file: &'a Brought, incoming: &'a Incoming) -> Result<Reader<'a>, Problem> {
+impl<'a> ComposeReader<'a> {
+    fn open(file: &'a Brought, incoming: &'a Incoming) -> Result<ComposeReader<'a>, Problem> {
         let folder = super::keys::folder_of(file.path());
         // Web pages have spaces that only look like one.
         let text = read_text(file)?.0.replace('\u{a0}', " ");
@@ -147,7 +147,7 @@ impl<'a> Reader<'a> {
         let pairs = env.filter_map(|file| Some(parse_env(&read_text(file).ok()?.0))).flatten();
         let mut variables = Variables::new(pairs);
         root.change_texts(&mut |text| variables.fill(text));
-        Ok(Reader { path: file.path(), incoming, root, variables })
+        Ok(ComposeReader { path: file.path(), incoming, root, variables })
     }
 
     /// All services that `docker compose up` starts, with what they extend.

@@ -16,7 +16,6 @@ pub(super) enum Image {
     Stack,
     /// Six nodes and the cluster of them in one container (`grokzen/redis-cluster`).
     WholeCluster,
-    /// A Sentinel.
     Sentinel,
     /// Something else.
     Other,
@@ -42,9 +41,8 @@ impl Image {
     }
 }
 
-/// A service.
+/// An entry under `services` in a docker-compose.yml.
 pub(super) struct Service {
-    /// Its name.
     pub name: String,
     pub yaml: Yaml,
     pub image: Image,

@@ -3,7 +3,7 @@
 use super::begin::{started, until_started};
 use super::*;
 use crate::protocol::files::{FilesState, OfferSeen, Plan};
-use crate::worker::files::{BroughtFiles, Step};
+use crate::worker::files::{BroughtFiles, FilesProgress};
 use vitrine_files::incoming::Brought;
 
 const WALL_US: u64 = 1_800_000_000_000_000;
@@ -12,7 +12,7 @@ const WALL_US: u64 = 1_800_000_000_000_000;
 fn bring(files: &[(&str, &[u8])]) -> (BroughtFiles, FilesState) {
     let files = files.iter().map(|(path, bytes)| Brought::new(path, *bytes)).collect();
     let mut files = BroughtFiles::new(files, WALL_US);
-    while let Step::More = files.step() {}
+    while let FilesProgress::More = files.step() {}
     let state = files.take_state().expect("they are new");
     (files, state)
 }
@@ -24,8 +24,8 @@ fn open(files: &mut BroughtFiles) -> Result<Engine, String> {
     }
     loop {
         match files.step() {
-            Step::More => {}
-            Step::Made(1, made) => return made.map(|engine| *engine),
+            FilesProgress::More => {}
+            FilesProgress::Made(1, made) => return made.map(|engine| *engine),
             _ => panic!("nothing is made"),
         }
     }
