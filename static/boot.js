@@ -39,7 +39,7 @@ function start() {
   return worker;
 }
 
-// The worker starts at once, while the programs are still on their way. The page asks for it (web/src/shell/link.rs); if it has failed by then,
+// The worker starts at once, while the programs are still on their way. The page asks for it (web/src/shell/worker_handle.rs); if it has failed by then,
 // or was given away before, the page gets another one. It gets its program only now, because its first message is for the page.
 let started = null;
 self.engine = () => {

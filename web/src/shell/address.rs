@@ -1,6 +1,6 @@
 //! What the address of the page asks for: a run, a lesson, and how the page is to look.
 
-use crate::shell::link::{document, window};
+use crate::shell::browser::{document, window};
 use vitrine_core::sim::scenario::{text_from_link, text_to_link};
 use wasm_bindgen::JsValue;
 

@@ -4,7 +4,7 @@
 //! microseconds. A command's Promise resolves when the node has answered *and* this browser has committed every byte that
 //! the answer promises. While time is held nothing answers: play, step or `run` first.
 
-use super::link;
+use super::browser;
 use crate::panels::disk::question::SavedFile;
 use crate::panels::ledger::question::{Class, Ledger, Writes};
 use crate::panels::ledger::words::{Script, row};
@@ -32,7 +32,7 @@ pub struct Vitrine {
 /// Makes `window.vitrine`; `ask` sends a question to the worker.
 pub fn install(ask: impl Fn(Make, Done) + 'static) {
     let vitrine = Vitrine { send: Rc::new(ask) };
-    let _ = Reflect::set(&link::window(), &"vitrine".into(), &vitrine.into());
+    let _ = Reflect::set(&browser::window(), &"vitrine".into(), &vitrine.into());
 }
 
 fn error(text: &str) -> JsValue {

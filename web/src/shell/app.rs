@@ -17,7 +17,7 @@ use super::state::tape::TapeState;
 use super::state::terminals::Terminals;
 use super::state::view_options::{ViewOptions, switch_text_size, switch_theme};
 use super::state::world::WorldState;
-use super::{address, api, clipboard, frame, lessons, link, shortcuts, tab, ui};
+use super::{address, api, browser, clipboard, frame, lessons, shortcuts, tab, ui};
 use crate::panels::faults::Row;
 use crate::panels::files::view as files;
 use crate::panels::share::view as share;
@@ -26,9 +26,9 @@ use crate::protocol::model::{Boot, Frame, NodeIndex, Phase};
 use crate::protocol::{FromWorker, Storage, ToEngine, ToHost, ToWorker};
 use crate::shared::snapshot::Shared;
 use crate::shell::file_drop::PageFile;
-use crate::shell::link::Incoming;
 use crate::shell::notice::Notice;
 use crate::shell::ui::{Act, Panel, Sheet};
+use crate::shell::worker_handle::WorkerEvent;
 use wasm_bindgen::prelude::*;
 use yew::html::Scope;
 use yew::prelude::*;
@@ -39,7 +39,7 @@ const PING_EVERY_MS: i32 = 1000;
 const READY_MARK: &str = "vitrine.ready";
 
 pub enum Msg {
-    Worker(Incoming),
+    Worker(WorkerEvent),
     Act(Act),
     /// A question that wants an answer: what to send once it has an id, and who waits.
     Ask(ui::Make, ui::Done),
@@ -130,8 +130,8 @@ impl Component for App {
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
-            Msg::Worker(Incoming::Message(message)) => self.hear(*message),
-            Msg::Worker(Incoming::Died(cause)) => self.stop(cause),
+            Msg::Worker(WorkerEvent::Message(message)) => self.hear(*message),
+            Msg::Worker(WorkerEvent::Died(cause)) => self.stop(cause),
             Msg::Act(act) => self.act(ctx, act),
             Msg::Ask(make, done) => {
                 self.connection.ask(make, done);
@@ -245,7 +245,7 @@ impl App {
     }
 
     fn take_frame(&mut self, mut frame: Frame) {
-        let wall_ms = link::wall_ms();
+        let wall_ms = browser::wall_ms();
         let dt_ms = self.pacing.next_frame();
         let moved = self.clock.apply(&frame, wall_ms);
         if frame.steps > 0 && std::mem::take(&mut self.linked) && address::run().is_some() {
@@ -254,7 +254,7 @@ impl App {
         self.packets.apply(&mut frame, moved, dt_ms);
         self.world.apply(&mut frame);
         if self.world.just_ready() {
-            link::note_time(READY_MARK);
+            browser::note_time(READY_MARK);
         }
         self.announcer.announce(&frame.tape, wall_ms);
         self.tape.apply(frame, wall_ms);
@@ -282,7 +282,7 @@ impl App {
     /// A page that ended when the visitor left begins anew.
     fn come_back(&mut self) {
         if self.connection.has_ended() {
-            let _ = link::window().location().reload();
+            let _ = browser::window().location().reload();
         }
     }
 
@@ -489,7 +489,7 @@ struct Listeners {
 
 impl Listeners {
     fn new(scope: &Scope<App>) -> Listeners {
-        let window = link::window();
+        let window = browser::window();
         let tick = {
             let scope = scope.clone();
             Closure::<dyn FnMut()>::new(move || scope.send_message(Msg::Tick))

@@ -1,7 +1,7 @@
 //! Putting a text on the clipboard. `navigator.clipboard` exists in a secure context alone (https, or this machine); over plain http the
 //! older way by a selection works.
 
-use crate::shell::link::{document, window};
+use crate::shell::browser::{document, window};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 

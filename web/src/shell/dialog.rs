@@ -1,7 +1,7 @@
 //! What lies over the page for a while, and the focus: it goes into a dialog, stays in one that is modal, and comes back to what
 //! opened it.
 
-use crate::shell::link::document;
+use crate::shell::browser::document;
 use crate::shell::ui::{focus_on, icon};
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;

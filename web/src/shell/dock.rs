@@ -2,7 +2,7 @@
 //!
 //! The height is a property of the page's style, set by the object model: the Content-Security-Policy allows no style attribute.
 
-use super::link;
+use super::{browser, preferences};
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
@@ -14,19 +14,19 @@ const STEP: i32 = 16;
 
 /// The most that the dock can have of the window as it is.
 fn most() -> i32 {
-    let window = link::window().inner_height().ok().and_then(|h| h.as_f64()).unwrap_or(900.0);
+    let window = browser::window().inner_height().ok().and_then(|h| h.as_f64()).unwrap_or(900.0);
     ((window * MOST) as i32).max(LEAST)
 }
 
 /// How high the dock is now.
 fn height_now() -> i32 {
-    let dock = link::document().query_selector(".tape").ok().flatten();
+    let dock = browser::document().query_selector(".tape").ok().flatten();
     dock.map_or(LEAST, |dock| dock.get_bounding_client_rect().height() as i32)
 }
 
 /// Gives the dock a height; without one, that of the window's size.
 fn put(height: Option<i32>) {
-    let root = link::document().document_element();
+    let root = browser::document().document_element();
     let Some(style) = root.and_then(|r| r.dyn_into::<web_sys::HtmlElement>().ok()).map(|r| r.style()) else {
         return;
     };
@@ -39,7 +39,7 @@ fn put(height: Option<i32>) {
 /// The edge itself.
 #[hook]
 pub fn use_edge() -> Html {
-    let height = use_state_eq(|| link::remembered("dock").and_then(|h| h.parse::<i32>().ok()));
+    let height = use_state_eq(|| preferences::remembered("dock").and_then(|h| h.parse::<i32>().ok()));
     // Where it was gripped, from the edge down.
     let grip = use_mut_ref(|| None::<i32>);
     use_effect_with(*height, |height| put(*height));
@@ -47,7 +47,7 @@ pub fn use_edge() -> Html {
         let height = height.clone();
         move |wanted: Option<i32>| {
             let wanted = wanted.map(|h| h.clamp(LEAST, most()));
-            link::remember("dock", &wanted.map_or(String::new(), |h| h.to_string()));
+            preferences::remember("dock", &wanted.map_or(String::new(), |h| h.to_string()));
             height.set(wanted);
         }
     };

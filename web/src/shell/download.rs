@@ -1,6 +1,6 @@
 //! Saving something as a file.
 
-use crate::shell::link::{describe, document, window};
+use crate::shell::browser::{describe, document, window};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
 use web_sys::Blob;

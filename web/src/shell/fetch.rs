@@ -1,6 +1,6 @@
 //! Texts that lie beside the page.
 
-use crate::shell::link::{describe, window};
+use crate::shell::browser::{describe, window};
 use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{RequestCache, RequestInit, Response};

@@ -1,6 +1,6 @@
 //! Files that are dropped anywhere on the page, or chosen in a field. Without this the browser would leave the page and show the file.
 
-use crate::shell::link::{describe, window};
+use crate::shell::browser::{describe, window};
 use js_sys::{Array, Function, Promise, Reflect};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};

@@ -7,7 +7,7 @@ use crate::protocol::lesson::{Learn, LessonState};
 use crate::protocol::model::Boot;
 use crate::protocol::{ToEngine, ToHost};
 use crate::shell::app::App;
-use crate::shell::link::window;
+use crate::shell::browser::window;
 use crate::shell::state::lessons::{LessonText, OpenLesson, Source};
 use crate::shell::ui::{Act, focus};
 use crate::shell::{address, fetch, tab};

@@ -1,17 +1,22 @@
 //! Whether a media query holds, for components that are drawn another way then.
 
-use super::link;
+use super::browser;
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
+
+/// Whether a media query holds now.
+pub fn matches(query: &str) -> bool {
+    browser::window().match_media(query).ok().flatten().is_some_and(|m| m.matches())
+}
 
 /// Looks again whenever the window changes its size.
 #[hook]
 pub fn use_media(query: &'static str) -> bool {
-    let holds = use_state_eq(|| link::media(query));
+    let holds = use_state_eq(|| matches(query));
     let state = holds.clone();
     use_effect_with((), move |()| {
-        let resized = Closure::<dyn FnMut()>::new(move || state.set(link::media(query)));
-        let window = link::window();
+        let resized = Closure::<dyn FnMut()>::new(move || state.set(matches(query)));
+        let window = browser::window();
         let _ = window.add_event_listener_with_callback("resize", resized.as_ref().unchecked_ref());
         move || {
             let _ = window.remove_event_listener_with_callback("resize", resized.as_ref().unchecked_ref());

@@ -8,6 +8,7 @@ pub mod address;
 pub mod api;
 pub mod app;
 pub mod asking;
+pub mod browser;
 pub mod clipboard;
 pub mod dialog;
 pub mod dock;
@@ -16,11 +17,12 @@ pub mod fetch;
 pub mod field;
 pub mod file_drop;
 pub mod frame;
+mod halt;
 pub mod inspector;
 pub mod lessons;
-pub mod link;
 pub mod media;
 pub mod notice;
+pub mod preferences;
 pub mod run_line;
 pub mod shortcuts;
 pub mod skips;
@@ -30,14 +32,14 @@ pub mod table;
 pub mod tip;
 pub mod topbar;
 pub mod ui;
+pub mod worker_handle;
 
 /// Draws the page, for as long as it is open.
 pub fn run() {
     std::panic::set_hook(Box::new(|info| {
-        // A panic ends this program; what it says goes to the page by plain DOM calls, since nothing else is sure to work.
-        link::say_page_died(&info.to_string());
+        halt::say_page_died(&info.to_string());
     }));
-    let root = link::document().get_element_by_id("page").expect("index.html has #page");
+    let root = browser::document().get_element_by_id("page").expect("index.html has #page");
     root.set_inner_html("");
     yew::Renderer::<app::App>::with_root(root).render();
 }

@@ -1,6 +1,7 @@
 //! This tab, as the browser's storage knows it, and what the browser is asked for so that the storage lasts.
 
-use crate::shell::link::{remember, remembered, window};
+use crate::shell::browser::window;
+use crate::shell::preferences::{remember, remembered};
 use wasm_bindgen::prelude::*;
 
 /// Where the tab whose page was closed last is remembered.

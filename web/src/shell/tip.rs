@@ -61,14 +61,14 @@ pub fn Tip() -> Html {
                     Some(_) => {}
                 }
             });
-            let document = crate::shell::link::document();
+            let document = crate::shell::browser::document();
             const KINDS: [&str; 4] = ["pointerover", "focusin", "click", "keydown"];
             for kind in KINDS {
                 let _ = document.add_event_listener_with_callback(kind, listen.as_ref().unchecked_ref());
             }
             move || {
                 for kind in KINDS {
-                    let document = crate::shell::link::document();
+                    let document = crate::shell::browser::document();
                     let _ =
                         document.remove_event_listener_with_callback(kind, listen.as_ref().unchecked_ref());
                 }

@@ -187,7 +187,7 @@ pub fn run_line(
 
 /// Puts the focus on an element.
 pub fn focus(id: &str) {
-    if let Some(element) = crate::shell::link::document().get_element_by_id(id) {
+    if let Some(element) = crate::shell::browser::document().get_element_by_id(id) {
         focus_on(&element);
     }
 }

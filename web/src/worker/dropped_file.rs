@@ -1,6 +1,6 @@
 //! A file that was dropped on the page, as the worker reads it: piece by piece, whenever it wants to.
 
-use crate::shell::link::describe;
+use crate::shell::browser::describe;
 use js_sys::Uint8Array;
 use std::io;
 use vitrine_files::incoming::ReadAt;

@@ -5,7 +5,7 @@ use super::menu;
 use super::{PALETTE, Row, Subject, name_of, rows_of};
 use crate::protocol::model::Cluster;
 use crate::shared::snapshot::Shared;
-use crate::shell::link;
+use crate::shell::preferences;
 use crate::shell::ui::{Act, Armed, MenuTarget, icon};
 use yew::prelude::*;
 
@@ -22,11 +22,11 @@ pub struct Props {
 #[component]
 pub fn Palette(props: &Props) -> Html {
     let nodes = props.cluster.nodes.len();
-    let open = use_state(|| link::remembered(OPEN).as_deref() == Some("open"));
+    let open = use_state(|| preferences::remembered(OPEN).as_deref() == Some("open"));
     let show = |wanted: bool| {
         let open = open.setter();
         Callback::from(move |_: MouseEvent| {
-            link::remember(OPEN, if wanted { "open" } else { "closed" });
+            preferences::remember(OPEN, if wanted { "open" } else { "closed" });
             open.set(wanted);
         })
     };

@@ -74,7 +74,7 @@ pub fn Value(props: &Props) -> Html {
 
 /// Scrolls as little as it takes to see an element.
 fn scroll_to(css: &str) {
-    if let Ok(Some(element)) = crate::shell::link::document().query_selector(css) {
+    if let Ok(Some(element)) = crate::shell::browser::document().query_selector(css) {
         let nearest = web_sys::ScrollIntoViewOptions::new();
         nearest.set_block(web_sys::ScrollLogicalPosition::Nearest);
         element.scroll_into_view_with_scroll_into_view_options(&nearest);

@@ -1,6 +1,6 @@
 //! What this browser remembers of lessons: which were done, with how few actions, and where this tab is in one.
 
-use crate::shell::link;
+use crate::shell::{browser, preferences};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -21,7 +21,7 @@ pub struct Progress(pub BTreeMap<String, FinishedLesson>);
 
 impl Progress {
     pub fn remembered() -> Progress {
-        link::remembered(DONE).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+        preferences::remembered(DONE).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
     }
 
     /// A lesson was done with so many actions.
@@ -29,7 +29,7 @@ impl Progress {
         let done = self.0.entry(name.to_owned()).or_insert(FinishedLesson { fewest: actions });
         done.fewest = done.fewest.min(actions);
         if let Ok(text) = serde_json::to_string(self) {
-            link::remember(DONE, &text);
+            preferences::remember(DONE, &text);
         }
     }
 }
@@ -48,13 +48,13 @@ pub struct InThisTab {
 
 impl InThisTab {
     pub fn remembered() -> Option<InThisTab> {
-        let storage = link::window().session_storage().ok().flatten()?;
+        let storage = browser::window().session_storage().ok().flatten()?;
         serde_json::from_str(&storage.get_item(OPEN).ok().flatten()?).ok()
     }
 
     /// Remembers it until the tab is closed, or that there is none.
     pub fn remember(open: Option<&InThisTab>) {
-        let Ok(Some(storage)) = link::window().session_storage() else { return };
+        let Ok(Some(storage)) = browser::window().session_storage() else { return };
         let _ = match open.and_then(|open| serde_json::to_string(open).ok()) {
             Some(text) => storage.set_item(OPEN, &text),
             None => storage.remove_item(OPEN),

@@ -2,9 +2,9 @@
 
 use crate::panels::share::save::Saves;
 use crate::protocol::{Answer, ToEngine, ToHost, ToWorker};
+use crate::shell::browser;
 use crate::shell::dialog::Dialog;
 use crate::shell::lessons::{self, LessonAct};
-use crate::shell::link;
 use crate::shell::state::lessons::{LessonText, Source};
 use crate::shell::topbar;
 use crate::shell::ui::{Act, Done, Make, Once, icon};
@@ -190,6 +190,7 @@ pub fn follow_address(act: Callback<Act>) {
             },
         );
     });
-    let _ = link::window().add_event_listener_with_callback("hashchange", changed.as_ref().unchecked_ref());
+    let _ =
+        browser::window().add_event_listener_with_callback("hashchange", changed.as_ref().unchecked_ref());
     changed.forget();
 }

@@ -84,7 +84,7 @@ pub fn Map(props: &Props) -> Html {
     let (canvas, map) = (use_node_ref(), use_node_ref());
     {
         let canvas = canvas.clone();
-        let root = crate::shell::link::document().document_element();
+        let root = crate::shell::browser::document().document_element();
         let light = root.and_then(|r| r.get_attribute("data-theme")).as_deref() == Some("light");
         use_effect_with((props.levels.clone(), light), move |(levels, light)| {
             let _ = paint(&canvas, levels, *light);

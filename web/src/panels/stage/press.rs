@@ -43,7 +43,7 @@ pub fn node_of(element: Option<web_sys::Element>) -> Option<NodeIndex> {
 
 fn stop(timer: Option<i32>) {
     if let Some(timer) = timer {
-        crate::shell::link::window().clear_timeout_with_handle(timer);
+        crate::shell::browser::window().clear_timeout_with_handle(timer);
     }
 }
 
@@ -73,7 +73,7 @@ pub fn use_press(act: &Callback<Act>, view: View, let_go: Callback<(NodeIndex, P
                         act.emit(Act::Menu(MenuTarget::Node(node), x, y));
                     }
                 });
-                let window = crate::shell::link::window();
+                let window = crate::shell::browser::window();
                 let call = opens.as_ref().unchecked_ref();
                 let timer = window.set_timeout_with_callback_and_timeout_and_arguments_0(call, HELD_MS);
                 *held.borrow_mut() = Some(opens);
@@ -107,7 +107,7 @@ pub fn use_press(act: &Callback<Act>, view: View, let_go: Callback<(NodeIndex, P
             stop(timer);
             let (x, y) = (e.client_x(), e.client_y());
             // A finger's events all go to where it was put down.
-            let over = crate::shell::link::document().element_from_point(x as f32, y as f32);
+            let over = crate::shell::browser::document().element_from_point(x as f32, y as f32);
             match (node_of(over), zoom::point_at(&e, view)) {
                 (Some(to), _) if to != from => act.emit(Act::Menu(MenuTarget::Link(from, to), x, y)),
                 (None, Some(at)) => let_go.emit((from, at)),

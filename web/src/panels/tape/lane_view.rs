@@ -12,8 +12,9 @@ const SIDE_BY_SIDE_MAX: f64 = 5.0;
 /// How much of the plot's width the head's flag takes, in percent. The plot is not measured, which would cost a layout of the
 /// page for every frame: its width follows from the window's, as shell/frame.css has it.
 pub fn flag_percent() -> f64 {
-    let window = crate::shell::link::window().inner_width().ok().and_then(|w| w.as_f64()).unwrap_or(1440.0);
-    let root = crate::shell::link::document().document_element();
+    let window =
+        crate::shell::browser::window().inner_width().ok().and_then(|w| w.as_f64()).unwrap_or(1440.0);
+    let root = crate::shell::browser::document().document_element();
     let large = root.is_some_and(|root| root.has_attribute("data-large"));
     let (plot, flag) = match window {
         ..720.0 => (window - 74.0, 100.0),

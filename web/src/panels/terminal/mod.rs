@@ -136,10 +136,10 @@ pub fn Terminal(props: &Props) -> Html {
     let refocus = {
         let input = input.clone();
         Callback::from(move |_: MouseEvent| {
-            let selected = js_sys::Reflect::get(&crate::shell::link::window(), &"getSelection".into())
+            let selected = js_sys::Reflect::get(&crate::shell::browser::window(), &"getSelection".into())
                 .ok()
                 .and_then(|f| f.dyn_into::<js_sys::Function>().ok())
-                .and_then(|f| f.call0(&crate::shell::link::window()).ok())
+                .and_then(|f| f.call0(&crate::shell::browser::window()).ok())
                 .and_then(|s| js_sys::Reflect::get(&s, &"isCollapsed".into()).ok())
                 .and_then(|v| v.as_bool());
             if selected == Some(true)

@@ -6,7 +6,7 @@ use crate::protocol::model::Cluster;
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
-use crate::shell::link::document;
+use crate::shell::browser::document;
 use crate::shell::ui::{Act, focus, run_line, value_of};
 use std::collections::BTreeMap;
 use yew::prelude::*;

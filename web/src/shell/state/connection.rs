@@ -1,8 +1,8 @@
 //! The worker as the page sees it: what is sent and asked, and the watchdog that notices when nothing comes back.
 
 use crate::protocol::{Answer, ToWorker};
-use crate::shell::link::{Incoming, Link};
 use crate::shell::ui::Done;
+use crate::shell::worker_handle::{WorkerEvent, WorkerHandle};
 use std::collections::BTreeMap;
 use web_sys::File;
 
@@ -11,7 +11,7 @@ const PINGS_MISSED_MAX: u32 = 5;
 
 #[derive(Default)]
 pub struct Connection {
-    link: Option<Link>,
+    worker: Option<WorkerHandle>,
     /// Whether the worker has said that it listens.
     greeted: bool,
     /// Messages that wait until the worker listens.
@@ -29,14 +29,14 @@ pub struct Connection {
 
 impl Connection {
     /// Starts a worker in place of the one that there may be.
-    pub fn start(&mut self, heard: impl Fn(Incoming) + Clone + 'static) -> Result<(), String> {
-        self.link = None;
+    pub fn start(&mut self, heard: impl Fn(WorkerEvent) + Clone + 'static) -> Result<(), String> {
+        self.worker = None;
         self.greeted = false;
         self.early.clear();
         self.stopped = None;
         self.silent = false;
         self.pings_missed = 0;
-        self.link = Some(Link::start(heard)?);
+        self.worker = Some(WorkerHandle::start(heard)?);
         Ok(())
     }
 
@@ -56,8 +56,8 @@ impl Connection {
 
     /// Sends a message, and files with it.
     pub fn send_with(&mut self, message: ToWorker, files: Vec<File>) {
-        match &self.link {
-            Some(link) if self.greeted => link.send(&message, &files),
+        match &self.worker {
+            Some(worker) if self.greeted => worker.send(&message, &files),
             _ => self.early.push((message, files)),
         }
     }
@@ -94,18 +94,18 @@ impl Connection {
 
     /// The worker holds nothing of the storage, so it need not end when the visitor leaves.
     pub fn outlive_visit(&self) {
-        if let Some(link) = &self.link {
-            link.outlive_visit();
+        if let Some(worker) = &self.worker {
+            worker.outlive_visit();
         }
     }
 
     /// Whether the worker was ended because the visitor left, and not stopped by an error.
     pub fn has_ended(&self) -> bool {
-        self.link.as_ref().is_some_and(Link::has_ended) && self.stopped.is_none()
+        self.worker.as_ref().is_some_and(WorkerHandle::has_ended) && self.stopped.is_none()
     }
 
     pub fn is_running(&self) -> bool {
-        self.link.as_ref().is_some_and(|link| !link.has_ended()) && self.stopped.is_none()
+        self.worker.as_ref().is_some_and(|worker| !worker.has_ended()) && self.stopped.is_none()
     }
 
     /// Asks the worker whether it is there; `true` if it has just been silent for too long.

@@ -2,7 +2,7 @@
 
 use crate::panels::ledger::view::Tab;
 use crate::panels::why::view::About;
-use crate::shell::link;
+use crate::shell::browser;
 use crate::shell::notice::Notice;
 use crate::shell::ui::{Act, MenuTarget, Sheet};
 
@@ -48,12 +48,12 @@ impl Overlays {
     /// Says something over the stage, or takes it away.
     pub fn notify(&mut self, notice: Option<Notice>) {
         self.notice = notice;
-        self.noticed_ms = link::wall_ms();
+        self.noticed_ms = browser::wall_ms();
     }
 
     /// Takes away a remark that was there long enough. Gives whether one went.
     pub fn fade_notice(&mut self) -> bool {
-        let shown_ms = link::wall_ms() - self.noticed_ms;
+        let shown_ms = browser::wall_ms() - self.noticed_ms;
         self.notice.take_if(|notice| shown_ms > notice.lasts_ms()).is_some()
     }
 

@@ -1,6 +1,6 @@
 //! When the next frame is due: the worker sends it once the display has shown the last one.
 
-use crate::shell::link;
+use crate::shell::browser;
 use wasm_bindgen::prelude::*;
 
 /// The display's refreshes, and at which of them frames came. Packets move by refreshes, because frames come a little sooner or later
@@ -28,7 +28,7 @@ impl FramePacing {
     pub fn request(&mut self) {
         if !self.requested {
             let on_refresh = self.on_refresh.as_ref().unchecked_ref();
-            self.requested = link::window().request_animation_frame(on_refresh).is_ok();
+            self.requested = browser::window().request_animation_frame(on_refresh).is_ok();
         }
     }
 

@@ -3,7 +3,7 @@
 use crate::panels::stage::command_route as route;
 use crate::panels::stage::command_route::Route;
 use crate::protocol::TermEntry;
-use crate::shell::link;
+use crate::shell::{browser, preferences};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -30,7 +30,7 @@ pub struct TermTab {
 impl TermTab {
     /// A tab with the history that this browser remembers of it.
     fn remembered(tab: u16) -> TermTab {
-        let lines = link::remembered(&format!("history-{tab}")).unwrap_or_default();
+        let lines = preferences::remembered(&format!("history-{tab}")).unwrap_or_default();
         let history = lines.lines().map(str::to_owned).collect::<Vec<_>>();
         TermTab { history: Rc::new(history), ..TermTab::default() }
     }
@@ -53,7 +53,7 @@ impl TermTab {
         };
         let mut lines: Vec<&str> = history.iter().rev().take_while(fits).map(String::as_str).collect();
         lines.reverse();
-        link::remember(&format!("history-{tab}"), &lines.join("\n"));
+        preferences::remember(&format!("history-{tab}"), &lines.join("\n"));
     }
 
     fn print(&mut self, entries: Vec<TermEntry>) {
@@ -93,7 +93,7 @@ impl Terminals {
     pub fn printed(&mut self, tab: u16, entries: Vec<TermEntry>, prompt: String, busy: bool) {
         if tab == 0 {
             route::follow(&mut self.route, &entries);
-            self.routed_at_ms = link::wall_ms();
+            self.routed_at_ms = browser::wall_ms();
         }
         let tab = self.tabs.entry(tab).or_default();
         tab.print(entries);
@@ -106,7 +106,7 @@ impl Terminals {
 
     /// Takes the way of a command from the stage that was answered a while ago; `true` if there was one.
     pub fn fade_route(&mut self) -> bool {
-        let over = link::wall_ms() - self.routed_at_ms > ROUTE_SHOWN_MS;
+        let over = browser::wall_ms() - self.routed_at_ms > ROUTE_SHOWN_MS;
         over && self.route.take_if(|route| route.end.is_some()).is_some()
     }
 

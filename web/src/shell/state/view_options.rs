@@ -1,7 +1,7 @@
 //! How the visitor wants the page; some of it is remembered by the browser.
 
-use crate::shell::link;
 use crate::shell::ui::Panel;
+use crate::shell::{browser, media, preferences};
 
 pub struct ViewOptions {
     /// The panel that a phone shows.
@@ -23,42 +23,42 @@ impl ViewOptions {
         ViewOptions {
             panel: Panel::Lesson,
             heat: false,
-            folded: link::remembered("lesson").as_deref() == Some("folded"),
+            folded: preferences::remembered("lesson").as_deref() == Some("folded"),
             over: false,
-            shortcuts: link::remembered("shortcuts").as_deref() != Some("off"),
-            still: link::media("(prefers-reduced-motion: reduce)"),
+            shortcuts: preferences::remembered("shortcuts").as_deref() != Some("off"),
+            still: media::matches("(prefers-reduced-motion: reduce)"),
         }
     }
 
     pub fn fold(&mut self, folded: bool) {
         self.folded = folded;
         self.over = !folded;
-        link::remember("lesson", if folded { "folded" } else { "open" });
+        preferences::remember("lesson", if folded { "folded" } else { "open" });
     }
 
     pub fn allow_shortcuts(&mut self, on: bool) {
         self.shortcuts = on;
-        link::remember("shortcuts", if on { "on" } else { "off" });
+        preferences::remember("shortcuts", if on { "on" } else { "off" });
     }
 }
 
 /// Changes from the usual size of text to a larger one, for a projector, and back. The page's root element has it, for style.css.
 pub fn switch_text_size() {
-    let root = link::document().document_element();
+    let root = browser::document().document_element();
     let large = root.as_ref().is_some_and(|r| r.has_attribute("data-large"));
     if let Some(root) = root {
         let _ = root.toggle_attribute("data-large");
     }
-    link::remember("text", if large { "usual" } else { "large" });
+    preferences::remember("text", if large { "usual" } else { "large" });
 }
 
 /// Changes from the light theme to the dark one and back. The page's root element has it, for style.css.
 pub fn switch_theme() {
-    let root = link::document().document_element();
+    let root = browser::document().document_element();
     let light = root.as_ref().and_then(|r| r.get_attribute("data-theme")).as_deref() == Some("light");
     let theme = if light { "dark" } else { "light" };
     if let Some(root) = root {
         let _ = root.set_attribute("data-theme", theme);
     }
-    link::remember("theme", theme);
+    preferences::remember("theme", theme);
 }

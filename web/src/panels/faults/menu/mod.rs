@@ -63,7 +63,7 @@ type Beside = (Sub, i32, i32, i32);
 /// entry, or on itself if it has none.
 pub fn settle(menu: &NodeRef, x: f64, y: f64, left_of: f64) {
     let Some(menu) = menu.cast::<web_sys::HtmlElement>() else { return };
-    let window = crate::shell::link::window();
+    let window = crate::shell::browser::window();
     let size = |v: Result<wasm_bindgen::JsValue, _>| v.ok().and_then(|v| v.as_f64()).unwrap_or(800.0);
     let (w, h) = (size(window.inner_width()), size(window.inner_height()));
     let wide = f64::from(menu.offset_width());
@@ -82,7 +82,7 @@ pub fn settle(menu: &NodeRef, x: f64, y: f64, left_of: f64) {
 /// The button of the node that a menu is about: to press a node's name or its labels gives nothing the focus.
 fn button_of(target: MenuTarget) -> Option<web_sys::Element> {
     let (MenuTarget::Node(node) | MenuTarget::Link(node, _)) = target else { return None };
-    crate::shell::link::document().query_selector(&format!("[data-node='{node}'][tabindex]")).ok()?
+    crate::shell::browser::document().query_selector(&format!("[data-node='{node}'][tabindex]")).ok()?
 }
 
 #[component]
@@ -93,7 +93,8 @@ pub fn Menu(props: &Props) -> Html {
     let form = use_state(|| None::<&'static Row>);
     let target = props.target;
     use_effect_with((), move |()| {
-        let nothing = crate::shell::link::document().active_element().is_none_or(|e| e.tag_name() == "BODY");
+        let nothing =
+            crate::shell::browser::document().active_element().is_none_or(|e| e.tag_name() == "BODY");
         button_of(target).filter(|_| nothing).iter().for_each(crate::shell::ui::focus_on);
     });
     crate::shell::dialog::use_focus_back(".menu");
@@ -177,7 +178,7 @@ pub fn Menu(props: &Props) -> Html {
 fn focus_hovered(e: MouseEvent) {
     let over = e.target().and_then(|t| t.dyn_into::<web_sys::Element>().ok());
     let Some(over) = over.and_then(|e| e.closest(".mi").ok().flatten()) else { return };
-    if crate::shell::link::document().active_element().as_ref() != Some(&over) {
+    if crate::shell::browser::document().active_element().as_ref() != Some(&over) {
         crate::shell::ui::focus_on(&over);
     }
 }
@@ -285,7 +286,7 @@ fn keys(
     let (menu, act) = (menu.clone(), act.clone());
     Callback::from(move |e: KeyboardEvent| {
         let Some(menu) = menu.cast::<web_sys::Element>() else { return };
-        let Some(active) = crate::shell::link::document().active_element() else { return };
+        let Some(active) = crate::shell::browser::document().active_element() else { return };
         match e.key().as_str() {
             "Tab" => {
                 e.prevent_default();
@@ -295,7 +296,7 @@ fn keys(
                 if let Some(sub) = &sub {
                     e.prevent_default();
                     sub.set(None);
-                    let opener = crate::shell::link::document()
+                    let opener = crate::shell::browser::document()
                         .query_selector("#menu [aria-expanded=true]")
                         .ok()
                         .flatten();
