@@ -66,7 +66,7 @@ conditions! {
     /// A node is a master, or a replica.
     Role { node: String = NODE, master: bool = ROLE } => {
         row "role": [Word("role"), NODE, ROLE, WITHIN, FOR],
-            "A node is a master or a replica, by its own word.",
+            "A node says that it is a master, or a replica.",
             "expect role A2 master within 15s";
         holds: of_world(move |world| {
             let is = facts::is_master(facts::node(world, node)?);
@@ -77,7 +77,7 @@ conditions! {
     /// A process is so.
     Process { node: String = NODE, state: ProcessState = PROCESS_STATE } => {
         row "process": [Word("process"), NODE, PROCESS_STATE, WITHIN, FOR],
-            "A node's process is so.",
+            "The state of a node's process.",
             "expect process A1 running";
         holds: of_world(move |world| {
             let is = ProcessState::of(&facts::process(world, node)?.life);
@@ -145,11 +145,22 @@ conditions! {
     /// How many slots a node serves by its own word.
     Slots { node: String = NODE, compare: Compare = COMPARE, count: u64 = COUNT } => {
         row "slots": [Word("slots"), NODE, COMPARE, COUNT, WITHIN, FOR],
-            "How many slots a node serves, by its own word.",
+            "How many slots a node says that it serves.",
             "expect slots A1 5461";
         holds: of_world(move |world| {
             let is = facts::slots_of(world, node)?;
             found(compare.holds(is, *count), || format!("{node} serves {is} slots"))
+        }),
+    }
+
+    /// The last move of slots has moved them all.
+    Moved => {
+        row "moved": [Word("moved"), WITHIN],
+            "The last `move-slots` has moved all its slots.",
+            "expect moved within 10s";
+        holds: of_world(|world| {
+            let last = world.slot_move().ok_or("there was no `move-slots`")?;
+            last.ended.unwrap_or_else(|| Err(format!("{} of {} slots have moved", last.moved, last.slots)))
         }),
     }
 
@@ -195,7 +206,7 @@ conditions! {
     /// How many operations of a workload ended so.
     Load { name: String = NAME, figure: Figure = FIGURE, compare: Compare = COMPARE, count: u64 = COUNT } => {
         row "workload": [Word("workload"), NAME, FIGURE, COMPARE, COUNT, WITHIN, FOR],
-            "How many operations of a workload ended so, since it was started.",
+            "How many operations of a workload had this outcome, since it was started.",
             "expect workload app errors 0";
         holds: of_world(move |world| {
             let run = world.workload_stats(name).ok_or_else(|| no_workload(name))?.run;

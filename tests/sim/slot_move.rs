@@ -1,12 +1,9 @@
 //! The line `move-slots`.
 
-#[cfg(target_arch = "wasm32")]
-use wasm_bindgen_test::wasm_bindgen_test as test;
-#[cfg(target_arch = "wasm32")]
-wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_dedicated_worker);
-
 use vitrine_core::sim::scenario::{Console, parse_line};
 use vitrine_core::sim::{Action, Scenario, World};
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
 
 /// The world at the end of a scenario whose lines all hold.
 fn played(text: &str) -> World {
@@ -114,4 +111,14 @@ fn what_is_no_list_of_slots_is_refused_with_an_example() {
         let said = parse_line(&format!("move-slots {slots} to B1")).unwrap_err().to_string();
         assert!(said.contains("column 12") && said.contains("such as 0-99,200"), "{said}");
     }
+}
+
+#[test]
+fn a_scenario_waits_for_a_move_and_hears_why_one_failed() {
+    let text = "vitrine 1\nformed\nexpect whole within 30s\nexpect moved\nmove-slots 0-9 to B1\nexpect moved\nexpect moved within 5s\n\
+                expect slots A1 5451\nmove-slots 10-19 to C1\nkill C1\nexpect moved within 3s\n";
+    let (world, outcome) = vitrine_core::sim::Scenario::parse(text).unwrap().run(1_000_000).unwrap();
+    let said: Vec<&str> = outcome.failures.iter().map(|failure| failure.why.as_str()).collect();
+    let why = world.slot_move().unwrap().ended.unwrap().unwrap_err();
+    assert_eq!(said, ["there was no `move-slots`", "0 of 10 slots have moved", &why]);
 }
