@@ -73,7 +73,7 @@ fn node_to_js(node: &Node, all: &[Node]) -> Result<JsValue, JsValue> {
     let master = node.replica_of.and_then(|m| all.get(usize::from(m)));
     let master = master.map_or(JsValue::NULL, |m| m.name.as_str().into());
     Reflect::set(&object, &"replicaOf".into(), &master)?;
-    Reflect::set(&object, &"role".into(), &if node.master { "master" } else { "replica" }.into())?;
+    Reflect::set(&object, &"role".into(), &node.role().into())?;
     Ok(object)
 }
 

@@ -61,6 +61,9 @@ fn what(c: &Cluster, i: usize, n: &Node) -> String {
         Process::Loading => return "Loading its files".into(),
         Process::Up => {}
     }
+    if !n.program.holds_data() {
+        return format!("Runs {}", n.program.name());
+    }
     if n.candidate.is_some() {
         return "Candidate, asking for votes".into();
     }

@@ -21,10 +21,10 @@ use vitrine_core::event::Opinion;
 use vitrine_core::node::status::NodeStatus;
 use vitrine_core::sim::fault::{FaultEntry, Scope};
 use vitrine_core::sim::scenario::line_of;
-use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+use vitrine_core::sim::{NodeSetup, ProgramKind, Setup};
 
 /// The share of the append-only file that the disk ring shows, in bytes.
 const RING_LEN: u64 = 256 << 10;
@@ -40,6 +40,7 @@ type NodeReport = Option<(NodeStatus, Option<ClusterView>)>;
 /// What has to be remembered of a run to describe its nodes.
 #[derive(Clone, Default)]
 pub struct Gatherer {
+    programs: Vec<ProgramKind>,
     shards: Vec<u16>,
     /// How many of the shards are those that the world's setup speaks of; a node of another one goes with the master that it has.
     planned: u16,
@@ -62,15 +63,16 @@ impl Gatherer {
         let shard_of = |name: &str| named.get(name).copied().or_else(|| alone.next()).unwrap_or(0);
         Gatherer {
             shards: setup.nodes.iter().map(|n| n.name.as_str()).map(shard_of).collect(),
+            programs: setup.nodes.iter().map(NodeSetup::program).collect(),
             planned,
             last: vec![None; setup.nodes.len()],
             ids: Rc::default(),
         }
     }
 
-    /// Whether a node is in a shard of the world's setup, or the setup has none.
+    /// Whether a Redis server is in a shard of the world's setup, or the setup has none.
     pub fn is_planned(&self, node: usize) -> bool {
-        self.planned == 0 || self.shards[node] < self.planned
+        self.programs[node].holds_data() && (self.planned == 0 || self.shards[node] < self.planned)
     }
 
     /// Which node has this cluster id, as far as one ever said so.
@@ -111,7 +113,7 @@ impl Gatherer {
         let entries = world.node_entries();
         let said = self.ask_all(world);
         let groups = groups(world);
-        let cuts = cuts(world, entries.len());
+        let cuts = cuts(world);
         let mut nodes = self.nodes(world, &entries, &said);
         let group_of = group_of(nodes.len(), &groups);
         for (node, isolated) in nodes.iter_mut().zip(isolated(&group_of, &cuts)) {
@@ -220,8 +222,10 @@ impl Gatherer {
 
     /// What a node says of itself, with what its host knows; of one that is down, what it said last.
     fn node(&self, i: usize, entry: &NodeEntry, said: &NodeReport) -> Node {
-        let mut node =
-            self.last[i].as_deref().cloned().unwrap_or_else(|| unknown(&entry.name, self.shards[i]));
+        let mut node = self.last[i]
+            .as_deref()
+            .cloned()
+            .unwrap_or_else(|| unknown(&entry.name, self.programs[i], self.shards[i]));
         node.addr = format!("{}:{}", entry.ip, entry.port);
         node.process = process(&entry.process, said);
         node.process_since_us = entry.since_us;
@@ -229,7 +233,7 @@ impl Gatherer {
         let Some((status, cluster)) = said else {
             node.candidate = None;
             node.progress_percent = None;
-            node.link = if node.master { LinkState::None } else { LinkState::Down };
+            node.link = if node.is_replica() { LinkState::Down } else { LinkState::None };
             return node;
         };
         node.keys = status.keys;
@@ -303,15 +307,16 @@ impl Gatherer {
 }
 
 /// A node that never said anything yet.
-fn unknown(name: &str, shard: u16) -> Node {
+fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
     Node {
         name: name.to_owned(),
+        program,
         id: String::new(),
         addr: String::new(),
         shard,
         process: Process::Up,
         process_since_us: 0,
-        master: true,
+        master: program.holds_data(),
         replica_of: None,
         cluster_ok: false,
         epoch_current: 0,
@@ -391,14 +396,14 @@ fn rival_masters(world: &World, nodes: &[Node]) -> Vec<NodeIndex> {
 pub fn walls(world: &World) -> Vec<(usize, bool)> {
     let nodes = world.setup().nodes.len();
     let sides = group_of(nodes, &groups(world));
-    let isolated = isolated(&sides, &cuts(world, nodes));
+    let isolated = isolated(&sides, &cuts(world));
     sides.into_iter().zip(isolated).collect()
 }
 
 /// Links that are cut one by one, in order.
-fn cuts(world: &World, nodes: usize) -> Vec<(NodeIndex, NodeIndex)> {
+fn cuts(world: &World) -> Vec<(NodeIndex, NodeIndex)> {
     (world.faulty_paths().iter())
-        .filter(|p| p.state.cut && p.from.max(p.to) < nodes as u32)
+        .filter(|p| p.state.cut && world.program_of(p.from).and(world.program_of(p.to)).is_some())
         .map(|p| (p.from as NodeIndex, p.to as NodeIndex))
         .collect()
 }

@@ -159,7 +159,7 @@ impl Script {
         let node = match (target, &self.node) {
             (Some(name), _) => Some(name.to_owned()),
             (None, Some(node)) => Some(node.clone()),
-            (None, None) => time.world().setup().nodes.first().map(|n| n.name.clone()),
+            (None, None) => time.world().setup().data_nodes().next().map(|n| n.name.clone()),
         };
         if let Some(node) = node {
             self.send_to(time, &node, false);

@@ -10,6 +10,7 @@ use vitrine_core::config::Config;
 use vitrine_core::config::text::quote;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::persist::file::Source;
+use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::World;
 use vitrine_core::sim::handover::Handover;
 use vitrine_core::sim::setup::CONF_PATH;
@@ -48,6 +49,12 @@ impl Server {
     /// # Errors
     /// They cannot be at this place.
     pub fn all(world: &World, place: &Place, wall_us: u64) -> Result<Vec<Server>, String> {
+        if let Some(other) = world.setup().nodes.iter().find(|node| node.program() != ProgramKind::Redis) {
+            let (name, program) = (&other.name, other.program().name());
+            return Err(format!(
+                "{name} runs {program}, and only Redis servers can be saved. Save the scenario instead."
+            ));
+        }
         let names: Vec<&str> = world.setup().nodes.iter().map(|node| node.name.as_str()).collect();
         let mut taken = BTreeSet::new();
         let servers = names.iter().enumerate().map(|(index, name)| {

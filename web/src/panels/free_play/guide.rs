@@ -84,7 +84,7 @@ pub fn Guide(props: &Props) -> Html {
                 }
                 <ul class="checks">
                     if outside {
-                        { check(c.nodes.iter().all(|n| n.master || n.link == LinkState::Online), "Every replica is linked to its master") }
+                        { check(c.nodes.iter().all(|n| !n.is_replica() || n.link == LinkState::Online), "Every replica is linked to its master") }
                     } else {
                         { check(c.slots_served() == SLOTS, "All 16 384 slots are served") }
                         { check(c.is_agreed(), "Every node knows who is up and who is down") }

@@ -48,7 +48,7 @@ pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Call
             <div class="h3">{ "Nodes" }<span>{ "address, role in its own view" }</span></div>
             <div class="rows">{ for c.nodes.iter().enumerate().map(|(i, n)| html! { <>
                 <span><button onclick={act.reform(move |_| Act::Select(Some(i as NodeIndex)))}>{ format!("{} {}", n.name, n.addr) }</button></span>
-                <span>{ if n.master { "master" } else { "replica" } }</span></> }) }</div>
+                <span>{ n.role() }</span></> }) }</div>
             <p class="note">{ "Click a node to see its keys, its view of the other nodes, its replication, disk, configuration and log." }</p>
             }
         </div>

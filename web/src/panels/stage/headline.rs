@@ -39,7 +39,7 @@ pub fn headline(props: &Props) -> (String, String, bool) {
     if c.is_outside() {
         let text = match c.nodes.iter().filter(|n| n.master && n.process.is_up()).count() {
             masters @ 2.. => format!("No cluster: {masters} separate masters"),
-            _ if c.nodes.iter().all(|n| n.master) => "No cluster".into(),
+            _ if !c.nodes.iter().any(|n| n.is_replica()) => "No cluster".into(),
             0 => "No cluster: replicas without a master".into(),
             _ => "No cluster: a master and its replicas".into(),
         };

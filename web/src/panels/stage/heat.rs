@@ -164,7 +164,7 @@ fn cell(props: &Props, i: usize, at: &Cell, value: f64, scale: &HeatScale) -> Ht
     let off =
         props.armed.as_ref().is_some_and(|a| !a.row.fits_node(&props.cluster, i)).then_some("node--off");
     let there = (n.process != Process::Up).then_some("hm--down");
-    let role = if n.master { "master" } else { "replica" };
+    let role = n.role();
     let says = format!("{}, {role}{}: {}", n.name, state(n.process), props.metric.says(value));
     let first = props.selected.map_or(0, usize::from);
     html! {

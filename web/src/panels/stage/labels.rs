@@ -110,7 +110,9 @@ pub fn lines(
     if let Some(voted) = voted {
         say("t--strong", voted);
     }
-    if n.master {
+    if !n.program.holds_data() {
+        say("t--strong", n.role().into());
+    } else if n.master {
         let epoch = if c.is_outside() { String::new() } else { format!(" · e{}", n.epoch_config) };
         say("t--strong", format!("master{epoch}"));
         if let Some(wrong) = wrong {
@@ -148,7 +150,9 @@ fn keys(n: u64) -> String {
 /// A node in one sentence.
 pub fn spoken(index: usize, c: &Cluster, jury: &Jury) -> String {
     let n = &c.nodes[index];
-    let role = if n.master {
+    let role = if !n.program.holds_data() {
+        n.role().to_owned()
+    } else if n.master {
         let epoch = if c.is_outside() { String::new() } else { format!(", epoch {}", n.epoch_config) };
         format!("master{epoch}, {}", keys(n.keys))
     } else {

@@ -2,6 +2,7 @@
 
 use super::NodeIndex;
 use serde::{Deserialize, Serialize};
+use vitrine_core::sim::ProgramKind;
 
 /// A command that the whole node waited for, as SAVE is one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -21,6 +22,8 @@ pub struct Hold {
 pub struct Node {
     /// The short name: `A1`.
     pub name: String,
+    /// What it runs. A program without keys is neither master nor replica.
+    pub program: ProgramKind,
     /// The 40-character cluster id, empty while it has none.
     pub id: String,
     /// The address as clients see it.
@@ -69,12 +72,29 @@ pub struct Node {
     pub isolated: bool,
 }
 
+impl Node {
+    /// Whether it is a replica in its own view (the last one it had, when it is down).
+    pub fn is_replica(&self) -> bool {
+        self.program.holds_data() && !self.master
+    }
+
+    /// `master`, `replica`, or the name of a program that is neither.
+    pub fn role(&self) -> &'static str {
+        match (self.master, self.is_replica()) {
+            (true, _) => "master",
+            (_, true) => "replica",
+            _ => self.program.name(),
+        }
+    }
+}
+
 #[cfg(test)]
 impl Node {
     /// A node that is up, for tests.
     pub(crate) fn sample(name: &str, shard: u16, replica_of: Option<NodeIndex>) -> Node {
         Node {
             name: name.into(),
+            program: ProgramKind::Redis,
             id: String::new(),
             addr: String::new(),
             shard,

@@ -15,7 +15,7 @@ use crate::worker::memory::Memory;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{
-    Command, Condition, Outcome, PREFIX, Player, Scenario, Script, Step, Whom,
+    Command, Condition, Outcome, PREFIX, Player, Scenario, Script, TimedCommand, Whom,
 };
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::trace::Life;
@@ -95,7 +95,7 @@ pub(super) fn hash_of(outcome: Outcome) -> Result<String, String> {
 
 /// `From a link: "A master fails", seed 00000007, 14 actions.`
 fn told(from: &str, scenario: &Scenario) -> String {
-    let acts = |step: &&Step| matches!(step.what, Command::Act(_) | Command::Say { .. });
+    let acts = |step: &&TimedCommand| matches!(step.what, Command::Act(_) | Command::Say { .. });
     let actions = words::count(scenario.steps.iter().filter(acts).count(), "action", "actions");
     let title = if scenario.title.is_empty() { String::new() } else { format!("{}, ", scenario.title) };
     format!("{from}: {title}seed {}, {actions}.", seed_text(scenario.setup.seed))
@@ -115,7 +115,7 @@ pub fn setup_of(text: &str, seed: u64) -> Result<Setup, String> {
 /// Whether every process has begun and none reads its files: what a world without a cluster is ready by.
 fn settled(world: &World) -> bool {
     world.node_entries().iter().zip(world.nodes()).all(|(entry, node)| match entry.process {
-        Life::Running => node.is_some_and(|node| !node.status().loading),
+        Life::Running => node.is_none_or(|node| !node.status().loading),
         _ => entry.starts > 0,
     })
 }
@@ -298,7 +298,7 @@ impl Engine {
         let (steps, failures) = self.begin.shown;
         let done = &script.steps()[steps.min(script.step())..script.step()];
         if done.len() <= SHOWN_MAX {
-            let typed = |step: &&Step| match &step.what {
+            let typed = |step: &&TimedCommand| match &step.what {
                 // What is typed into a terminal is shown there.
                 Command::Say { .. } | Command::Time(_) => false,
                 Command::Act(Action::TypeLine { .. } | Action::OpenTerminal { .. }) => false,
@@ -333,7 +333,7 @@ impl Engine {
                 }
             });
             // Who recorded a run wants its end to be looked at.
-            let recorded = matches!(script.steps().last(), Some(Step { what: Command::Expect(expect), .. })
+            let recorded = matches!(script.steps().last(), Some(TimedCommand { what: Command::Expect(expect), .. })
                 if matches!(expect.what, Condition::Hash { .. }));
             self.begin.script = None;
             if recorded {

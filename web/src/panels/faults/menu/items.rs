@@ -188,7 +188,7 @@ fn node_menu(i: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
     out.push(MenuItem::Do("i-eye", "Inspect".into(), Todo::Inspect(i)));
     let role = match n.master {
         true => "master".to_owned(),
-        false => n.replica_of.and_then(name).map_or("replica".to_owned(), |m| format!("replica of {m}")),
+        false => n.replica_of.and_then(name).map_or(n.role().to_owned(), |m| format!("replica of {m}")),
     };
     let state = match n.process {
         Process::Up => "ok",
@@ -314,14 +314,17 @@ fn operations(i: NodeIndex, c: &Cluster) -> Vec<MenuItem> {
     let mut out = Vec::new();
     let mut does =
         |symbol, text: String, line: String| out.push(MenuItem::Do(symbol, text, Todo::Line(line)));
+    if !n.program.holds_data() {
+        return Vec::new();
+    }
     let master = n.replica_of.and_then(|master| c.nodes.get(usize::from(master)));
     if c.is_outside() {
-        if !n.master && n.process.is_up() {
+        if n.is_replica() && n.process.is_up() {
             does("i-up", "Make this the master".into(), typed(n, "REPLICAOF NO ONE"));
         }
         return out;
     }
-    if n.process.is_up() && !n.master {
+    if n.process.is_up() && n.is_replica() {
         // Without its master there is nobody to agree with.
         let force = if master.is_some_and(|master| master.process.is_up()) { "" } else { " FORCE" };
         does("i-up", "Make this the master".into(), typed(n, &format!("CLUSTER FAILOVER{force}")));

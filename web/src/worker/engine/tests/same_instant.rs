@@ -185,6 +185,17 @@ fn servers_outside_of_a_cluster_look_the_same_every_way() {
     is_the_same_every_way(PAIR);
 }
 
+#[test]
+fn another_program_is_neither_master_nor_replica_and_looks_the_same_every_way() {
+    let scenario = "vitrine 1\nnodes A1 C1 B2\nconf A1 \"#!ping\\nport 7001\\n\"\nconf B2 add \"replicaof 10.0.0.2 7002\"\nat 9s kill A1 for 4s\n";
+    let mut page = Page::of(Engine::open(scenario, true).unwrap());
+    page.run(1_000_000, 130_000);
+    assert!(!page.engine.starting());
+    let roles: Vec<&str> = page.world.cluster.nodes.iter().map(|node| node.role()).collect();
+    assert_eq!(roles, ["ping", "master", "replica"]);
+    is_the_same_every_way(scenario);
+}
+
 /// Without a link a reload begins a new run from the disks.
 #[test]
 fn a_cluster_from_the_browsers_storage_looks_the_same_every_way() {
