@@ -173,8 +173,8 @@ fn writes_of(world: &World, same: usize, only: &(usize, Vec<WriteView>), lost: u
 fn node(world: &World, facts: &NodeFacts) -> Node {
     let named = |addr: &String| {
         let node =
-            world.setup_now().nodes.into_iter().find(|node| addr.starts_with(&format!("{}:", node.ip)));
-        node.map_or_else(|| addr.clone(), |node| node.name.clone())
+            addr.rsplit_once(':').and_then(|(host, port)| world.node_of_address(host, port.parse().ok()?));
+        node.map_or(addr.as_str(), |node| world.name_of_host(node)).to_owned()
     };
     Node {
         process: match facts.process {
