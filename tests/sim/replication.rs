@@ -309,3 +309,20 @@ fn a_snapshot_for_replicas_is_a_background_save() {
     world.run_for(3 * SECOND);
     assert_eq!(info(&mut world, master, "rdb_bgsave_in_progress"), "0");
 }
+
+/// The disk is writable again between the two operations. The write would make the file, and nobody would know that it is a snapshot.
+#[test]
+fn a_replica_that_cannot_open_the_file_for_a_snapshot_begins_again() {
+    let mut world = pair("");
+    world.keep_searchable_ledger();
+    let [master, replica] = ["A1", "A2"].map(|name| world.terminal(Target::Node(name.into())).unwrap());
+    say(&mut world, master, "SET color blue");
+    act(&mut world, Fault::DiskReadOnly { node: "A2".into() }.lasting(SECOND / 2));
+    say(&mut world, master, "CONFIG SET rdb-key-save-delay 900000");
+    say(&mut world, replica, "REPLICAOF A1 7001");
+    world.run_for(10 * SECOND);
+    let said = "Opening the temp file needed for MASTER <-> REPLICA synchronization: Read-only file system";
+    assert!(world.log_after("A2", 0).any(|line| line.text == said));
+    assert_eq!(say_one(&mut world, replica, "GET color"), "\"blue\"");
+    assert_eq!(world.search_ledger().unwrap().differences, [""; 0]);
+}

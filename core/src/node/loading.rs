@@ -99,6 +99,8 @@ enum TransferStep {
 pub(super) struct TransferDisk {
     /// The snapshot, and the copy of the file whose place it takes, if that must be kept.
     copying: Option<(Rc<str>, Copying)>,
+    /// The operation that makes the file, and the connection that its snapshot comes by.
+    opening: Option<(OpId, ConnId)>,
     /// Writes under way, and how many bytes each must write.
     writes: std::collections::BTreeMap<OpId, u64>,
     file: Option<Rc<str>>,
@@ -533,6 +535,12 @@ impl Node {
         self.replication_cron();
     }
 
+    /// Makes the file for the snapshot that comes by a connection to the master.
+    pub(crate) fn open_transfer_file(&mut self, conn: ConnId, path: Rc<str>) {
+        let op = self.disk(DiskRequest::Create { path });
+        self.loads.transfer_disk.opening = Some((op, conn));
+    }
+
     /// A write of the snapshot that comes from the master has been asked for.
     pub(crate) fn transfer_write_started(&mut self, op: OpId, len: u64) {
         self.loads.transfer_disk.writes.insert(op, len);
@@ -584,6 +592,17 @@ impl Node {
     }
 
     fn transfer_disk_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
+        if let Some((_, conn)) = self.loads.transfer_disk.opening.take_if(|(opening, _)| *opening == op) {
+            if let Err(error) = result
+                && self.repl.master.as_ref().is_some_and(|link| link.conn() == Some(conn))
+            {
+                self.loads.transfer_disk = TransferDisk::default();
+                let text = "Opening the temp file needed for MASTER <-> REPLICA synchronization";
+                self.log(LogLevel::Warning, format!("{text}: {}", error.strerror()));
+                self.cancel_handshake(false);
+            }
+            return true;
+        }
         if let Some(len) = self.loads.transfer_disk.writes.remove(&op) {
             let short = matches!(result, Ok(DiskReply::Written(written)) if *written < len);
             if let Some(error) =

@@ -169,7 +169,7 @@ impl MasterLink {
         }
     }
 
-    fn conn(&self) -> Option<ConnId> {
+    pub(crate) fn conn(&self) -> Option<ConnId> {
         match self.state {
             LinkState::Connecting(conn)
             | LinkState::Handshake(conn, _)
@@ -278,7 +278,7 @@ impl Node {
     }
 
     /// Gives up the handshake; the next cron tries again (`cancelReplicationHandshake`).
-    fn cancel_handshake(&mut self, reconnect: bool) {
+    pub(crate) fn cancel_handshake(&mut self, reconnect: bool) {
         let Some(mut link) = self.repl.master.take() else { return };
         self.abandon_link(&link);
         link.state = LinkState::Connect;
@@ -560,7 +560,7 @@ impl Node {
             Note::ReceivesSnapshot { id, offset, file: file.clone() }
         });
         if let Some(path) = file.clone() {
-            self.disk(DiskRequest::Create { path });
+            self.open_transfer_file(conn, path);
         }
         if let Some(link) = &mut self.repl.master {
             link.state = LinkState::Transfer(
