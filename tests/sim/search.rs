@@ -51,6 +51,7 @@ scenarios! {
         ["A1 was shut down and came back without the write: bits flipped on its disk"];
     a_slow_script_is_in_the_file_at_its_end: "slow-script" =>
         ["A1 lost its power and came back without the write: the end of its append-only file was not synced"];
+    a_master_without_its_cluster_owns_what_nobody_claims: "left-cluster" => [];
     a_pop_that_waited_is_a_write: "blpop" => [];
     a_restart_that_a_write_survived_is_no_cause: "stranger" =>
         ["A1 had the write and discarded it in the full resynchronisation with B1"];

@@ -184,10 +184,15 @@ impl Survey<'_> {
     /// Whether the ledger's owner of a write is one that serves it, and has it if any of those does.
     fn is_owner(&self, route: &Route, owner: Option<u32>, held: &[(u32, Holds)], of_slot: &[u32]) -> bool {
         let has = |node: &u32| held.contains(&(*node, Holds::Memory));
-        if self.ledger.lines.all[route.pos.line].clustered && route.key != KeyId::NONE {
+        let by_slot = self.ledger.lines.all[route.pos.line].clustered && route.key != KeyId::NONE;
+        if by_slot && !of_slot.is_empty() {
             return owner == of_slot.iter().copied().find(has).or(of_slot.first().copied());
         }
-        owner.as_ref().is_some_and(has) == masters(self.procs).any(|(index, _)| has(&index))
+        // A key whose slot nobody claims is served only outside of the cluster.
+        let serving = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
+        let serving: Vec<u32> = serving.map(|(index, _)| index).collect();
+        owner.is_none_or(|owner| serving.contains(&owner))
+            && owner.as_ref().is_some_and(has) == serving.iter().any(has)
     }
 }
 
