@@ -556,3 +556,11 @@ fn seed_8119346() {
     let verdict = draw(8_119_346, 1).run().unwrap().1;
     assert!(verdict.findings.is_empty(), "{:?}", verdict.findings);
 }
+
+/// A promoted replica loses a slot to its old master, which has a lower epoch: a bug of Redis 7.0.15 that the engine shares.
+#[test]
+fn seed_12004279() {
+    let verdict = draw(12_004_279, 1).run().unwrap().1;
+    assert!(verdict.findings.is_empty(), "{:?}", verdict.findings);
+    assert_eq!(verdict.helped, [(Help::OwnSlotForgotten, 1)].into());
+}

@@ -1,8 +1,11 @@
 //! What an operator does where Redis 7.0.15 does not become whole by itself.
 
+use crate::cluster::Cluster;
+use crate::node::Node;
 use crate::sim::scenario::expand;
 use crate::sim::trace::Channel;
 use crate::sim::{Action, Link, Target, World};
+use crate::store::slot::SLOTS;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -50,6 +53,10 @@ pub enum Help {
     MasterMoved,
     /// REPLICAOF NO ONE for one of several servers that were made replicas of each other.
     NoMaster,
+    /// CLUSTER ADDSLOTS for a slot that others take for a master's, while that master knows no owner of it. A late message can mark a slot that has
+    /// just moved as no longer claimed. In 7.0.15 the mark outlives a failover, so the old master takes the slot back in spite of its lower epoch,
+    /// and then becomes a replica (`owner_not_claiming_slot`; in 7.2.5 `clusterDelSlot` clears it). Read in cluster.c, not seen on a real server.
+    OwnSlotForgotten,
 }
 
 /// Does what an operator has to do where a cluster that has had its time stands still; see [`Help`].
@@ -106,7 +113,19 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
     }
 }
 
-/// What to type at a node that looks for others where they are not.
+/// The slots of which a master knows no owner, although all other nodes say that they are its own.
+fn forgotten_slots(world: &World, own: &Cluster) -> Vec<u16> {
+    let me = own.myself().name;
+    let others =
+        || world.nodes().flatten().filter_map(Node::cluster).filter(|other| other.myself().name != me);
+    let is_mine = |other: &Cluster, slot| {
+        other.slots().owner(slot).is_some_and(|owner| other.nodes()[owner].name == me)
+    };
+    let unowned = (0..SLOTS).filter(|&slot| own.is_master() && own.slots().owner(slot).is_none());
+    unowned.filter(|&slot| others().all(|other| is_mine(other, slot))).collect()
+}
+
+/// What to type at a node that is wrong about where others are, or about its own slots.
 fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
     let process = &world.procs[index];
     let Some(node) = process.node() else { return Vec::new() };
@@ -127,6 +146,10 @@ fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
                 moved.map(|moved| (Help::OldAddress, format!("CLUSTER MEET {} {}", moved.ip, moved.port))),
             );
         }
+        let forgotten = node.cluster().map(|cluster| forgotten_slots(world, cluster)).unwrap_or_default();
+        lines.extend(
+            forgotten.iter().map(|slot| (Help::OwnSlotForgotten, format!("CLUSTER ADDSLOTS {slot}"))),
+        );
         let master = view.nodes.iter().find(|peer| peer.name == view.name).and_then(|me| me.master.as_ref());
         lines.extend(
             master.filter(|_| calls_nobody).map(|id| (Help::MasterMoved, format!("CLUSTER REPLICATE {id}"))),
