@@ -24,6 +24,7 @@ use crate::sim::process::{LogLine, Process};
 use crate::sim::program::{Launch, Ports, ProgramKind};
 use crate::sim::queue::{Ev, Sched};
 use crate::sim::recorder::Recording;
+use crate::sim::scenario::line_of;
 use crate::sim::setup::{CONF_PATH, Setup};
 use crate::sim::trace::{self, Life, Tag, Trace, TraceFilter, TraceKind};
 use crate::sim::view::{Tape, TapeKind};
@@ -512,9 +513,7 @@ impl World {
         let process = &mut self.procs[index as usize];
         process.life = life.clone();
         process.since_us = now;
-        let words = life_text(&life);
-        self.s.trace.fold(Tag::Life, now, u64::from(index), 0);
-        self.s.trace.fold_bytes(words.as_bytes());
+        self.s.trace.fold(Tag::Life, now, u64::from(index), life_number(&life));
         self.s.trace.note(now, || TraceKind::Process { node: index, life: life.clone() });
         self.tape.push(now, Some(index), TapeKind::Process { life });
     }
@@ -703,9 +702,16 @@ pub fn apply_changes(images: &mut BTreeMap<String, BTreeMap<String, Vec<u8>>>, c
     }
 }
 
-/// A stable text of a life for the hash.
-fn life_text(life: &Life) -> String {
-    format!("{life:?}")
+/// What stands for a life in the hash of a run. The reason of a refusal gets there with the log.
+fn life_number(life: &Life) -> u64 {
+    match life {
+        Life::Running => 0,
+        Life::Paused => 1,
+        Life::Killed => 2,
+        Life::PowerLost => 3,
+        Life::Refused { .. } => 4,
+        Life::Exited { code } => 5 + u64::from(code.cast_unsigned()),
+    }
 }
 
 /// Records an action and carries it out. The list of actions grows by one only if the action makes sense.
@@ -716,18 +722,17 @@ impl World {
     /// Why it cannot be done, and what to do: a name that is nobody's, a process that is not there.
     pub fn act(&mut self, action: Action) -> Result<Option<u32>, String> {
         let (at_us, after_events) = (self.s.now_us, self.events);
-        // What a client sends goes into the hash as it is: as a list of numbers it would be five times as long.
-        let text = match &action {
-            Action::Send { client, .. } => format!("Send {client}"),
-            other => format!("{other:?}"),
-        };
         let checked = self.check_action(&action)?;
         self.skip_stale();
         self.s.trace.cause = 0;
-        self.s.trace.fold(Tag::Action, at_us, after_events, 0);
-        self.s.trace.fold_bytes(text.as_bytes());
-        if let Action::Send { bytes, .. } = &action {
+        // By its line, which is a released format: the names in the code can change, and the hash stays.
+        if let Action::Send { client, bytes } = &action {
+            // Tests send megabytes, which take long to quote.
+            self.s.trace.fold(Tag::Action, at_us, after_events, 1 + u64::from(*client));
             self.s.trace.fold_bytes(bytes);
+        } else {
+            self.s.trace.fold(Tag::Action, at_us, after_events, 0);
+            self.s.trace.fold_bytes(line_of(&action).as_bytes());
         }
         let record = || TraceKind::Action { action: Box::new(action.clone()) };
         self.s.trace.cause = self.s.trace.note(at_us, record);

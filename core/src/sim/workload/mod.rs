@@ -39,7 +39,6 @@ pub(crate) use load::{Load, LoadConn};
 pub use running::History;
 
 use serde::{Deserialize, Serialize};
-use std::fmt;
 
 /// How many clients a workload can have.
 pub const CLIENTS_MAX: u32 = 10_000;
@@ -146,7 +145,7 @@ pub enum Sizes {
 }
 
 /// How often each kind of operation comes, as weights. Kinds have keys of their own (`s:7`, `c:7`, …), so that types never clash.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Mix {
     /// SET; read by GET.
@@ -191,42 +190,6 @@ impl Default for Mix {
     }
 }
 
-/// What derive would write, without `locks` and `limits` where they are 0: the text is part of the trace hash, and runs from before they
-/// existed keep theirs.
-impl fmt::Debug for Mix {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Mix {
-            strings,
-            counters,
-            lists,
-            hashes,
-            sets,
-            multi_keys,
-            transactions,
-            publish,
-            shard_publish,
-            locks,
-            limits,
-        } = self;
-        let mut out = f.debug_struct("Mix");
-        out.field("strings", strings)
-            .field("counters", counters)
-            .field("lists", lists)
-            .field("hashes", hashes)
-            .field("sets", sets)
-            .field("multi_keys", multi_keys)
-            .field("transactions", transactions)
-            .field("publish", publish)
-            .field("shard_publish", shard_publish);
-        for (name, weight) in [("locks", locks), ("limits", limits)] {
-            if *weight > 0 {
-                out.field(name, weight);
-            }
-        }
-        out.finish()
-    }
-}
-
 impl Mix {
     pub(crate) fn weights(&self) -> [u32; 11] {
         [
@@ -255,7 +218,7 @@ pub struct Wait {
 }
 
 /// What many clients do.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Workload {
     /// How many clients, 1 to [`CLIENTS_MAX`].
@@ -318,60 +281,6 @@ impl Default for Workload {
             backoff_ms: 10,
             password: String::new(),
         }
-    }
-}
-
-/// What derive would write, without an empty password: the text is part of the trace hash, and runs from before there were passwords
-/// keep theirs.
-impl fmt::Debug for Workload {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Workload {
-            clients,
-            seeds,
-            pace,
-            pipeline,
-            operations_max,
-            keys,
-            values,
-            read_percent,
-            mix,
-            wait,
-            read_from_replicas,
-            subscribers,
-            channels,
-            shard_channels,
-            timeout_ms,
-            retries_max,
-            backoff_ms,
-            password,
-        } = self;
-        let fields: [(&str, &dyn fmt::Debug); 17] = [
-            ("clients", clients),
-            ("seeds", seeds),
-            ("pace", pace),
-            ("pipeline", pipeline),
-            ("operations_max", operations_max),
-            ("keys", keys),
-            ("values", values),
-            ("read_percent", read_percent),
-            ("mix", mix),
-            ("wait", wait),
-            ("read_from_replicas", read_from_replicas),
-            ("subscribers", subscribers),
-            ("channels", channels),
-            ("shard_channels", shard_channels),
-            ("timeout_ms", timeout_ms),
-            ("retries_max", retries_max),
-            ("backoff_ms", backoff_ms),
-        ];
-        let mut out = f.debug_struct("Workload");
-        for (name, value) in fields {
-            out.field(name, value);
-        }
-        if !password.is_empty() {
-            out.field("password", password);
-        }
-        out.finish()
     }
 }
 
@@ -461,19 +370,15 @@ mod tests {
 
     #[test]
     fn a_workload_without_newer_options_is_written_as_ever() {
-        // As derive wrote it for the runs whose hashes are on record.
-        let text = "Workload { clients: 10, seeds: [], pace: Open { per_second: 1000 }, pipeline: 1, operations_max: 0, keys: Keys { \
-                    count: 10000, prefix: \"\", distribution: Uniform }, values: Fixed { bytes: 32 }, read_percent: 50, mix: Mix { \
-                    strings: 1, counters: 0, lists: 0, hashes: 0, sets: 0, multi_keys: 0, transactions: 0, publish: 0, \
-                    shard_publish: 0 }, wait: None, read_from_replicas: false, subscribers: 0, channels: 10, shard_channels: false, \
-                    timeout_ms: 1000, retries_max: 16, backoff_ms: 10 }";
-        let mut workload = Workload::default();
-        assert_eq!(format!("{workload:?}"), text);
-        workload.password = "abc".into();
-        let text = text.replace("backoff_ms: 10", "backoff_ms: 10, password: \"abc\"");
-        assert_eq!(format!("{workload:?}"), text);
-        workload.mix.locks = 2;
-        let text = text.replace("shard_publish: 0", "shard_publish: 0, locks: 2");
-        assert_eq!(format!("{workload:?}"), text);
+        // The line is hashed, so an option that is not used must leave no word in it.
+        let line = |workload| {
+            let action =
+                crate::sim::Action::StartWorkload { name: "app".into(), workload: Box::new(workload) };
+            crate::sim::scenario::line_of(&action)
+        };
+        assert_eq!(line(Workload::default()), "workload app");
+        let mix = Mix { counters: 2, ..Mix::default() };
+        let workload = Workload { password: "abc".into(), mix, ..Workload::default() };
+        assert_eq!(line(workload), "workload app strings 1 counters 2 password abc");
     }
 }
