@@ -43,7 +43,7 @@ fn holds(lines: &str) -> World {
 const FAULTS: &str = r#"P> PING
 expect reply "PONG 1"
 expect log P "1 answered" within 2s
-pause P for 2s
+pause P for 500ms
 P> PING
 expect reply "PONG 2"
 expect process P running

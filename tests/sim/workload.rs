@@ -65,7 +65,7 @@ fn every_kind_of_operation_ends_well_in_a_whole_cluster() {
     world.run_for(SECOND);
     let stats = world.workload_stats("app").unwrap();
     assert!(!stats.running && stats.pending == 0);
-    assert!((2200..2800).contains(&stats.begun), "{}", stats.begun);
+    assert_eq!(stats.begun, 2604, "about 500 a second");
     assert_eq!(
         (stats.run.ok, stats.run.errors, stats.run.unknown),
         (stats.begun, 0, 0),
@@ -287,7 +287,8 @@ fn a_node_serves_what_its_processor_can() {
     let start = world.now_us();
     world.run_for(SECOND);
     let served = world.take_replies(client).len();
-    assert!((2000..5010).contains(&served), "no more than 5,000 in a second, and {served} were");
+    // 5,000 fit into a second, but replies leave when their turn ends, and the turn under way has not.
+    assert_eq!(served, 2800);
     world.run_for(2 * SECOND);
     assert_eq!(world.take_replies(client).len(), 10_000 - served);
     let terminal = node_terminal(&mut world);
@@ -419,10 +420,10 @@ fn a_drawing_of_the_clients_follows_what_happens() {
     let app = world.traffic().remove(0);
     assert_eq!((app.name.as_str(), app.clients, &app.seeds, app.running), ("app", 10, &seeds, true));
     assert_eq!(world.name_of_host(app.host), "app");
-    assert!((800..1200).contains(&app.per_second), "{app:?}");
+    assert_eq!(app.per_second, 1041, "about 1,000");
     let newest = app.newest.unwrap();
     assert!(newest.command.starts_with("SET ") || newest.command.starts_with("GET "), "{newest:?}");
-    assert!((1..100_000).contains(&newest.latency_us) && newest.error.is_empty(), "{newest:?}");
+    assert_eq!((newest.latency_us, newest.error.as_str()), (511, ""));
     // The masters alone are asked, and no one sends a client away.
     let ways: Vec<(&str, Way)> = app.talks.iter().map(|t| (&*t.addr, t.way)).collect();
     assert_eq!(ways.len(), 3, "{ways:?}");
@@ -494,7 +495,7 @@ fn outside_of_a_cluster_a_master_takes_every_kind_of_operation() {
     world.stop_workload("app").unwrap();
     world.run_for(SECOND);
     let stats = world.workload_stats("app").unwrap();
-    assert!((2200..2800).contains(&stats.begun), "{}", stats.begun);
+    assert_eq!(stats.begun, 2703, "about 500 a second");
     let run = (stats.run.ok, stats.run.errors, stats.run.unknown);
     assert_eq!(run, (stats.begun, 0, 0), "{:?}", stats.errors);
     assert!(stats.messages > 100, "subscribers hear {}", stats.messages);
@@ -670,7 +671,7 @@ fn replicas_of_replicas_lead_to_their_master_and_a_circle_of_them_leads_nowhere(
     world.start_workload("app", Workload { clients: 1, ..Workload::default() }).unwrap();
     world.run_for(10 * SECOND);
     let asked = calls(&mut world) - before;
-    assert!((10..150).contains(&asked), "A1 is asked {asked} times");
+    assert_eq!(asked, 60, "a few times a second, not for each operation");
     let stats = world.workload_stats("app").unwrap();
     assert!(stats.run.ok == 0 && stats.errors.contains_key("unreachable"), "{stats:?}");
 }
@@ -724,7 +725,7 @@ fn locks_and_limits_find_their_node_and_count_as_writes() {
     assert_eq!(count(Op::Unlock, "Integer(1)"), taken, "every lock is released: {answers:?}");
     // 20 keys, 10 calls a second each, for 5 seconds, and those of the windows that had begun.
     let allowed = count(Op::Limit, "Integer(1)");
-    assert!((800..=1200).contains(&allowed) && count(Op::Limit, "Integer(0)") > 50, "{answers:?}");
+    assert!(allowed == 944 && count(Op::Limit, "Integer(0)") > 50, "{answers:?}");
 
     // The ledger has every change that was acknowledged, and nothing of what was refused a lock.
     let ledger = world.ledger_summary().unwrap();

@@ -262,19 +262,19 @@ mod tests {
     use super::*;
     use crate::panels::stage::question::Around;
     use crate::panels::tests::{formed, told};
-    use crate::protocol::ToWorker;
+    use crate::protocol::ToEngine;
 
     #[test]
     fn the_bar_shows_the_sum_of_the_rates_on_the_cards() {
         let mut engine = formed();
         for line in ["workload few clients 2 rate 20", "workload many clients 5 rate 300"] {
-            engine.handle(ToWorker::Line { id: 1, line: line.into() });
-            engine.handle(ToWorker::RunUntil { id: 0, until_us: 2_500_000, relative: true });
+            engine.handle(ToEngine::Line { id: 1, line: line.into() });
+            engine.handle(ToEngine::RunUntil { id: 0, until_us: 2_500_000, relative: true });
             while engine.advance(&|| 0.0, 1.0) {}
         }
         // The rate drops, so that an average over more seconds would differ.
-        engine.handle(ToWorker::Line { id: 1, line: "workload many stop".into() });
-        engine.handle(ToWorker::RunUntil { id: 0, until_us: 2_500_000, relative: true });
+        engine.handle(ToEngine::Line { id: 1, line: "workload many stop".into() });
+        engine.handle(ToEngine::RunUntil { id: 0, until_us: 2_500_000, relative: true });
         while engine.advance(&|| 0.0, 1.0) {}
         let cards: u64 = told(&mut engine, Around).unwrap().clients.iter().map(|card| card.per_second).sum();
         assert!(cards > 0);
