@@ -93,7 +93,12 @@ fn a_move_that_cannot_begin_is_refused() {
         assert_eq!(refusal(&mut world, line), why);
     }
     for slots in [vec![], vec![(2, 1)], vec![(0, 16384)]] {
-        assert!(world.act(Action::MoveSlots { slots, to: "B1".into() }).unwrap_err().contains("range"));
+        assert!(
+            world
+                .act(Action::MoveSlots { slots, to: "B1".into(), login: None })
+                .unwrap_err()
+                .contains("range")
+        );
     }
     for (mut world, why) in [
         (after("move-slots 0 to B1"), "Another move is still running"),
@@ -121,4 +126,14 @@ fn a_scenario_waits_for_a_move_and_hears_why_one_failed() {
     let said: Vec<&str> = outcome.failures.iter().map(|failure| failure.why.as_str()).collect();
     let why = world.slot_move().unwrap().ended.unwrap().unwrap_err();
     assert_eq!(said, ["there was no `move-slots`", "0 of 10 slots have moved", &why]);
+}
+
+#[test]
+fn nodes_with_acl_users_need_a_login_and_say_so() {
+    let users = "each> ACL SETUSER admin on >secret ~* +@all\neach> ACL SETUSER default off\nrun for 1s";
+    let moved = |login: &str| end(&after(&format!("{users}\nmove-slots 4601 to B1 {login}\nrun for 1s")));
+    assert_eq!(moved("auth admin secret"), Ok((1, 1)));
+    for login in ["", "auth admin wrong"] {
+        assert!(moved(login).unwrap_err().contains("Add `auth USER PASSWORD`"));
+    }
 }

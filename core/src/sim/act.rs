@@ -56,7 +56,7 @@ impl World {
             A::Disconnect { client } => self.client_event(client, ClientEvent::Disconnect),
             A::StartWorkload { name, workload } => return Some(self.begin_workload(name, *workload)),
             A::StopWorkload { name } => self.end_workload(&name),
-            A::MoveSlots { slots, to } => return self.begin_slot_move(&slots, &to),
+            A::MoveSlots { slots, to, login } => return self.begin_slot_move(&slots, &to, login),
             A::StopMovingSlots => self.stop_slot_move(),
         }
         None

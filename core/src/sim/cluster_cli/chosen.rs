@@ -17,19 +17,21 @@ pub(crate) struct Master {
     pub id: String,
     pub ip: String,
     pub port: u16,
-    /// Its `requirepass`.
+    /// What AUTH sends there; without a user it is the default one.
+    pub user: Option<String>,
     pub password: Option<Vec<u8>>,
 }
 
 impl ClusterCli {
     /// The tool for moves that all have the same target. They name nodes by their places in `masters`.
     pub fn for_moves(masters: &[Master], moves: Vec<Move>) -> ClusterCli {
-        let password = moves.first().and_then(|way| masters[way.target].password.clone());
+        let target = moves.first().map(|way| &masters[way.target]);
+        let (user, password) = target.map(|to| (to.user.clone(), to.password.clone())).unwrap_or_default();
         let node = |master: &Master| Node {
             id: master.id.clone(),
             ..Node::new(Addr { ip: master.ip.clone(), port: master.port }, 0)
         };
-        let mut cli = ClusterCli::new(Options { password, ..Options::default() });
+        let mut cli = ClusterCli::new(Options { user, password, ..Options::default() });
         cli.state.nodes = Rc::new(masters.iter().map(node).collect());
         cli.state.moves = Rc::new(moves);
         cli.phase = open;

@@ -227,7 +227,7 @@ impl World {
                 self.check_workload(name, workload)?;
                 None
             }
-            A::MoveSlots { slots, to } => {
+            A::MoveSlots { slots, to, .. } => {
                 self.plan_slot_move(slots, to)?;
                 self.node_index(to)
             }

@@ -33,6 +33,7 @@ pub use link::{ANY_HOST, Delay, Direction, LATENCY_US_MAX, Link};
 pub use scope::Scope;
 pub use shapes::Shape;
 
+use crate::sim::slot_move::Login;
 use crate::sim::trace::Channel;
 use crate::sim::workload::Workload;
 use serde::{Deserialize, Serialize};
@@ -150,7 +151,7 @@ pub enum Action {
     /// The host of a node that is not running gets another address, as a pod does that is scheduled anew.
     Readdress { node: String, ip: String },
     /// Slots begin to move to a master, with their keys. Each range has its first and its last slot.
-    MoveSlots { slots: Vec<(u16, u16)>, to: String },
+    MoveSlots { slots: Vec<(u16, u16)>, to: String, login: Option<Login> },
     /// The move of slots ends after the command that runs now.
     StopMovingSlots,
 }

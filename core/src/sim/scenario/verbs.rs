@@ -8,6 +8,7 @@ use super::parts::*;
 use super::tool::{Ask, Fit, IN_FILE, WAY, WORDS, ask, choose, tool};
 use super::{Command, TimeCommand, Whom};
 use crate::sim::fault::{Action, Scope, Target};
+use crate::sim::slot_move::Login;
 use crate::sim::trace::{Channel, TraceClass};
 
 use Part::{Arg, Opt, Word};
@@ -117,9 +118,11 @@ pub(crate) static ROWS: &[Verb] = &[
     row(G::Clients, "disconnect", "disconnect", &[N],
         "A plain client closes its connection.",
         "disconnect 1", |a| act(Action::Disconnect { client: a.get_num("N") })),
-    row(G::Clients, "move-slots", "move-slots", &[Arg("SLOTS", Kind::SlotRanges), Word("to"), NODE],
+    row(G::Clients, "move-slots", "move-slots", &[Arg("SLOTS", Kind::SlotRanges), Word("to"), NODE, Opt(&[Word("auth"), Arg("USER", Kind::Text), Arg("PASSWORD", Kind::Text)])],
         "Begins to move these slots with their keys to a master, with the commands of `redis-cli --cluster reshard`. One move runs at a time.",
-        "move-slots 0-99,200 to B1", |a| act(Action::MoveSlots { slots: a.get_ranges("SLOTS"), to: node(a) })),
+        "move-slots 0-99,200 to B1", |a| act(Action::MoveSlots {
+            slots: a.get_ranges("SLOTS"), to: node(a), login: a.maybe_text("USER").map(|user| Login { user, password: a.get_text("PASSWORD") }),
+        })),
     row(G::Clients, "move-slots-stop", "move-slots", &[Word("stop")],
         "Ends the move after the command that runs now. A slot may stay half moved; moving it again finishes it.",
         "move-slots stop", |_| act(Action::StopMovingSlots)),
@@ -344,7 +347,13 @@ pub(crate) fn line_of_action(action: &Action) -> (&'static str, Args) {
         X::Send { client, bytes } => ("send", Args::new().num("N", *client).bytes("BYTES", bytes)),
         X::Disconnect { client } => ("disconnect", Args::new().num("N", *client)),
         X::StartWorkload { name, workload } => super::workload::line_of_workload(name, workload),
-        X::MoveSlots { slots, to } => ("move-slots", with_node(to).ranges("SLOTS", slots)),
+        X::MoveSlots { slots, to, login } => {
+            let (user, password) = login.as_ref().map(|login| (&login.user, &login.password)).unzip();
+            (
+                "move-slots",
+                with_node(to).ranges("SLOTS", slots).opt_text("USER", user).opt_text("PASSWORD", password),
+            )
+        }
         X::StopMovingSlots => ("move-slots-stop", Args::new()),
         X::StopWorkload { name } => ("workload-stop", Args::new().text("NAME", name)),
     }

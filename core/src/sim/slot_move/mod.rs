@@ -11,9 +11,19 @@ pub(crate) use mover::Mover;
 use crate::sim::client::{ClientEvent, Kind};
 use crate::sim::terminal::TermLine;
 use crate::sim::world::World;
+use serde::{Deserialize, Serialize};
 
 /// The name of the host that moves slots, for faults of its links.
 pub const HOST: &str = "slot-mover";
+
+/// What a move logs in with on every node, in place of the node's `requirepass`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Login {
+    /// The ACL user.
+    pub user: String,
+    /// One of that user's passwords.
+    pub password: String,
+}
 
 /// How far a move is.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,8 +74,19 @@ impl World {
     }
 
     /// Begins a move that was checked; gives the number of its client.
-    pub(crate) fn begin_slot_move(&mut self, slots: &[(u16, u16)], to: &str) -> Option<u32> {
-        let mut mover = Box::new(Mover::new(self.plan_slot_move(slots, to).ok()?));
+    pub(crate) fn begin_slot_move(
+        &mut self,
+        slots: &[(u16, u16)],
+        to: &str,
+        login: Option<Login>,
+    ) -> Option<u32> {
+        let mut plan = self.plan_slot_move(slots, to).ok()?;
+        if let Some(Login { user, password }) = login {
+            for master in &mut plan.masters {
+                (master.user, master.password) = (Some(user.clone()), Some(password.clone().into_bytes()));
+            }
+        }
+        let mut mover = Box::new(Mover::new(plan));
         let client = match self.mover() {
             Some((client, before)) => {
                 mover.transcript = before.transcript.clone();

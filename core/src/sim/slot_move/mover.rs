@@ -122,6 +122,9 @@ impl Mover {
                     if let Some(error) = reply.as_error().filter(|_| !sent.is_diagnosis) {
                         self.failure =
                             format!("{name} answered `{}` for slot {slot}.", String::from_utf8_lossy(error));
+                        if ["NOAUTH", "NOPERM", "WRONGPASS"].iter().any(|code| self.failure.contains(code)) {
+                            self.failure.push_str(" Add `auth USER PASSWORD` to the line `move-slots`, with a user who may move slots.");
+                        }
                     }
                     self.replied(io, reply);
                 }
@@ -193,7 +196,10 @@ impl Mover {
             io.connect(&master.ip, master.port);
             self.connections.extend(io.link.conn.map(|conn| (to, conn)));
             if let Some(password) = &master.password {
-                io.command(&[b"AUTH".as_slice(), password]);
+                let mut auth = vec![b"AUTH".as_slice()];
+                auth.extend(master.user.as_deref().map(str::as_bytes));
+                auth.push(password);
+                io.command(&auth);
                 after_auth = true;
             }
         }

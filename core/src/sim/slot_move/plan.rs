@@ -97,6 +97,6 @@ impl World {
         }
         let password = server.config().requirepass.as_deref().map(<[u8]>::to_vec);
         let id = cluster.myself().name.to_string();
-        Ok(Master { node, name, id, ip: process.ip.clone(), port: process.port, password })
+        Ok(Master { node, name, id, ip: process.ip.clone(), port: process.port, user: None, password })
     }
 }

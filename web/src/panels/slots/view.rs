@@ -82,7 +82,7 @@ pub fn SlotMap(props: &Props) -> Html {
         Callback::from(move |_: MouseEvent| {
             let (to, slots, over) = (to.clone(), slots.clone(), own.clone());
             own.set(Move::Runs);
-            let line = line_of(&Action::MoveSlots { slots, to });
+            let line = line_of(&Action::MoveSlots { slots, to, login: None });
             let make: Make = Box::new(move |id| ToEngine::Edit { id, line }.into());
             let done: Done = Box::new(move |answer| {
                 let said = |answer| if let Answer::Said(text) = answer { text } else { String::new() };
