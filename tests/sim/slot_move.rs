@@ -1,7 +1,7 @@
 //! The line `move-slots`.
 
 use vitrine_core::sim::scenario::{Console, parse_line};
-use vitrine_core::sim::{Action, Scenario, World};
+use vitrine_core::sim::{Action, Fault, Scenario, Timeline, World};
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
@@ -122,7 +122,7 @@ fn what_is_no_list_of_slots_is_refused_with_an_example() {
 fn a_scenario_waits_for_a_move_and_hears_why_one_failed() {
     let text = "vitrine 1\nformed\nexpect whole within 30s\nexpect moved\nmove-slots 0-9 to B1\nexpect moved\nexpect moved within 5s\n\
                 expect slots A1 5451\nmove-slots 10-19 to C1\nkill C1\nexpect moved within 3s\n";
-    let (world, outcome) = vitrine_core::sim::Scenario::parse(text).unwrap().run(1_000_000).unwrap();
+    let (world, outcome) = Scenario::parse(text).unwrap().run(1_000_000).unwrap();
     let said: Vec<&str> = outcome.failures.iter().map(|failure| failure.why.as_str()).collect();
     let why = world.slot_move().unwrap().ended.unwrap().unwrap_err();
     assert_eq!(said, ["there was no `move-slots`", "0 of 10 slots have moved", &why]);
@@ -136,4 +136,16 @@ fn nodes_with_acl_users_need_a_login_and_say_so() {
     for login in ["", "auth admin wrong"] {
         assert!(moved(login).unwrap_err().contains("Add `auth USER PASSWORD`"));
     }
+}
+
+#[test]
+fn terminals_keep_their_lines_in_a_run_that_refuses_its_first_move() {
+    let text = "vitrine 1\nformed\nat 10s kill C2\nmove-slots 0 to B1\nat 11s move-slots 1 to C1\nat 12s A1> SET color blue\nrun for 1s";
+    let mut player = Scenario::parse(text).unwrap().play_in(Timeline::new).unwrap();
+    assert!(player.go_on(u64::MAX) && player.outcome().is_ok());
+    let mut time = player.into_host();
+    let mut again = time.again().unwrap();
+    time.act(Fault::Kill { node: "B1".into() }.now()).unwrap();
+    assert!(again.go_on(&mut time, u64::MAX));
+    assert_eq!((again.left_out(), time.world().node("A1").unwrap().status().keys), (1, 1));
 }

@@ -37,6 +37,8 @@ pub struct Again {
     until_us: u64,
     clients: Numbers,
     faults: Numbers,
+    /// Whether the run that was left had its client for moving slots by now. Here its first move may be refused.
+    had_mover: bool,
     left_out: usize,
 }
 
@@ -71,7 +73,7 @@ impl Again {
             Action::OpenTerminal { .. } | Action::AddClient { .. } => true,
             // One that has ended begins again under the number that it has.
             Action::StartWorkload { name, .. } => time.world().workload_number(name).is_none(),
-            Action::MoveSlots { .. } => time.world().slot_move().is_none(),
+            Action::MoveSlots { .. } => !std::mem::replace(&mut self.had_mover, true),
             _ => false,
         };
         let made = self.translated(action).and_then(|action| time.act(action).ok());
@@ -130,6 +132,7 @@ impl Timeline {
             until_us,
             clients: numbers(world.clients.len() as u32),
             faults: numbers(world.faults.last_number() + 1),
+            had_mover: world.slot_move().is_some(),
             left_out: 0,
         })
     }

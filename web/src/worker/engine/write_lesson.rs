@@ -4,7 +4,9 @@ use super::Engine;
 use crate::shared::words::split_args;
 use std::collections::BTreeMap;
 use vitrine_core::sim::fault::{Action, ActionRecord};
-use vitrine_core::sim::scenario::{Command, Condition, Expect, KeyState, ProcessState, Scenario, Whom};
+use vitrine_core::sim::scenario::{
+    Command, Compare, Condition, Expect, KeyState, ProcessState, Scenario, Whom,
+};
 use vitrine_core::sim::world::World;
 
 /// What was done within this time of one another stands in one step, in microseconds.
@@ -110,6 +112,15 @@ fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
         }
         for master in [true, false] {
             found.push(expect(Condition::Role { node: node.clone(), master }, true));
+        }
+    }
+    for line in &moment.lines {
+        // Not `moved`: that still holds from an earlier move.
+        if let Command::Act(Action::MoveSlots { to, .. }) = line
+            && let Some(cluster) = after.node(to).and_then(|node| node.cluster())
+        {
+            let count = cluster.myself().slots.len().into();
+            found.push(expect(Condition::Slots { node: to.clone(), compare: Compare::AtLeast, count }, true));
         }
     }
     found.retain(|expect| expect.what.holds(before).is_err() && expect.what.holds(after).is_ok());

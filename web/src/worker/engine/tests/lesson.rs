@@ -141,6 +141,10 @@ fn a_run_becomes_a_lesson() {
     assert!(engine.write_lesson().unwrap_err().contains("Nothing was done"));
     type_into(&mut engine, 0, "SET color blue");
     wait(&mut engine);
+    for slots in ["0-9", "10-19"] {
+        line(&mut engine, &format!("move-slots {slots} to B1")).unwrap();
+        wait(&mut engine);
+    }
     line(&mut engine, "crash A1").unwrap();
     run_until(&mut engine, "A2 takes over", |engine| engine.state().cluster.nodes[3].master);
     wait(&mut engine);
@@ -148,6 +152,7 @@ fn a_run_becomes_a_lesson() {
     for wanted in [
         "## SET color blue",
         "expect value color blue",
+        "expect slots B1 at-least 5482 within",
         "## crash A1",
         "expect process A1 no-power",
         "expect role A2 master within",
