@@ -99,10 +99,11 @@ fn a_dump_on_its_disk_is_only_a_backup() {
 fn what_needs_keys_is_refused_with_the_reason() {
     let why = "P runs ping, which has no keys; name a Redis server";
     let (world, outcome) = play(
-        "expect role P master\nexpect keys P 0\nexpect slots P 0\nexpect key k missing on P\nkill P\nexpect whole\n",
+        "expect role P master\nexpect keys P 0\nexpect slots P 0\nexpect key k missing on P\nexpect cluster ok on P\nkill P\nexpect whole\nmove-slots 0 to P\n",
     );
     let said: Vec<&str> = outcome.failures.iter().map(|failure| failure.why.as_str()).collect();
-    assert_eq!(said, [why, why, why, why, "P does not run"]);
+    assert_eq!(said, [why, why, why, why, why, "P does not run"]);
+    assert_eq!(outcome.refused.unwrap().why, why);
     assert_eq!(world.hand_over("P", 0).err().unwrap(), why);
     assert!(Scenario::parse(&format!("{HEAD}shard A1 P\n")).unwrap_err().to_string().contains(why));
 }

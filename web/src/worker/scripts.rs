@@ -263,7 +263,7 @@ impl Script {
     fn give_up(&mut self, time: &mut Timeline, why: String, out: &mut Vec<Answered>) {
         let Some(running) = &mut self.running else { return };
         let at = self.node.take().unwrap_or_default();
-        let nodes = &time.world().setup().nodes;
+        let nodes: Vec<_> = time.world().setup().data_nodes().collect();
         running.unreached += 1;
         let next = match self.cluster {
             true if running.unreached < nodes.len() => {

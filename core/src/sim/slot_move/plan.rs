@@ -88,6 +88,7 @@ impl World {
 
     fn master_for_move(&self, node: u32) -> Result<Master, String> {
         let process = &self.procs[node as usize];
+        process.must_hold_data()?;
         let name = process.name.clone();
         let server = self.node_at(node).ok_or_else(|| format!("{name} is off. Start it first."))?;
         let cluster =

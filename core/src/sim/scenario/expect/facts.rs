@@ -115,6 +115,9 @@ pub(super) fn is_master(node: &Node) -> bool {
 
 /// Whether one node, or else every node that runs, says this of the cluster.
 pub(super) fn cluster_is(world: &World, ok: bool, node: Option<&str>) -> Found {
+    if let Some(name) = node {
+        process(world, name)?.must_hold_data()?;
+    }
     let mut asked = false;
     for process in world.procs.iter().filter(|process| node.is_none_or(|name| name == process.name)) {
         let Some(cluster) = process.node().and_then(Node::cluster) else { continue };
