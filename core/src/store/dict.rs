@@ -71,7 +71,7 @@ enum Directory<V> {
     Many(Rc<Table<V>>),
 }
 
-/// A map from byte strings to `V` with copy-on-write clones. See the module's text.
+/// A map from byte strings to `V` with copy-on-write clones.
 #[derive(Clone)]
 pub struct Dict<V> {
     directory: Directory<V>,

@@ -61,7 +61,7 @@ pub(super) struct BySlot {
     seed: HashSeed,
 }
 
-/// The keys of a database. See the module's text.
+/// The keys of a database.
 #[derive(Clone)]
 pub(super) enum Keys {
     One(Dict<KeyEntry>),

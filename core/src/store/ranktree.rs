@@ -49,7 +49,7 @@ struct Child {
     node: Rc<Node>,
 }
 
-/// An ordered collection of scored members. See the module's text.
+/// An ordered collection of scored members.
 #[derive(Clone, Debug)]
 pub struct RankTree {
     root: Rc<Node>,

@@ -3,7 +3,7 @@
 /// The usual cluster: six nodes.
 pub const SIX_NODES: &str = "cluster shards 3 replicas 1 timeout 5s\n";
 
-/// The save points that redis.conf had for many years, and that most course notes have. A cluster without a word about them has redis-server's
+/// The save points that redis.conf had for many years, and that most tutorials have. A cluster without a word about them has redis-server's
 /// defaults, which is what older links and stored clusters mean.
 const SAVE_POINTS: &str = "conf all add <<END\nsave 900 1\nsave 300 10\nsave 60 10000\nEND\n";
 

@@ -377,7 +377,9 @@ impl RdbReader {
         match record {
             Record::Nothing => {}
             Record::LeftOut(Some(key), module) => self.left_out.add_key(self.db, key, module),
-Record::LeftOut(None, module) if self.version_max <= VERSION => return Err(RdbError::ModuleAux(module)),
+            Record::LeftOut(None, module) if self.version_max <= VERSION => {
+                return Err(RdbError::ModuleAux(module));
+            }
             Record::LeftOut(None, module) => self.left_out.add_data(module),
             Record::WithoutMeta(record) => {
                 self.left_out.add_data("metadata of keys".into());

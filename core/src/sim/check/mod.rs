@@ -57,7 +57,7 @@ const VOTES_KEPT: usize = 16;
 /// Before the first byte of a bus message's header that is of interest here (cluster.h 7.0.15, `clusterMsg`).
 const BUS_HEADER_LEN: usize = 2256;
 
-/// A rule. See the module.
+/// Something that must hold in every run, whatever the faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs)] // the module's text has a sentence for each

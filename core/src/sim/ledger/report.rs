@@ -68,7 +68,7 @@ pub struct WriteView {
 /// Acknowledged writes that were lost together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Loss {
-    /// How many.
+    /// How many acknowledged writes this cause took.
     pub count: u64,
     /// The node that executed them.
     pub node: String,

@@ -30,7 +30,7 @@ impl Numbers {
     }
 }
 
-/// What is still to be done again. See the module.
+/// What is still to be done again.
 #[derive(Clone, Debug)]
 pub struct Again {
     rest: VecDeque<ActionRecord>,

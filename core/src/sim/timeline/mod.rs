@@ -89,7 +89,7 @@ enum Stop {
     Instant(u64),
 }
 
-/// A world with its past. See the module.
+/// A world with its past.
 pub struct Timeline {
     world: World,
     branches: BTreeMap<BranchId, Branch>,

@@ -13,7 +13,7 @@ const RUN_MAX: usize = 64;
 /// Where an item stands: its run, and its place there.
 type Place = (usize, usize);
 
-/// A sorted map by id. See the module's text.
+/// A sorted map by id.
 #[derive(Clone, Debug)]
 pub struct IdMap<V> {
     /// None of them is empty.

@@ -96,7 +96,7 @@ pub struct Log {
     pub entries_added: u64,
 }
 
-/// A stream. See the module's text.
+/// The entries of a stream, and its consumer groups.
 #[derive(Clone, Debug, Default)]
 pub struct Stream {
     /// Its entries.
