@@ -17,6 +17,7 @@ in_every_browser!(
     a_file_that_cannot_be_read_costs_nothing,
     the_cluster_before_an_opened_one_can_be_brought_back,
     what_the_first_release_stored_opens_whole,
+    what_the_second_release_stored_opens_whole,
 );
 
 /// What the page of the first release stored.
@@ -378,13 +379,11 @@ async fn the_cluster_before_an_opened_one_can_be_brought_back(kind: Kind) {
     browser.close().await;
 }
 
-async fn what_the_first_release_stored_opens_whole(kind: Kind) {
-    let bench = Bench::new().await.using(kind);
-    let browser = bench.open().await;
-    let page = &browser.page;
+/// Opens the page on a store that has these records.
+async fn open_stored(bench: &Bench, page: &Page, saved: &str) {
     let fill = format!(
         "const bytes = value => value && value.u8 !== undefined ? Uint8Array.from(atob(value.u8), c => c.charCodeAt(0)) : value;
-         const saved = {RELEASED};
+         const saved = {saved};
          for (const [store, records] of Object.entries(saved[0].stores)) {{
              tx.objectStore(store).clear();
              for (const [key, value] of records) tx.objectStore(store).put(bytes(value), key);
@@ -393,6 +392,33 @@ async fn what_the_first_release_stored_opens_whole(kind: Kind) {
     with_store(page, bench.url(), &fill).await;
     page.goto(&bench.free_play()).await;
     page.ready().await;
+}
+
+async fn what_the_second_release_stored_opens_whole(kind: Kind) {
+    let bench = Bench::new().await.using(kind);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    open_stored(&bench, page, include_str!("../../../corpus/browser/ae4e1d8.json")).await;
+    let answers = include_str!("../../../corpus/browser/ae4e1d8-answers.json");
+    for (node, command, reply) in
+        serde_json::from_str::<[(&str, &str, serde_json::Value); 13]>(answers).unwrap()
+    {
+        let words: Vec<&str> = command.split(' ').collect();
+        assert_eq!(page.command(node, &words).await, Ok(reply), "{command}");
+    }
+    let all =
+        "Promise.all(Array.from({ length: 200 }, (_, n) => vitrine.command('cluster', ['GET', 'key:' + n])))";
+    assert_eq!(page.js(all).await, json!((0..200).map(|n| format!("value:{n}")).collect::<Vec<_>>()));
+    let ttl = page.command("cluster", &["HPTTL", "cart", "FIELDS", "1", "f"]).await.unwrap();
+    assert!(ttl[0].as_f64().is_some_and(|ms| ms > 1e10), "{ttl}");
+    browser.close().await;
+}
+
+async fn what_the_first_release_stored_opens_whole(kind: Kind) {
+    let bench = Bench::new().await.using(kind);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    open_stored(&bench, page, RELEASED).await;
     released_data_is_there(page).await;
     // The same store as a file, in a browser that has another cluster.
     page.js("vitrine.reset()").await;
