@@ -15,7 +15,7 @@ use crate::worker::memory::Memory;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{
-    Command, Condition, Outcome, PREFIX, Player, Scenario, Script, TimedCommand, Whom,
+    Command, Condition, Outcome, PREFIX, Player, Remark, Scenario, Script, TimedCommand, Whom,
 };
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::trace::Life;
@@ -25,6 +25,8 @@ use vitrine_core::sim::world::{Progress, World};
 const IN_ADDRESS: &str = "#s=";
 /// A script that carries out more lines than this between two looks does not show them.
 const SHOWN_MAX: usize = 32;
+const OTHER_HASH: &str =
+    "Another version recorded this run, so its hash cannot tell whether the run is the same here.";
 
 /// Where a world came from, and the lines of its scenario that are still to come.
 #[derive(Default)]
@@ -41,6 +43,8 @@ pub(super) struct Beginning {
     pub scripted: bool,
     /// Nothing happens yet.
     pub waiting: bool,
+    /// Another version of the engine made the scenario.
+    other_engine: bool,
     script: Option<Script>,
     /// How many steps and failures have been shown.
     shown: (usize, usize),
@@ -52,6 +56,7 @@ pub(super) struct Beginning {
 struct Opened {
     scenario: Scenario,
     text: String,
+    other_engine: bool,
 }
 
 /// Reads a link (the whole address or what stands behind `#s=` in it) or the text of a scenario.
@@ -62,22 +67,19 @@ fn read(text: &str) -> Result<Opened, String> {
         Some((_, link)) => Some(link),
         None => (!text.is_empty() && !text.contains(|c: char| c.is_whitespace() || c == '"')).then_some(text),
     };
-    let Some(link) = link else {
-        let scenario = Scenario::parse(text).map_err(|error| error.to_string())?;
-        let other = scenario.engine.is_some_and(|hash| hash != vitrine_core::sim::scenario::engine_hash());
-        let warning =
-            if other { " Another version of the engine made it: it may run differently." } else { "" };
-        return Ok(Opened { text: format!("{}{warning}", told("From a scenario", &scenario)), scenario });
+    let (from, other_engine, scenario) = match link {
+        Some(link) => {
+            let opened = Scenario::from_link(link).map_err(|error| error.to_string())?;
+            ("From a link", opened.warning.is_some(), opened.scenario)
+        }
+        None => {
+            let scenario = Scenario::parse(text).map_err(|error| error.to_string())?;
+            ("From a scenario", scenario.warning().is_some(), scenario)
+        }
     };
-    let opened = Scenario::from_link(link).map_err(|error| error.to_string())?;
-    let warning = match opened.warning {
-        Some(_) => " Another version of the engine made it: it may run differently.",
-        None => "",
-    };
-    Ok(Opened {
-        text: format!("{}{warning}", told("From a link", &opened.scenario)),
-        scenario: opened.scenario,
-    })
+    let warning =
+        if other_engine { " Another version of the engine made it: it may run differently." } else { "" };
+    Ok(Opened { text: format!("{}{warning}", told(from, &scenario)), scenario, other_engine })
 }
 
 /// A scenario, or what a link leads to, in a world of its own.
@@ -126,8 +128,9 @@ impl Engine {
     /// # Errors
     /// What is wrong with the text, with its place.
     pub fn open(text: &str, wait: bool) -> Result<Engine, String> {
-        let Opened { scenario, text } = read(text)?;
+        let Opened { scenario, text, other_engine } = read(text)?;
         let mut engine = Engine::of_scenario(&scenario)?;
+        engine.begin.other_engine = other_engine;
         (engine.begin.opened, engine.begin.waiting) = (text, wait);
         engine.pace.playing = !wait;
         Ok(engine)
@@ -307,10 +310,18 @@ impl Engine {
             let shown = done.iter().filter(typed);
             entries.extend(shown.map(|step| TermEntry::typed(PREFIX, step.what.to_string())));
         }
+        // Versions can hash the same run in different ways.
+        let counts = |failed: &Remark| {
+            !(self.begin.other_engine && script.steps().get(failed.step).is_some_and(expects_hash))
+        };
         for failed in script.failures().iter().skip(failures) {
-            entries
-                .push(TermEntry::own(TermKind::Error, format!("`{}` failed: {}", failed.line, failed.why)));
+            entries.push(if counts(failed) {
+                TermEntry::own(TermKind::Error, format!("`{}` failed: {}", failed.line, failed.why))
+            } else {
+                TermEntry::own(TermKind::Note, OTHER_HASH.to_owned())
+            });
         }
+        let failed = script.failures().iter().filter(|failed| counts(failed)).count();
         self.begin.shown = (script.step(), script.failures().len());
         if self.begin.replayed.len() < script.opened().len() {
             self.begin.replayed = script.opened().to_vec();
@@ -322,7 +333,7 @@ impl Engine {
                     TermEntry::own(TermKind::Error, text)
                 }
                 None => {
-                    let text = match (script.held(), script.failures().len()) {
+                    let text = match (script.held(), failed) {
                         (0, 0) => "The scenario is over.".to_owned(),
                         (held, 0) => format!("The scenario is over. {} passed.", expectations(held)),
                         (held, failed) => {
@@ -333,8 +344,7 @@ impl Engine {
                 }
             });
             // Who recorded a run wants its end to be looked at.
-            let recorded = matches!(script.steps().last(), Some(TimedCommand { what: Command::Expect(expect), .. })
-                if matches!(expect.what, Condition::Hash { .. }));
+            let recorded = script.steps().last().is_some_and(expects_hash);
             self.begin.script = None;
             if recorded {
                 self.end_fast_forward(Ok(String::new()));
@@ -354,6 +364,10 @@ impl Engine {
             self.note(CLUSTER_TAB, "The scenario stopped because you went to another time.".into());
         }
     }
+}
+
+fn expects_hash(step: &TimedCommand) -> bool {
+    matches!(&step.what, Command::Expect(expect) if matches!(expect.what, Condition::Hash { .. }))
 }
 
 fn expectations(n: usize) -> String {

@@ -350,3 +350,19 @@ fn a_spare_node_keeps_no_cluster_from_being_ready() {
     assert!(cluster.ok && engine.now_us() < 30_000_000, "after {} us", engine.now_us());
     assert!(!cluster.nodes[3].cluster_ok, "D1 is alone");
 }
+
+#[test]
+fn the_hash_of_another_version_is_no_failure() {
+    for (head, fails) in [("", true), ("engine 0123456789abcdef\n", false)] {
+        let text = format!("vitrine 1\n{head}nodes A1\nrun for 1s\nexpect hash 0123456789abcdef\n");
+        let mut engine = Engine::open(&text, true).unwrap();
+        engine.handle(ToEngine::RunUntil { id: 0, until_us: 2_000_000, relative: false });
+        while engine.advance(&|| 0.0, 1.0) {}
+        let said = shown(&mut engine);
+        assert_eq!(
+            (said.contains("failed"), said.contains("its hash cannot tell")),
+            (fails, !fails),
+            "{said}"
+        );
+    }
+}
