@@ -48,7 +48,9 @@ impl Engine {
     /// The world is at another instant. A move that ran then is shown from there on.
     pub(super) fn resume_slot_move(&mut self) {
         self.move_shown.lines = self.world().slot_move_line_count();
-        if let Some(id) = self.move_shown.asked.take() {
+        if !self.world().moves_slots()
+            && let Some(id) = self.move_shown.asked.take()
+        {
             self.answer(id, Err(TAKEN_AWAY.into()));
         }
     }

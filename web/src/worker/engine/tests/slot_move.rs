@@ -184,9 +184,15 @@ fn a_move_goes_back_in_time_with_the_world() {
     pass(&mut engine, 50_000);
     assert!(engine.slot_move_progress().unwrap().moved > then.moved);
     engine.handle(ToEngine::Line { id: 2, line: format!("goto {then_us}us") });
-    assert!(answered(engine.take_out(), 1).unwrap().unwrap_err().contains("another time"));
+    assert!(answered(engine.take_out(), 1).is_none(), "the slot map waits on for the end");
     assert_eq!(engine.slot_move_progress(), Some(then));
     let messages = pass(&mut engine, 5_000_000);
     assert_eq!(printed(&messages, 0), ["100\u{a0}slots with 0\u{a0}keys moved to B1."]);
+    assert!(answered(messages, 1).unwrap().is_ok());
     assert_eq!(engine.slot_move_progress(), None);
+
+    let idle_us = engine.now_us() - 1;
+    engine.handle(ToEngine::Edit { id: 3, line: "move-slots 100-199 to B1".into() });
+    engine.handle(ToEngine::Line { id: 4, line: format!("goto {idle_us}us") });
+    assert!(answered(engine.take_out(), 3).unwrap().unwrap_err().contains("another time"));
 }
