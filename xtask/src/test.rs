@@ -375,7 +375,7 @@ fn unlisted_sources() -> Vec<PathBuf> {
 /// purpose, and has none unless a test asks for one; the suites in the browser run without it.
 fn native_tests() -> Command {
     let mut cargo = native_cargo("test");
-    cargo.args(["--workspace", "--features", "vitrine/planted"]);
+    cargo.args(["--workspace", "--no-fail-fast", "--features", "vitrine/planted"]);
     cargo
 }
 
