@@ -83,6 +83,33 @@ fn replicas_follow_and_a_run_can_be_played_again() {
 }
 
 #[test]
+fn replies_take_their_moment_and_no_more() {
+    let mut testbed = Testbed::new(&Options::new(Shape::Single)).unwrap();
+    let socket = testbed.connect("redis").unwrap();
+    let before = testbed.now_us();
+    for request in ["PING\r\n", "SET a 1 EX 5\r\n", "SAVE\r\n", "BLPOP jobs 0\r\n"] {
+        testbed.send(socket, request.as_bytes());
+    }
+    testbed.answer(10_000_000);
+    assert_eq!(testbed.receive(socket), b"+PONG\r\n+OK\r\n+OK\r\n");
+    assert!(testbed.now_us() - before < 50_000, "{}", testbed.now_us() - before);
+    run(&mut testbed, None, "SET b 1 EX 5");
+    testbed.line("run for 5s").unwrap();
+    assert_eq!(run(&mut testbed, None, "EXISTS a b"), "(integer) 0");
+}
+
+#[test]
+fn a_run_that_no_scenario_can_hold_is_not_kept() {
+    let mut testbed = Testbed::new(&Options::new(Shape::Single)).unwrap();
+    let large = vec![b'x'; 1 << 20];
+    for _ in 0..70 {
+        testbed.command(None, &[b"EXISTS".as_slice(), &large]).unwrap();
+    }
+    assert!(testbed.world().actions().len() < 10);
+    assert!(testbed.scenario().unwrap_err().contains("this run has more"));
+}
+
+#[test]
 fn what_cannot_be_is_said() {
     let wrong = |options: &Options| Testbed::new(options).err().expect("it is refused");
     let none = Options::new(Shape::Cluster { shards: 0, replicas: 1 });
@@ -91,6 +118,9 @@ fn what_cannot_be_is_said() {
     assert!(wrong(&Options { first_port: 0, ..single.clone() }).contains("ports"));
     let said = wrong(&Options { conf: "maxmemroy 1mb".into(), ..single.clone() });
     assert!(said.contains("maxmemroy"), "{said}");
+    let shape = Shape::Cluster { shards: 3, replicas: 1 };
+    let said = wrong(&Options { conf: "maxmemroy 1mb".into(), ..Options::new(shape) });
+    assert!(said.contains("maxmemroy") && said.contains("Bad directive"), "{said}");
     let mut testbed = Testbed::new(&single).unwrap();
     assert!(testbed.connect("A1").unwrap_err().contains("A1"));
     assert!(testbed.line("crahs redis").unwrap_err().contains("crahs"));

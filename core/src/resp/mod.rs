@@ -29,3 +29,58 @@ pub fn encode_command<A: AsRef<[u8]>>(out: &mut Vec<u8>, args: &[A]) {
         push_bulk(out, arg.as_ref());
     }
 }
+
+/// The whole requests at the beginning of some bytes: how many bytes each takes, and its arguments.
+pub fn split_requests(mut bytes: &[u8]) -> impl Iterator<Item = (usize, Vec<Vec<u8>>)> {
+    let mut parser = RequestParser::new();
+    std::iter::from_fn(move || {
+        let Parsed::Request { len } = parser.parse(bytes, &RequestLimits::default()) else { return None };
+        let args = parser.args(bytes).to_vecs();
+        bytes = &bytes[len..];
+        Some((len, args))
+    })
+}
+
+/// What a client sends, as people type it into redis-cli: a line for each command, with long ones cut short.
+pub fn show_requests(bytes: &[u8]) -> Vec<String> {
+    const WORDS_MAX: usize = 12;
+    const WORD_LEN_MAX: usize = 60;
+    let word = |arg: &[u8]| {
+        let shown = &arg[..arg.len().min(WORD_LEN_MAX)];
+        let is_plain = !arg.is_empty() && shown.iter().all(|b| b.is_ascii_graphic() && !b"\"'\\".contains(b));
+        let text = if is_plain { String::from_utf8_lossy(shown).into_owned() } else { quoting::quote(shown) };
+        if shown.len() < arg.len() { text + "…" } else { text }
+    };
+    let (mut lines, mut rest) = (Vec::new(), bytes);
+    for (len, args) in split_requests(bytes) {
+        let mut words: Vec<String> = args.iter().take(WORDS_MAX).map(|arg| word(arg)).collect();
+        words.extend((args.len() > WORDS_MAX).then(|| "…".to_owned()));
+        lines.push(words.join(" "));
+        rest = &rest[len..];
+    }
+    // A long command can come in several writes. The first has its name on the third line.
+    let name = rest.strip_prefix(b"*").and_then(|rest| rest.split(|&b| b == b'\n').nth(2));
+    match name {
+        Some(name) => lines.push(format!("{} …", word(name.trim_ascii_end()))),
+        None if !rest.is_empty() => lines.push(format!("({} bytes of a command)", rest.len())),
+        None => {}
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn requests_are_shown_as_they_are_typed() {
+        let mut bytes = b"PING\r\n".to_vec();
+        encode_command(&mut bytes, &["SET", "color", "light blue"]);
+        encode_command(&mut bytes, &["SET", "long", &"x".repeat(1000)]);
+        let shown = show_requests(&bytes);
+        assert_eq!(shown[..2], ["PING", "SET color \"light blue\""]);
+        assert_eq!(shown[2], format!("SET long {}…", "x".repeat(60)));
+        assert_eq!(show_requests(&bytes[..bytes.len() - 10])[2], "SET …");
+        assert_eq!(show_requests(b"xx"), ["(2 bytes of a command)"]);
+    }
+}

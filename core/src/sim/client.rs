@@ -6,7 +6,7 @@
 
 use crate::config::Config;
 use crate::host::NetError;
-use crate::resp::{Decoder, Value};
+use crate::resp::{Decoder, Value, show_requests};
 use crate::sim::chunks::Chunks;
 use crate::sim::fault::{Action, Target};
 use crate::sim::form::{Formation, FormationStatus, Former, Host};
@@ -91,11 +91,11 @@ impl Io<'_> {
     }
 
     /// Sends bytes that are no command line.
-    pub fn send(&mut self, bytes: Vec<u8>, show: impl FnOnce() -> String) {
+    pub fn send(&mut self, bytes: Vec<u8>, show: impl FnOnce(&[u8]) -> String) {
         let Some(conn) = self.link.conn else { return };
         let (now, client) = (self.s.now_us, self.link.client);
         self.s.trace.fold(Tag::ClientSend, now, u64::from(client), bytes.len() as u64);
-        self.link.command = self.s.trace.note(now, || TraceKind::Command { client, text: cut(show()) });
+        self.link.command = self.s.trace.note(now, || TraceKind::Command { client, text: cut(show(&bytes)) });
         self.s.trace.cause = self.link.command;
         self.net.send(self.s, conn, 0, bytes);
     }
@@ -104,7 +104,7 @@ impl Io<'_> {
     pub fn command<A: AsRef<[u8]>>(&mut self, args: &[A]) {
         let mut bytes = Vec::new();
         crate::resp::encode_command(&mut bytes, args);
-        let show = || {
+        let show = |_: &[u8]| {
             let words = args.iter().map(|a| String::from_utf8_lossy(a.as_ref()).into_owned());
             words.collect::<Vec<_>>().join(" ")
         };
@@ -210,10 +210,7 @@ impl Plain {
                 self.ended = None;
                 io.connect(&ip, port);
             }
-            ClientEvent::Send(bytes) => {
-                let len = bytes.len();
-                io.send(bytes, || format!("{len} bytes"));
-            }
+            ClientEvent::Send(bytes) => io.send(bytes, |bytes| show_requests(bytes).join("; ")),
             ClientEvent::Disconnect => io.disconnect(),
             ClientEvent::Connected | ClientEvent::Timer | ClientEvent::Line(_) | ClientEvent::Interrupt => {}
         }

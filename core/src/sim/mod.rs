@@ -29,6 +29,7 @@ pub mod handover;
 pub mod histogram;
 pub mod ledger;
 pub mod net;
+pub mod obstacle;
 mod peek;
 pub mod process;
 pub mod program;

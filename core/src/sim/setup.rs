@@ -33,8 +33,9 @@ impl NodeSetup {
         ProgramKind::of_conf(&self.conf)
     }
 
-    fn port(&self) -> u16 {
-        (self.program().executable().ports)(&self.conf).unwrap_or_default().client
+    /// `None` if its program refuses the configuration.
+    fn port(&self) -> Option<u16> {
+        (self.program().executable().ports)(&self.conf).map(|ports| ports.client)
     }
 }
 
@@ -149,10 +150,11 @@ impl Setup {
                 return Err(format!("{}: `{}` is no IP address", node.name, node.ip));
             }
             let address = match is_shared(&node.ip) {
-                true => format!("{}:{}", node.ip, node.port()),
-                false => node.ip.clone(),
+                // A node that will not start has no port. Its log says what is wrong with its redis.conf.
+                true => node.port().map(|port| format!("{}:{port}", node.ip)),
+                false => Some(node.ip.clone()),
             };
-            if !seen.insert(node.name.to_ascii_lowercase()) || !seen.insert(address) {
+            if !seen.insert(node.name.to_ascii_lowercase()) || address.is_some_and(|at| !seen.insert(at)) {
                 return Err(format!("{}: another node has the same name or address", node.name));
             }
         }

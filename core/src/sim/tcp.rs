@@ -19,6 +19,9 @@
 
 mod inject;
 mod standing;
+mod way;
+
+pub(crate) use way::Way;
 
 use crate::host::{ConnId, Listener, NetError};
 use crate::sim::net::{Mail, Net, Notice, Owner};

@@ -3,135 +3,44 @@
 //! The test's client library sends its bytes through sockets ([`Testbed::connect`]), so redirections, retries and pipelines are its own. The
 //! test breaks things with lines of the language for scenarios ([`Testbed::line`]), and virtual time goes on only when it is told to. Every
 //! server has the address 127.0.0.1 and a port of its own, as if all ran on one machine, but each fails by itself.
+//!
+//! A test in Rust begins with [`Servers`]. The npm package drives a [`Testbed`] itself.
 
+mod command;
+mod failure;
+mod options;
+#[cfg(not(target_family = "wasm"))]
+mod ports;
 #[cfg(feature = "redis")]
 pub mod redis_rs;
+mod replies;
+mod servers;
+mod task;
+
+pub use command::redirection;
+pub use failure::{FAILED_TEST, FailedRun, Failure};
+pub use options::{Options, Shape};
+#[cfg(not(target_family = "wasm"))]
+pub use ports::{Listen, Time};
+pub use servers::Servers;
+pub use task::Task;
 
 use crate::host::NetError;
-use crate::resp::{Decoder, Value, encode_command};
 use crate::sim::fault::Action;
 use crate::sim::process::Process;
-use crate::sim::scenario::{
-    Command, Console, Expect, Scenario, Script, TimeCommand, TimedCommand, When, parse_line,
-};
-use crate::sim::setup::{NODES_MAX, NodeSetup, Setup};
-use crate::sim::terminal::{TermKind, TermLine};
+use crate::sim::scenario::{Console, STEPS_MAX, Scenario, TEXT_LEN_MAX, owner_of};
 use crate::sim::trace::Life;
 use crate::sim::world::World;
+use replies::Traffic;
 use std::collections::BTreeMap;
 
-/// How long a condition is waited for where no time is given, in virtual microseconds.
-const UNTIL_WITHIN_US: u64 = 120_000_000;
 /// How long [`Testbed::command`] waits for a reply, in virtual microseconds.
 const REPLY_WITHIN_US: u64 = 60_000_000;
 /// How long is between two looks at what came in, in virtual microseconds.
 const LOOK_US: u64 = 20;
-/// How many redirections [`Testbed::command`] follows.
-const REDIRECTS_MAX: usize = 16;
-/// The most events of one line. No line of a test comes near it; one that never ends is refused.
-const EVENTS_MAX: u64 = 2_000_000_000;
-
-/// Which servers there are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shape {
-    /// A cluster with masters A1, B1, … and their replicas A2, B2, …
-    Cluster {
-        /// How many masters.
-        shards: usize,
-        /// How many replicas each has.
-        replicas: usize,
-    },
-    /// The servers `master`, `replica1`, `replica2`, …
-    Replicated {
-        /// How many replicas.
-        replicas: usize,
-    },
-    /// One server called `redis`.
-    Single,
-}
-
-/// What a testbed is made of.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Options {
-    /// Which servers there are.
-    pub shape: Shape,
-    /// Everything random follows from it.
-    pub seed: u64,
-    /// The port of the first server; each further one has the next.
-    pub first_port: u16,
-    /// Lines of redis.conf for all servers.
-    pub conf: String,
-    /// What the servers' clocks show at the beginning, in microseconds since the Unix epoch.
-    pub wall_us: u64,
-}
-
-impl Options {
-    /// These servers, with all else as usual.
-    pub fn new(shape: Shape) -> Options {
-        let usual = Setup::six_nodes(1);
-        Options { shape, seed: usual.seed, first_port: 7001, conf: String::new(), wall_us: usual.wall_us }
-    }
-
-    fn setup(&self) -> Result<Setup, String> {
-        let count = match self.shape {
-            Shape::Cluster { shards, replicas } => shards.saturating_mul(replicas.saturating_add(1)),
-            Shape::Replicated { replicas } => replicas.saturating_add(1),
-            Shape::Single => 1,
-        };
-        if count == 0 || count > NODES_MAX {
-            return Err(format!("there can be 1 to {NODES_MAX} servers, not {count}"));
-        }
-        if self.first_port == 0 || usize::from(self.first_port) + count > 65_536 {
-            return Err(format!("{count} servers need {count} ports, beginning with {}", self.first_port));
-        }
-        let mut setup = match self.shape {
-            Shape::Cluster { shards, replicas } => Setup::cluster(self.seed, shards, replicas, 5000).formed(),
-            Shape::Replicated { .. } | Shape::Single => {
-                let node = |index: usize| {
-                    let name = match (self.shape, index) {
-                        (Shape::Single, _) => "redis".to_owned(),
-                        (_, 0) => "master".to_owned(),
-                        _ => format!("replica{index}"),
-                    };
-                    NodeSetup { name, ip: String::new(), conf: String::new() }
-                };
-                Setup {
-                    nodes: (0..count).map(node).collect(),
-                    formation: None,
-                    ..Setup::six_nodes(self.seed)
-                }
-            }
-        };
-        for (index, node) in setup.nodes.iter_mut().enumerate() {
-            let port = usize::from(self.first_port) + index;
-            node.ip = "127.0.0.1".to_owned();
-            // The bus has the port that the node has anyway, unless there is no such port.
-            let rest = node.conf.split_once('\n').map_or("", |(_, rest)| rest);
-            let bus = match self.shape {
-                Shape::Cluster { .. } if port + 10_000 > 65_535 => {
-                    format!("cluster-port {}\n", port - 10_000)
-                }
-                _ => String::new(),
-            };
-            let master = match self.shape {
-                Shape::Replicated { .. } if index > 0 => format!("replicaof 127.0.0.1 {}\n", self.first_port),
-                _ => String::new(),
-            };
-            // A replica is there at once, and does not wait for others that might come.
-            node.conf = format!("port {port}\n{rest}{bus}{master}repl-diskless-sync-delay 0\n{}", self.conf);
-            if !node.conf.ends_with('\n') {
-                node.conf.push('\n');
-            }
-        }
-        setup.wall_us = self.wall_us;
-        // On one machine nothing is far away. A client that waits for each reply would feel it.
-        (setup.net.latency_us, setup.net.jitter_us) = (5, 0);
-        Ok(setup)
-    }
-}
 
 /// A server's name and address.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Address {
     /// Its name in lines: `A1`.
     pub name: String,
@@ -166,6 +75,12 @@ pub struct Testbed {
     /// Sockets that were closed, whose clients take the next connection.
     free: Vec<Socket>,
     made: u32,
+    /// The sockets that are open.
+    open: BTreeMap<Socket, Traffic>,
+    /// Those that have connected or sent since [`Testbed::answer`] was called last.
+    asking: Vec<Socket>,
+    /// The run has more actions than a scenario can hold, so they are not kept.
+    is_too_long: bool,
 }
 
 impl Testbed {
@@ -176,8 +91,16 @@ impl Testbed {
     pub fn new(options: &Options) -> Result<Testbed, String> {
         let mut world = World::new(options.setup()?)?;
         world.keep_ledger(true);
-        let mut testbed =
-            Testbed { world, console: Console::new(), own: BTreeMap::new(), free: Vec::new(), made: 0 };
+        let mut testbed = Testbed {
+            world,
+            console: Console::new(),
+            own: BTreeMap::new(),
+            free: Vec::new(),
+            made: 0,
+            open: BTreeMap::new(),
+            asking: Vec::new(),
+            is_too_long: false,
+        };
         for process in &testbed.world.procs {
             if let Life::Refused { reason } = &process.life {
                 return Err(format!("{} does not start: {reason}", process.name));
@@ -185,6 +108,54 @@ impl Testbed {
         }
         testbed.until("whole")?;
         Ok(testbed)
+    }
+
+    /// Servers of other options, to which the same was done at the same instants.
+    #[cfg(not(target_family = "wasm"))]
+    fn again_with(&self, options: &Options) -> Result<Testbed, String> {
+        self.check_length()?;
+        let mut world = Testbed::new(options)?.world;
+        for record in self.world.actions() {
+            world.run_until(record.at_us);
+            world.act(record.action.clone())?;
+        }
+        world.run_until(self.now_us());
+        for (_, terminal) in self.console.terminals() {
+            world.take_terminal_output(terminal);
+        }
+        for &socket in self.open.keys() {
+            world.keep_bytes(socket.0);
+        }
+        Ok(Testbed {
+            world,
+            console: self.console.clone(),
+            own: self.own.clone(),
+            free: self.free.clone(),
+            open: self.open.clone(),
+            asking: Vec::new(),
+            ..*self
+        })
+    }
+
+    /// The master that serves a key now. Without a cluster it is the first master.
+    ///
+    /// # Errors
+    /// No server that runs does.
+    pub fn owner(&self, key: &str) -> Result<String, String> {
+        owner_of(&self.world, key).map(str::to_owned)
+    }
+
+    /// The first of the servers that run and follow a master. The master itself may be down.
+    ///
+    /// # Errors
+    /// There is no such master, or it has no replica.
+    pub fn replica_of(&self, master: &str) -> Result<String, String> {
+        let index = self.world.procs.iter().position(|process| process.name.eq_ignore_ascii_case(master));
+        let index = index.ok_or_else(|| format!("there is no node `{master}`"))? as u32;
+        let follows = |&replica: &u32| self.world.master_followed_by(replica) == Some(index);
+        let replica = (0..self.world.procs.len() as u32).find(follows);
+        let replica = replica.ok_or_else(|| format!("no server that runs is a replica of {master}"))?;
+        Ok(self.world.name_of_host(replica).to_owned())
     }
 
     /// The world, to be read.
@@ -234,6 +205,7 @@ impl Testbed {
             self.free.push(socket);
             return Err(why);
         }
+        self.note_connect(socket, server);
         Ok(socket)
     }
 
@@ -241,6 +213,27 @@ impl Testbed {
     pub fn send(&mut self, socket: Socket, bytes: &[u8]) {
         // A socket that its server has closed takes no more; who reads from it hears of that.
         let _ = self.world.act(Action::Send { client: socket.0, bytes: bytes.to_vec() });
+        self.note_send(socket, bytes);
+        self.limit_record();
+    }
+
+    /// Forgets the actions of a run that no scenario can hold any more. Servers that run for hours would else keep every byte they were sent.
+    fn limit_record(&mut self) {
+        if self.world.actions.len() > STEPS_MAX || self.world.actions_len > 2 * TEXT_LEN_MAX {
+            self.is_too_long = true;
+            self.world.actions.clear();
+            self.world.actions_len = 0;
+        }
+    }
+
+    fn check_length(&self) -> Result<(), String> {
+        if self.is_too_long {
+            let megabytes = TEXT_LEN_MAX >> 20;
+            return Err(format!(
+                "a scenario holds {STEPS_MAX} actions or {megabytes} MB, and this run has more"
+            ));
+        }
+        Ok(())
     }
 
     /// Whether a server's process takes connections: not one that was killed, or has no power.
@@ -264,7 +257,11 @@ impl Testbed {
 
     /// What has arrived since the last call.
     pub fn receive(&mut self, socket: Socket) -> Vec<u8> {
-        self.world.take_bytes(socket.0)
+        let bytes = self.world.take_bytes(socket.0);
+        if !bytes.is_empty() {
+            self.note_reply(socket);
+        }
+        bytes
     }
 
     /// Why the connection has ended, if it has.
@@ -274,182 +271,13 @@ impl Testbed {
 
     /// Closes a connection.
     pub fn close(&mut self, socket: Socket) {
+        if self.open.remove(&socket).is_none() {
+            return;
+        }
         let _ = self.world.act(Action::Disconnect { client: socket.0 });
         self.world.take_bytes(socket.0);
         self.free.push(socket);
-    }
-
-    /// Runs a Redis command on a server, or without one on the cluster, where it follows redirections. Lets time pass until the reply is
-    /// there. An error of the server is a value as well.
-    ///
-    /// # Errors
-    /// There is no such server, or no reply comes.
-    pub fn command<A: AsRef<[u8]>>(&mut self, server: Option<&str>, args: &[A]) -> Result<Value, String> {
-        let mut bytes = Vec::new();
-        encode_command(&mut bytes, args);
-        let mut replies = self.request(server, &bytes, 1)?.0;
-        replies.pop().ok_or_else(|| "no reply".to_owned())
-    }
-
-    /// The same for commands that are encoded already, with as many replies; gives these also as they came. The first redirection redirects
-    /// all of them.
-    fn request(
-        &mut self,
-        server: Option<&str>,
-        bytes: &[u8],
-        count: usize,
-    ) -> Result<(Vec<Value>, Vec<u8>), String> {
-        let mut at = match server {
-            Some(name) => name.to_owned(),
-            None => {
-                let running = self.world.data_procs().find(|process| process.life == Life::Running);
-                running.ok_or("no server is running")?.name.clone()
-            }
-        };
-        let mut asking = false;
-        for _ in 0..REDIRECTS_MAX {
-            let (replies, raw) = self.ask(&at, asking, bytes, count)?;
-            let redirect = replies.iter().find_map(|reply| redirection(reply.as_error()?));
-            let Some((ask, next)) = redirect.filter(|_| server.is_none()) else { return Ok((replies, raw)) };
-            let known = self.addresses().into_iter().find(|to| format!("{}:{}", to.host, to.port) == next);
-            at = known.ok_or_else(|| format!("{at} redirects to {next}, which is no server here"))?.name;
-            asking = ask;
-        }
-        Err(format!("there are more than {REDIRECTS_MAX} redirections"))
-    }
-
-    fn ask(
-        &mut self,
-        server: &str,
-        asking: bool,
-        bytes: &[u8],
-        count: usize,
-    ) -> Result<(Vec<Value>, Vec<u8>), String> {
-        // 0 is nobody: what a process was told that has ended is told to the next one anew.
-        let pid = self
-            .process(server)
-            .filter(|process| process.life == Life::Running)
-            .map_or(0, |process| process.pid);
-        let socket = match self.own.get(server) {
-            Some(&(of, socket)) if of == pid && self.ended(socket).is_none() => socket,
-            _ => {
-                self.forget(server);
-                let socket = self.connect(server)?;
-                self.own.insert(server.to_owned(), (pid, socket));
-                socket
-            }
-        };
-        if asking {
-            let mut first = Vec::new();
-            encode_command(&mut first, &["ASKING"]);
-            self.replies(server, socket, &first, 1)?;
-        }
-        self.replies(server, socket, bytes, count)
-    }
-
-    /// Sends bytes, and lets time pass until so many replies are there.
-    fn replies(
-        &mut self,
-        server: &str,
-        socket: Socket,
-        bytes: &[u8],
-        count: usize,
-    ) -> Result<(Vec<Value>, Vec<u8>), String> {
-        self.send(socket, bytes);
-        let (mut decoder, mut replies, mut raw) = (Decoder::new(), Vec::new(), Vec::new());
-        let until_us = self.now_us() + REPLY_WITHIN_US;
-        while self.now_us() < until_us {
-            self.run_until_received(&[socket], until_us - self.now_us());
-            let received = self.receive(socket);
-            decoder.feed(&received);
-            raw.extend(received);
-            while let Some(reply) = decoder.next().map_err(|_| format!("{server} does not speak RESP"))? {
-                replies.push(reply);
-            }
-            if replies.len() >= count {
-                return Ok((replies, raw));
-            }
-            if let Some(why) = self.ended(socket) {
-                self.forget(server);
-                let why = if why == NetError::Eof { "closed the connection" } else { why.strerror() };
-                return Err(format!("{server}: {why}"));
-            }
-        }
-        self.forget(server);
-        Err(format!("{server} does not reply within {} s", REPLY_WITHIN_US / 1_000_000))
-    }
-
-    /// Closes the connection of [`Testbed::command`] to a server.
-    fn forget(&mut self, server: &str) {
-        if let Some((_, socket)) = self.own.remove(server) {
-            self.close(socket);
-        }
-    }
-
-    /// Carries out a line of the language for scenarios (docs/SCENARIO.md), such as `crash A1` or `A1> CLUSTER FAILOVER`, with as much time as
-    /// it takes. Gives what redis-cli printed, if the line is for redis-cli.
-    ///
-    /// # Errors
-    /// What is wrong with the line, why it cannot be done, or what is so instead of what was expected.
-    pub fn line(&mut self, line: &str) -> Result<String, String> {
-        let task = Task::of_line(line)?;
-        self.finish(task)
-    }
-
-    /// Lets time pass until a condition of the language for scenarios holds: `role A2 master`, `cluster ok`.
-    ///
-    /// # Errors
-    /// The condition is none, or does not hold within two minutes of virtual time, if it names no time itself.
-    pub fn until(&mut self, condition: &str) -> Result<(), String> {
-        let task = Task::until(condition)?;
-        self.finish(task).map(|_| ())
-    }
-
-    fn finish(&mut self, mut task: Task) -> Result<String, String> {
-        loop {
-            if let Some(result) = self.go_on(&mut task, u64::MAX) {
-                return result;
-            }
-        }
-    }
-
-    /// Goes on with a line for up to so many virtual microseconds; gives what came of it once it is over.
-    pub fn go_on(&mut self, task: &mut Task, us_max: u64) -> Option<Result<String, String>> {
-        let until_us = self.now_us().saturating_add(us_max);
-        if let Some(text) = task.help.take() {
-            return Some(Ok(text));
-        }
-        if !task.script.is_over() {
-            task.script.go_on(&mut self.world, &mut self.console, until_us, EVENTS_MAX);
-            if !task.script.is_over() {
-                let stuck = us_max == u64::MAX;
-                return stuck.then(|| Err("this takes longer than a test can wait".to_owned()));
-            }
-            let remark = task.script.refused().or_else(|| task.script.failures().first());
-            if let Some(remark) = remark {
-                return Some(Err(format!("{}: {}", remark.line, remark.why)));
-            }
-            task.reply_until_us = self.now_us() + REPLY_WITHIN_US;
-        }
-        if !task.is_typed {
-            return Some(Ok(String::new()));
-        }
-        while self.console.answer(&self.world).is_none() {
-            if self.now_us() >= task.reply_until_us {
-                return Some(Err(format!("no reply within {} s", REPLY_WITHIN_US / 1_000_000)));
-            }
-            if self.now_us() >= until_us {
-                return None;
-            }
-            self.world.run_for(LOOK_US);
-        }
-        let terminal = self.console.last_terminal();
-        let printed = terminal.map(|terminal| self.world.take_terminal_output(terminal)).unwrap_or_default();
-        let own =
-            |line: &TermLine| matches!(line.kind, TermKind::Input | TermKind::Redirect | TermKind::Info);
-        let lines: Vec<String> =
-            printed.into_iter().filter(|line| !own(line)).map(|line| line.text).collect();
-        Some(Ok(lines.join("\n")))
+        self.limit_record();
     }
 
     /// The run so far as a scenario, which plays the same everywhere, to the last byte.
@@ -457,6 +285,7 @@ impl Testbed {
     /// # Errors
     /// It has more actions than a scenario has lines.
     pub fn scenario(&self) -> Result<Scenario, String> {
+        self.check_length()?;
         Scenario::of(&self.world)
     }
 
@@ -467,72 +296,5 @@ impl Testbed {
     pub fn link(&self) -> Result<String, String> {
         let link = self.scenario()?.to_link().map_err(|error| error.to_string())?;
         Ok(format!("#s={link}"))
-    }
-}
-
-/// A line on its way, for who has something else to do meanwhile: see [`Testbed::go_on`].
-pub struct Task {
-    script: Script,
-    help: Option<String>,
-    /// Whether it is typed into redis-cli, whose answer it waits for.
-    is_typed: bool,
-    reply_until_us: u64,
-}
-
-impl Task {
-    /// A line of the language for scenarios.
-    ///
-    /// # Errors
-    /// What is wrong with it.
-    pub fn of_line(line: &str) -> Result<Task, String> {
-        Task::new(parse_line(line).map_err(|error| error.to_string())?)
-    }
-
-    /// A condition to wait for; see [`Testbed::until`].
-    ///
-    /// # Errors
-    /// It is none.
-    pub fn until(condition: &str) -> Result<Task, String> {
-        let mut command = parse_line(&format!("expect {condition}")).map_err(|error| error.to_string())?;
-        if let Command::Expect(Expect { within_us: within @ None, for_us: None, .. }) = &mut command {
-            *within = Some(UNTIL_WITHIN_US);
-        }
-        Task::new(command)
-    }
-
-    fn new(command: Command) -> Result<Task, String> {
-        if let Command::Time(TimeCommand::Play | TimeCommand::Stop | TimeCommand::Speed { .. }) = command {
-            return Err("here the test says how time goes: use `run for` and `run until`".to_owned());
-        }
-        let help = command.help_text();
-        let is_typed = matches!(command, Command::Say { .. });
-        let steps =
-            if help.is_some() { Vec::new() } else { vec![TimedCommand { when: When::Next, what: command }] };
-        let script = Script::new(&Scenario { steps, ..Scenario::new(Setup::six_nodes(1)) });
-        Ok(Task { script, help, is_typed, reply_until_us: 0 })
-    }
-}
-
-/// `MOVED 5798 127.0.0.1:7002` or `ASK …`: whether it is the latter, and the address.
-pub fn redirection(error: &[u8]) -> Option<(bool, String)> {
-    let mut words = std::str::from_utf8(error).ok()?.split(' ');
-    let asking = match words.next()? {
-        "MOVED" => false,
-        "ASK" => true,
-        _ => return None,
-    };
-    Some((asking, words.nth(1)?.to_owned()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::redirection;
-
-    #[test]
-    fn redirections_are_read() {
-        assert_eq!(redirection(b"MOVED 5798 10.0.0.2:7002"), Some((false, "10.0.0.2:7002".into())));
-        assert_eq!(redirection(b"ASK 1 h:1"), Some((true, "h:1".into())));
-        assert_eq!(redirection(b"ERR no"), None);
-        assert_eq!(redirection(b"MOVED"), None);
     }
 }

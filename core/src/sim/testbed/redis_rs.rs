@@ -1,27 +1,26 @@
-//! Servers for tests that use the crate [`redis`]: no server, no port, and a failover in a few milliseconds.
+//! Connections of the crate [`redis`] that need no port, and so work in a browser too.
 //!
 //! ```
 //! use redis::Commands;
-//! use vitrine_core::sim::testbed::redis_rs::Servers;
+//! use vitrine_core::sim::testbed::Servers;
 //!
 //! let cluster = Servers::cluster(3, 1)?;
 //! let mut redis = cluster.connect();
 //! let _: () = redis.set("color", "blue")?;
-//! cluster.line("crash B1")?;
-//! cluster.until("role B2 master")?;
+//! let owner = cluster.owner("color")?;
+//! let replica = cluster.replica_of(&owner)?;
+//! cluster.line(&format!("crash {owner}"))?;
+//! cluster.until(&format!("owner color {replica}"))?;
+//! cluster.until("cluster ok")?;
 //! assert_eq!(redis.get("color"), Ok("blue".to_owned()));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
 //! Time stands still but for what a command takes. So a command that waits for another client (`BLPOP`) gets no reply in these connections.
 
-use super::{Options, Shape, Testbed};
-use home::Home;
-use redis::{ConnectionLike, ErrorKind, Parser, RedisError, RedisResult, Value};
+pub use super::Servers;
 
-/// Servers, shared with the connections to them. They end with the last of these.
-#[derive(Clone)]
-pub struct Servers(Home);
+use redis::{ConnectionLike, ErrorKind, Parser, RedisError, RedisResult, Value};
 
 /// A connection to a server, or to a cluster.
 #[derive(Clone)]
@@ -31,23 +30,7 @@ pub struct Connection {
 }
 
 impl Servers {
-    /// Starts servers.
-    ///
-    /// # Errors
-    /// See [`Testbed::new`].
-    pub fn new(options: &Options) -> Result<Servers, String> {
-        Home::new(options.clone()).map(Servers)
-    }
-
-    /// A cluster with masters A1, B1, … and their replicas A2, B2, …
-    ///
-    /// # Errors
-    /// See [`Testbed::new`].
-    pub fn cluster(shards: usize, replicas: usize) -> Result<Servers, String> {
-        Servers::new(&Options::new(Shape::Cluster { shards, replicas }))
-    }
-
-    /// A connection that follows the redirections of a cluster. All commands of a pipeline have to be for one of its nodes.
+    /// A connection that follows the redirections of a cluster.
     pub fn connect(&self) -> Connection {
         Connection { servers: self.clone(), server: None }
     }
@@ -55,29 +38,6 @@ impl Servers {
     /// A connection to one server: `A1`, `master`.
     pub fn connect_to(&self, server: &str) -> Connection {
         Connection { servers: self.clone(), server: Some(server.to_owned()) }
-    }
-
-    /// See [`Testbed::line`].
-    ///
-    /// # Errors
-    /// See there.
-    pub fn line(&self, line: &str) -> Result<String, String> {
-        let line = line.to_owned();
-        self.with(move |testbed| testbed.line(&line))
-    }
-
-    /// See [`Testbed::until`].
-    ///
-    /// # Errors
-    /// See there.
-    pub fn until(&self, condition: &str) -> Result<(), String> {
-        let condition = condition.to_owned();
-        self.with(move |testbed| testbed.until(&condition))
-    }
-
-    /// Everything else that can be done with them: `servers.with(|testbed| testbed.run_for(1_000_000))`.
-    pub fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Testbed) -> T + Send + 'static) -> T {
-        self.0.with(work)
     }
 }
 
@@ -141,62 +101,5 @@ impl redis::aio::ConnectionLike for Connection {
 
     fn get_db(&self) -> i64 {
         0
-    }
-}
-
-/// Where servers live: on a thread of their own, because the crate wants async connections that can go to another thread, and a world cannot.
-#[cfg(not(target_family = "wasm"))]
-mod home {
-    use super::{Options, Testbed};
-    use std::sync::mpsc::{Sender, channel};
-
-    type Work = Box<dyn FnOnce(&mut Testbed) + Send>;
-
-    #[derive(Clone)]
-    pub struct Home(Sender<Work>);
-
-    impl Home {
-        pub fn new(options: Options) -> Result<Home, String> {
-            let (work, inbox) = channel::<Work>();
-            let (began, hear) = channel();
-            std::thread::spawn(move || {
-                let mut testbed = match Testbed::new(&options) {
-                    Ok(testbed) => testbed,
-                    Err(why) => return drop(began.send(Err(why))),
-                };
-                let _ = began.send(Ok(()));
-                inbox.into_iter().for_each(|work| work(&mut testbed));
-            });
-            hear.recv().map_err(|error| error.to_string())??;
-            Ok(Home(work))
-        }
-
-        pub fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Testbed) -> T + Send + 'static) -> T {
-            let (done, hear) = channel();
-            let work = move |testbed: &mut Testbed| drop(done.send(work(testbed)));
-            let _ = self.0.send(Box::new(work));
-            hear.recv().expect("the engine has panicked; its message stands above")
-        }
-    }
-}
-
-/// In a browser there is one thread, and no async connection.
-#[cfg(target_family = "wasm")]
-mod home {
-    use super::{Options, Testbed};
-    use std::cell::RefCell;
-    use std::rc::Rc;
-
-    #[derive(Clone)]
-    pub struct Home(Rc<RefCell<Testbed>>);
-
-    impl Home {
-        pub fn new(options: Options) -> Result<Home, String> {
-            Testbed::new(&options).map(|testbed| Home(Rc::new(RefCell::new(testbed))))
-        }
-
-        pub fn with<T>(&self, work: impl FnOnce(&mut Testbed) -> T) -> T {
-            work(&mut self.0.borrow_mut())
-        }
     }
 }

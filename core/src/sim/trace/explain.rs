@@ -46,7 +46,9 @@ pub fn action_words(action: &Action) -> String {
         A::Interrupt { terminal } => format!("Ctrl-C is pressed in terminal {terminal}"),
         A::AddClient { name } => format!("client {name} appears"),
         A::Connect { client, node } => format!("client {client} connects to {node}"),
-        A::Send { client, bytes } => format!("client {client} sends {} bytes", bytes.len()),
+        A::Send { client, bytes } => {
+            format!("client {client} sends “{}”", super::cut(crate::resp::show_requests(bytes).join("; ")))
+        }
         A::Disconnect { client } => format!("client {client} closes its connection"),
         A::StartWorkload { name, workload } => {
             format!("the workload {name} begins with {} clients", workload.clients)

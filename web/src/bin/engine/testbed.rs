@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use vitrine_core::resp::Value;
 use vitrine_core::sim::Scenario;
-use vitrine_core::sim::testbed::{Options, Shape, Socket, Task, Testbed};
+use vitrine_core::sim::testbed::{FailedRun, Failure, Options, Shape, Socket, Task, Testbed};
 use vitrine_core::store::float::of_decimal;
 use wasm_bindgen::prelude::*;
 
@@ -47,11 +47,7 @@ impl JsTestbed {
     pub fn new(options: JsValue) -> Result<JsTestbed, JsError> {
         let JsOptions { shards, replicas, seed, first_port, conf, wall_ms } =
             serde_wasm_bindgen::from_value(options)?;
-        let shape = match (shards, replicas) {
-            (0, 0) => Shape::Single,
-            (0, replicas) => Shape::Replicated { replicas },
-            (shards, replicas) => Shape::Cluster { shards, replicas },
-        };
+        let shape = Shape::of(shards, replicas);
         let wall_us = (wall_ms * 1000.0) as u64;
         let options = Options { shape, seed: seed.into(), first_port, conf, wall_us };
         Ok(JsTestbed { testbed: Testbed::new(&options).map_err(error)?, task: None })
@@ -82,11 +78,39 @@ impl JsTestbed {
         self.testbed.run_for((ms * 1000.0) as u64);
     }
 
-    /// Lets time pass until a socket has news, for so many virtual milliseconds at the most.
-    #[wasm_bindgen(js_name = runUntilReceived)]
-    pub fn run_until_received(&mut self, sockets: &[u32], ms_max: f64) {
-        let sockets: Vec<Socket> = sockets.iter().map(|&number| Socket::of_number(number)).collect();
-        self.testbed.run_until_received(&sockets, (ms_max * 1000.0) as u64);
+    /// Lets time pass until all that was sent has its replies, for so many virtual milliseconds at the most.
+    pub fn answer(&mut self, ms_max: f64) {
+        self.testbed.answer((ms_max * 1000.0) as u64);
+    }
+
+    /// The master that serves a key.
+    pub fn owner(&self, key: &str) -> Result<String, JsError> {
+        self.testbed.owner(key).map_err(error)
+    }
+
+    /// The first replica of a master.
+    #[wasm_bindgen(js_name = replicaOf)]
+    pub fn replica_of(&self, master: &str) -> Result<String, JsError> {
+        self.testbed.replica_of(master).map_err(error)
+    }
+
+    /// How many acknowledged writes are lost, and a sentence for each cause.
+    pub fn losses(&self) -> Result<JsValue, JsError> {
+        Ok(serde_wasm_bindgen::to_value(&self.testbed.losses())?)
+    }
+
+    /// What is wrong now, in sentences.
+    pub fn findings(&self) -> Vec<String> {
+        self.testbed.findings()
+    }
+
+    /// The run of a failed test: `["link", address]` or `["file", text]`.
+    #[wasm_bindgen(js_name = failedRun)]
+    pub fn failed_run(&self, test: String, place: String, message: String) -> Result<Vec<String>, JsError> {
+        Ok(match self.testbed.failed_run(&Failure { test, place, message }).map_err(error)? {
+            FailedRun::Link(address) => vec!["link".to_owned(), address],
+            FailedRun::File(text) => vec!["file".to_owned(), text],
+        })
     }
 
     /// Connects to a server.
@@ -152,11 +176,11 @@ impl JsTestbed {
         Ok(())
     }
 
-    /// Goes on with the line for so many virtual milliseconds. Gives what it printed once it is over.
+    /// Goes on with the line for so many virtual milliseconds, or until a socket has news. Gives what it printed once it is over.
     #[wasm_bindgen(js_name = goOn)]
     pub fn go_on(&mut self, ms_max: f64) -> Result<Option<String>, JsError> {
         let Some(task) = &mut self.task else { return Ok(Some(String::new())) };
-        let result = self.testbed.go_on(task, (ms_max * 1000.0) as u64);
+        let result = self.testbed.go_on_until_news(task, (ms_max * 1000.0) as u64);
         if result.is_some() {
             self.task = None;
         }
@@ -174,12 +198,11 @@ impl JsTestbed {
     }
 }
 
-/// The end of an address of the page that opens a scenario: `#s=…`
+/// The end of an address of the page that opens a scenario: `#s=…`. Nothing if it is too long for a link.
 #[wasm_bindgen(js_name = linkOf)]
-pub fn link_of(scenario: &str) -> Result<String, JsError> {
+pub fn link_of(scenario: &str) -> Result<Option<String>, JsError> {
     let scenario = Scenario::parse(scenario).map_err(|why| error(why.to_string()))?;
-    let link = scenario.to_link().map_err(|why| error(why.to_string()))?;
-    Ok(format!("#s={link}"))
+    Ok(scenario.to_link().ok().map(|link| format!("#s={link}")))
 }
 
 /// A reply as JavaScript has it: strings where the bytes are text. An error reply is thrown.

@@ -36,7 +36,7 @@ fn cluster_view(world: &World, name: &str) -> Result<ClusterView, String> {
 }
 
 /// The master that serves a key's slot. Of two that claim it, the one with the later epoch. Outside of a cluster it is the first master.
-pub(super) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> {
+pub(crate) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> {
     let slot = key_slot(key.as_bytes());
     let claim = |process: &'a Process| {
         let node = process.node()?;

@@ -9,6 +9,7 @@ mod facts;
 mod kinds;
 
 pub use choices::{Compare, KeyState, ProcessState};
+pub(crate) use facts::owner as owner_of;
 pub use kinds::Condition;
 pub(crate) use kinds::ROWS;
 

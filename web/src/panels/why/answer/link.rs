@@ -26,8 +26,8 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
             "{it} cannot reach {master}{cause}, and a replica tries again until its master answers or it \
              gets another role."
         ),
-        () if link.syncing || awaits_snapshot(it) => {
-            format!("{it} {}, and the link is down until it has loaded that.", needs_copy(it))
+        () if link.syncing || it.world.awaits_snapshot(it.index) => {
+            format!("{it} {}, and the link is down until it has loaded that.", it.world.needs_copy(it.index))
         }
         () => format!(
             "{it} is not connected to {master}{}, and a replica tries again every second until its master \
@@ -44,24 +44,6 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
         None => format!("{rule} {it} will be a master {when}."),
         Some(up) => format!("{rule} The link will be {} {when}.", if up { "up" } else { "down" }),
     }
-}
-
-/// Whether its master has promised it a full resynchronisation.
-pub fn awaits_snapshot(it: Subject<'_>) -> bool {
-    let Some(entry) = it.world.node_entry(it.index) else { return false };
-    let replicas =
-        it.master().and_then(Subject::node).map(|master| master.status().replicas).unwrap_or_default();
-    replicas.iter().any(|replica| replica.ip == entry.ip && replica.state != "online")
-}
-
-/// What a replica in a full resynchronisation waits for.
-pub fn needs_copy(it: Subject<'_>) -> String {
-    let config = it.master().and_then(Subject::node).map(Node::config);
-    let delay = config.filter(|config| config.repl_diskless_sync && config.repl_diskless_sync_delay > 0);
-    let delay = delay.map_or_else(String::new, |config| {
-        format!(", which starts after `repl-diskless-sync-delay {}`", config.repl_diskless_sync_delay)
-    });
-    format!("needs a full copy of {}'s data{delay}", it.master_name())
 }
 
 /// What the log says of the last attempt, in brackets. There is one every second.

@@ -10,6 +10,8 @@ pub mod role;
 mod state;
 pub mod takeover;
 
+pub use vitrine_core::sim::obstacle::seconds;
+
 use super::question::Fact;
 use crate::shared::join_names::spell;
 use crate::shared::words;
@@ -86,17 +88,12 @@ impl<'a> Subject<'a> {
 
     /// Its master's name, or the address if no node is there.
     fn master_name(self) -> String {
-        let address = || self.node()?.status().master.map(|link| format!("{}:{}", link.host, link.port));
-        self.master()
-            .map(|master| master.to_string())
-            .or_else(address)
-            .unwrap_or_else(|| "an unknown master".into())
+        self.world.master_name(self.index)
     }
 
     /// Why nothing comes from another node, in brackets; empty if nothing is in the way.
     fn silence_of(self, other: Subject<'_>) -> String {
-        let fault = || self.world.faults_between(self.index, other.index).pop().map(|fault| fault.text);
-        process::trouble(other).or_else(fault).map_or_else(String::new, |why| format!(" ({why})"))
+        self.world.silence_of(self.index, other.index)
     }
 
     /// When its present process started, if the world's tape reaches back so far, and what it has said since.
@@ -141,11 +138,6 @@ impl<'a> Subject<'a> {
     fn when(self, holds: impl Fn(&Node) -> bool) -> Option<String> {
         self.ahead(|later| later.node().is_some_and(&holds)).map(|(when, _)| when)
     }
-}
-
-/// Milliseconds as `2.4 s` or `20 s`.
-pub fn seconds(ms: i64) -> String {
-    format!("{}\u{a0}s", (ms as f64 / 100.0).round().max(1.0) / 10.0)
 }
 
 fn node_timeout(node: &Node) -> String {

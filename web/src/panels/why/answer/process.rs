@@ -7,16 +7,7 @@ use vitrine_core::sim::trace::Life;
 
 /// What keeps a process from running; `None` if it runs.
 pub fn trouble(it: Subject<'_>) -> Option<String> {
-    let what = match it.world.node_entry(it.index)?.process {
-        Life::Running => return None,
-        Life::Paused => "was paused",
-        Life::Killed => "was killed",
-        Life::PowerLost => "lost power",
-        Life::Exited { code: 0 } => "shut down",
-        Life::Exited { .. } => "ended with an error",
-        Life::Refused { .. } => "refused to start",
-    };
-    Some(format!("{it} {what}"))
+    it.world.trouble_of(it.index)
 }
 
 pub fn answer(it: Subject<'_>) -> String {

@@ -1,6 +1,6 @@
 //! What a replica waits for before it takes over, and why nodes vote (`clusterHandleSlaveFailover`).
 
-use super::{Subject, link, node_timeout, seconds};
+use super::{Subject, seconds};
 use crate::shared::words::amount;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::event::Event;
@@ -22,50 +22,7 @@ pub fn wait(it: Subject<'_>) -> Option<String> {
 
 /// The same as a clause that names the rule.
 pub fn reason(it: Subject<'_>) -> Option<String> {
-    let (node, master) = (it.node()?, it.master_name());
-    let silence = || it.master().map_or_else(String::new, |master| it.silence_of(master));
-    Some(match kind(it)? {
-        TakeoverWait::Forbidden => {
-            "`cluster-replica-no-failover yes` makes it wait for `CLUSTER FAILOVER FORCE`".into()
-        }
-        TakeoverWait::DataTooOld => format!(
-            "it has been without {master} for longer than `cluster-replica-validity-factor {}` allows, so \
-             it waits for {master} or for `CLUSTER FAILOVER FORCE`",
-            node.config().cluster_replica_validity_factor
-        ),
-        TakeoverWait::MasterSilent if silence().is_empty() => format!(
-            "a master ignores the request until a PING or PONG has told it that {it} is its replica, and \
-             the request is sent only once"
-        ),
-        TakeoverWait::MasterSilent => format!("it needs an answer from {master}{}", silence()),
-        TakeoverWait::Behind if link::awaits_snapshot(it) => format!("it {}", link::needs_copy(it)),
-        TakeoverWait::Behind => format!("it must first have everything that {master} wrote{}", silence()),
-        TakeoverWait::Retry { every_ms, .. } => format!(
-            "with {} a node starts at most one election in {}, even if it won the last one",
-            node_timeout(node),
-            seconds(every_ms)
-        ),
-        TakeoverWait::Turn => {
-            "a replica waits 0.5 to 1 s before it asks for votes, and 1 s more for each fresher replica"
-                .into()
-        }
-        TakeoverWait::Votes { got, needed } => format!(
-            "it has {got} of the {} that it needs, and asks only once in an election{}",
-            amount(needed.into(), "vote", "votes"),
-            refusal(it, node).unwrap_or_default()
-        ),
-    })
-}
-
-/// Why a master has refused its vote in the last election, in the words of its log.
-fn refusal(it: Subject<'_>, node: &Node) -> Option<String> {
-    let asked_us = it.since_start().1.iter().rfind(|(_, event)| matches!(event, Event::Candidate { .. }))?.0;
-    let start = format!("Failover auth denied to {}: ", node.cluster()?.myself().name);
-    it.all().find_map(|voter| {
-        let name = voter.to_string();
-        let mut lines = it.world.log_after(&name, 0).filter(|line| line.at_us >= asked_us);
-        lines.find_map(|line| Some(format!(" ({voter} refused with “{}”)", line.text.strip_prefix(&start)?)))
-    })
+    it.world.takeover_obstacle(it.index)
 }
 
 /// Why a node has last asked for votes or given its own.

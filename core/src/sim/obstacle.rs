@@ -1,0 +1,125 @@
+//! What is in a node's way, in words. "Why?" on the page and the error of a failed test say the same.
+//!
+//! Directives and commands stand between backticks.
+
+use crate::cluster::waits::TakeoverWait;
+use crate::event::Event;
+use crate::node::Node;
+use crate::sim::trace::Life;
+use crate::sim::view::TapeKind;
+use crate::sim::world::World;
+
+/// Milliseconds as `2.4 s` or `20 s`.
+pub fn seconds(ms: i64) -> String {
+    format!("{}\u{a0}s", (ms as f64 / 100.0).round().max(1.0) / 10.0)
+}
+
+impl World {
+    /// What keeps a process from running, as a clause with its name; `None` if it runs.
+    pub fn trouble_of(&self, node: u32) -> Option<String> {
+        let process = self.procs.get(node as usize)?;
+        let what = match process.life {
+            Life::Running => return None,
+            Life::Paused => "was paused",
+            Life::Killed => "was killed",
+            Life::PowerLost => "lost power",
+            Life::Exited { code: 0 } => "shut down",
+            Life::Exited { .. } => "ended with an error",
+            Life::Refused { .. } => "refused to start",
+        };
+        Some(format!("{} {what}", process.name))
+    }
+
+    /// Why nothing comes from another node, in brackets; empty if nothing is in the way.
+    pub fn silence_of(&self, here: u32, other: u32) -> String {
+        let fault = || self.faults_between(here, other).pop().map(|fault| fault.text);
+        self.trouble_of(other).or_else(fault).map_or_else(String::new, |why| format!(" ({why})"))
+    }
+
+    /// The name of a replica's master, or the address if no node is there.
+    pub fn master_name(&self, replica: u32) -> String {
+        let link = || self.node_at(replica)?.status().master;
+        self.master_followed_by(replica)
+            .map(|master| self.name_of_host(master).to_owned())
+            .or_else(|| link().map(|link| format!("{}:{}", link.host, link.port)))
+            .unwrap_or_else(|| "an unknown master".into())
+    }
+
+    fn master_node(&self, replica: u32) -> Option<&Node> {
+        self.node_at(self.master_followed_by(replica)?)
+    }
+
+    /// Whether its master has promised a replica a full resynchronisation.
+    pub fn awaits_snapshot(&self, replica: u32) -> bool {
+        let Some(process) = self.procs.get(replica as usize) else { return false };
+        let replicas = self.master_node(replica).map(|master| master.status().replicas).unwrap_or_default();
+        replicas.iter().any(|replica| replica.ip == process.ip && replica.state != "online")
+    }
+
+    /// What a replica in a full resynchronisation waits for, to follow its name.
+    pub fn needs_copy(&self, replica: u32) -> String {
+        let config = self.master_node(replica).map(Node::config);
+        let delay = config.filter(|config| config.repl_diskless_sync && config.repl_diskless_sync_delay > 0);
+        let delay = delay.map_or_else(String::new, |config| {
+            format!(", which starts after `repl-diskless-sync-delay {}`", config.repl_diskless_sync_delay)
+        });
+        format!("needs a full copy of {}'s data{delay}", self.master_name(replica))
+    }
+
+    /// What keeps a replica in a cluster from taking over, as a clause that names the rule (`clusterHandleSlaveFailover`); `None` if it has no
+    /// reason to take over.
+    pub fn takeover_obstacle(&self, replica: u32) -> Option<String> {
+        let node = self.node_at(replica)?;
+        let wait = node.takeover_wait(self.clocks_of(replica))?;
+        let (name, master) = (self.name_of_host(replica), self.master_name(replica));
+        let silence = self.master_followed_by(replica).map(|master| self.silence_of(replica, master));
+        let silence = silence.unwrap_or_default();
+        Some(match wait {
+            TakeoverWait::Forbidden => {
+                "`cluster-replica-no-failover yes` makes it wait for `CLUSTER FAILOVER FORCE`".into()
+            }
+            TakeoverWait::DataTooOld => format!(
+                "it has been without {master} for longer than `cluster-replica-validity-factor {}` allows, so \
+                 it waits for {master} or for `CLUSTER FAILOVER FORCE`",
+                node.config().cluster_replica_validity_factor
+            ),
+            TakeoverWait::MasterSilent if silence.is_empty() => format!(
+                "a master ignores the request until a PING or PONG has told it that {name} is its replica, and \
+                 the request is sent only once"
+            ),
+            TakeoverWait::MasterSilent => format!("it needs an answer from {master}{silence}"),
+            TakeoverWait::Behind if self.awaits_snapshot(replica) => {
+                format!("it {}", self.needs_copy(replica))
+            }
+            TakeoverWait::Behind => format!("it must first have everything that {master} wrote{silence}"),
+            TakeoverWait::Retry { every_ms, .. } => format!(
+                "with `cluster-node-timeout {}` a node starts at most one election in {}, even if it won the last one",
+                node.config().cluster_node_timeout,
+                seconds(every_ms)
+            ),
+            TakeoverWait::Turn => {
+                "a replica waits 0.5 to 1 s before it asks for votes, and 1 s more for each fresher replica"
+                    .into()
+            }
+            TakeoverWait::Votes { got, needed } => format!(
+                "it has {got} of the {needed} {} that it needs, and asks only once in an election{}",
+                if needed == 1 { "vote" } else { "votes" },
+                self.refused_vote(replica, node).unwrap_or_default()
+            ),
+        })
+    }
+
+    /// Why a master has refused its vote in a replica's last election, in the words of its log.
+    fn refused_vote(&self, replica: u32, node: &Node) -> Option<String> {
+        let own = self.tape_after(0).filter(|change| change.node == Some(replica));
+        let asked =
+            own.filter(|change| matches!(change.what, TapeKind::Node { event: Event::Candidate { .. } }));
+        let asked_us = asked.last()?.at_us;
+        let start = format!("Failover auth denied to {}: ", node.cluster()?.myself().name);
+        self.procs.iter().find_map(|voter| {
+            let mut lines = voter.log.iter().filter(|line| line.at_us >= asked_us);
+            let why = lines.find_map(|line| line.text.strip_prefix(&start))?;
+            Some(format!(" ({} refused with “{why}”)", voter.name))
+        })
+    }
+}

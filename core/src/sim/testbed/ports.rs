@@ -1,0 +1,300 @@
+//! Real ports of this machine in front of simulated servers, so that any client in any process reaches them.
+//!
+//! `web/package/src/sockets.ts` does the same in Node.js, and both keep out of each other's way by the same guards.
+
+use super::{Socket, Task, Testbed};
+use mio::net::{TcpListener, TcpStream};
+use mio::{Events, Interest, Poll, Token, Waker};
+use std::collections::{BTreeMap, VecDeque};
+use std::io::{ErrorKind, Read, Write};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::{Duration, Instant};
+
+/// A server that is down does not listen, so its port looks free to other tests. They also ask for the port that is this much higher, as the
+/// bus of a cluster is, and that one is held all the time.
+const GUARD_OFFSET: u16 = 10_000;
+/// How often the servers' time catches up with the real one.
+const TICK: Duration = Duration::from_millis(5);
+/// After a longer pause time just goes on: a debugger held the test. In microseconds.
+const CATCH_UP_US_MAX: u64 = 2_000_000;
+/// How far the servers may get ahead of the real time for a reply, in microseconds.
+const AHEAD_US_MAX: u64 = 10_000;
+/// How long a reply may take while time stands still, in virtual microseconds.
+const MANUAL_REPLY_US_MAX: u64 = 10_000_000;
+/// How much time passes between two looks at the clients while a line is carried out, in virtual microseconds: it begins with the first and
+/// doubles while they are idle.
+const SLICE_US: (u64, u64) = (50_000, 60_000_000);
+/// How many bytes are read at once.
+const READ_LEN: usize = 64 << 10;
+/// How many reads a client gets in a round. One that never stops writing must not keep the servers from working.
+const READS_MAX: usize = 16;
+/// Listeners and the waker share it: all are asked after every such event.
+const LISTENERS: Token = Token(usize::MAX);
+
+/// How the servers' time goes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Time {
+    /// As the real one. Lines that need more time are carried out as fast as possible.
+    #[default]
+    Real,
+    /// It stands still but for the moment that a reply takes, until a line lets it pass.
+    Manual,
+}
+
+/// How servers listen.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Listen {
+    /// The port of the first server; each further one has the next. Without it, the first free ones from
+    /// [`Options::first_port`](super::Options::first_port) on.
+    pub port: Option<u16>,
+    /// How time goes.
+    pub time: Time,
+}
+
+struct Port {
+    number: u16,
+    /// `None` while its server is down: the system then refuses connections.
+    listener: Option<TcpListener>,
+    _guard: Option<TcpListener>,
+}
+
+struct Client {
+    stream: TcpStream,
+    /// What the system has not taken yet.
+    unsent: VecDeque<u8>,
+    /// There may be more to read.
+    is_readable: bool,
+    /// It has closed its side, or has failed. What it sent before is still carried out.
+    is_over: bool,
+}
+
+/// The ports of all servers, in their order, and the clients that came by them.
+pub(super) struct Ports {
+    poll: Poll,
+    events: Events,
+    ports: Vec<Port>,
+    clients: BTreeMap<Socket, Client>,
+    time: Time,
+    /// A real instant, and the virtual one that belongs to it.
+    origin: (Instant, u64),
+}
+
+fn bind(port: u16) -> Option<TcpListener> {
+    TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).ok()
+}
+
+/// The next connection that waits. One that has ended meanwhile must not hide those behind it.
+fn next_client(listener: &TcpListener) -> Option<TcpStream> {
+    loop {
+        match listener.accept().map_err(|error| error.kind()) {
+            Ok((stream, _)) => return Some(stream),
+            Err(ErrorKind::ConnectionAborted | ErrorKind::ConnectionReset | ErrorKind::Interrupted) => {}
+            Err(_) => return None,
+        }
+    }
+}
+
+/// Takes ports in a row; the error is the first that is not free. A port that was asked for by its number does without its guard.
+fn take_row(numbers: std::ops::Range<usize>, needs_guards: bool) -> Result<Vec<Port>, usize> {
+    let take = |wanted: usize| {
+        let number = u16::try_from(wanted).map_err(|_| wanted)?;
+        let guard = number.checked_add(GUARD_OFFSET).map(bind);
+        if needs_guards && matches!(guard, Some(None)) {
+            return Err(wanted);
+        }
+        Ok(Port { number, listener: Some(bind(number).ok_or(wanted)?), _guard: guard.flatten() })
+    };
+    numbers.map(take).collect()
+}
+
+impl Ports {
+    /// Takes so many ports. The waker ends [`Ports::wait_and_serve`].
+    pub fn take(count: usize, usual: u16, how: Listen) -> Result<(Ports, Waker), String> {
+        let mut ports = match how.port.map(usize::from) {
+            Some(first) if first == 0 || first + count > 65_536 => {
+                return Err(format!("{count} servers need {count} ports, beginning with {first}"));
+            }
+            Some(first) => take_row(first..first + count, false).map_err(|port| {
+                format!("port {port} is taken by another program; leave out the port to get free ones")
+            })?,
+            None => (usize::from(usual)..65_536)
+                .step_by(count)
+                .find_map(|first| take_row(first..first + count, true).ok())
+                .ok_or_else(|| format!("there are no {count} free ports in a row on this machine"))?,
+        };
+        let said = |error: std::io::Error| format!("the ports cannot be watched: {error}");
+        let poll = Poll::new().map_err(said)?;
+        let waker = Waker::new(poll.registry(), LISTENERS).map_err(said)?;
+        for listener in ports.iter_mut().filter_map(|port| port.listener.as_mut()) {
+            poll.registry().register(listener, LISTENERS, Interest::READABLE).map_err(said)?;
+        }
+        let (events, origin) = (Events::with_capacity(256), (Instant::now(), 0));
+        Ok((Ports { poll, events, ports, clients: BTreeMap::new(), time: how.time, origin }, waker))
+    }
+
+    pub fn first(&self) -> u16 {
+        self.ports[0].number
+    }
+
+    /// The servers' present instant is the real one.
+    pub fn begin(&mut self, testbed: &mut Testbed) {
+        self.origin = (Instant::now(), testbed.now_us());
+        self.hand_on(testbed);
+    }
+
+    /// Waits until a client wants something or time is due, and serves that.
+    pub fn wait_and_serve(&mut self, testbed: &mut Testbed) {
+        let has_more = self.clients.values().any(|client| client.is_readable);
+        self.serve(testbed, if has_more { Some(Duration::ZERO) } else { Some(TICK) });
+    }
+
+    /// Lets the test work on the servers. What clients have sent comes before it.
+    pub fn around<T>(&mut self, testbed: &mut Testbed, work: impl FnOnce(&mut Testbed) -> T) -> T {
+        self.serve(testbed, Some(Duration::ZERO));
+        let result = work(testbed);
+        testbed.answer(AHEAD_US_MAX);
+        self.begin(testbed);
+        result
+    }
+
+    /// Carries out a line, and serves the clients meanwhile.
+    pub fn carry_out(&mut self, testbed: &mut Testbed, mut task: Task) -> Result<String, String> {
+        let mut slice_us = SLICE_US.0;
+        loop {
+            let was_active = self.serve(testbed, Some(Duration::ZERO));
+            slice_us = if was_active { SLICE_US.0 } else { SLICE_US.1.min(slice_us * 2) };
+            let result = testbed.go_on_until_news(&mut task, slice_us);
+            if result.is_some() {
+                // What the line has set off, such as the end of the connections to a killed server.
+                testbed.answer(AHEAD_US_MAX);
+            }
+            if testbed.any_news() {
+                slice_us = SLICE_US.0;
+            }
+            self.begin(testbed);
+            if let Some(result) = result {
+                return result;
+            }
+        }
+    }
+
+    /// Gives whether a client has connected or sent something.
+    fn serve(&mut self, testbed: &mut Testbed, timeout: Option<Duration>) -> bool {
+        // A signal can end the wait early, which does no harm.
+        let _ = self.poll.poll(&mut self.events, timeout);
+        let mut is_active = false;
+        for event in &self.events {
+            match u32::try_from(event.token().0).map(Socket::of_number) {
+                Ok(socket) if event.token() != LISTENERS => {
+                    // On Windows a read that finds nothing brings the event for writing again.
+                    let has_input = event.is_readable() || event.is_read_closed() || event.is_error();
+                    self.clients.entry(socket).and_modify(|client| client.is_readable |= has_input);
+                }
+                _ => is_active = true,
+            }
+        }
+        let us_max = self.catch_up(testbed);
+        is_active = is_active && self.accept(testbed);
+        for (&socket, client) in self.clients.iter_mut().filter(|(_, client)| client.is_readable) {
+            is_active |= client.read(testbed, socket);
+        }
+        if is_active {
+            testbed.answer(us_max);
+        }
+        self.hand_on(testbed);
+        is_active
+    }
+
+    /// Lets the time pass that has really passed; gives how much more may pass for replies, in microseconds.
+    fn catch_up(&mut self, testbed: &mut Testbed) -> u64 {
+        if self.time == Time::Manual {
+            return MANUAL_REPLY_US_MAX;
+        }
+        let real_us = self.origin.1 + self.origin.0.elapsed().as_micros() as u64;
+        let behind_us = real_us.saturating_sub(testbed.now_us());
+        testbed.run_for(behind_us.min(CATCH_UP_US_MAX));
+        if behind_us > CATCH_UP_US_MAX {
+            self.origin = (Instant::now(), testbed.now_us());
+        }
+        AHEAD_US_MAX.saturating_sub(testbed.now_us().saturating_sub(real_us))
+    }
+
+    /// Gives whether somebody came.
+    fn accept(&mut self, testbed: &mut Testbed) -> bool {
+        let before = self.clients.len();
+        for (index, port) in self.ports.iter().enumerate() {
+            while let Some(mut stream) = port.listener.as_ref().and_then(next_client) {
+                let server = testbed.world.procs[index].name.clone();
+                // The world has a limit on its clients. Beyond it a connection is closed at once.
+                let Ok(socket) = testbed.connect(&server) else { continue };
+                let (token, both) =
+                    (Token(socket.number() as usize), Interest::READABLE | Interest::WRITABLE);
+                let is_over = self.poll.registry().register(&mut stream, token, both).is_err();
+                let _ = stream.set_nodelay(true);
+                self.clients
+                    .insert(socket, Client { stream, unsent: VecDeque::new(), is_readable: true, is_over });
+            }
+        }
+        self.clients.len() > before
+    }
+
+    /// Opens and closes ports as their servers run or not, and passes on what the servers have sent. The ports come first: a client that
+    /// sees its connection end must not find the port still open.
+    fn hand_on(&mut self, testbed: &mut Testbed) {
+        for (port, process) in self.ports.iter_mut().zip(&testbed.world.procs) {
+            if !process.life.has_process() {
+                port.listener = None;
+            } else if port.listener.is_none() {
+                // If another program has taken the port meanwhile, the next round tries again.
+                port.listener = bind(port.number).and_then(|mut listener| {
+                    self.poll.registry().register(&mut listener, LISTENERS, Interest::READABLE).ok()?;
+                    Some(listener)
+                });
+            }
+        }
+        self.clients.retain(|&socket, client| {
+            client.write(testbed.receive(socket));
+            let stays = !client.is_over && (testbed.ended(socket).is_none() || !client.unsent.is_empty());
+            if !stays {
+                testbed.close(socket);
+            }
+            stays
+        });
+    }
+}
+
+impl Client {
+    /// Gives whether something came.
+    fn read(&mut self, testbed: &mut Testbed, socket: Socket) -> bool {
+        let (mut buffer, mut has_read) = ([0; READ_LEN], false);
+        for _ in 0..READS_MAX {
+            match self.stream.read(&mut buffer) {
+                Ok(len @ 1..) => {
+                    testbed.send(socket, &buffer[..len]);
+                    has_read = true;
+                }
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                ended => {
+                    self.is_over |= !ended.is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
+                    self.is_readable = false;
+                    break;
+                }
+            }
+        }
+        has_read
+    }
+
+    fn write(&mut self, bytes: Vec<u8>) {
+        self.unsent.extend(bytes);
+        while !self.unsent.is_empty() {
+            match self.stream.write(self.unsent.as_slices().0) {
+                Ok(len @ 1..) => drop(self.unsent.drain(..len)),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                failed => {
+                    self.is_over |= !failed.is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
+                    return;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! The servers of a test in Rust.
+
+use super::{FailedRun, Failure, Options, Shape, Task, Testbed};
+use std::panic::Location;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+#[cfg_attr(target_family = "wasm", path = "servers/in_browser.rs")]
+#[cfg_attr(not(target_family = "wasm"), path = "servers/native.rs")]
+mod home;
+
+use home::Home;
+
+/// Servers, shared with the connections to them. They end with the last of these.
+///
+/// If a test panics while it has them, they print what is wrong with the servers and how to see the run on the page.
+#[derive(Clone)]
+pub struct Servers {
+    home: Home,
+    last: Arc<Mutex<LastCall>>,
+}
+
+/// What the test did last with its servers.
+#[derive(Default)]
+struct LastCall {
+    /// Its file and line.
+    place: String,
+    /// Whether the run was explained in an error since then.
+    is_explained: bool,
+}
+
+impl Servers {
+    /// Starts servers.
+    ///
+    /// # Errors
+    /// See [`Testbed::new`].
+    #[track_caller]
+    pub fn new(options: &Options) -> Result<Servers, String> {
+        let servers = Servers { home: Home::new(options.clone())?, last: Arc::default() };
+        servers.note_call();
+        Ok(servers)
+    }
+
+    /// A cluster with masters A1, B1, … and their replicas A2, B2, …
+    ///
+    /// # Errors
+    /// See [`Testbed::new`].
+    #[track_caller]
+    pub fn cluster(shards: usize, replicas: usize) -> Result<Servers, String> {
+        Servers::new(&Options::new(Shape::Cluster { shards, replicas }))
+    }
+
+    /// See [`Testbed::owner`].
+    ///
+    /// # Errors
+    /// See there.
+    pub fn owner(&self, key: &str) -> Result<String, String> {
+        let key = key.to_owned();
+        self.with(move |testbed| testbed.owner(&key))
+    }
+
+    /// See [`Testbed::replica_of`].
+    ///
+    /// # Errors
+    /// See there.
+    pub fn replica_of(&self, master: &str) -> Result<String, String> {
+        let master = master.to_owned();
+        self.with(move |testbed| testbed.replica_of(&master))
+    }
+
+    /// See [`Testbed::line`].
+    ///
+    /// # Errors
+    /// See there. An expectation that does not hold comes with its [explanation](Servers::explain).
+    #[track_caller]
+    pub fn line(&self, line: &str) -> Result<String, String> {
+        let place = self.note_call();
+        self.quiet_line(line).map_err(|message| {
+            if !message.starts_with("expect ") {
+                return message;
+            }
+            let explanation = self.explain(&Failure { test: test_name(), place, message: message.clone() });
+            self.last().is_explained = true;
+            // On one line, because `unwrap` prints a line end as `\n`.
+            format!("{message}. {} ", explanation.join(" "))
+        })
+    }
+
+    /// As [`Servers::line`], without the explanation.
+    ///
+    /// # Errors
+    /// See [`Testbed::line`].
+    pub fn quiet_line(&self, line: &str) -> Result<String, String> {
+        let line = line.to_owned();
+        self.home.carry_out(move || Task::of_line(&line))
+    }
+
+    /// See [`Testbed::until`].
+    ///
+    /// # Errors
+    /// See [`Servers::line`].
+    #[track_caller]
+    pub fn until(&self, condition: &str) -> Result<(), String> {
+        self.line(&format!("until {condition}")).map(|_| ())
+    }
+
+    /// Sentences for a failure: what is wrong with the servers, and then how to see the run on the page. A long run is written to a file.
+    pub fn explain(&self, failure: &Failure) -> Vec<String> {
+        let failure = failure.clone();
+        let (mut sentences, run) =
+            self.with(move |testbed| (testbed.findings(), testbed.failed_run(&failure)));
+        let serve = "serve the page (`cargo xtask serve` in Vitrine's folder)";
+        let way = run.and_then(|run| match run {
+            FailedRun::Link(link) => Ok(format!("To see this run, {serve} and open {link}")),
+            FailedRun::File(text) => {
+                Ok(format!("To see this run, {serve} and drop onto it {}", home::save(&text)?))
+            }
+        });
+        sentences.push(way.unwrap_or_else(|why| format!("This run cannot be shown: {why}.")));
+        sentences
+    }
+
+    /// Everything else that can be done with them: `servers.with(|testbed| testbed.run_for(1_000_000))`.
+    pub fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Testbed) -> T + Send + 'static) -> T {
+        self.home.with(work)
+    }
+
+    /// Gives the place of the call.
+    #[track_caller]
+    fn note_call(&self) -> String {
+        let caller = Location::caller();
+        let place = format!("{}:{}", caller.file(), caller.line());
+        *self.last() = LastCall { place: place.clone(), is_explained: false };
+        place
+    }
+
+    fn last(&self) -> MutexGuard<'_, LastCall> {
+        self.last.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(not(target_family = "wasm"))]
+impl Servers {
+    /// Listens on free ports of 127.0.0.1, for any client library, and gives the servers' addresses as `redis://127.0.0.1:7001`. From now on
+    /// the servers' time follows the real one.
+    ///
+    /// # Errors
+    /// They listen already, or there are not enough free ports.
+    #[track_caller]
+    pub fn listen(&self) -> Result<Vec<String>, String> {
+        self.listen_with(super::Listen::default())
+    }
+
+    /// As [`Servers::listen`], on given ports or with time that stands still.
+    ///
+    /// # Errors
+    /// As there, or a port is taken.
+    #[track_caller]
+    pub fn listen_with(&self, how: super::Listen) -> Result<Vec<String>, String> {
+        self.note_call();
+        self.home.listen(how)?;
+        let addresses = self.with(|testbed| testbed.addresses());
+        Ok(addresses.iter().map(|at| format!("redis://{}:{}", at.host, at.port)).collect())
+    }
+}
+
+impl Drop for Servers {
+    fn drop(&mut self) {
+        if !std::thread::panicking() || !self.home.is_alive() {
+            return;
+        }
+        let mut last = self.last();
+        if std::mem::replace(&mut last.is_explained, true) {
+            return;
+        }
+        let place = format!("after {}", last.place);
+        drop(last);
+        let failure = Failure { test: test_name(), place, message: "The test panicked.".into() };
+        eprintln!("{}", self.explain(&failure).join("\n"));
+    }
+}
+
+/// `cargo test` gives each thread the name of its test.
+fn test_name() -> String {
+    std::thread::current().name().unwrap_or_default().to_owned()
+}

@@ -1,0 +1,30 @@
+//! Where servers live in a browser: there is one thread, and no file.
+
+use crate::sim::testbed::{Options, Task, Testbed};
+use std::cell::RefCell;
+use std::rc::Rc;
+
+#[derive(Clone)]
+pub struct Home(Rc<RefCell<Testbed>>);
+
+impl Home {
+    pub fn new(options: Options) -> Result<Home, String> {
+        Testbed::new(&options).map(|testbed| Home(Rc::new(RefCell::new(testbed))))
+    }
+
+    pub fn with<T>(&self, work: impl FnOnce(&mut Testbed) -> T) -> T {
+        work(&mut self.0.borrow_mut())
+    }
+
+    pub fn carry_out(&self, task: impl FnOnce() -> Result<Task, String>) -> Result<String, String> {
+        self.0.borrow_mut().finish(task()?)
+    }
+
+    pub fn is_alive(&self) -> bool {
+        self.0.try_borrow_mut().is_ok()
+    }
+}
+
+pub fn save(_scenario: &str) -> Result<String, String> {
+    Err("it is too long for a link, and a browser writes no file; `Testbed::scenario` gives its text".into())
+}
