@@ -50,6 +50,27 @@ pub fn run() -> Option<String> {
     window().location().hash().ok().filter(|hash| hash.starts_with(RUN))
 }
 
+/// The file of a run that the address names: `?run=mine/long.vitrine`. It is for runs that are too long for a link.
+pub fn run_file() -> Option<Result<String, String>> {
+    query("run").filter(|path| !path.is_empty() && run().is_none()).map(path_on_site)
+}
+
+fn path_on_site(path: String) -> Result<String, String> {
+    // Browsers read a backslash as a slash, and skip tabs and line ends.
+    if path.trim_start().starts_with("//") || path.contains([':', '\\']) || path.contains(char::is_control) {
+        return Err(
+            "a run in the address has to be a file on this site; download yours and drop it onto the page"
+                .into(),
+        );
+    }
+    Ok(path)
+}
+
+/// Whether the address asks for a run, by a link or by a file.
+pub fn has_run() -> bool {
+    run().is_some() || run_file().is_some()
+}
+
 /// The link to a result that the address holds.
 pub fn result() -> Option<String> {
     window().location().hash().ok()?.strip_prefix(RESULT).map(str::to_owned)
@@ -69,7 +90,7 @@ pub fn forget_result(link: &str) {
 
 /// The instant of the run that the address asks for: `?at=12.5s`. A failed test gives the one at which it failed.
 pub fn instant() -> Option<String> {
-    run().and_then(|_| query("at"))
+    query("at").filter(|_| has_run())
 }
 
 /// Whether a run gets a cover. One with an instant goes there at once, with all panels.
@@ -79,7 +100,7 @@ pub fn wants_cover() -> bool {
 
 /// The lesson that the address asks for.
 pub fn lesson() -> Option<Result<Wanted, String>> {
-    if run().is_some() || result().is_some() {
+    if has_run() || result().is_some() {
         return None;
     }
     let hash = window().location().hash().unwrap_or_default();
@@ -144,14 +165,14 @@ pub fn to_embed(address: &str, title: &str) -> String {
 
 /// Takes the lesson out of the address. A run stays: its link is what has closed the lesson.
 pub fn forget() {
-    if run().is_none() {
+    if !has_run() {
         forget_all();
     }
 }
 
 /// Takes the run or the lesson out of the address: it has begun or was left, and a reload is not to come back to its beginning.
 pub fn forget_all() {
-    if run().is_some() || lesson().is_some() {
+    if has_run() || lesson().is_some() {
         clear();
     }
 }
@@ -185,6 +206,16 @@ mod tests {
         assert_eq!(name_of("mine/first.md").as_deref(), Ok("../mine/first"));
         assert_eq!(name_of("/mine/first.md").as_deref(), Ok("/mine/first"));
         assert!(name_of("https://elsewhere/x.md").is_err() && name_of("//elsewhere/x.md").is_err());
+    }
+
+    #[test]
+    fn runs_are_files_of_this_site() {
+        assert!(path_on_site("mine/run.vitrine".into()).is_ok());
+        for elsewhere in
+            ["https://elsewhere/x", "//elsewhere/x", "/\\elsewhere/x", " //elsewhere", "/\t/elsewhere"]
+        {
+            assert!(path_on_site(elsewhere.into()).is_err(), "{elsewhere}");
+        }
     }
 
     #[test]

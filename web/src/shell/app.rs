@@ -19,7 +19,7 @@ use super::state::terminals::Terminals;
 use super::state::view_options::{ViewOptions, switch_text_size, switch_theme};
 use super::state::world::WorldState;
 use super::tools::Tools;
-use super::{address, api, browser, clipboard, frame, lessons, shortcuts, tab, ui};
+use super::{address, api, browser, clipboard, fetch, frame, lessons, shortcuts, tab, ui};
 use crate::panels::files::view as files;
 use crate::panels::free_play::guide::Move;
 use crate::panels::lesson::next::Next;
@@ -46,6 +46,8 @@ pub enum Msg {
     Act(Act),
     /// A call of `window.vitrine`: what to send once it has an id, and who waits.
     Ask(ui::Make, ui::Done),
+    /// The text of the run's file that the address names, or why there is none.
+    RunFile(Result<String, String>),
     /// The watchdog's tick.
     Tick,
     Key(web_sys::KeyboardEvent),
@@ -82,6 +84,8 @@ pub struct App {
     persists: bool,
     /// Whether the worker is to forget what the browser keeps when it starts.
     start_fresh: bool,
+    /// Why the run's file that the address names could not be fetched.
+    unopened: Option<String>,
     /// Whether the address may still hold the link that this world came from.
     linked: bool,
     /// Whether the world was being prepared at the last frame. The next frame brings the rest of that.
@@ -126,6 +130,7 @@ impl Component for App {
             tab: tab::name(),
             persists: false,
             start_fresh: false,
+            unopened: None,
             linked: false,
             prepares: false,
             guided: Vec::new(),
@@ -144,7 +149,12 @@ impl Component for App {
 
     fn update(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         let changed = match msg {
-            Msg::Worker(WorkerEvent::Message(message)) => self.hear(*message),
+            Msg::Worker(WorkerEvent::Message(message)) => self.hear(ctx, *message),
+            Msg::RunFile(text) => {
+                self.unopened = text.as_ref().err().cloned();
+                self.greet(text.ok());
+                false
+            }
             Msg::Worker(WorkerEvent::Died(cause)) => self.stop(cause),
             Msg::Act(act) => self.act(ctx, act),
             Msg::Ask(make, done) => {
@@ -180,18 +190,13 @@ impl Component for App {
 
 /// What the worker says.
 impl App {
-    fn hear(&mut self, message: FromWorker) -> bool {
+    fn hear(&mut self, ctx: &Context<Self>, message: FromWorker) -> bool {
         match message {
             FromWorker::Hello => {
-                let fresh = std::mem::take(&mut self.start_fresh);
-                self.connection.greet(ToWorker::Start {
-                    seed: None,
-                    fresh,
-                    open: address::run(),
-                    covered: address::wants_cover(),
-                    tab: self.tab.clone(),
-                    left: tab::left(),
-                });
+                match address::run_file() {
+                    Some(path) => ctx.link().send_future(async { Msg::RunFile(fetch::run(path).await) }),
+                    None => self.greet(address::run()),
+                }
                 return false;
             }
             FromWorker::Waiting(what) => self.world.phase = Phase::Starting { what },
@@ -229,8 +234,21 @@ impl App {
         true
     }
 
+    /// Tells the worker how to begin: with a run, given as its link or its text, or with what the browser keeps.
+    fn greet(&mut self, open: Option<String>) {
+        self.connection.greet(ToWorker::Start {
+            seed: None,
+            fresh: std::mem::take(&mut self.start_fresh),
+            open,
+            covered: address::wants_cover(),
+            tab: self.tab.clone(),
+            left: tab::left(),
+        });
+    }
+
     /// The worker has another world, of which nothing is known yet but how it begins.
-    fn begin_world(&mut self, boot: Boot) {
+    fn begin_world(&mut self, mut boot: Boot) {
+        boot.refused = self.unopened.take().unwrap_or(boot.refused);
         let nodes = boot.nodes.len();
         self.clock.begin(boot.start_us);
         self.tape.begin(nodes, boot.start_us);
@@ -244,7 +262,9 @@ impl App {
         self.prepares = self.lessons.open.is_some();
         self.guided.clear();
         self.begin_cover(&boot);
-        if let Some(instant) = address::instant().filter(|_| !self.cover.is_shown()) {
+        if let Some(instant) =
+            address::instant().filter(|_| !self.cover.is_shown() && boot.failed_test.is_empty())
+        {
             let line = format!("run until {instant}");
             self.connection.ask(|id| ToEngine::Quiet { id, line }, |_| {});
         }
@@ -278,7 +298,7 @@ impl App {
         if frame.steps > 0
             && !self.cover.keeps_address()
             && std::mem::take(&mut self.linked)
-            && address::run().is_some()
+            && address::has_run()
         {
             address::forget_all();
         }
@@ -315,7 +335,7 @@ impl App {
     fn restart(&mut self, ctx: &Context<Self>, fresh: bool) {
         // A link's run is played without a press, and may be what has stopped the engine.
         let has_failed = self.stopped().is_some() && self.world.boot.is_some();
-        if (fresh || has_failed) && address::run().is_some() {
+        if (fresh || has_failed) && address::has_run() {
             address::forget_all();
         }
         self.forget_open_lesson(fresh);

@@ -30,7 +30,7 @@ pub struct CoverState {
 
 impl CoverState {
     pub fn of_address() -> CoverState {
-        CoverState { opening: address::run().is_some() && address::wants_cover(), run: None, dead_end: None }
+        CoverState { opening: address::has_run() && address::wants_cover(), run: None, dead_end: None }
     }
 
     /// Whether the card is a cover or a dead end.

@@ -44,3 +44,12 @@ pub async fn in_language(path: &str) -> Result<Option<String>, String> {
     }
     text(path).await
 }
+
+/// The text of a run's file, given its path or why the address has none that can be used.
+///
+/// # Errors
+/// As [`text`], or there is no such file.
+pub async fn run(path: Result<String, String>) -> Result<String, String> {
+    let path = path?;
+    text(&path).await?.ok_or_else(|| format!("there is no file {path} on this site"))
+}

@@ -114,9 +114,11 @@ fn stage(app: &App, act: &Callback<Act>) -> Html {
     </> }
 }
 
-/// The title of the shared run or the lesson.
+/// The title of the shared run, the lesson or the failed test.
 fn title(app: &App) -> Option<String> {
-    app.cover.title().or_else(|| app.lessons.on_card().map(|of| of.lesson.title.clone()))
+    let failed_test =
+        || app.world.boot.as_ref().map(|boot| boot.failed_test.clone()).filter(|name| !name.is_empty());
+    app.cover.title().or_else(|| app.lessons.on_card().map(|of| of.lesson.title.clone())).or_else(failed_test)
 }
 
 /// The name of the open lesson's file.

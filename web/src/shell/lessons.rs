@@ -106,7 +106,7 @@ fn begins_with_file() -> bool {
     match address::lesson() {
         Some(wanted) => matches!(wanted, Ok(address::Wanted::Name(_))),
         None if address::result().is_some() => false,
-        None => address::run().is_none() && InThisTab::remembered().is_some_and(|open| open.name.is_some()),
+        None => !address::has_run() && InThisTab::remembered().is_some_and(|open| open.name.is_some()),
     }
 }
 
@@ -149,7 +149,7 @@ impl App {
     /// nobody knows before the engine has looked. Who closed the tab in a lesson is asked whether to go on.
     pub(super) fn welcome_at_once(&mut self) {
         self.lessons.progress = Progress::remembered();
-        let asked = address::run().is_some() || address::lesson().is_some() || !address::begins_with_story();
+        let asked = address::has_run() || address::lesson().is_some() || !address::begins_with_story();
         if asked || address::result().is_some() || InThisTab::remembered().is_some() {
             self.lessons.loading = begins_with_file();
             return;
@@ -233,7 +233,7 @@ impl App {
             // The visitor chose a lesson while the engine was on its way, or is asked about the last one.
             return;
         }
-        if address::run().is_some() || address::result().is_some() {
+        if address::has_run() || address::result().is_some() {
             return;
         }
         let before = InThisTab::remembered();

@@ -5,6 +5,7 @@ mod access;
 mod clients;
 mod cover;
 mod crowd;
+mod failed_test;
 mod faults;
 mod inspect;
 mod keeping;

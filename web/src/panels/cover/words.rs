@@ -23,7 +23,10 @@ pub fn clause(action: &Action) -> String {
         Action::TypeLine { line, .. } => {
             format!("Somebody types `{}`", shortened(line.trim(), COMMAND_LETTERS).replace('`', "'"))
         }
-        Action::Send { .. } => "A client sends a command".to_owned(),
+        Action::Send { bytes, .. } => {
+            let commands = vitrine_core::resp::show_requests(bytes).join("; ");
+            format!("A client sends `{}`", shortened(&commands, COMMAND_LETTERS).replace('`', "'"))
+        }
         Action::StartWorkload { workload, .. } => {
             format!("{} to send commands", amount(workload.clients as u64, "client begins", "clients begin"))
         }

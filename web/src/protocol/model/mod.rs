@@ -36,6 +36,8 @@ pub struct Boot {
     pub opened: String,
     /// Why something was not opened that should have been; empty if nothing was refused.
     pub refused: String,
+    /// The first line of the title, if this is the run of a failed test.
+    pub failed_test: String,
     /// The cover, if this is a shared run.
     pub cover: Option<Cover>,
     /// The virtual instant at which this run began: that of the stored cut, if it was restored.

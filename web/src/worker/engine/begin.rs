@@ -4,7 +4,7 @@
 //! opened *waits*: nothing happens in it before the visitor lets time go on. The head is kept as text beside the files in the browser's
 //! storage, so that a reload knows what the files are of.
 
-use super::{CLUSTER_TAB, Engine, Images};
+use super::{CLUSTER_TAB, Engine, FastForward, Images};
 use crate::protocol::{TermEntry, TermKind};
 use crate::shared::seeds::{seed_of, seed_text};
 use crate::shared::words;
@@ -12,12 +12,15 @@ use crate::storage::backup;
 use crate::storage::records::{Meta, Stored};
 use crate::worker::cluster_snapshot::Gatherer;
 use crate::worker::memory::Memory;
+use std::collections::BTreeMap;
 use vitrine_core::host::LogLevel;
+use vitrine_core::resp::show_requests;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{
-    Command, Condition, Outcome, PREFIX, Player, Remark, Scenario, Script, TimedCommand, Whom,
+    Command, Condition, Outcome, PREFIX, Player, Remark, Scenario, Script, TIME_US_MAX, TimedCommand, Whom,
 };
 use vitrine_core::sim::setup::Setup;
+use vitrine_core::sim::testbed::FAILED_TEST;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::{Progress, World};
 
@@ -45,6 +48,10 @@ pub(super) struct Beginning {
     pub waiting: bool,
     /// Another version of the engine made the scenario.
     other_engine: bool,
+    /// The title, if this is the run of a failed test: its name, its line and its error.
+    pub failed_test: String,
+    /// The last commands of a failed test, which are shown when its run is over.
+    last_lines: Vec<TermEntry>,
     pub script: Option<Script>,
     /// How many steps and failures have been shown.
     shown: (usize, usize),
@@ -143,6 +150,12 @@ impl Engine {
         engine.begin.other_engine = other_engine;
         (engine.begin.opened, engine.begin.waiting) = (text, wait);
         engine.pace.playing = !wait;
+        if scenario.title.starts_with(FAILED_TEST) {
+            engine.begin.last_lines = last_lines(&scenario);
+            engine.begin.failed_test = scenario.title;
+            // The way ends with the script.
+            engine.set_out(FastForward::to(TIME_US_MAX));
+        }
         Ok(engine)
     }
 
@@ -310,7 +323,8 @@ impl Engine {
         let mut entries = Vec::new();
         let (steps, failures) = self.begin.shown;
         let done = &script.steps()[steps.min(script.step())..script.step()];
-        if done.len() <= SHOWN_MAX {
+        let is_failed_test = !self.begin.failed_test.is_empty();
+        if done.len() <= SHOWN_MAX && !is_failed_test {
             let typed = |step: &&TimedCommand| match &step.what {
                 // What is typed into a terminal is shown there.
                 Command::Say { .. } | Command::Time(_) => false,
@@ -320,7 +334,8 @@ impl Engine {
                 _ => true,
             };
             let shown = done.iter().filter(typed);
-            entries.extend(shown.map(|step| TermEntry::typed(PREFIX, step.what.to_string())));
+            entries
+                .extend(shown.flat_map(|step| entries_of(&step.what, |client| format!("client {client}"))));
         }
         // Versions can hash the same run in different ways.
         let counts = |failed: &Remark| {
@@ -342,12 +357,18 @@ impl Engine {
             let ending = ending(script, failed);
             let went_well = failed == 0 && script.refused().is_none();
             let trouble = if went_well { String::new() } else { ending.text.clone() };
-            entries.push(ending);
+            if is_failed_test {
+                entries.append(&mut self.begin.last_lines);
+                entries.extend((!went_well).then_some(ending));
+                entries.push(TermEntry::own(TermKind::Error, self.begin.failed_test.clone()));
+            } else {
+                entries.push(ending);
+            }
             // Who recorded a run wants its end to be looked at.
             let recorded = script.steps().last().is_some_and(expects_hash);
             self.begin.script = None;
             self.end_watching(trouble);
-            if recorded {
+            if recorded || is_failed_test {
                 self.end_fast_forward(Ok(String::new()));
                 // Nor does a cluster form on that was still being formed.
                 (self.pace.playing, self.readiness.starting) = (false, false);
@@ -366,6 +387,45 @@ impl Engine {
             self.note(CLUSTER_TAB, "The scenario stopped because you went to another time.".into());
         }
     }
+}
+
+/// A line as the terminal shows it. What a client sends stands there as commands, behind the prompt that `whom` gives for its number.
+fn entries_of(line: &Command, whom: impl Fn(u32) -> String) -> Vec<TermEntry> {
+    match line {
+        Command::Act(Action::Send { client, bytes }) => {
+            let commands = show_requests(bytes).into_iter().take(SHOWN_MAX);
+            commands.map(|command| TermEntry::typed(format!("{}> ", whom(*client)), command)).collect()
+        }
+        _ => vec![TermEntry::typed(PREFIX, line.to_string())],
+    }
+}
+
+/// What a test did: all that broke or mended the servers, and the last commands that its clients sent.
+fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
+    let is_send = |step: &&TimedCommand| matches!(step.what, Command::Act(Action::Send { .. }));
+    let mut hidden = scenario.steps.iter().filter(is_send).count().saturating_sub(SHOWN_MAX);
+    let mut entries = Vec::new();
+    if hidden > 0 {
+        let text = format!(
+            "Only the last of the clients' {} writes are listed.",
+            words::thousands((hidden + SHOWN_MAX) as u64)
+        );
+        entries.push(TermEntry::own(TermKind::Note, text));
+    }
+    let mut servers = BTreeMap::new();
+    for step in &scenario.steps {
+        let Command::Act(action) = &step.what else { continue };
+        match action {
+            Action::Connect { client, node } => drop(servers.insert(*client, node.as_str())),
+            Action::Send { .. } if hidden > 0 => hidden -= 1,
+            Action::AddClient { .. } | Action::Disconnect { .. } => {}
+            Action::TypeLine { .. } | Action::OpenTerminal { .. } => {}
+            _ => entries.extend(entries_of(&step.what, |client| {
+                format!("client {client} → {}", servers.get(&client).unwrap_or(&"nobody"))
+            })),
+        }
+    }
+    entries
 }
 
 /// How a script ended in which so many expectations `failed`.

@@ -57,6 +57,10 @@ impl Engine {
     /// What is wrong with the text, with its place.
     pub fn open_covered(text: &str) -> Result<Engine, String> {
         let mut opened = read(text)?;
+        if opened.scenario.title.starts_with(vitrine_core::sim::testbed::FAILED_TEST) {
+            // Its author wants the instant of the failure, with all panels.
+            return Engine::of_opened(opened, true);
+        }
         add_aftermath(&mut opened.scenario);
         let scout = Scout::new(&opened.scenario)?;
         let cover = Cover {

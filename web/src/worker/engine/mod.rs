@@ -165,6 +165,7 @@ impl Engine {
             restored: self.restored,
             opened: self.begin.opened.clone(),
             refused: self.begin.refused.clone(),
+            failed_test: self.begin.failed_test.lines().next().unwrap_or_default().to_owned(),
             cover: self.cover().cloned(),
             start_us: setup.start_us,
             nodes: setup.nodes.iter().zip(&entries).map(node).collect(),
