@@ -20,6 +20,13 @@ for (let round = 0; round < rounds; round++) {
   });
   await cluster.close();
 }
+const idle = { connected() {}, received() {}, ended() {} };
+for (const [kind, time] of [["server", "24h"], ["cluster", "1h"]]) {
+  const servers = await Vitrine[kind]({ time: "manual" });
+  servers.connect(servers.nodes[0].name, idle);
+  await measure(`${time} of a ${kind} with an idle client`, () => servers.run(time));
+  await servers.close();
+}
 for (const [what, times] of medians) {
   const median = times.sort((a, b) => a - b)[times.length >> 1];
   console.log(`${what.padEnd(48)}${median.toFixed(0).padStart(5)} ms`);

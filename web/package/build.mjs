@@ -19,7 +19,7 @@ const engine = join(source, "vitrine-engine.js");
 const script = await readFile(engine, "utf8");
 await writeFile(engine, script.replace(/new URL\('vitrine-engine_bg\.wasm', import\.meta\.url\)/, "undefined"));
 
-const common = { bundle: true, logLevel: "warning", target: "es2022" };
+const common = { bundle: true, logLevel: "warning", target: "es2022", loader: { ".txt": "text" } };
 const node = { ...common, platform: "node" };
 // CommonJS has no `import.meta`.
 const url = "const moduleUrl = require('node:url').pathToFileURL(__filename);";
@@ -43,6 +43,13 @@ for (const name of await readdir(join(out, "esm"))) {
   if (name.endsWith(".d.ts")) await cp(join(out, "esm", name), join(out, "cjs", name));
 }
 
+// What `cargo xtask package` packs. The script `prepare` is only for an installation from git, and npm warns of a package that has one.
+const { scripts, devDependencies, ...manifest } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
+const archive = join(root, "target/npm-archive");
+await rm(archive, { recursive: true, force: true });
+await mkdir(archive, { recursive: true });
+await writeFile(join(archive, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+
 // The page as it is published. Its programs are compressed as well as can be, because they are nearly all of the package.
 const pack = promisify(brotliCompress);
 const params = { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
@@ -57,3 +64,8 @@ await Promise.all(
     await writeFile(join(out, `${name}.br`), await pack(await readFile(join(dist, path)), { params }));
   }),
 );
+
+const licences = (await readdir(root)).filter((name) => name.startsWith("LICENSE"));
+for (const name of ["package", "README.md", "web/package/NOTICE", ...licences]) {
+  await cp(join(root, name), join(archive, name), { recursive: true });
+}

@@ -14,8 +14,6 @@ use std::time::Duration;
 /// A variable with the folder of a package that was put together before, which is taken in place of a new one: for the test of `npm install git+…`,
 /// which would else build everything twice.
 pub const BUILT: &str = "VITRINE_PACKAGE";
-/// Set during `npm pack`. npm 10 runs the script `prepare` in spite of `--ignore-scripts`, which would build everything again.
-const PACKING: &str = "VITRINE_PACKING";
 
 /// `cargo xtask package`. `--files` makes no archive, but only what belongs into it.
 pub fn run(args: &[&str]) -> Result<()> {
@@ -24,9 +22,6 @@ pub fn run(args: &[&str]) -> Result<()> {
         ["--files"] => false,
         _ => bail!("`cargo xtask package` takes no argument but --files"),
     };
-    if std::env::var_os(PACKING).is_some() {
-        return Ok(());
-    }
     if let Some(built) = std::env::var_os(BUILT) {
         return Ok(page::copy(Path::new(&built), &paths::root().join("package"))?);
     }
@@ -53,7 +48,8 @@ pub fn put_together(tools: &Tools) -> Result<()> {
 /// Makes `vitrine-0.1.0.tgz` of package/.
 pub fn pack(tools: &Tools) -> Result<()> {
     let mut npm = npm(tools);
-    npm.args(["pack", "--ignore-scripts"]).env(PACKING, "1");
+    // web/package/build.mjs has laid the archive's files out there.
+    npm.args(["pack", "./target/npm-archive"]);
     run_step("npm pack", npm)
 }
 

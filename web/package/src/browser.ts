@@ -3,7 +3,8 @@
 
 import { decompress } from "brotli/decompress";
 import init, { Testbed } from "./vitrine-engine.js";
-import { type Options, Servers, type Source, engineOptions } from "./servers.js";
+import { type Options, engineOptions } from "./options.js";
+import { Servers, type Source } from "./servers.js";
 
 export type * from "./servers.js";
 

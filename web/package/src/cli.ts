@@ -11,6 +11,7 @@ import { brotliDecompressSync, gzipSync } from "node:zlib";
 import qrcode from "qrcode-generator";
 import { linkOf } from "./vitrine-engine.js";
 import { load } from "./load.js";
+import { serve } from "./serve.js";
 
 const HELP = `vitrine [FILE]      serves a Redis Cluster as a page, and opens it; with FILE, a scenario or a lesson on it
 
@@ -18,7 +19,12 @@ const HELP = `vitrine [FILE]      serves a Redis Cluster as a page, and opens it
   --port PORT       the port; without it, the first free one from 8080 on
   --lan             for all devices in this network, with the address as a QR code
   --no-open         opens no browser
+
+vitrine servers     starts servers for a test in any language; \`vitrine servers --help\` says more
 `;
+
+/** The longest link that is printed and passed to the browser, in characters. Windows takes 8,191 for a whole command. */
+const LINK_LEN_MAX = 2000;
 
 const TYPES: Record<string, string> = {
   ".css": "text/css; charset=utf-8",
@@ -26,6 +32,7 @@ const TYPES: Record<string, string> = {
   ".js": "text/javascript; charset=utf-8",
   ".md": "text/markdown; charset=utf-8",
   ".svg": "image/svg+xml",
+  ".vitrine": "text/plain; charset=utf-8",
   ".wasm": "application/wasm",
   ".webmanifest": "application/manifest+json",
 };
@@ -90,14 +97,24 @@ function answer(request: IncomingMessage, response: ServerResponse, isNear: bool
 
 /** The end of the page's address that opens a file. */
 function opening(name: string, isLesson: boolean): string {
-  const text = readFileSync(name);
+  const text = asUtf8(readFileSync(name));
   if (isLesson || /\.md$/i.test(name)) {
     const path = `mine/${basename(name).replace(/(\.md)?$/i, ".md")}`;
     files.set(path, { plain: text, gzip: undefined });
     return `?lesson=${encodeURIComponent(path)}`;
   }
   load();
-  return linkOf(text.toString());
+  const link = linkOf(text.toString());
+  if (link !== undefined && link.length <= LINK_LEN_MAX) return link;
+  files.set("mine/run.vitrine", { plain: text, gzip: undefined });
+  return "?run=mine/run.vitrine";
+}
+
+/** `>` in Windows PowerShell writes UTF-16. */
+function asUtf8(bytes: Buffer): Buffer {
+  if (bytes[0] === 0xff && bytes[1] === 0xfe) return Buffer.from(bytes.toString("utf16le", 2));
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return Buffer.from(bytes.swap16().toString("utf16le", 2));
+  return bytes;
 }
 
 function openBrowser(address: string): void {
@@ -201,5 +218,8 @@ function main(): void {
   server.listen(port, isNear ? "127.0.0.1" : undefined);
 }
 
-main();
-
+if (process.argv[2] === "servers") {
+  serve(process.argv.slice(3)).catch((error: Error) => fail(`${error.message.replace(/\.$/, "")}. \`vitrine servers --help\` lists the options.`));
+} else {
+  main();
+}

@@ -1,26 +1,29 @@
 // The package for Node.js.
 
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { Testbed } from "./vitrine-engine.js";
+import { type More, type NodeRedisOptions, ioredis, nodeRedis } from "./clients.js";
+import type { Place } from "./errors.js";
+import { Leftovers } from "./leftovers.js";
 import { load } from "./load.js";
-import { type Address, type Options, Servers, type Source, engineOptions } from "./servers.js";
-import { Port, ServerStream } from "./sockets.js";
+import { type Options, engineOptions } from "./options.js";
+import { type Address, type Client, type Connection, Servers, type Source } from "./servers.js";
+import { Port, claim, rows } from "./sockets.js";
 
 export type * from "./servers.js";
-
-/** How ioredis connects to a server in this process: its `Connector`. */
-interface Connector {
-  connect(): Promise<ServerStream>;
-  disconnect(): void;
-  check(): boolean;
-}
+export type { NodeRedisOptions };
 
 /** Redis servers in this process, for a test. */
 export class Vitrine extends Servers {
   readonly #ports: Port[];
   readonly #isCluster: boolean;
+  /** Only a test has them. */
+  #leftovers: Leftovers | undefined;
+  #hadClient = false;
+  readonly #release = claim(this.nodes.map(({ port }) => port));
 
   private constructor(engine: Testbed, ports: Port[], isCluster: boolean, options: Options) {
     super(engine, options.time);
@@ -43,7 +46,7 @@ export class Vitrine extends Servers {
     const count = Math.max(shards, 1) * (replicas + 1);
     const ports = options.listen === false ? [] : await Port.takeSome(count, options.port);
     try {
-      const first = ports[0]?.number ?? options.port ?? 7001;
+      const first = ports[0]?.number ?? options.port ?? (rows(count).next().value as number | undefined) ?? 7001;
       const engine = new Testbed(engineOptions(shards, replicas, options, first));
       return new Vitrine(engine, ports, shards > 0, options);
     } catch (error) {
@@ -52,75 +55,69 @@ export class Vitrine extends Servers {
     }
   }
 
-  protected override wayToRun(): string {
-    try {
-      return super.wayToRun();
-    } catch {
-      const file = join(mkdtempSync(join(tmpdir(), "vitrine-")), "failed.vitrine");
-      writeFileSync(file, this.scenario());
-      return `npx --no-install vitrine ${file}`;
-    }
-  }
-
   /**
    * Options for ioredis, with which it talks to the servers in this process.
    *
    * `new Redis.Cluster(cluster.nodes, cluster.ioredis())` for a cluster, else `new Redis(servers.ioredis())`, or with a server's name:
-   * `new Redis(servers.ioredis("replica1"))`.
+   * `new Redis(servers.ioredis("replica1"))`. An object adds options for each connection: `cluster.ioredis({ socketTimeout: 200 })`.
    */
   // ioredis compares its Connector by name, so no type of ours would fit.
-  ioredis(server?: string): any {
-    const servers = this;
-    class InProcess implements Connector {
-      firstError?: Error;
-      #stream: ServerStream | undefined;
-      readonly #at: Address;
-
-      constructor(options: { host?: string; port?: number }) {
-        const found = servers.nodes.find((node) => node.port === Number(options.port));
-        if (!found) throw new Error(`There is no server at ${options.host}:${options.port}.`);
-        this.#at = found;
-      }
-
-      async connect(): Promise<ServerStream> {
-        const { name, port } = this.#at;
-        this.#stream = new ServerStream((client) => servers.connect(name, client), port);
-        this.#stream.once("error", (error: Error) => (this.firstError = error));
-        return this.#stream;
-      }
-
-      disconnect(): void {
-        this.#stream?.end();
-      }
-
-      check(): boolean {
-        return true;
-      }
-    }
-    if (this.#isCluster && server === undefined) return { redisOptions: { Connector: InProcess } };
-    const { host, port } = server === undefined ? this.nodes[0]! : this.node(server);
-    return { host, port, Connector: InProcess };
+  ioredis(server?: string | More, more: More = {}): any {
+    const isCluster = this.#isCluster && typeof server !== "string";
+    return ioredis(this, this.#address(server), isCluster, this.#ports.length > 0, typeof server === "object" ? server : more);
   }
 
   /**
    * Options for node-redis: `createCluster(cluster.nodeRedis())` for a cluster, else `createClient(servers.nodeRedis())`, or with a server's
-   * name.
+   * name. An object adds options for each socket: `cluster.nodeRedis({ socketTimeout: 200 })`.
    */
-  nodeRedis(server?: string): { rootNodes: { url: string }[]; url: string } {
-    const url = ({ host, port }: Address) => `redis://${host}:${port}`;
-    const one = server === undefined ? this.nodes[0]! : this.node(server);
-    const options = { rootNodes: this.nodes.map((node) => ({ url: url(node) })), url: url(one) };
-    return options;
+  nodeRedis(server?: string | More, more: More = {}): NodeRedisOptions {
+    return nodeRedis(this, this.#address(server), this.#ports.length > 0, typeof server === "object" ? server : more);
   }
 
-  override async close(): Promise<void> {
-    await super.close();
-    await Promise.all(this.#ports.map((port) => port.close()));
+  #address(server: string | More | undefined): Address {
+    return typeof server === "string" ? this.node(server) : this.nodes[0]!;
+  }
+
+  override connect(server: string, client: Client): Connection {
+    this.#hadClient = true;
+    return super.connect(server, client);
+  }
+
+  protected override wayToFile(scenario: string): string {
+    const file = join(mkdtempSync(join(tmpdir(), "vitrine-")), "failed.vitrine");
+    writeFileSync(file, scenario);
+    return `npx --no-install vitrine ${/\s/.test(file) ? `"${file}"` : file}`;
+  }
+
+  protected override showPlace({ file, line }: Place): string {
+    try {
+      const path = file.startsWith("file:") ? fileURLToPath(file) : file;
+      const source = readFileSync(path, "utf8").split("\n")[line - 1]?.trim();
+      return `${basename(path)}:${line}${source ? `: ${source}` : ""}`;
+    } catch {
+      return super.showPlace({ file, line });
+    }
+  }
+
+  protected override asTest<T>(body: () => Promise<T>): Promise<T> {
+    return (this.#leftovers = new Leftovers()).run(body);
+  }
+
+  protected override async tearDown(): Promise<void> {
+    this.#release(this.#ports.some((port) => port.hasClients));
+    const end = async () => {
+      await super.tearDown();
+      await Promise.all(this.#ports.map((port) => port.close()));
+    };
+    if (this.#hadClient) this.#leftovers?.letGo();
+    // What clients do about the end of their connections belongs to the test too.
+    await (this.#leftovers?.run(end) ?? end());
   }
 
   protected override changed(): void {
     // The parent's constructor calls this before there are ports.
-    if (!(#ports in this)) return;
+    if (!(#ports in this) || this.closed) return;
     const listening = this.listening();
     this.#ports.forEach((port, index) => port.setListening(listening.has(this.nodes[index]!.name)));
   }

@@ -1,45 +1,13 @@
 // Redis servers for a test, in its own process: what a test calls, in Node.js and in browsers alike.
 
+/// <reference lib="esnext.disposable" preserve="true" />
+
 import type { Testbed } from "./vitrine-engine.js";
+import { Caller, addTo, placeOf } from "./errors.js";
 import { Lines, type Words } from "./lines.js";
-
-/**
- * How the servers' time goes.
- *
- * - `"real"`: as the test's. Lines and conditions that need more time are carried out as fast as possible.
- * - `"manual"`: it stands still but for the moment that a reply takes, until the test lets it pass with `run`, `until` or a line.
- */
-export type Time = "real" | "manual";
-
-/** What all servers have. */
-export interface Options {
-  /** Everything random follows from it. 1 if none is given. */
-  seed?: number;
-  /** Directives of redis.conf for all servers: as a text, or as names with their values. */
-  conf?: string | Record<string, string | number>;
-  /** The port of the first server; each further one has the next. Without it, the first free ones from 7001 on. */
-  port?: number;
-  /** See `Time`. `"real"` if nothing is said. */
-  time?: Time;
-  /** What the servers' clocks show at the beginning. Now, or with `time: "manual"` always the same instant of 2023. */
-  now?: Date | number;
-  /** Whether the servers also listen on 127.0.0.1. Only Node.js can do that, and does it if nothing is said. */
-  listen?: boolean;
-}
-
-/** A cluster. */
-export interface ClusterOptions extends Options {
-  /** How many masters: 3 if nothing is said. */
-  shards?: number;
-  /** How many replicas each has: 1 if nothing is said. */
-  replicas?: number;
-}
-
-/** A master with replicas. */
-export interface ReplicatedOptions extends Options {
-  /** How many replicas: 1 if nothing is said. */
-  replicas?: number;
-}
+import { type ClusterOptions, type Options, type ReplicatedOptions, type TestOptions, type Time, check } from "./options.js";
+import { type Runner, runnerOf, watchJest } from "./runners.js";
+import { clearTimeout, performance, setTimeout, soon } from "./timers.js";
 
 /** A server's name and address. */
 export interface Address {
@@ -70,35 +38,29 @@ export interface Connection {
 interface Pipe {
   client: Client;
   isConnected: boolean;
-  /** Whether something was sent since the last reply. */
-  isWaiting: boolean;
 }
 
-/** How far time goes at once for a reply, in milliseconds. */
-const REPLY_MS = 10;
-/** How much time passes between two looks at the clients while a line is carried out, in milliseconds; and how much if there are none. */
+/** How far the servers may get ahead of the test's time for a reply, in milliseconds. */
+const AHEAD_MS = 10;
+/** How long a reply may take while time stands still, in the servers' milliseconds. */
+const MANUAL_REPLY_MS = 10_000;
+/** How much time passes between two looks at the clients while a line is carried out, in milliseconds. It doubles while they are idle. */
 const SLICE_MS = 50;
-const LONG_SLICE_MS = 5000;
+const LONG_SLICE_MS = 60_000;
 /** How often the servers' time catches up with the test's, in milliseconds. */
 const TICK_MS = 5;
+/** How long the servers keep the event loop from its other work, about, in milliseconds. */
+const TURN_EVERY_MS = 20;
 /** After a longer pause time just goes on: a debugger held the test. */
 const CATCH_UP_MS = 2000;
 
-// Test frameworks replace these while a test runs with a false clock. The servers go by the real one.
-const { setTimeout, clearTimeout, performance } = globalThis;
-const soon: (work: () => void) => void = globalThis.setImmediate ?? ((work) => setTimeout(work, 0));
-
 /** Time in words, as the language for scenarios has it, in milliseconds. */
 function milliseconds(time: string | number): number {
-  if (typeof time === "number") return time;
-  const [, amount, unit] = /^\s*(\d+(?:\.\d+)?)\s*(us|ms|s|m|h)\s*$/.exec(time) ?? [];
+  if (typeof time === "number" && time >= 0 && time < Infinity) return time;
+  const [, amount, unit] = /^\s*(\d+(?:\.\d+)?)\s*(us|ms|s|m|h|d)\s*$/.exec(String(time)) ?? [];
   if (!unit) throw new Error(`'${time}' is no time. Write 500 for milliseconds, or "15s", "200ms", "2m".`);
-  return Number(amount) * { us: 0.001, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[unit as "us" | "ms" | "s" | "m" | "h"];
-}
-
-function confText(conf: Options["conf"]): string {
-  if (typeof conf !== "object") return conf ?? "";
-  return Object.entries(conf).map(([name, value]) => `${name} ${value === "" ? '""' : value}\n`).join("");
+  const units = { us: 0.001, ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+  return Number(amount) * units[unit as keyof typeof units];
 }
 
 /** The words of a Redis command: `"SET a 1"` is cut at its blanks, an array is taken as it is. */
@@ -109,13 +71,6 @@ function commandWords(command: string | readonly (string | number | Uint8Array)[
 
 /** Where the engine's program is, or its bytes. */
 export type Source = string | URL | ArrayBuffer | ArrayBufferView<ArrayBuffer>;
-
-/** What the servers are made of, for the engine. */
-export function engineOptions(shards: number, replicas: number, options: Options, firstPort: number): object {
-  const now = options.now ?? (options.time === "manual" ? 1_700_000_000_000 : Date.now());
-  const conf = confText(options.conf);
-  return { shards, replicas, seed: options.seed ?? 1, firstPort, conf, wallMs: Number(now) };
-}
 
 /** What starts servers: the class of Node.js, or that of browsers. */
 interface Starter<S> {
@@ -129,53 +84,89 @@ function startCluster<S>(starter: Starter<S>, options: ClusterOptions): Promise<
 /** Servers that run. */
 export class Servers extends Lines {
   /** All servers, in the order of their ports. Client libraries take this as the nodes of a cluster. */
-  readonly nodes: readonly Address[];
+  readonly nodes: Address[];
   readonly #engine: Testbed;
   readonly #isReal: boolean;
   readonly #pipes = new Map<number, Pipe>();
   /** The test's time at which the servers' began, in milliseconds. */
   #beganMs: number;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: unknown;
+  /** When the event loop last had a turn because of these servers. */
+  #turnMs = performance.now();
+  /** Whether a client has sent or received something since the last slice of a line. */
+  #isActive = false;
+  /** The name of the test that has these servers, if it is known. */
+  #test = "";
+  /** The last call of the test. */
+  #caller: Caller | undefined;
+  #closed: Promise<void> | undefined;
   #isDue = false;
   #isClosed = false;
   /** What was asked for last: lines are carried out one after the other. */
   #last: Promise<unknown> = Promise.resolve();
 
   /** A Redis Cluster: masters A1, B1, C1 and their replicas A2, B2, C2, if nothing else is said. */
-  static cluster<S>(this: Starter<S>, options: ClusterOptions = {}): Promise<S> {
-    return startCluster(this, options);
+  static async cluster<S>(this: Starter<S>, options: ClusterOptions = {}): Promise<S> {
+    check("Vitrine.cluster", options, ["shards", "replicas"]);
+    return await startCluster(this, options);
   }
 
   /** A master with replicas: `master`, `replica1`, … */
-  static replicated<S>(this: Starter<S>, options: ReplicatedOptions = {}): Promise<S> {
-    return this.start(0, options.replicas ?? 1, options);
+  static async replicated<S>(this: Starter<S>, options: ReplicatedOptions = {}): Promise<S> {
+    check("Vitrine.replicated", options, ["replicas"]);
+    return await this.start(0, options.replicas ?? 1, options);
   }
 
   /** One server, called `redis`. */
-  static server<S>(this: Starter<S>, options: Options = {}): Promise<S> {
-    return this.start(0, 0, options);
+  static async server<S>(this: Starter<S>, options: Options = {}): Promise<S> {
+    check("Vitrine.server", options, []);
+    return await this.start(0, 0, options);
   }
 
   /**
-   * A test with a cluster of its own, for any test framework. If the test fails, the error tells how to see the run on the page.
+   * A test with a cluster of its own, for any test framework. If the test fails or runs out of time, the error says what is wrong with the
+   * servers and how to see the run on the page. The cluster is closed afterwards, and so are clients that are still open.
    *
    * `test("a key survives", Vitrine.test({ shards: 3 }, async (cluster) => { … }))`
    */
   static test<S extends Servers, T>(
     this: Starter<S>,
-    options: ClusterOptions,
-    body: (cluster: S) => Promise<T> | T,
+    options: TestOptions,
+    body: (cluster: S, context: any) => Promise<T> | T,
   ): () => Promise<T> {
-    return async () => {
-      const cluster = await startCluster(this, options);
-      try {
-        return await body(cluster);
-      } catch (error) {
-        throw cluster.explained(error);
-      } finally {
-        await cluster.close();
-      }
+    check("Vitrine.test", options, ["shards", "replicas", "timeout"]);
+    const [starter, caller] = [this, new Caller()];
+    watchJest();
+    // No parameter is named, because Jest and Mocha would take it for a wish to get a callback.
+    return async function (this: unknown) {
+      const context: unknown = arguments[0];
+      const runner = runnerOf(this, context, options.timeout);
+      const cluster = await startCluster(starter, options).catch((error: unknown) => {
+        runner.cancel();
+        throw error;
+      });
+      [cluster.#test, cluster.#caller] = [runner.test, caller];
+      return cluster.#runTest(runner, () => body(cluster, context));
     };
+  }
+
+  async #runTest<T>(runner: Runner, body: () => Promise<T> | T): Promise<T> {
+    let stopWatching = () => {};
+    const timedOut = new Promise<never>((_, fail) => {
+      stopWatching = runner.onTimeout((message) => {
+        const error = this.#explained(this.#caller!.error(message), "after ") as Error;
+        fail(error);
+        return error;
+      });
+    });
+    try {
+      return await Promise.race([timedOut, this.asTest(async () => body())]);
+    } catch (error) {
+      throw this.explained(error);
+    } finally {
+      stopWatching();
+      await this.close();
+    }
   }
 
   constructor(engine: Testbed, time: Time = "real") {
@@ -192,6 +183,22 @@ export class Servers extends Lines {
     const found = this.nodes.find((node) => node.name === name);
     if (!found) throw new Error(`There is no server '${name}'. There are ${this.nodes.map((node) => node.name).join(", ")}.`);
     return found;
+  }
+
+  /** The name of the master that serves a key now: `cluster.owner("color")` is `"A1"`. */
+  owner(key: string): string {
+    return this.#now((engine) => engine.owner(key));
+  }
+
+  /** The name of a master's first replica that runs: `cluster.replicaOf("A1")` is `"A2"`. */
+  replicaOf(master: string): string {
+    return this.#now((engine) => engine.replicaOf(master));
+  }
+
+  /** How many acknowledged writes are lost now, and a sentence for each cause. */
+  losses(): { lost: number; losses: string[] } {
+    const [lost, losses] = this.#now((engine) => engine.losses());
+    return { lost: Number(lost), losses };
   }
 
   /** The servers' time since they began, in milliseconds. */
@@ -212,16 +219,9 @@ export class Servers extends Lines {
     await this.#carryOut(condition, true);
   }
 
-  /** Lets time pass, as fast as possible: `await cluster.run("15s")`, or a number of milliseconds. */
+  /** Lets time pass, as fast as possible: `await cluster.run("15s")`, or a number of milliseconds. A key with `EX 15` is gone then. */
   run(time: string | number): Promise<void> {
-    const ms = milliseconds(time);
-    return this.#next(async () => {
-      const untilMs = this.now + ms;
-      while (untilMs - this.now >= 0.001) {
-        this.#running().runFor(Math.min(this.#sliceMs(), untilMs - this.now));
-        await this.#pause();
-      }
-    });
+    return this.#carryOut(`run for ${Math.round(milliseconds(time) * 1000)}us`, false).then(() => {});
   }
 
   /**
@@ -232,9 +232,15 @@ export class Servers extends Lines {
   command(server: string, command: string | readonly (string | number | Uint8Array)[]): Promise<Reply> {
     const words = commandWords(command);
     return this.#next(async () => {
-      const reply = this.#running().command(server === "cluster" ? undefined : server, words);
-      this.#handOn();
-      return reply as Reply;
+      await this.#letOthersRun(false);
+      this.#answer();
+      try {
+        return this.#running().command(server === "cluster" ? undefined : server, words) as Reply;
+      } finally {
+        this.#beganMs = performance.now() - this.#engine.nowMs();
+        this.changed();
+        this.#answer();
+      }
     });
   }
 
@@ -251,7 +257,7 @@ export class Servers extends Lines {
   /** Connects a client to a server. */
   connect(server: string, client: Client): Connection {
     const socket = this.#running().connect(this.node(server).name);
-    const pipe: Pipe = { client, isConnected: false, isWaiting: true };
+    const pipe: Pipe = { client, isConnected: false };
     this.#pipes.set(socket, pipe);
     (this.#timer as { ref?: () => void } | undefined)?.ref?.();
     this.#work();
@@ -260,7 +266,6 @@ export class Servers extends Lines {
       send: (bytes) => {
         if (!isOpen()) return;
         this.#engine.send(socket, bytes);
-        pipe.isWaiting = true;
         this.#work();
       },
       close: () => {
@@ -278,25 +283,58 @@ export class Servers extends Lines {
     return new Set(addresses.filter(({ up }) => up).map(({ name }) => name));
   }
 
-  /** An error with the way to the run that led to it. */
+  /** Adds to an error what is wrong with the servers, and the way to the run that led to it. */
   explained(error: unknown): unknown {
-    if (!(error instanceof Error)) return error;
-    const addition = `\n\nTo see this run, up to this instant: ${this.wayToRun()}\n`;
-    const { message, stack } = error;
-    error.message = message + addition;
-    // Frameworks print either, and the stack begins with the message of the time at which it was made.
-    if (stack) error.stack = stack.replace(message, () => error.message);
-    return error;
+    return this.#explained(error, "");
   }
 
-  /** How to see the run so far on the page. Fails if the run is too long for a link. */
-  protected wayToRun(): string {
-    return `start \`npx --no-install vitrine\`, and open\nhttp://127.0.0.1:8080/?at=${Math.round(this.now * 1000)}us${this.link()}`;
+  #explained(error: unknown, relation: string): unknown {
+    if (this.#isClosed) return error;
+    return addTo(error, (message, stack) => {
+      const place = placeOf(stack);
+      const where = place ? relation + this.showPlace(place) : "";
+      return this.explanation(where, message);
+    });
+  }
+
+  /** What is wrong with the servers, and how to see the run on the page with this place and message. */
+  explanation(place = "", message = ""): string {
+    const findings = this.#running().findings();
+    try {
+      const [form, run] = this.#running().failedRun(this.#test || "without a name", place, message);
+      const way = form === "link" ? `start \`npx --no-install vitrine\`, and open\n${run}` : this.wayToFile(run!);
+      return [...findings, `To see this run, up to this instant: ${way}`].join("\n");
+    } catch (why) {
+      return [...findings, `This run cannot be shown: ${(why as Error).message}.`].join("\n");
+    }
+  }
+
+  /** How to see a run that is too long for a link. */
+  protected wayToFile(_scenario: string): string {
+    throw new Error("it is too long for a link, and a browser writes no file; `scenario()` gives its text");
+  }
+
+  /** A file and a line, for people. */
+  protected showPlace({ file, line }: { file: string; line: number }): string {
+    return `${file.split("/").pop()}:${line}`;
+  }
+
+  /** Runs the body of a test. */
+  protected asTest<T>(body: () => Promise<T>): Promise<T> {
+    return body();
+  }
+
+  /** Whether `close` was called. */
+  get closed(): boolean {
+    return this.#isClosed;
   }
 
   /** Ends the servers and all connections to them. */
-  async close(): Promise<void> {
-    if (this.#isClosed) return;
+  close(): Promise<void> {
+    return (this.#closed ??= this.tearDown());
+  }
+
+  protected async tearDown(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     await this.#last;
@@ -318,39 +356,70 @@ export class Servers extends Lines {
     return this.#engine;
   }
 
-  /** Does something once everything before it is done. */
+  /** Asks the engine at once. An error names the caller. */
+  #now<T>(ask: (engine: Testbed) => T): T {
+    const caller = (this.#caller = new Caller());
+    try {
+      return ask(this.#running());
+    } catch (error) {
+      throw caller.adopt(error);
+    }
+  }
+
+  /** Does something once everything before it is done. An error names the caller, and an expectation that does not hold is explained. */
   #next<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(work);
-    this.#last = result.catch(() => {});
-    return result;
+    const caller = (this.#caller = new Caller());
+    const result = this.#last.then(work).catch((cause: unknown) => {
+      const error = caller.adopt(cause);
+      throw error instanceof Error && error.message.startsWith("expect ") ? this.explained(error) : error;
+    });
+    this.#last = result.then(
+      () => {},
+      () => {},
+    );
+    // Its own promise, so that a failure which nobody awaits is reported.
+    return result.then((value) => value);
   }
 
   #carryOut(text: string, isCondition: boolean): Promise<string> {
     return this.#next(async () => {
-      this.#catchUp();
+      // What clients have sent comes before the line.
+      this.#answer();
       this.#running().begin(text, isCondition);
-      for (;;) {
-        const said = this.#running().goOn(this.#sliceMs());
-        await this.#pause();
-        if (said !== undefined) return said;
+      for (let sliceMs = SLICE_MS; ; sliceMs = this.#isActive ? SLICE_MS : Math.min(2 * sliceMs, LONG_SLICE_MS)) {
+        this.#isActive = false;
+        const engine = this.#running();
+        try {
+          const said = engine.goOn(sliceMs);
+          if (said === undefined) continue;
+          // What the line has set off, such as the end of the connections to a killed server.
+          engine.answer(AHEAD_MS);
+          return said;
+        } finally {
+          await this.#pause();
+        }
       }
     });
-  }
-
-  #sliceMs(): number {
-    return this.#pipes.size > 0 ? SLICE_MS : LONG_SLICE_MS;
   }
 
   /** Hands on what clients are to hear, and lets them answer. */
   async #pause(): Promise<void> {
     this.#beganMs = performance.now() - this.#running().nowMs();
-    this.#handOn();
     this.changed();
-    if (this.#pipes.size > 0) await new Promise<void>((done) => soon(done));
+    this.#handOn();
+    await this.#letOthersRun(this.#pipes.size > 0);
+  }
+
+  /** Gives the event loop a turn, at least now and then. Else a test that asks the servers in a loop would never run out of time. */
+  async #letOthersRun(atOnce: boolean): Promise<void> {
+    if (!atOnce && performance.now() - this.#turnMs < TURN_EVERY_MS) return;
+    await new Promise<void>((done) => soon(done));
+    this.#turnMs = performance.now();
   }
 
   /** Has the servers work on what was sent, after everything that is sent now. */
   #work(): void {
+    this.#isActive = true;
     if (this.#isDue) return;
     this.#isDue = true;
     soon(() => {
@@ -362,21 +431,9 @@ export class Servers extends Lines {
   /** Lets pass the moment that replies take. */
   #answer(): void {
     this.#catchUp();
-    const untilMs = (this.#isReal ? performance.now() - this.#beganMs : this.#engine.nowMs()) + REPLY_MS;
-    for (;;) {
-      const waiting = [...this.#pipes].filter(([, pipe]) => pipe.isWaiting).map(([socket]) => socket);
-      const leftMs = untilMs - this.#engine.nowMs();
-      if (waiting.length === 0) break;
-      // The engine counts in microseconds.
-      if (leftMs < 0.001) {
-        // These replies take longer, as that of BLPOP does. Nobody else's time goes on for them.
-        for (const pipe of this.#pipes.values()) pipe.isWaiting = false;
-        break;
-      }
-      this.#engine.runUntilReceived(Uint32Array.from(waiting), leftMs);
-      this.#handOn();
-      if (this.#isClosed) return;
-    }
+    const engine = this.#running();
+    const aheadMs = engine.nowMs() - (performance.now() - this.#beganMs);
+    engine.answer(this.#isReal ? Math.max(AHEAD_MS - aheadMs, 0) : MANUAL_REPLY_MS);
     this.#handOn();
   }
 
@@ -384,17 +441,18 @@ export class Servers extends Lines {
     for (const [socket, pipe] of this.#pipes) {
       if (!pipe.isConnected && this.#engine.isConnected(socket)) {
         pipe.isConnected = true;
-        pipe.isWaiting = false;
         pipe.client.connected();
       }
       if (this.#isClosed) return;
       if (!this.#engine.hasNews(socket)) continue;
-      pipe.isWaiting = false;
+      this.#isActive = true;
       const [bytes, code] = [this.#engine.receive(socket), this.#engine.ended(socket)];
       if (bytes.length > 0) pipe.client.received(bytes);
       if (code === undefined || this.#isClosed || this.#pipes.get(socket) !== pipe) continue;
       this.#pipes.delete(socket);
       this.#engine.close(socket);
+      // A client that sees its connection end must not find the port of a server that has ended still open.
+      this.changed();
       pipe.client.ended(code);
     }
   }
@@ -421,4 +479,4 @@ export class Servers extends Lines {
   }
 }
 
-export type { Words };
+export type { ClusterOptions, Options, ReplicatedOptions, TestOptions, Time, Words };

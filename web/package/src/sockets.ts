@@ -95,9 +95,44 @@ export class ServerStream extends Duplex {
   }
 }
 
+/**
+ * A server that is down does not listen, so its port looks free to other tests. They also ask for the port that is this much higher, as the bus
+ * of a cluster is, and that one is held all the time. core/src/sim/testbed/ports.rs does the same.
+ */
+const GUARD_OFFSET = 10_000;
+
+/** Ports that servers of this process name, whether they listen or not. */
+const named = new Set<number>();
+/** Ports of closed servers whose clients were still open, and may come back. New servers take them only if there are no others. */
+const tainted = new Set<number>();
+
+/** The first ports of the rows that are worth a try for so many servers, best first. */
+export function* rows(count: number): Generator<number> {
+  for (const avoided of [[named, tainted], [named]]) {
+    for (let first = 7001; first + count <= 32_768 - GUARD_OFFSET; first += count) {
+      if (!Array.from({ length: count }, (_, at) => first + at).some((port) => avoided.some((ports) => ports.has(port)))) yield first;
+    }
+  }
+}
+
+/** Notes that servers name these ports. Gives the function for their end. */
+export function claim(ports: number[]): (hasOpenClients: boolean) => void {
+  for (const port of ports) named.add(port);
+  return (hasOpenClients) => {
+    for (const port of ports) {
+      named.delete(port);
+      if (hasOpenClients) tainted.add(port);
+    }
+  };
+}
+
 /** Listens on 127.0.0.1 for one server. */
 export class Port {
   readonly #server: Server;
+  #guard: Port | undefined;
+  #isWanted = true;
+  /** A call of `listen` is under way. */
+  #isOpening = false;
   readonly #sockets = new Set<Socket>();
   connect: Connect | undefined;
 
@@ -106,18 +141,25 @@ export class Port {
     this.#server.unref();
   }
 
-  /** Takes a port; nothing if somebody else has it. */
-  static async take(number: number): Promise<Port | undefined> {
+  /** Takes a port; nothing if somebody else has it. One that was asked for by its number does without its guard. */
+  static async take(number: number, needsGuard: boolean): Promise<Port | undefined> {
     const port = new Port(number);
-    return (await port.#listen()) ? port : undefined;
+    if (number + GUARD_OFFSET < 65_536) {
+      port.#guard = new Port(number + GUARD_OFFSET);
+      if (!(await port.#guard.#listen()) && needsGuard) return undefined;
+    }
+    if (await port.#listen()) return port;
+    await port.close();
+    return undefined;
   }
 
   /** Takes so many ports in a row: from `first` on, or the first that are free. */
   static async takeSome(count: number, first?: number): Promise<Port[]> {
-    for (let number = first ?? 7001; number + count <= 65_536; number += count) {
+    if (first !== undefined && first + count > 65_536) throw new Error(`${count} servers need ${count} ports, beginning with ${first}.`);
+    for (const number of first === undefined ? rows(count) : [first]) {
       const taken: Port[] = [];
       while (taken.length < count) {
-        const port = await Port.take(number + taken.length);
+        const port = await Port.take(number + taken.length, first === undefined);
         if (!port) break;
         taken.push(port);
       }
@@ -130,15 +172,16 @@ export class Port {
     throw new Error(`There are no ${count} free ports in a row on this machine.`);
   }
 
-  #listen(): Promise<boolean> {
-    return new Promise((done) => {
-      const refused = () => done(false);
-      this.#server.once("error", refused);
-      this.#server.listen(this.number, "127.0.0.1", () => {
-        this.#server.off("error", refused);
-        done(true);
-      });
+  async #listen(): Promise<boolean> {
+    this.#isOpening = true;
+    const isTaken = await new Promise<boolean>((done) => {
+      const listening = () => (this.#server.off("error", refused), done(true));
+      const refused = () => (this.#server.off("listening", listening), done(false));
+      this.#server.once("error", refused).once("listening", listening).listen(this.number, "127.0.0.1");
     });
+    this.#isOpening = false;
+    if (isTaken && !this.#isWanted) this.#server.close();
+    return isTaken;
   }
 
   #accept(socket: Socket): void {
@@ -148,31 +191,47 @@ export class Port {
     }
     this.#sockets.add(socket);
     socket.unref();
-    const connection = this.connect({
-      connected: () => {},
-      received: (bytes) => void socket.write(bytes),
-      ended: (code) => {
-        if (code === "") socket.end();
-        else socket.resetAndDestroy();
-      },
-    });
-    socket.on("data", (bytes) => connection.send(bytes));
     socket.on("error", () => socket.destroy());
+    let connection: Connection;
+    try {
+      connection = this.connect({
+        connected: () => {},
+        received: (bytes) => void socket.write(bytes),
+        ended: (code) => {
+          if (code === "") socket.end();
+          else socket.resetAndDestroy();
+        },
+      });
+    } catch {
+      // The servers are closing, or have all the clients that they can have.
+      this.#sockets.delete(socket);
+      socket.destroy();
+      return;
+    }
+    socket.on("data", (bytes) => connection.send(bytes));
     socket.on("close", () => {
       this.#sockets.delete(socket);
       connection.close();
     });
   }
 
+  /** Whether a client is connected. */
+  get hasClients(): boolean {
+    return this.#sockets.size > 0;
+  }
+
   /** Whether connections are taken: the operating system refuses them for a server that does not run. */
   setListening(isWanted: boolean): void {
-    if (this.#server.listening === isWanted) return;
+    this.#isWanted = isWanted;
+    if (this.#isOpening || this.#server.listening === isWanted) return;
     if (isWanted) void this.#listen();
     else this.#server.close();
   }
 
   async close(): Promise<void> {
+    this.#isWanted = false;
     for (const socket of this.#sockets) socket.destroy();
+    await this.#guard?.close();
     if (this.#server.listening) await new Promise((done) => this.#server.close(done));
   }
 }

@@ -33,6 +33,12 @@ const C_COMPILER: Wanted = Wanted {
 };
 const NODE: Wanted =
     Wanted { what: "Node.js with npm", apt: &["nodejs", "npm"], by_hand: "Node.js 18 or later with npm" };
+/// For the example in docs/TESTING.md, which the end-to-end tests run.
+const PYTHON: Wanted = Wanted {
+    what: "Python with venv",
+    apt: &["python3", "python3-venv"],
+    by_hand: "Python 3 with venv and pip",
+};
 const BROWSER: Wanted = Wanted {
     what: "Chromium and chromedriver",
     apt: &["chromium", "chromium-driver"],
@@ -84,6 +90,13 @@ pub fn ensure(needs: Needs, tools: &mut Tools) -> Result<()> {
     Ok(())
 }
 
+/// Debian's Python comes without the module that puts pip into a venv.
+fn has_python() -> bool {
+    let mut python = process::command("python3");
+    python.args(["-c", "import ensurepip; print('there')"]);
+    process::output_of(python).is_some()
+}
+
 fn missing_packages(needs: Needs) -> Vec<Wanted> {
     let is_missing = |program| process::find_on_path(program).is_none();
     let mut missing = Vec::new();
@@ -96,6 +109,9 @@ fn missing_packages(needs: Needs) -> Vec<Wanted> {
     }
     if needs.browser && (chrome::find().is_none() || chrome::find_driver().is_none()) {
         missing.push(if is("ubuntu") { BROWSER_ON_UBUNTU } else { BROWSER });
+    }
+    if needs.page && needs.browser && !has_python() {
+        missing.push(PYTHON);
     }
     if needs.other_browsers && find_firefox().is_none() && is("debian") {
         missing.push(FIREFOX);

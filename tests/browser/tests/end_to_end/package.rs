@@ -35,6 +35,15 @@ fn run(folder: &Path, program: &str, args: &[&str]) {
     assert!(output.status.success(), "{program} {}\n{out}\n{err}", args.join(" "));
 }
 
+/// A new folder with the tests of the package, and the docs whose examples they run.
+fn users_folder() -> TempDir {
+    let folder = TempDir::new().expect("a folder");
+    copy_all(&root().join("tests/package"), folder.path());
+    std::fs::copy(root().join("docs/TESTING.md"), folder.path().join("TESTING.md"))
+        .expect("the docs are there");
+    folder
+}
+
 /// Opens the page that the installed command serves.
 async fn a_cluster_forms(folder: &Path) {
     let probe = std::net::TcpListener::bind(("127.0.0.1", 0)).expect("a free port");
@@ -58,8 +67,7 @@ async fn a_cluster_forms(folder: &Path) {
 
 #[tokio::test]
 async fn the_archive_installs_and_its_tests_pass() {
-    let folder = TempDir::new().expect("a folder");
-    copy_all(&root().join("tests/package"), folder.path());
+    let folder = users_folder();
     let archive = root().join(concat!("vitrine-", env!("CARGO_PKG_VERSION"), ".tgz"));
     assert!(archive.is_file(), "there is no {}: `cargo xtask package` makes it", archive.display());
     run(folder.path(), NPM, &["install", "--no-audit", "--no-fund", &archive.display().to_string()]);
@@ -69,10 +77,9 @@ async fn the_archive_installs_and_its_tests_pass() {
 
 #[tokio::test]
 async fn it_installs_from_git() {
-    let folder = TempDir::new().expect("a folder");
-    copy_all(&root().join("tests/package"), folder.path());
+    let folder = users_folder();
     let source = format!("git+{}", url::Url::from_file_path(root()).expect("the path is absolute"));
     run(folder.path(), NPM, &["install", "--no-audit", "--no-fund", &source]);
-    run(folder.path(), "node", &["--test", "first.test.mjs"]);
+    run(folder.path(), "node", &["--test", "docs.test.mjs"]);
     a_cluster_forms(folder.path()).await;
 }

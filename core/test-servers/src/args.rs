@@ -1,0 +1,37 @@
+//! The command line.
+
+use lexopt::Arg::{Long, Short};
+use lexopt::{Parser, ValueExt};
+use std::str::FromStr;
+use vitrine_core::sim::testbed::{Listen, Options, Shape, Time};
+
+/// Which servers are asked for; `None` if it is help.
+pub fn parse() -> Result<Option<(Options, Listen)>, lexopt::Error> {
+    let (mut shards, mut replicas) = (3, 1);
+    let (mut options, mut listen) = (Options::new(Shape::Single), Listen::default());
+    let mut parser = Parser::from_env();
+    while let Some(arg) = parser.next()? {
+        match arg {
+            Long("shards") => shards = number(&mut parser, "shards")?,
+            Long("replicas") => replicas = number(&mut parser, "replicas")?,
+            Long("port") => listen.port = Some(number(&mut parser, "port")?),
+            Long("seed") => options.seed = number(&mut parser, "seed")?,
+            Long("conf") => options.conf += &(parser.value()?.string()? + "\n"),
+            Long("time") => {
+                listen.time = match parser.value()?.string()?.as_str() {
+                    "real" => Time::Real,
+                    "manual" => Time::Manual,
+                    other => return Err(format!("--time: '{other}' is neither real nor manual").into()),
+                }
+            }
+            Long("help") | Short('h') => return Ok(None),
+            other => return Err(other.unexpected()),
+        }
+    }
+    Ok(Some((Options { shape: Shape::of(shards, replicas), ..options }, listen)))
+}
+
+fn number<T: FromStr>(parser: &mut Parser, option: &str) -> Result<T, lexopt::Error> {
+    let text = parser.value()?.string()?;
+    text.parse().map_err(|_| format!("--{option}: '{text}' is not a whole number that fits").into())
+}

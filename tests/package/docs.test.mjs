@@ -1,0 +1,21 @@
+// The example for JavaScript in docs/TESTING.md, as it stands there. The tests of the repository put that file beside this one.
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import test from "node:test";
+import { node, written } from "./support.mjs";
+
+const docs = readFileSync("TESTING.md", "utf8");
+const [example, ...others] = [...docs.matchAll(/^```js\r?\n(.*?)^```/gms)].map(([, code]) => code);
+
+test("the first test passes", async () => {
+  assert.deepEqual(others, []);
+  const { code, printed } = await node("--test", written("first.test.mjs", example));
+  assert.equal(code, 0, printed);
+});
+
+test("the first test fails when the failover fails, and says why", async () => {
+  const broken = example.replace("replicas: 1", 'replicas: 1, conf: "cluster-replica-no-failover yes"');
+  const { code, printed } = await node("--test", written("broken.test.mjs", broken));
+  assert.equal(code, 1, printed);
+  assert.match(printed, /A2 does not take over: `cluster-replica-no-failover yes`/);
+});

@@ -1,0 +1,134 @@
+// A test that fails ends, and explains itself.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import test from "node:test";
+import Redis from "ioredis";
+import { Vitrine } from "vitrine";
+import { node, testFile, written } from "./support.mjs";
+
+const LINK = /http:\/\/127\.0\.0\.1:8080\/\?at=\d+us#s=[\w-]{100,1200}\s/;
+
+function failsWith({ code, printed }, ...patterns) {
+  assert.equal(code, 1, printed);
+  for (const pattern of patterns) assert.match(printed, pattern);
+}
+
+test("a time-out after a power cut names the client that waits, and the option that helps", async () => {
+  const run = await testFile("crash", `
+    test("waits", { timeout: 3000 }, Vitrine.test({}, async (cluster) => {
+      const redis = new Redis.Cluster(cluster.nodes, cluster.ioredis());
+      await redis.set("color", "blue");
+      await cluster.crash(cluster.owner("color"));
+      await cluster.until("role A2 master");
+      await redis.get("color");
+    }));`);
+  failsWith(run, /waits for the reply of A1 to `get color`/, /socketTimeout/, /To see this run/);
+});
+
+const BLOCKS = `Vitrine.test({}, async (cluster) => { await new Redis(cluster.ioredis("A1")).blpop("color", 0); })`;
+const WHY = /waits for the reply of A1 to `blpop color 0`/;
+const OURS = `import Redis from "ioredis"; import { Vitrine } from "vitrine";`;
+
+test("a time-out ends the test in node:test", async () => {
+  failsWith(await testFile("blocks", `test("waits", { timeout: 3000 }, ${BLOCKS});`), WHY, LINK);
+});
+
+test("a time-out ends the test in Mocha", async () => {
+  const file = written("blocks.spec.mjs", `${OURS} it("waits", ${BLOCKS});`);
+  failsWith(await node("node_modules/mocha/bin/mocha.js", "--timeout", "3000", file), WHY, LINK);
+});
+
+test("a time-out ends the test in Vitest", async () => {
+  const file = written("blocks.vitest.test.mjs", `${OURS} import { test } from "vitest"; test("waits", ${BLOCKS}, 3000);`);
+  failsWith(await node("node_modules/vitest/vitest.mjs", "run", file), WHY, LINK);
+});
+
+test("a time-out ends the test in Jest", async () => {
+  const imports = `const { Redis } = require("ioredis"); const { Vitrine } = require("vitrine");`;
+  written("blocks.jest.cjs", `${imports} test("waits", ${BLOCKS}, 3000);`);
+  failsWith(await node("node_modules/jest/bin/jest.js", "--testMatch", "**/blocks.jest.cjs"), WHY, LINK);
+});
+
+test("a failed test ends though its clients are open", async () => {
+  const run = await testFile("open", `
+    import { Worker } from "bullmq";
+    test("fails", Vitrine.test({}, async (cluster) => {
+      const redis = createCluster(cluster.nodeRedis()).on("error", () => {});
+      await redis.connect();
+      const plain = new Redis(cluster.nodes[0].port).on("error", () => {});
+      await plain.ping();
+      const connection = new Redis.Cluster(cluster.nodes, cluster.ioredis());
+      await new Worker("{jobs}", async () => {}, { connection }).on("error", () => {}).waitUntilReady();
+      assert.equal(await redis.get("color"), "green");
+    }));`);
+  failsWith(run, /null !== 'green'/);
+});
+
+test("clients give up once their servers are closed", async () => {
+  const run = await testFile("closed", `
+    const cluster = await Vitrine.cluster();
+    await createCluster(cluster.nodeRedis()).on("error", () => {}).connect();
+    await new Redis.Cluster(cluster.nodes, cluster.ioredis()).on("error", () => {}).ping();
+    await cluster.close();`);
+  assert.equal(run.code, 0, run.printed);
+});
+
+test("an error names the line of the test", async () => {
+  const run = await testFile("lines", `test("three waits", Vitrine.test({}, async (cluster) => {
+      await cluster.until("role A1 master");
+      await cluster.until("role A2 master within 1s");
+      await cluster.until("role A2 master within 1s");
+    }));`);
+  failsWith(run, /at .*lines\.mjs:3:/, LINK);
+  assert.doesNotMatch(run.printed, /wasm-function/);
+});
+
+test("every call that fails has its caller in the stack", Vitrine.test({}, async (cluster) => {
+  const calls = [() => cluster.kill("Z9"), () => cluster.line("crahs"), () => cluster.command("A1", "NOPE"), async () => cluster.replicaOf("A2")];
+  for (const call of calls) await assert.rejects(call, (error) => /failures\.test\.mjs/.test(error.stack.split("\n    at ")[1]));
+}));
+
+test("a lost write comes with the reason that the page gives", async () => {
+  const loses = Vitrine.test({}, async (cluster) => {
+    await cluster.partition("A1 | A2");
+    await cluster.command("cluster", "SET color blue");
+    await cluster.crash("A1");
+    await cluster.until("role A2 master");
+    await cluster.until("lost 0");
+  });
+  await assert.rejects(loses, /1 acknowledged write is lost: A1 lost its power before A2 had received offset \d+/);
+});
+
+test("a long run goes into a file, and the command in the error serves it", async () => {
+  const long = Vitrine.test({}, async (cluster) => {
+    for (let i = 0; i < 3000; i++) await cluster.command("cluster", ["SET", `key:${i}`, String(Math.sin(i)).repeat(6)]);
+    throw new Error("as it happens");
+  });
+  const { message } = await long().catch((error) => error);
+  assert.ok(message.length < 300, message);
+  const [, file] = /npx --no-install vitrine "?([^"\n]+)/.exec(message);
+  const page = spawn(process.execPath, ["node_modules/vitrine/package/esm/cli.js", "--no-open", file]);
+  try {
+    const [said] = await Promise.race([once(page.stdout, "data"), once(page.stderr, "data")]);
+    const address = new URL(/http:\S+/.exec(said)[0]);
+    const served = await fetch(new URL(address.searchParams.get("run"), address));
+    assert.equal(await served.text(), readFileSync(file, "utf8"));
+  } finally {
+    page.kill();
+  }
+});
+
+test("clients get replies after a condition that did not come", Vitrine.test({ timeout: 10_000 }, async (cluster) => {
+  const redis = new Redis(cluster.ioredis("A1"));
+  await assert.rejects(cluster.until("role A2 master"));
+  assert.equal(await redis.ping(), "PONG");
+}));
+
+test("a loop that asks the servers runs out of time", async () => {
+  const asks = Vitrine.test({ timeout: 1000 }, async (cluster) => {
+    while ((await cluster.command("cluster", "GET color")) === null);
+  });
+  await assert.rejects(asks, /ran out of time/);
+});

@@ -1,0 +1,118 @@
+// Options do what they seem to do.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:net";
+import test from "node:test";
+import Redis from "ioredis";
+import Redis5 from "ioredis5";
+import { createClient, createCluster } from "redis";
+import { Vitrine } from "vitrine";
+import { node, soon } from "./support.mjs";
+
+test("the options of a cluster lead a plain client to that cluster", Vitrine.test({}, async (cluster) => {
+  const redis = new Redis({ ...cluster.ioredis(), lazyConnect: true });
+  assert.equal(redis.options.port, cluster.nodes[0].port);
+  assert.equal(await redis.set("color", "blue"), "OK");
+}));
+
+test("a typo in conf gets the words of Redis", async () => {
+  for (const kind of ["cluster", "replicated", "server"]) {
+    await assert.rejects(Vitrine[kind]({ conf: { maxmemry: "1mb" } }), /maxmemry 1mb.*Bad directive or wrong number of arguments/s);
+  }
+});
+
+test("what is no option is refused", async () => {
+  await assert.rejects(Vitrine.cluster({ shard: 5 }), /has no option 'shard'. It has shards,/);
+  await assert.rejects(Vitrine.server({ replicas: 1 }), /has no option 'replicas'/);
+  await assert.rejects(Vitrine.replicated({ time: "manul" }), /'time' is "real" or "manual"/);
+  await assert.rejects(Vitrine.cluster({ shards: "3" }), /'shards' is a whole number/);
+  await assert.rejects(Vitrine.cluster({ conf: { appendonly: true } }), /appendonly: "yes"/);
+  assert.throws(() => Vitrine.test(async () => {}), /takes an object of options first/);
+});
+
+test("the defaults are those that the docs state", async () => {
+  const docs = readFileSync("TESTING.md", "utf8");
+  for (const kind of ["cluster", "replicated", "server"]) {
+    const servers = await Vitrine[kind]();
+    const [, value] = await servers.command(servers.nodes[0].name, "CONFIG GET appendonly");
+    assert.match(docs, new RegExp(`^\\| \`Vitrine.${kind}\\(.*\`${value}\` \\|`, "m"));
+    await servers.close();
+  }
+});
+
+test("node-redis asks for the new master at once", Vitrine.test({}, async (cluster) => {
+  const redis = await createCluster(cluster.nodeRedis()).on("error", () => {}).connect();
+  await redis.set("color", "blue");
+  await cluster.kill("A1");
+  await cluster.until("role A2 master");
+  // Without the option it asks only after a command has failed, so none is sent.
+  const knows = async () => {
+    while (!redis.masters.some(({ port }) => port === cluster.node("A2").port)) await new Promise((done) => setTimeout(done, 10));
+  };
+  assert.notEqual(await soon(knows()), "no answer");
+  assert.equal(await redis.get("color"), "blue");
+}));
+
+const patient = {
+  ioredis: (cluster) => new Redis.Cluster(cluster.nodes, cluster.ioredis({ socketTimeout: 200 })).on("error", () => {}),
+  "node-redis": (cluster) => createCluster(cluster.nodeRedis({ socketTimeout: 200, reconnectStrategy: 50 })).on("error", () => {}).connect(),
+};
+for (const [name, connect] of Object.entries(patient)) {
+  test(`${name} with a time limit gets over a power cut`, Vitrine.test({ timeout: 30_000 }, async (cluster) => {
+    const redis = await connect(cluster);
+    await redis.set("color", "blue");
+    await cluster.crash("A1");
+    await cluster.until("role A2 master");
+    while ((await redis.get("color").catch(() => {})) !== "blue") await new Promise((done) => setTimeout(done, 10));
+  }));
+}
+
+test("without ports no connection leaves the process", async () => {
+  let strays = 0;
+  const other = createServer((socket) => (strays++, socket.destroy())).listen(0, "127.0.0.1");
+  await once(other, "listening");
+  const { port } = other.address();
+  await Vitrine.test({ shards: 1, replicas: 0, port, listen: false, timeout: 30_000 }, async (cluster) => {
+    const subscribers = [Redis, Redis5].map(({ Cluster }) => new Cluster(cluster.nodes, cluster.ioredis()));
+    const heard = Promise.all(subscribers.map((redis) => new Promise((done) => redis.on("message", (_, text) => done(text)))));
+    await Promise.all(subscribers.map((redis) => redis.subscribe("news")));
+    for (const client of [createCluster(cluster.nodeRedis()), createClient(cluster.nodeRedis())]) {
+      await client.on("error", () => {}).connect();
+      assert.equal(await client.publish("news", "hello"), 2);
+    }
+    assert.deepEqual(await heard, ["hello", "hello"]);
+  })().finally(() => other.close());
+  assert.equal(strays, 0);
+});
+
+test("the port of a server that is down goes to no other test", async () => {
+  const first = await Vitrine.server();
+  await first.kill("redis");
+  const second = await Vitrine.server();
+  assert.notEqual(second.nodes[0].port, first.nodes[0].port);
+  await Promise.all([first.close(), second.close()]);
+});
+
+test("a client that was left open does not reach the servers of the next test", async () => {
+  const first = await Vitrine.server();
+  const forgotten = new Redis(first.nodes[0].port).on("error", () => {});
+  await forgotten.ping();
+  await first.close();
+  const second = await Vitrine.server();
+  forgotten.disconnect();
+  await second.close();
+  assert.notEqual(second.nodes[0].port, first.nodes[0].port);
+});
+
+for (const [module, resolution] of [["node16", "node16"], ["esnext", "bundler"]]) {
+  test(`the types pass strict TypeScript with ${resolution}`, async () => {
+    const options = ["--noEmit", "--strict", "--target", "es2022", "--types", "node", "--module", module, "--moduleResolution", resolution];
+    const { code, printed } = await node("node_modules/typescript/bin/tsc", ...options, "types.ts", "types.cts");
+    assert.equal(code, 0, printed);
+  });
+}
+
+test("the package has no script that npm would warn of", () => {
+  assert.equal(JSON.parse(readFileSync("node_modules/vitrine/package.json", "utf8")).scripts, undefined);
+});

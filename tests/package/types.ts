@@ -1,0 +1,16 @@
+// Only compiled: the lines of docs/TESTING.md in strict TypeScript.
+import { Cluster, Redis } from "ioredis";
+import { createClient, createCluster } from "redis";
+import { Vitrine } from "vitrine";
+
+export const body = Vitrine.test({ shards: 3, time: "manual" }, async (cluster) => {
+  new Cluster(cluster.nodes, cluster.ioredis({ socketTimeout: 200 }));
+  new Redis(cluster.ioredis("A1"));
+  const color: string | null = await createCluster(cluster.nodeRedis()).get("color");
+  await createClient(cluster.nodeRedis("A1")).connect();
+  await cluster.kill(cluster.replicaOf(cluster.owner("color")));
+  await using server = await Vitrine.server();
+  // @ts-expect-error: there is no such option.
+  await Vitrine.cluster({ shard: 3 });
+  return [color, server.losses().lost];
+});

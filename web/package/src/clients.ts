@@ -1,0 +1,110 @@
+// Options with which ioredis and node-redis reach the servers of a test.
+
+import net from "node:net";
+import type { Address, Servers } from "./servers.js";
+import { ServerStream } from "./sockets.js";
+
+/** More options of a client library. */
+export type More = Record<string, unknown>;
+
+/** Options for node-redis' `createCluster` and `createClient`. */
+export interface NodeRedisOptions {
+  rootNodes: { url: string }[];
+  url: string;
+  socket: NodeRedisSocket;
+  defaults: { socket: NodeRedisSocket };
+  topologyRefreshOnReconnectionAttemptStrategy: number;
+}
+
+/** node-redis' options for a socket. */
+export interface NodeRedisSocket {
+  reconnectStrategy(retries: number, cause: Error): number | false;
+}
+
+/** After so many milliseconds without a node, node-redis asks the others who has its slots. Without this it needs over five seconds. */
+const REFRESH_AFTER_MS = 50;
+
+/** The way to servers in this process. */
+class Route {
+  constructor(readonly servers: Servers) {}
+
+  open(host: unknown, port: unknown): ServerStream {
+    const found = this.servers.nodes.find((node) => node.port === Number(port));
+    if (!found) throw new Error(`There is no server at ${host}:${port}.`);
+    return new ServerStream((client) => this.servers.connect(found.name, client), found.port);
+  }
+}
+
+let isRouting = false;
+/** The routes to servers without ports, by the ports that these name. */
+const byPort = new Map<number, Route>();
+
+/**
+ * Options for a socket that keep it in this process. node-redis takes no stream of ours, and neither does the connection that ioredis opens
+ * for the subscriptions of a cluster. Without ports they would reach whoever else listens there. Both pass `family` on to
+ * `net.createConnection`, so that function learns to recognise a route in it. ioredis 5 passes nothing on, so for it the address decides.
+ * All other calls pass unchanged.
+ */
+function routed(route: Route): More {
+  if (!isRouting) {
+    isRouting = true;
+    const create = net.createConnection as (...args: unknown[]) => net.Socket;
+    net.createConnection = ((...args: unknown[]) => {
+      const { family, host, port } = (args[0] ?? {}) as More;
+      const named = host === "127.0.0.1" ? byPort.get(Number(port)) : undefined;
+      const route = family instanceof Route ? family : named?.servers.closed ? undefined : named;
+      return route ? route.open(host, port) : create(...args);
+    }) as typeof net.createConnection;
+  }
+  return { family: route };
+}
+
+/** Options for ioredis' `new Redis`, and with `isCluster` for `new Redis.Cluster` too. */
+export function ioredis(servers: Servers, at: Address, isCluster: boolean, hasPorts: boolean, more: More): More {
+  const route = new Route(servers);
+  class InProcess {
+    firstError?: Error;
+    #stream: ServerStream | undefined;
+
+    constructor(readonly options: More) {}
+
+    // It fails once the servers are closed, and ioredis gives up then.
+    async connect(): Promise<ServerStream> {
+      this.#stream = route.open(this.options.host, this.options.port);
+      this.#stream.once("error", (error: Error) => (this.firstError = error));
+      return this.#stream;
+    }
+
+    disconnect(): void {
+      this.#stream?.end();
+    }
+
+    check(): boolean {
+      return true;
+    }
+  }
+  const one = { Connector: InProcess, ...(hasPorts ? {} : routed(route)), ...more };
+  const options = { host: at.host, port: at.port, ...one };
+  if (!isCluster) return options;
+  if (!hasPorts) for (const { port } of servers.nodes) byPort.set(port, route);
+  // The default of ioredis, until the servers are closed.
+  const clusterRetryStrategy = (times: number) => (servers.closed ? null : Math.min(100 + times * 2, 2000));
+  return { clusterRetryStrategy, ...options, redisOptions: one };
+}
+
+/** Options for node-redis. */
+export function nodeRedis(servers: Servers, at: Address, hasPorts: boolean, more: More): NodeRedisOptions {
+  const url = ({ host, port }: Address) => `redis://${host}:${port}`;
+  // The default of node-redis without its jitter.
+  const usual = (retries: number, cause: Error) => cause?.constructor.name !== "SocketTimeoutError" && Math.min(2 ** retries * 50, 2000);
+  const wanted = (more.reconnectStrategy ?? usual) as number | false | typeof usual;
+  const reconnectStrategy = (retries: number, cause: Error) => !servers.closed && (typeof wanted === "function" ? wanted(retries, cause) : wanted);
+  const socket = { ...(hasPorts ? {} : routed(new Route(servers))), ...more, reconnectStrategy };
+  return {
+    rootNodes: servers.nodes.map((node) => ({ url: url(node) })),
+    url: url(at),
+    socket,
+    defaults: { socket },
+    topologyRefreshOnReconnectionAttemptStrategy: REFRESH_AFTER_MS,
+  };
+}

@@ -1,0 +1,142 @@
+// `npx vitrine servers`: simulated servers on real ports, for tests in any language. docs/TESTING.md describes what it takes and prints.
+//
+// core/test-servers is the same program without Node.js. tests/package/servers.test.mjs tests both.
+
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { fstatSync, readFileSync } from "node:fs";
+import { type IncomingMessage, createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { createInterface } from "node:readline";
+import { parseArgs } from "node:util";
+import HELP from "../../../core/test-servers/src/help.txt";
+import { type ClusterOptions, Vitrine } from "./node.js";
+
+/** The longest line, in bytes. */
+const LINE_LEN_MAX = 2 << 20;
+/** How often the parent is looked for, in milliseconds. */
+const LOOK_EVERY_MS = 200;
+
+type Answer = { ok: boolean } & Record<string, unknown>;
+
+/** Which servers are asked for; nothing if it is help. */
+function optionsOf(args: string[]): ClusterOptions | undefined {
+  const text = { type: "string" } as const;
+  const options = { shards: text, replicas: text, port: text, seed: text, time: text } as const;
+  const more = { conf: { type: "string", multiple: true }, help: { type: "boolean", short: "h" } } as const;
+  const { values } = parseArgs({ args, options: { ...options, ...more } });
+  if (values.help) return undefined;
+  const number = (name: keyof typeof options) => {
+    const value = values[name];
+    if (value !== undefined && !/^\d+$/.test(value)) throw new Error(`--${name}: '${value}' is not a whole number that fits`);
+    return value === undefined ? undefined : Number(value);
+  };
+  const { time = "real", conf = [] } = values;
+  if (time !== "real" && time !== "manual") throw new Error(`--time: '${time}' is neither real nor manual`);
+  const numbers = (["shards", "replicas", "port", "seed"] as const).map((name) => [name, number(name)]);
+  return { ...Object.fromEntries(numbers), time, conf: conf.join("\n") };
+}
+
+/** Carries out a line, and says what came of it and what is lost. */
+async function answer(servers: Vitrine, text: string): Promise<Answer> {
+  // This also drops the byte-order mark with which PowerShell begins.
+  const line = text.trim();
+  try {
+    const isComment = line === "" || line.startsWith("#");
+    const result = isComment ? "" : /^explain$/i.test(line) ? servers.explanation(line) : await servers.line(line);
+    return { ok: true, result, ...servers.losses() };
+  } catch (error) {
+    return { ok: false, error: (error as Error).message.trimEnd(), ...servers.losses() };
+  }
+}
+
+/** The status and the answer for a request. Every page in a browser can send to this port: so the path is a secret, and browsers are refused. */
+async function respond(servers: Vitrine, path: string, request: IncomingMessage): Promise<[number, Answer]> {
+  const refuse = (status: number, error: string): [number, Answer] => [status, { ok: false, error }];
+  if ("origin" in request.headers || "sec-fetch-site" in request.headers) return refuse(403, "a page in a browser cannot send lines");
+  if (request.url !== path) return refuse(404, 'take the whole address from "http" in the first line of the output');
+  if (request.method !== "POST") return refuse(405, "send the line as the body of a POST");
+  const parts: Buffer[] = [];
+  let len = 0;
+  for await (const part of request) {
+    if ((len += part.length) <= LINE_LEN_MAX) parts.push(part);
+  }
+  if (len > LINE_LEN_MAX) return refuse(413, "a line has 2 MB at the most");
+  const said = await answer(servers, Buffer.concat(parts).toString());
+  return [said.ok ? 200 : 422, said];
+}
+
+/** Answers by HTTP from now on, and gives the address. */
+async function startHttp(servers: Vitrine): Promise<string> {
+  const path = `/${randomBytes(16).toString("hex")}`;
+  const server = createServer((request, response) => {
+    respond(servers, path, request).then(
+      ([status, body]) => response.writeHead(status, { "Content-Type": "application/json" }).end(`${JSON.stringify(body)}\n`),
+      () => response.destroy(),
+    );
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`;
+}
+
+/** The parent and the name of a process; nothing if it has ended, or the system does not tell. */
+function lookUp(pid: number): { parent: number; name: string } | undefined {
+  try {
+    if (process.platform === "linux") {
+      const [, name, parent] = /\((.*)\) [^Z] (\d+)/s.exec(readFileSync(`/proc/${pid}/stat`, "utf8"))!;
+      return { parent: Number(parent), name: name! };
+    }
+    if (process.platform === "win32") return undefined;
+    const [, parent, name] = /(\d+) (.*)/.exec(execFileSync("ps", ["-o", "ppid=,comm=", "-p", String(pid)], { encoding: "utf8" }))!;
+    return { parent: Number(parent), name: name! };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The processes with which this one ends: its parent, and if that is npx or its shell, all up to the program that started npx. */
+function ancestors(): number[] {
+  const pids = [process.ppid];
+  for (let found = lookUp(process.ppid); found && pids.length < 3; found = lookUp(found.parent)) {
+    pids.push(found.parent);
+    if (/^npm exec|(^|\/)np[xm]$/.test(found.name)) return pids;
+  }
+  return [process.ppid];
+}
+
+/** Ends this process with its ancestors. */
+function watchAncestors(): void {
+  const [pids, parent] = [ancestors(), process.ppid];
+  const runs = (pid: number) => {
+    try {
+      // A process that was killed is there until somebody waits for it.
+      return process.platform === "linux" ? lookUp(pid) !== undefined : process.kill(pid, 0);
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code === "EPERM";
+    }
+  };
+  // In a container the parent can be outside, and has the number 0 then.
+  const watched = pids.filter((pid) => pid > 0 && runs(pid));
+  setInterval(() => (process.ppid === parent && watched.every(runs)) || process.exit(0), LOOK_EVERY_MS);
+}
+
+/** Whether the input is the null device. That is at its end at once, and nobody means the servers to end by it. */
+function givesNoInput(): boolean {
+  return !process.stdin.isTTY && fstatSync(0).isCharacterDevice();
+}
+
+/** Runs the command with these arguments. */
+export async function serve(args: string[]): Promise<void> {
+  const options = optionsOf(args);
+  if (!options) return void process.stdout.write(`vitrine servers [OPTION …]\n\n${HELP}`);
+  watchAncestors();
+  const servers = await Vitrine.cluster(options);
+  // Whoever has stopped reading may still use HTTP.
+  process.stdout.on("error", () => {});
+  const print = (line: object) => new Promise((done) => process.stdout.write(`${JSON.stringify(line)}\n`, done));
+  await print({ ready: true, nodes: servers.nodes, http: await startHttp(servers) });
+  if (givesNoInput()) return;
+  for await (const line of createInterface({ input: process.stdin, crlfDelay: Infinity })) await print(await answer(servers, line));
+  process.stderr.write(servers.losses().losses.map((loss) => `${loss}\n`).join(""), () => process.exit(0));
+}
