@@ -50,5 +50,6 @@ async fn the_page_shows_the_name_the_line_and_the_commands() {
         "!!document.getElementById('card')?.textContent.includes('no file none.vitrine')",
     )
     .await;
+    assert!(page.console().await.iter().all(|said| said.contains("404")));
     browser.close().await;
 }
