@@ -116,6 +116,23 @@ pub enum Event {
         /// Where it ends in the append-only file, in bytes of the file that is being written.
         aof_end: u64,
     },
+    /// A Sentinel has published one of its events.
+    Sentinel(Box<SentinelEvent>),
+}
+
+/// An event of a Sentinel, as its log and its subscribers get it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SentinelEvent {
+    /// Its channel: `+sdown`, `+switch-master`.
+    pub kind: String,
+    /// Its message.
+    pub text: String,
+    /// The name of the master that it belongs to; empty if there is none.
+    pub master: String,
+    /// The IP address and the port of the server or Sentinel that it is about. For `+switch-master` it is the new master.
+    pub about: Option<(String, u16)>,
+    /// The epoch of the Sentinel's own failover of that master, or else its current one.
+    pub epoch: u64,
 }
 
 impl Event {

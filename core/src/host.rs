@@ -435,6 +435,47 @@ pub trait HostMemory {
     fn purge(&self);
 }
 
+/// What a Sentinel needs of its machine besides connections and files: the addresses of names, and programs to run.
+pub trait SentinelHost {
+    /// The IP address of a name.
+    fn resolve(&self, name: &str) -> Option<String>;
+
+    /// Whether there is a program at this path that may be run.
+    fn can_run(&self, path: &str) -> bool;
+
+    /// Starts a program, given by its path and its arguments, and does not wait for it.
+    fn start_script(&self, args: &[String]) -> ScriptStart;
+
+    /// How a program has ended; `None` while it runs. The host forgets it then.
+    fn script_end(&self, pid: u32) -> Option<ScriptEnd>;
+
+    /// Ends a program at once.
+    fn kill_script(&self, pid: u32);
+}
+
+/// What came of starting a script.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ScriptStart {
+    /// It runs.
+    Running {
+        /// Its process id.
+        pid: u32,
+    },
+    /// It could not be started.
+    Failed,
+    /// This host runs no programs, so the Sentinel only logs the call.
+    NotHere,
+}
+
+/// How a script has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ScriptEnd {
+    /// Its exit code; 0 if a signal ended it.
+    pub code: i32,
+    /// That signal, or 0.
+    pub signal: i32,
+}
+
 /// Which of its client ports a node listens on anew.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClientPorts {

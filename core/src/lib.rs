@@ -43,6 +43,7 @@ pub mod replication;
 pub mod resp;
 pub mod rng;
 mod script;
+pub mod sentinel;
 pub mod sim;
 mod start;
 pub mod store;

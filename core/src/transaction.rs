@@ -89,6 +89,10 @@ impl Node {
                 self.wait_for_migration(queue);
                 break;
             }
+            if self.waits_for_file() {
+                self.wait_for_file(queue);
+                break;
+            }
         }
         self.running.in_exec = false;
     }

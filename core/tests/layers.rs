@@ -13,7 +13,7 @@ const LAYERS: &[&[&str]] = &[
     &["acl", "config"],
     &["host"],
     &["conns", "note"],
-    &["cluster"],
+    &["cluster", "sentinel"],
     &["persist"],
     // The node, and the parts of it that have a module of their own.
     &["node", "exec", "propagate", "pubsub", "replication", "script", "transaction"],

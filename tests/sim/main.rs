@@ -19,6 +19,7 @@ mod redis_rs;
 mod replication;
 mod scenario;
 mod search;
+mod sentinel;
 mod slot_move;
 mod story;
 mod sweep;

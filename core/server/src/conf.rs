@@ -96,6 +96,29 @@ pub fn load_settings(
     stdin: Option<&str>,
     options: &str,
 ) -> Result<Settings, ConfigError> {
+    load(start, file, stdin, options, Config::parse_with)
+}
+
+/// As [`load_settings`], for a Sentinel.
+///
+/// # Errors
+/// What redis-sentinel prints before it exits.
+pub fn load_sentinel_settings(
+    start: &Path,
+    file: Option<&str>,
+    stdin: Option<&str>,
+    options: &str,
+) -> Result<Settings, ConfigError> {
+    load(start, file, stdin, options, Config::parse_sentinel_with)
+}
+
+fn load(
+    start: &Path,
+    file: Option<&str>,
+    stdin: Option<&str>,
+    options: &str,
+    parse: fn(&str, &mut dyn ConfigFiles) -> Result<Config, ConfigError>,
+) -> Result<Settings, ConfigError> {
     let conf_path = file.map(|f| start.join(f));
     let mut text = String::new();
     if let Some(path) = &conf_path {
@@ -108,8 +131,7 @@ pub fn load_settings(
 
     system::check_lines(&text)?;
     let mut machine = Machine::new(start);
-    let mut config =
-        Config::parse_with(&text, &mut machine).map_err(|e| machine.misread.take().unwrap_or(e))?;
+    let mut config = parse(&text, &mut machine).map_err(|e| machine.misread.take().unwrap_or(e))?;
     system::check_config(&config)?;
     config.missing.retain(|missing| !missing.needs_tls());
     if let Some(missing) = config.missing.first() {
@@ -149,6 +171,8 @@ fn flatten(text: &str, machine: &mut Machine, out: &mut String, depth: u32) {
         }
         if words.len() == 2 && word(0).eq_ignore_ascii_case("dir") {
             let _ = machine.change_dir(&word(1));
+            // The lines after it keep their numbers.
+            out.push('\n');
             continue;
         }
         out.push_str(line);

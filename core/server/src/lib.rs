@@ -19,12 +19,13 @@ mod listen;
 mod log;
 mod net;
 mod process;
+mod sentinel;
 mod server;
 mod side;
 mod system;
 mod tls;
 
 pub use args::{Invocation, parse_args};
-pub use conf::{Settings, load_settings};
+pub use conf::{Settings, load_sentinel_settings, load_settings};
 pub use process::run_command_line;
 pub use server::{Server, StopHandle};

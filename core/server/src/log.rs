@@ -25,7 +25,7 @@ pub struct Log {
     file: Option<PathBuf>,
     /// Lines less serious than this are left out. This and `role` are the same for all clones.
     least: Rc<Cell<LogLevel>>,
-    /// The letter beside the process id: `M`aster, `S`lave (replica), or `C`hild, which start-up lines have.
+    /// The letter beside the process id: `M`aster, `S`lave (replica), `C`hild, which start-up lines have, or `X` for a Sentinel.
     role: Rc<Cell<char>>,
 }
 
@@ -41,7 +41,14 @@ impl Log {
 
     /// The node became a master or a replica.
     pub fn set_role(&self, replica: bool) {
-        self.role.set(if replica { 'S' } else { 'M' });
+        if self.role.get() != 'X' {
+            self.role.set(if replica { 'S' } else { 'M' });
+        }
+    }
+
+    /// The process is a Sentinel, and stays one.
+    pub fn set_sentinel(&self) {
+        self.role.set('X');
     }
 
     /// A line, if it is serious enough.

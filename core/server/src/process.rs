@@ -2,8 +2,9 @@
 
 use crate::allocator;
 use crate::args::{Invocation, parse_args};
-use crate::conf::{Settings, load_settings, strerror};
+use crate::conf::{Settings, load_sentinel_settings, load_settings, strerror};
 use crate::log::Log;
+use crate::sentinel;
 use crate::server::Server;
 use crate::system;
 use std::io::{IsTerminal, Read};
@@ -25,10 +26,19 @@ Examples:
        ./redis-server /etc/myredis.conf --loglevel verbose -
        ./redis-server /etc/myredis.conf --loglevel verbose
 
+Sentinel mode:
+       ./redis-server /etc/sentinel.conf --sentinel
 ";
 
 /// Runs the program with its arguments (the first is its name); gives the exit code.
-pub fn run_command_line(args: Vec<String>) -> i32 {
+pub fn run_command_line(mut args: Vec<String>) -> i32 {
+    // As an argument it also reaches the process that `daemonize` or a service starts, which may have another name.
+    if args.len() > 1
+        && args.first().is_some_and(|program| sentinel::is_its_name(program))
+        && !args[1].starts_with('-')
+    {
+        args.insert(2, "--sentinel".into());
+    }
     system::run_program(args, run)
 }
 
@@ -61,7 +71,10 @@ fn run(args: &[String], output: Option<PathBuf>) -> i32 {
             return 1;
         }
     };
-    let loaded = load_settings(&start, file.as_deref(), stdin_text.as_deref(), &options);
+    let is_sentinel = args.iter().any(|arg| arg == "--sentinel")
+        || args.first().is_some_and(|name| sentinel::is_its_name(name));
+    let load = if is_sentinel { load_sentinel_settings } else { load_settings };
+    let loaded = load(&start, file.as_deref(), stdin_text.as_deref(), &options);
     let mut settings = match loaded {
         Ok(settings) => settings,
         Err(error) => {
@@ -69,6 +82,10 @@ fn run(args: &[String], output: Option<PathBuf>) -> i32 {
             return 1;
         }
     };
+    if is_sentinel && let Err(error) = sentinel::check(&settings) {
+        refuse(&error, output);
+        return 1;
+    }
     if settings.config.daemonize
         && let Some(code) = system::daemonize(args, stdin_text.as_deref())
     {
@@ -101,6 +118,9 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
     let log_file = (!config.logfile.is_empty()).then(|| settings.dir.join(&config.logfile));
     let log = Log::new(log_file.or(output), config.loglevel);
     let pid = std::process::id();
+    if config.sentinel.is_some() {
+        log.set_sentinel();
+    }
     log.line(LogLevel::Warning, "oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo");
     log.line(
         LogLevel::Warning,
@@ -142,7 +162,9 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
         let _ = std::fs::write(path, format!("{pid}\n"));
     }
     show_logo(&config, &log, pid);
-    log.line(LogLevel::Warning, "Server initialized");
+    if config.sentinel.is_none() {
+        log.line(LogLevel::Warning, "Server initialized");
+    }
     let code = server.run();
     // The process ends now. Freeing millions of keys one by one would only keep the next one waiting for the port.
     std::mem::forget(server);
@@ -154,7 +176,7 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
 
 /// The lines that a terminal is greeted with; Redis's test suite reads the process id here.
 fn show_logo(config: &Config, log: &Log, pid: u32) {
-    let mode = if config.cluster_enabled { "cluster" } else { "standalone" };
+    let mode = config.mode();
     let port = if config.port != 0 { config.port } else { config.tls_port };
     if config.always_show_logo || (config.logfile.is_empty() && std::io::stdout().is_terminal()) {
         log.write(&format!(

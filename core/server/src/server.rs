@@ -15,6 +15,7 @@ use crate::disk::{Disk, DiskResult, WorkingDir};
 use crate::listen::{Accepted, Listeners};
 use crate::log::Log;
 use crate::net::{Conn, ReadOutcome, Stream, connect};
+use crate::sentinel::Machine;
 use crate::side;
 use crate::system::{self, Signals, supervise};
 use crate::tls::{self, Tls};
@@ -174,7 +175,13 @@ impl Server {
         let registry = poll.registry().try_clone().map_err(text)?;
         let listeners = Listeners::open(&settings, registry, LISTENER_TOKENS, log.clone())?;
         let listeners = Rc::new(RefCell::new(listeners));
-        let mut node = Node::new_with_tls(clock.now(), node_options(&settings)?, loader)?;
+        let options = node_options(&settings)?;
+        let mut node = match settings.config.sentinel {
+            Some(_) => {
+                Node::new_sentinel(clock.now(), options, Rc::new(Machine::new(&settings)), Some(loader))?
+            }
+            None => Node::new_with_tls(clock.now(), options, loader)?,
+        };
         node.set_working_dir(settings.config.dir.clone());
         node.set_stopwatch(clock.stopwatch());
         node.set_side_thread(side::start(wake).map_err(text)?);

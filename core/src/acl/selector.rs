@@ -42,6 +42,8 @@ pub(crate) struct Selector {
     all_commands: bool,
     /// The last of `+@all` and `-@all` was the first: commands of later versions are allowed too.
     future_commands: bool,
+    /// Whether a rule has named SENTINEL or one of its subcommands.
+    names_sentinel: bool,
     /// First arguments with which a command is allowed that is denied otherwise.
     first_args: BTreeMap<usize, Vec<Vec<u8>>>,
     all_keys: bool,
@@ -57,6 +59,7 @@ impl Selector {
             commands: [0; WORDS],
             all_commands: false,
             future_commands: false,
+            names_sentinel: false,
             first_args: BTreeMap::new(),
             all_keys: false,
             keys: Vec::new(),
@@ -103,6 +106,7 @@ impl Selector {
 
     /// Applies a rule.
     pub fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        self.names_sentinel |= names_sentinel(rule);
         if let Some(name) = stored_later_name(rule) {
             return self.allow_command(&name);
         }
@@ -288,7 +292,7 @@ impl Selector {
             let mut best: Option<(usize, usize, usize)> = None;
             for (at, (category, _)) in open.iter().enumerate() {
                 // Later commands do not count, so that the rules come out as in 7.0.15.
-                let commands = CommandId::all().filter(|command| !command.is_later());
+                let commands = CommandId::all().filter(|command| command.is_usual());
                 let commands = commands.filter(|command| command.acl() & category != 0);
                 let (on, off): (Vec<_>, Vec<_>) = commands.partition(|command| rest.has(*command));
                 let (same, different) = if adds { (on.len(), off.len()) } else { (off.len(), on.len()) };
@@ -341,7 +345,10 @@ impl Selector {
     /// A rule for each command in which `made` differs.
     fn names_after(&self, mut made: Selector) -> Vec<String> {
         let mut rules = Vec::new();
-        for command in CommandId::all() {
+        // A server does not start on a file that names SENTINEL.
+        for command in
+            CommandId::all().filter(|command| self.names_sentinel || !command.is_only_in_sentinel())
+        {
             let allowed = self.has(command);
             if allowed != made.has(command) {
                 rules.push(format!("{}{}", if allowed { '+' } else { '-' }, command.name()));
@@ -387,6 +394,11 @@ impl Selector {
         parts.retain(|part| !part.is_empty());
         parts.join(&b' ')
     }
+}
+
+/// Whether a rule allows or denies SENTINEL, or one of its subcommands, by name.
+pub(crate) fn names_sentinel(rule: &[u8]) -> bool {
+    matches!(rule, [b'+' | b'-', name @ ..] if lookup_full(name).is_some_and(CommandId::is_only_in_sentinel))
 }
 
 /// The commands that came after Redis 7.0.

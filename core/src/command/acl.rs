@@ -35,7 +35,8 @@ fn cat(exec: &mut Exec<'_>) -> Done {
         [_, _, name] => {
             let category = acl::by_name(name);
             let category = category.ok_or_else(|| Error::quoting("Unknown category '", name, "'"))?;
-            let commands = CommandId::all().filter(|command| !command.is_later());
+            let commands =
+                CommandId::all().filter(|&command| !command.is_later() && exec.node.knows(command));
             let commands: Vec<CommandId> = commands.filter(|command| command.acl() & category != 0).collect();
             exec.reply.array(commands.len());
             commands.iter().for_each(|command| exec.reply.bulk_str(command.name()));
@@ -58,7 +59,10 @@ fn set_user(exec: &mut Exec<'_>) -> Done {
     let rules = merge_selectors(&rules)
         .map_err(|open| Error::quoting("Unmatched parenthesis in acl selector starting at '", &open, "'."))?;
     for rule in rules {
-        if let Err(error) = user.apply(&rule, &config) {
+        let is_unknown = config.sentinel.is_none() && crate::acl::names_sentinel(&rule);
+        if let Err(error) =
+            if is_unknown { Err(crate::acl::RuleError::Unknown) } else { user.apply(&rule, &config) }
+        {
             let why = format!("': {}", error.text());
             return Err(Error::quoting("Error in ACL SETUSER modifier '", &rule, &why));
         }

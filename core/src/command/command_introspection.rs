@@ -1,9 +1,10 @@
 //! COMMAND and its subcommands (server.c 7.0.15). What they say is in [`super::introspect`].
 
+use super::Handlers;
 use super::introspect::{self, Filter};
-use super::{Handlers, handler};
 use crate::command_table::{self, CommandId};
 use crate::exec::{Done, Error, Exec};
+use crate::node::Node;
 use crate::store::glob;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -17,32 +18,28 @@ pub(crate) const HANDLERS: Handlers = &[
     ("command|list", list),
 ];
 
-/// Whether clients are told of a command: it has code, or it is a container of which some part has.
-fn visible(id: CommandId) -> bool {
-    handler(id).is_some() || id.subs().any(|sub| handler(sub).is_some())
+/// The commands that clients are told of when they ask for all.
+fn listed(node: &Node) -> Vec<CommandId> {
+    CommandId::top_level().filter(|&id| !id.is_later() && node.knows(id)).collect()
 }
 
-/// Whether clients that ask for all commands are told of it.
-fn listed(id: CommandId) -> bool {
-    !id.is_later() && visible(id)
-}
-
-fn lookup_visible(name: &[u8]) -> Option<CommandId> {
-    command_table::lookup_full(name).filter(|&id| visible(id))
+fn lookup_visible(node: &Node, name: &[u8]) -> Option<CommandId> {
+    command_table::lookup_full(name).filter(|&id| node.knows(id))
 }
 
 /// `COMMAND`
 fn all(exec: &mut Exec<'_>) -> Done {
-    exec.reply.array(CommandId::top_level().filter(|&id| listed(id)).count());
-    for id in CommandId::top_level().filter(|&id| listed(id)) {
-        introspect::info(exec.reply, id, &visible);
+    let listed = listed(exec.node);
+    exec.reply.array(listed.len());
+    for id in listed {
+        introspect::info(exec.reply, id, &|id| exec.node.knows(id));
     }
     Ok(())
 }
 
 /// `COMMAND COUNT`
 fn count(exec: &mut Exec<'_>) -> Done {
-    exec.reply.integer(CommandId::top_level().filter(|&id| listed(id)).count() as i64);
+    exec.reply.integer(listed(exec.node).len() as i64);
     Ok(())
 }
 
@@ -54,8 +51,8 @@ fn info(exec: &mut Exec<'_>) -> Done {
     }
     exec.reply.array(names.len());
     for name in names {
-        match lookup_visible(name) {
-            Some(id) => introspect::info(exec.reply, id, &visible),
+        match lookup_visible(exec.node, name) {
+            Some(id) => introspect::info(exec.reply, id, &|id| exec.node.knows(id)),
             None => exec.reply.null(),
         }
     }
@@ -66,14 +63,14 @@ fn info(exec: &mut Exec<'_>) -> Done {
 fn docs(exec: &mut Exec<'_>) -> Done {
     let names = &exec.args[2..];
     let ids: Vec<CommandId> = if names.is_empty() {
-        CommandId::top_level().filter(|&id| listed(id)).collect()
+        listed(exec.node)
     } else {
-        names.iter().filter_map(|name| lookup_visible(name)).collect()
+        names.iter().filter_map(|name| lookup_visible(exec.node, name)).collect()
     };
     exec.reply.map(ids.len());
     for id in ids {
         exec.reply.bulk_str(id.name());
-        introspect::docs(exec.reply, id, &visible);
+        introspect::docs(exec.reply, id, &|id| exec.node.knows(id));
     }
     Ok(())
 }
@@ -98,13 +95,14 @@ fn list(exec: &mut Exec<'_>) -> Done {
             _ => return Err(Error::SYNTAX),
         };
     }
+    let listed = |id: CommandId| !id.is_later() && exec.node.knows(id);
     introspect::list(exec.reply, filter, &listed, &|pattern, name| glob::matches(pattern, name, true));
     Ok(())
 }
 
 /// `COMMAND GETKEYS command [arg …]`, `COMMAND GETKEYSANDFLAGS command [arg …]`
 fn get_keys(exec: &mut Exec<'_>, with_flags: bool) -> Done {
-    introspect::get_keys(exec.reply, &exec.args[2..], with_flags, &visible);
+    introspect::get_keys(exec.reply, &exec.args[2..], with_flags, &|id| exec.node.knows(id));
     Ok(())
 }
 

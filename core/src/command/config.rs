@@ -189,7 +189,7 @@ fn resetstat(exec: &mut Exec<'_>) -> Done {
 
 /// `CONFIG REWRITE`: the reply comes when the file is durable; until then the node does nothing else, as Redis does.
 fn rewrite(exec: &mut Exec<'_>) -> Done {
-    exec.node.begin_config_rewrite(exec.client, false)
+    exec.node.begin_config_rewrite(Some(exec.client), false)
 }
 
 fn help(exec: &mut Exec<'_>) -> Done {

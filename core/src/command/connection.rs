@@ -144,11 +144,12 @@ fn hello(exec: &mut Exec<'_>) -> Done {
     if let Some(version) = version {
         set_proto(exec, version);
     }
-    let mode = if exec.config().cluster_enabled { "cluster" } else { "standalone" };
-    let role = if exec.node.is_replica() { "replica" } else { "master" };
+    let mode = exec.config().mode();
+    let role =
+        exec.node.sentinel().is_none().then(|| if exec.node.is_replica() { "replica" } else { "master" });
     let (proto, id) = (i64::from(exec.reply.proto()), exec.client as i64);
     let reply = &mut *exec.reply;
-    reply.map(7);
+    reply.map(6 + usize::from(role.is_some()));
     reply.bulk_str("server");
     reply.bulk_str("redis");
     reply.bulk_str("version");
@@ -159,8 +160,10 @@ fn hello(exec: &mut Exec<'_>) -> Done {
     reply.integer(id);
     reply.bulk_str("mode");
     reply.bulk_str(mode);
-    reply.bulk_str("role");
-    reply.bulk_str(role);
+    if let Some(role) = role {
+        reply.bulk_str("role");
+        reply.bulk_str(role);
+    }
     reply.bulk_str("modules");
     reply.empty_array();
     Ok(())

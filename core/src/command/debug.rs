@@ -87,7 +87,7 @@ fn debug(exec: &mut Exec<'_>) -> Done {
                 if size == 0 { PACKED_THRESHOLD_DEFAULT } else { size as usize };
             done(exec)
         }
-        (b"config-rewrite-force-all", 2) => exec.node.begin_config_rewrite(exec.client, true),
+        (b"config-rewrite-force-all", 2) => exec.node.begin_config_rewrite(Some(exec.client), true),
         (b"change-repl-id", 2) => {
             exec.node.log(LogLevel::Warning, "Changing replication IDs after receiving DEBUG change-repl-id");
             let node = &mut *exec.node;

@@ -29,6 +29,9 @@ const DEFAULT: [&str; 11] = [
     "keyspace",
 ];
 
+/// All that a Sentinel has.
+const OF_SENTINEL: [&str; 5] = ["server", "clients", "cpu", "stats", "sentinel"];
+
 /// Appends lines `name:value` to the text.
 macro_rules! lines {
     ($out:expr, $($name:literal: $value:expr),* $(,)?) => {
@@ -54,7 +57,16 @@ fn info(exec: &mut Exec<'_>) -> Done {
     if asked.is_empty() {
         wanted.extend(DEFAULT.map(String::from));
     }
-    let text = info_text(exec.node, all, &wanted);
+    if exec.node.sentinel().is_some() {
+        let is_default = asked.is_empty() || asked.iter().any(|name| name.eq_ignore_ascii_case(b"default"));
+        let is_wanted = |name: &&str| all || is_default || wanted.contains(*name);
+        (wanted, all) = (OF_SENTINEL.into_iter().filter(is_wanted).map(String::from).collect(), false);
+    }
+    let mut text = info_text(exec.node, all, &wanted);
+    if let Some(sentinel) = exec.node.sentinel().filter(|_| wanted.contains("sentinel")) {
+        text.push_str(if text.is_empty() { "" } else { "\r\n" });
+        sentinel.write_info(exec.now_ms(), &mut text);
+    }
     exec.reply.verbatim(b"txt", text.as_bytes());
     Ok(())
 }
@@ -116,7 +128,7 @@ fn server(node: &Node, out: &mut String) {
         "redis_git_sha1": "00000000",
         "redis_git_dirty": 0,
         "redis_build_id": "0",
-        "redis_mode": if config.cluster_enabled { "cluster" } else { "standalone" },
+        "redis_mode": config.mode(),
         "os": node.options.os,
         "arch_bits": 64,
         "monotonic_clock": "POSIX clock_gettime",

@@ -33,6 +33,7 @@ mod random;
 mod replication;
 mod scan_args;
 mod scripting;
+mod sentinel;
 mod server;
 mod set;
 mod set_combine;
@@ -113,6 +114,18 @@ pub(crate) fn handlers() -> &'static HandlerTable {
             }
         }
         handlers
+    })
+}
+
+/// The code of the commands that a Sentinel has.
+pub(crate) fn sentinel_handlers() -> &'static HandlerTable {
+    static HANDLERS: OnceLock<HandlerTable> = OnceLock::new();
+    HANDLERS.get_or_init(|| {
+        let mut all = [None; command_table::COUNT];
+        for command in CommandId::all().filter(|command| command.has(command_table::flags::SENTINEL)) {
+            all[command.index()] = sentinel::handler(command).or(handler(command));
+        }
+        all
     })
 }
 

@@ -22,6 +22,7 @@ mod later;
 mod list;
 mod pubsub;
 mod scripting;
+mod sentinel;
 mod server;
 mod set;
 mod sorted_set;
@@ -253,6 +254,7 @@ pub enum Group {
     Geo,
     Stream,
     Bitmap,
+    Sentinel,
 }
 
 impl Group {
@@ -275,6 +277,7 @@ impl Group {
             Group::Geo => "geo",
             Group::Stream => "stream",
             Group::Bitmap => "bitmap",
+            Group::Sentinel => "sentinel",
         }
     }
 }
@@ -435,7 +438,7 @@ const fn base(group: Group) -> CommandSpec {
     }
 }
 
-const GROUPS: [&[CommandSpec]; 17] = [
+const GROUPS: [&[CommandSpec]; 18] = [
     generic::COMMANDS,
     string::COMMANDS,
     list::COMMANDS,
@@ -454,6 +457,7 @@ const GROUPS: [&[CommandSpec]; 17] = [
     bitmap::COMMANDS,
     // The last, so that the others keep their places.
     later::COMMANDS,
+    sentinel::COMMANDS,
 ];
 
 /// How many commands there are, subcommands not counted.
@@ -618,7 +622,18 @@ impl CommandId {
 
     /// Whether it came after Redis 7.0: who asks for all commands is not told of it.
     pub fn is_later(self) -> bool {
-        (TOP_LEVEL - later::COMMANDS.len()..TOP_LEVEL).contains(&self.index())
+        let end = TOP_LEVEL - sentinel::COMMANDS.len();
+        (end - later::COMMANDS.len()..end).contains(&self.index())
+    }
+
+    /// Whether only a Sentinel has it.
+    pub fn is_only_in_sentinel(self) -> bool {
+        self.spec().group == Group::Sentinel
+    }
+
+    /// Whether redis-server 7.0.15 has it.
+    pub fn is_usual(self) -> bool {
+        !self.is_later() && !self.is_only_in_sentinel()
     }
 
     /// The facts about it.
@@ -769,8 +784,8 @@ mod tests {
 
     #[test]
     fn every_command_is_found_in_any_case() {
-        assert_eq!(CommandId::top_level().filter(|id| !id.is_later()).count(), 240);
-        assert_eq!(CommandId::all().filter(|id| !id.is_later()).count(), 366);
+        assert_eq!(CommandId::top_level().filter(|id| id.is_usual()).count(), 240);
+        assert_eq!(CommandId::all().filter(|id| id.is_usual()).count(), 366);
         for id in CommandId::top_level() {
             assert_eq!(lookup(id.name().as_bytes()), Some(id));
             assert_eq!(lookup(id.name().to_uppercase().as_bytes()), Some(id));

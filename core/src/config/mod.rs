@@ -20,8 +20,8 @@ pub use kinds::{
     ReplDisklessLoad, SanitizeDump, ShutdownFlags, Slot, Supervised, TlsAuthClients, Value, Verbosity,
 };
 pub use missing::Missing;
-pub(crate) use rewrite::rewrite_all;
 pub use rewrite::{REWRITE_SIGNATURE, rewrite};
+pub(crate) use rewrite::{SentinelOption, rewrite_all, rewrite_sentinel};
 pub use set::{Applied, SetContext, SetError, get, set};
 pub use special::{BufferLimits, ReplicaOf, SavePoint, notify};
 pub use table::{Config, Directive, Kind, Unit, directives, lookup};
@@ -31,6 +31,8 @@ use sha2::{Digest, Sha256};
 
 /// The version that the node says it is.
 pub const REDIS_VERSION: &str = "7.0.15";
+/// The port of a Sentinel whose configuration names none.
+pub const SENTINEL_PORT: u16 = 26379;
 /// The latest RDB version that can be read (Valkey 9.2): the default and the limit of `rdb-version-max`.
 pub(crate) const RDB_VERSION_MAX: u16 = 81;
 
@@ -96,6 +98,15 @@ pub struct RenamedCommand {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UserLine {
     /// All words after `user`: the name and the rules.
+    pub args: Vec<Vec<u8>>,
+    /// Where it stands.
+    pub line: ConfigLine,
+}
+
+/// A `sentinel` line, for the Sentinel to read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SentinelLine {
+    /// All words after `sentinel`: one or more.
     pub args: Vec<Vec<u8>>,
     /// Where it stands.
     pub line: ConfigLine,
@@ -204,7 +215,35 @@ impl Config {
     /// # Errors
     /// The line, its number and Redis's reason.
     pub fn parse_with(text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
-        let mut loader = ConfLoader { config: Config::default(), save_seen: false, files };
+        Config::default().load(text, files)
+    }
+
+    /// Reads the text of a sentinel.conf that includes no other file. What its `sentinel` lines say is checked when the Sentinel starts.
+    ///
+    /// # Errors
+    /// The line, its number and Redis's reason.
+    pub fn parse_sentinel(text: &str) -> Result<Config, ConfigError> {
+        Config::parse_sentinel_with(text, &mut NoFiles)
+    }
+
+    /// The same on a machine with files.
+    ///
+    /// # Errors
+    /// The line, its number and Redis's reason.
+    pub fn parse_sentinel_with(text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
+        let usual = Config {
+            port: SENTINEL_PORT,
+            protected_mode: false,
+            sentinel: Some(Vec::new()),
+            ..Config::default()
+        };
+        // A Sentinel has no keys, whatever its file says about them.
+        let config = usual.load(text, files)?;
+        Ok(Config { save: Vec::new(), appendonly: false, replicaof: None, cluster_enabled: false, ..config })
+    }
+
+    fn load(self, text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
+        let mut loader = ConfLoader { config: self, save_seen: false, files };
         loader.load(text, 0)?;
         let mut config = loader.config;
         let wrong: Vec<Missing> = (0..config.users.len())
@@ -215,6 +254,15 @@ impl Config {
             .collect();
         config.missing.extend(wrong);
         Ok(config)
+    }
+
+    /// What INFO, HELLO and the log call this kind of server.
+    pub fn mode(&self) -> &'static str {
+        match (&self.sentinel, self.cluster_enabled) {
+            (Some(_), _) => "sentinel",
+            (None, true) => "cluster",
+            (None, false) => "standalone",
+        }
     }
 
     /// Whether new users may use every channel (`acl-pubsub-default`).
@@ -365,11 +413,14 @@ impl ConfLoader<'_> {
                     return Err(ConfigError::at(place(), "Module config specified without value"));
                 }
             }
-            b"sentinel" => {
-                if count != 1 {
+            // `--sentinel` on the command line comes here as a line of its own.
+            b"sentinel" if count == 1 => {}
+            b"sentinel" => match &mut self.config.sentinel {
+                Some(lines) => lines.push(SentinelLine { args: args.split_off(1), line: place() }),
+                None => {
                     return Err(ConfigError::at(place(), "sentinel directive while not in sentinel mode"));
                 }
-            }
+            },
             _ => return Err(ConfigError::at(place(), "Bad directive or wrong number of arguments")),
         }
         Ok(())

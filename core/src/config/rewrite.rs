@@ -100,6 +100,10 @@ fn option_of(line: &str) -> Option<Vec<u8>> {
     let name = args.first()?.to_ascii_lowercase();
     match lookup(&name) {
         Some((directive, _)) => Some(directive.name.as_bytes().to_vec()),
+        // Each option of a Sentinel keeps its own lines.
+        None if name == b"sentinel" && args.len() > 1 => {
+            Some([name, args[1].to_ascii_lowercase()].join(&b' '))
+        }
         None => {
             let known: [&[u8]; 5] = [b"include", b"rename-command", b"user", b"loadmodule", b"sentinel"];
             known.contains(&name.as_slice()).then_some(name)
@@ -118,17 +122,49 @@ pub(crate) fn rewrite_all(old: &str, config: &Config, users: &[String]) -> Strin
     rewritten(RewrittenFile::read(old, true), config, users)
 }
 
+/// A `sentinel` line that a file is to have.
+pub(crate) struct SentinelOption {
+    pub name: &'static str,
+    pub value: String,
+    /// Whether it is added to a file that has no such line.
+    pub is_needed: bool,
+}
+
+/// As [`rewrite`], for a Sentinel whose `sentinel` lines are to be these and no others.
+pub(crate) fn rewrite_sentinel(
+    old: &str,
+    config: &Config,
+    users: &[String],
+    options: &[SentinelOption],
+) -> String {
+    let mut state = RewrittenFile::read(old, false);
+    write_directives(&mut state, config, users);
+    for SentinelOption { name, value, is_needed } in options {
+        state.line(&format!("sentinel {name}"), format!("sentinel {name} {value}"), *is_needed);
+    }
+    let all: Vec<Vec<u8>> =
+        state.used.keys().filter(|option| option.starts_with(b"sentinel ")).cloned().collect();
+    state.processed.extend(all);
+    state.finish()
+}
+
 fn rewritten(mut state: RewrittenFile, config: &Config, users: &[String]) -> String {
+    write_directives(&mut state, config, users);
+    state.finish()
+}
+
+fn write_directives(state: &mut RewrittenFile, config: &Config, users: &[String]) {
     let default = Config::default();
     for directive in directives() {
         match directive.kind {
+            _ if directive.name == "save" && config.sentinel.is_some() => state.mark("save"),
             Kind::Special(special) => {
                 state.mark(directive.name);
                 for (line, force) in special::rewrite(config, special, directive.name) {
                     state.line(directive.name, line, force);
                 }
             }
-            _ => scalar(&mut state, directive, config, &default),
+            _ => scalar(state, directive, config, &default),
         }
     }
     state.mark("user");
@@ -152,7 +188,6 @@ fn rewritten(mut state: RewrittenFile, config: &Config, users: &[String]) -> Str
     {
         state.line("loadmodule", missing.line.text.clone(), true);
     }
-    state.finish()
 }
 
 fn scalar(state: &mut RewrittenFile, directive: &Directive, config: &Config, default: &Config) {

@@ -174,6 +174,8 @@ macro_rules! directives {
             pub loadmodules: Vec<LoadModule>,
             /// Lines that guard or hold data by means that are not there.
             pub missing: Vec<Missing>,
+            /// The `sentinel` lines, in order; `None` unless this is the configuration of a Sentinel.
+            pub sentinel: Option<Vec<super::SentinelLine>>,
         }
 
         impl Default for Config {
@@ -193,6 +195,7 @@ macro_rules! directives {
                     users: Vec::new(),
                     loadmodules: Vec::new(),
                     missing: Vec::new(),
+                    sentinel: None,
                 }
             }
         }

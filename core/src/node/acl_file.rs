@@ -125,6 +125,6 @@ impl Node {
             Ok(()) => reply.ok(),
             Err(text) => reply.error(text),
         });
-        self.turn.resumed.push_back(client);
+        self.go_on_after_file(client);
     }
 }

@@ -2,12 +2,13 @@
 //! place (`rewriteConfigReadOldFile`, `rewriteConfigOverwriteFile`, config.c 7.0.15). The node waits meanwhile, as Redis does.
 
 use super::Node;
-use super::client::{Blocked, ClientId};
+use super::client::{Blocked, ClientId, OwnedArgs};
 use crate::acl::User;
-use crate::config::{rewrite, rewrite_all};
+use crate::config::{rewrite, rewrite_all, rewrite_sentinel};
 use crate::exec::Error;
 use crate::host::{DiskError, DiskReply, DiskRequest, LogLevel, OpId};
 use crate::persist::disk::{Sequence, TextFile, replace_file};
+use std::collections::VecDeque;
 use std::rc::Rc;
 
 /// A configuration file longer than this is not read.
@@ -24,7 +25,8 @@ enum RewriteStage {
 /// A CONFIG REWRITE under way.
 #[derive(Clone, Debug)]
 pub(crate) struct ConfigRewrite {
-    client: ClientId,
+    /// A Sentinel also writes its file unasked.
+    client: Option<ClientId>,
     path: Rc<str>,
     temporary: Rc<str>,
     /// Whether every directive gets a line.
@@ -54,7 +56,7 @@ impl Node {
     /// If there is no such file.
     pub(crate) fn begin_config_rewrite(
         &mut self,
-        client: ClientId,
+        client: Option<ClientId>,
         with_defaults: bool,
     ) -> Result<(), Error> {
         let Some(path) = self.options.conf_path.clone() else {
@@ -64,7 +66,9 @@ impl Node {
         let temporary = format!("{path}.{}", self.rng.hex(6)).into();
         let stage = RewriteStage::Read(TextFile::read(&path, FILE_LEN_MAX, &mut self.out));
         self.config_rewrite = Some(ConfigRewrite { client, path, temporary, with_defaults, stage });
-        self.block(client, Blocked::ConfigRewrite);
+        if let Some(client) = client {
+            self.block(client, Blocked::ConfigRewrite);
+        }
         Ok(())
     }
 
@@ -88,7 +92,11 @@ impl Node {
                 };
                 let users = self.acl.file_lines();
                 let rewrite = if job.with_defaults { rewrite_all } else { rewrite };
-                let new = rewrite(&String::from_utf8_lossy(&old), &self.config, &users);
+                let old = String::from_utf8_lossy(&old);
+                let new = match self.sentinel() {
+                    Some(sentinel) => rewrite_sentinel(&old, &self.config, &users, &sentinel.options()),
+                    None => rewrite(&old, &self.config, &users),
+                };
                 let marks = [
                     "create tmp config file",
                     "write tmp config file",
@@ -122,18 +130,50 @@ impl Node {
     }
 
     fn finish_config_rewrite(&mut self, job: ConfigRewrite, result: Result<(), DiskError>) {
-        self.unblock(job.client);
-        match result {
-            Ok(()) => {
-                self.log(LogLevel::Warning, "CONFIG REWRITE executed with success.");
-                self.reply_to(job.client, |reply| reply.ok());
-            }
-            Err(error) => {
-                let text = error.strerror();
-                self.log(LogLevel::Warning, format!("CONFIG REWRITE failed: {text}"));
-                self.reply_to(job.client, |reply| reply.error(&format!("Rewriting config file: {text}")));
-            }
+        let (level, logged, refusal) = match (self.sentinel().is_some(), result.map_err(DiskError::strerror))
+        {
+            (false, Ok(())) => (LogLevel::Warning, "CONFIG REWRITE executed with success.".to_owned(), None),
+            (false, Err(why)) => (
+                LogLevel::Warning,
+                format!("CONFIG REWRITE failed: {why}"),
+                Some(format!("Rewriting config file: {why}")),
+            ),
+            (true, Ok(())) => (LogLevel::Notice, "Sentinel new configuration saved on disk".to_owned(), None),
+            (true, Err(why)) => (
+                LogLevel::Warning,
+                format!("WARNING: Sentinel was not able to save the new configuration on disk!!!: {why}"),
+                Some("Failed to save config file. Check server logs.".to_owned()),
+            ),
+        };
+        self.log(level, logged);
+        self.release_sentinel_actions();
+        let Some(client) = job.client else { return };
+        self.unblock(client);
+        self.reply_to(client, |reply| match &refusal {
+            None => reply.ok(),
+            Some(text) => reply.error(text),
+        });
+        self.go_on_after_file(client);
+    }
+
+    /// Whether a command waits for redis.conf or the ACL file.
+    pub(crate) fn waits_for_file(&self) -> bool {
+        self.config_rewrite.is_some() || self.acl_job.is_some()
+    }
+
+    /// Leaves the rest of a transaction until that command has its reply. Every failover by a Sentinel has CONFIG REWRITE in a transaction.
+    pub(crate) fn wait_for_file(&mut self, queue: VecDeque<OwnedArgs>) {
+        self.turn.after_file = Some((queue, std::mem::take(&mut self.running.pending)));
+    }
+
+    /// The client has got that reply.
+    pub(super) fn go_on_after_file(&mut self, client: ClientId) {
+        if let Some((queue, mut pending)) = self.turn.after_file.take() {
+            self.running.pending.append(&mut pending);
+            self.go_on_with_transaction(client, queue);
         }
-        self.turn.resumed.push_back(job.client);
+        if self.clients.get(&client).is_some_and(|client| client.blocked.is_none()) {
+            self.turn.resumed.push_back(client);
+        }
     }
 }

@@ -31,6 +31,9 @@ impl Node {
 
     /// How often the periodic work runs in a second: more often with many clients, if `dynamic-hz` allows it.
     pub(crate) fn hz(&self) -> i32 {
+        if let Some(sentinel) = self.sentinel() {
+            return sentinel.hz();
+        }
         let mut hz = self.config.hz.clamp(1, HZ_MAX);
         while self.config.dynamic_hz && self.clients.len() as i32 / hz > CLIENTS_PER_CRON && hz < HZ_MAX {
             hz = (hz * 2).min(HZ_MAX);
@@ -91,6 +94,7 @@ impl Node {
         if each_100_ms {
             self.cluster_cron();
         }
+        self.with_sentinel(crate::sentinel::Sentinel::tick);
     }
 
     /// Closes clients that have been silent for longer than `timeout` seconds.

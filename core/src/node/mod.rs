@@ -33,6 +33,7 @@ pub(crate) mod process;
 mod redact;
 mod rename;
 pub(crate) mod reply_buffer;
+mod sentinel_driver;
 mod shutdown;
 pub mod stats;
 pub mod status;
@@ -48,8 +49,8 @@ use crate::cost::{Cpu, CpuCosts, CpuSpeed, WORK_KINDS, Work};
 use crate::event::Event;
 use crate::exec::{Handler, HandlerTable};
 use crate::host::{
-    ConnId, DiskRequest, HostMemory, HostSettings, Input, LogLevel, Now, OpId, Output, SideThread, Stopwatch,
-    TlsLoader,
+    ConnId, DiskRequest, HostMemory, HostSettings, Input, LogLevel, Now, OpId, Output, SentinelHost,
+    SideThread, Stopwatch, TlsLoader,
 };
 use crate::node::client::ClientId;
 use crate::persist::aof::Aof;
@@ -97,6 +98,8 @@ pub(crate) enum ConnUse {
     MasterHandshake,
     /// A target of MIGRATE.
     Migration,
+    /// A server or another Sentinel that a Sentinel watches.
+    Watched,
 }
 
 /// What the native host lends to a node and asks of it.
@@ -175,6 +178,8 @@ pub struct Node {
     pub(crate) acl: Acl,
     acl_job: Option<Box<acl_file::AclJob>>,
     pub(crate) cluster: Option<Box<cluster_driver::ClusterPart>>,
+    /// What makes it a Sentinel, if it is one.
+    sentinel: Option<Box<sentinel_driver::SentinelPart>>,
     pub(crate) config_rewrite: Option<config_file::ConfigRewrite>,
     pub(crate) migrations: migrate::Migrations,
     pub(crate) slowlog: observe::Slowlog,
@@ -197,8 +202,10 @@ impl Node {
         options: NodeOptions,
         handlers: &'static HandlerTable,
         tls: Option<TlsLoader>,
+        as_sentinel: Option<Rc<dyn SentinelHost>>,
     ) -> Result<Node, String> {
-        let mut config = Config::parse(&options.conf_text).map_err(|error| error.to_string())?;
+        let parse = if as_sentinel.is_some() { Config::parse_sentinel } else { Config::parse };
+        let mut config = parse(&options.conf_text).map_err(|error| error.to_string())?;
         if tls.is_some() {
             config.missing.retain(|missing| !missing.needs_tls());
         }
@@ -253,6 +260,7 @@ impl Node {
             acl,
             acl_job: None,
             cluster: None,
+            sentinel: None,
             config_rewrite: None,
             migrations: migrate::Migrations::default(),
             slowlog: observe::Slowlog::default(),
@@ -264,12 +272,12 @@ impl Node {
             observed: None,
             planted: Planted::default(),
         };
-        node.begin();
+        node.begin(as_sentinel)?;
         Ok(node)
     }
 
     /// Does what the configuration asks of a new node, and asks the disk for its files.
-    fn begin(&mut self) {
+    fn begin(&mut self, as_sentinel: Option<Rc<dyn SentinelHost>>) -> Result<(), String> {
         if let Some(master) = self.config.replicaof.clone() {
             self.repl.master = Some(MasterLink::at_start(master.host, master.port, self.now));
         }
@@ -280,10 +288,14 @@ impl Node {
         if !self.config.aclfile.is_empty() {
             self.begin_acl_task(None, acl_file::AclTask::Load);
         }
+        if let Some(host) = as_sentinel {
+            return self.start_sentinel(host);
+        }
         self.start_cluster();
         if !self.config.cluster_enabled {
             self.start_loading();
         }
+        Ok(())
     }
 
     /// Gives the node a table of costs: from now on work takes time (see [`crate::cost`]).
@@ -310,6 +322,11 @@ impl Node {
     /// The code of a command, if this node has it.
     pub(crate) fn handler(&self, command: CommandId) -> Option<Handler> {
         self.handlers[command.index()]
+    }
+
+    /// Whether it has a command, or some part of one that is a container.
+    pub(crate) fn knows(&self, command: CommandId) -> bool {
+        self.handler(command).is_some() || command.subs().any(|sub| self.handler(sub).is_some())
     }
 
     /// Counts work of a command.

@@ -72,7 +72,7 @@ impl Node {
         self.host.tls.is_some()
             && match self.conns.get(conn) {
                 Some(ConnUse::Bus | ConnUse::Migration) => self.config.tls_cluster,
-                Some(ConnUse::MasterHandshake) => self.config.tls_replication,
+                Some(ConnUse::MasterHandshake | ConnUse::Watched) => self.config.tls_replication,
                 Some(ConnUse::Client(_)) | None => false,
             }
     }
@@ -82,6 +82,7 @@ impl Node {
             Some(ConnUse::Bus) => self.bus_connected(conn, &local),
             Some(ConnUse::MasterHandshake) => self.master_connected(conn),
             Some(ConnUse::Migration) => self.migration_connected(conn),
+            Some(ConnUse::Watched) => self.with_sentinel(|sentinel| sentinel.connected(conn, &local)),
             Some(ConnUse::Client(_)) | None => {}
         }
     }
@@ -93,6 +94,7 @@ impl Node {
             Some(ConnUse::Bus) => self.bus_received(conn, bytes),
             Some(ConnUse::MasterHandshake) => self.master_received(conn, bytes),
             Some(ConnUse::Migration) => self.migration_received(conn, &bytes),
+            Some(ConnUse::Watched) => self.with_sentinel(|sentinel| sentinel.received(conn, &bytes)),
             None => {}
         }
     }
@@ -110,7 +112,7 @@ impl Node {
             }
             Some(ConnUse::Bus) => self.bus_sent(conn, bytes),
             Some(ConnUse::Migration) => self.migration_sent(conn, bytes),
-            Some(ConnUse::MasterHandshake) | None => {}
+            Some(ConnUse::MasterHandshake | ConnUse::Watched) | None => {}
         }
     }
 
@@ -118,6 +120,7 @@ impl Node {
         match self.conns.remove(conn) {
             Some(ConnUse::Client(id)) => self.free_client(id),
             Some(ConnUse::Bus) => self.bus_closed(conn, error),
+            Some(ConnUse::Watched) => self.with_sentinel(|sentinel| sentinel.closed(conn)),
             Some(ConnUse::MasterHandshake) => self.master_lost(conn, error),
             Some(ConnUse::Migration) => self.migration_closed(conn, error),
             None => {}

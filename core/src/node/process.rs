@@ -132,11 +132,11 @@ impl Node {
             return Ok(());
         }
         let command = match self.renames.resolve(args) {
-            Resolved::Command(command) if self.handler(command).is_some() || command.is_container() => {
-                command
+            Resolved::Command(command) if self.knows(command) => command,
+            Resolved::UnknownSub(parent) if self.knows(parent) => {
+                return Err(unknown_subcommand(parent, args));
             }
-            Resolved::Command(_) | Resolved::Unknown => return Err(unknown_command(args)),
-            Resolved::UnknownSub(parent) => return Err(unknown_subcommand(parent, args)),
+            _ => return Err(unknown_command(args)),
         };
         if !command.takes(args.len()) {
             return Err(Error::arity(command.name()));

@@ -66,7 +66,7 @@ impl Node {
         if self.shutdown.is_some() {
             return;
         }
-        let flags = if self.loading() {
+        let flags = if self.loading() || self.sentinel().is_some() {
             ShutdownFlags((flags.0 & !ShutdownFlags::SAVE) | ShutdownFlags::NOSAVE)
         } else {
             flags
@@ -213,7 +213,8 @@ impl Node {
     }
 
     fn exit_in_order(&mut self) {
-        self.log(LogLevel::Warning, "Redis is now ready to exit, bye bye...");
+        let name = if self.sentinel().is_some() { "Sentinel" } else { "Redis" };
+        self.log(LogLevel::Warning, format!("{name} is now ready to exit, bye bye..."));
         if self.runs_in_real_time() {
             self.take_last_of_stream();
         }

@@ -39,6 +39,8 @@ pub(crate) struct Turn {
     pub waits_for: BTreeSet<OpId>,
     /// The replies of the last turn are ready and leave as soon as the disk has answered.
     pub(super) replies_due: bool,
+    /// The rest of a transaction whose last command waits for a configuration file, and what it has changed so far.
+    pub(super) after_file: Option<(VecDeque<super::client::OwnedArgs>, Vec<crate::propagate::Pending>)>,
     /// DEBUG SLEEP: until when (monotonic, microseconds) the node does nothing.
     pub asleep_until_us: Option<u64>,
 }
@@ -215,6 +217,7 @@ impl Node {
             self.before_sleep_replication();
             self.tell_prefixes();
             self.evict_clients();
+            self.before_sleep_sentinel();
             self.flush_aof();
             if self.stalled() {
                 self.turn.replies_due = true;

@@ -35,6 +35,7 @@ impl Node {
             + dbs.sum::<usize>()
             + self.clients.values().map(client).sum::<usize>()
             + peers * PEER_LEN
+            + self.sentinel().map_or(0, crate::sentinel::Sentinel::weight)
             + if other.is_none() && peers > 0 { SLOTS_LEN } else { 0 }
             + backlog.map_or(0, |backlog| backlog.unshared(theirs))
             + self.aof.info(self.now).buffer_len

@@ -51,6 +51,7 @@ impl World {
         let process = &mut self.procs[index as usize];
         let old = (std::mem::replace(&mut process.ip, ip), process.port);
         let new = (process.ip.clone(), process.port);
+        self.tell_sentinels_the_names();
         // Terminals follow the node, because people open them by its name. Other clients have to find it.
         for client in &mut self.clients {
             if let Kind::Terminal(terminal) = &mut client.kind {

@@ -36,6 +36,7 @@ pub mod program;
 mod queue;
 pub mod recorder;
 pub mod scenario;
+pub mod sentinels;
 pub mod setup;
 mod shared;
 pub mod slot_move;

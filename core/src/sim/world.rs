@@ -473,18 +473,19 @@ impl World {
         let ports = (executable.ports)(&conf_text);
         let was_connected = standing.is_some();
         let (now, pid, costs) = (process.clock.now(now), process.pid, &self.setup.cpu);
-        let life = match (executable.start)(Launch { now, conf_text, seed, pid, costs, standing }) {
-            Ok(program) => {
-                process.program = Some(program);
-                Life::Running
-            }
-            Err(reason) => {
-                if was_connected {
-                    self.net.process_ended(&mut self.s, index, false);
+        let life =
+            match (executable.start)(Launch { now, conf_text, seed, pid, costs, standing, net: &self.net }) {
+                Ok(program) => {
+                    process.program = Some(program);
+                    Life::Running
                 }
-                Life::Refused { reason }
-            }
-        };
+                Err(reason) => {
+                    if was_connected {
+                        self.net.process_ended(&mut self.s, index, false);
+                    }
+                    Life::Refused { reason }
+                }
+            };
         let mut listening = Vec::new();
         if let (Life::Running, Some(Ports { client: port, bus })) = (&life, ports) {
             (process.port, process.bus_port) = (port, bus);

@@ -6,6 +6,7 @@
 #[cfg(feature = "ping-program")]
 mod ping;
 mod redis;
+mod sentinel;
 
 use crate::cluster::standing::Standing;
 use crate::cost::{CpuCosts, CpuSpeed};
@@ -24,6 +25,8 @@ pub enum ProgramKind {
     /// redis-server.
     #[default]
     Redis,
+    /// redis-sentinel.
+    Sentinel,
     /// Answers PING. Only tests have it.
     #[cfg(feature = "ping-program")]
     Ping,
@@ -32,6 +35,7 @@ pub enum ProgramKind {
 impl ProgramKind {
     const ALL: &[ProgramKind] = &[
         ProgramKind::Redis,
+        ProgramKind::Sentinel,
         #[cfg(feature = "ping-program")]
         ProgramKind::Ping,
     ];
@@ -39,6 +43,7 @@ impl ProgramKind {
     pub(crate) fn executable(self) -> &'static Executable {
         match self {
             ProgramKind::Redis => &redis::EXECUTABLE,
+            ProgramKind::Sentinel => &sentinel::EXECUTABLE,
             #[cfg(feature = "ping-program")]
             ProgramKind::Ping => &ping::EXECUTABLE,
         }
@@ -97,6 +102,8 @@ pub(crate) struct Launch<'a> {
     pub costs: &'a CpuCosts,
     /// Its bus connections, if its cluster was running before the world began.
     pub standing: Option<Standing>,
+    /// The hosts of the world, for a program that resolves names itself.
+    pub net: &'a crate::sim::net::Net,
 }
 
 /// A state machine behind the boundary of [`crate::host`]. The defaults are those of a program that never blocks and whose work takes no time.
@@ -144,6 +151,8 @@ pub(crate) trait Program {
 #[derive(Clone)]
 pub(crate) enum Running {
     Redis(Rc<Node>),
+    /// A node without keys, which nothing but the page and the checkers of Sentinel looks into.
+    Sentinel(Rc<Node>),
     #[cfg(feature = "ping-program")]
     Ping(Rc<ping::Ping>),
 }
@@ -153,6 +162,7 @@ impl Running {
     pub fn node(&self) -> Option<&Rc<Node>> {
         match self {
             Running::Redis(node) => Some(node),
+            Running::Sentinel(_) => None,
             #[cfg(feature = "ping-program")]
             Running::Ping(_) => None,
         }
@@ -162,6 +172,7 @@ impl Running {
     pub fn node_mut(&mut self) -> Option<&mut Node> {
         match self {
             Running::Redis(node) => Some(own(node)),
+            Running::Sentinel(_) => None,
             #[cfg(feature = "ping-program")]
             Running::Ping(_) => None,
         }
@@ -173,7 +184,7 @@ impl Deref for Running {
 
     fn deref(&self) -> &Self::Target {
         match self {
-            Running::Redis(node) => &**node,
+            Running::Redis(node) | Running::Sentinel(node) => &**node,
             #[cfg(feature = "ping-program")]
             Running::Ping(ping) => &**ping,
         }
@@ -183,7 +194,7 @@ impl Deref for Running {
 impl DerefMut for Running {
     fn deref_mut(&mut self) -> &mut Self::Target {
         match self {
-            Running::Redis(node) => own::<Node>(node),
+            Running::Redis(node) | Running::Sentinel(node) => own::<Node>(node),
             #[cfg(feature = "ping-program")]
             Running::Ping(ping) => Rc::<ping::Ping>::make_mut(ping),
         }

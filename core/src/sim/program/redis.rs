@@ -17,7 +17,7 @@ fn ports(conf: &str) -> Option<Ports> {
     Some(Ports { client: config.port, bus })
 }
 
-fn start(Launch { now, conf_text, seed, pid, costs, standing }: Launch<'_>) -> Result<Running, String> {
+fn start(Launch { now, conf_text, seed, pid, costs, standing, .. }: Launch<'_>) -> Result<Running, String> {
     // Every client here is on another host, so protected mode applies only where a redis.conf speaks of it.
     let guarded = conf_text.lines().any(|line| {
         let mut words = line.split_ascii_whitespace();
@@ -60,7 +60,11 @@ impl Program for Node {
     }
 
     fn unshared(&self, other: Option<&Running>) -> usize {
-        Node::unshared(self, other.and_then(Running::node).map(Rc::as_ref))
+        let other = match other {
+            Some(Running::Redis(node) | Running::Sentinel(node)) => Some(&**node),
+            _ => None,
+        };
+        Node::unshared(self, other)
     }
 
     fn set_cpu_speed(&mut self, speed: CpuSpeed) {

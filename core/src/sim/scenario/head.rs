@@ -7,10 +7,12 @@ use super::error::shown;
 use super::file::TITLE_LEN_MAX;
 use super::grammar::{self, Group, Kind, Part, Verb, render};
 use super::{Command, TIME_US_MAX, WALL_US_MAX, When};
+use crate::config::SENTINEL_PORT;
 use crate::cost::CpuCosts;
 use crate::sim::disk::DiskSetup;
 use crate::sim::form::{Formation, Shard};
 use crate::sim::net::NetSetup;
+use crate::sim::sentinels::{CONF_MARK, Monitor, default_ip};
 use crate::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup, is_shared};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -19,6 +21,8 @@ use Part::{Arg, Opt, Word};
 
 /// How many bytes the redis.conf files of a world have together, at the most.
 pub const CONF_LEN_MAX: usize = 16 << 20;
+/// How many Sentinels a line makes at the most. Each has all the others in its file.
+const SENTINELS_MAX: usize = 100;
 /// The node timeout of a cluster where none is given, in milliseconds.
 const NODE_TIMEOUT_MS: u32 = 5000;
 /// The wall clock at the beginning where nothing is said, in microseconds since the Unix epoch.
@@ -47,6 +51,15 @@ pub enum Head {
     Nodes { names: Vec<String> },
     /// One node.
     Node { name: String, ip: Option<String>, port: Option<u16> },
+    /// Sentinels that watch a master under a name.
+    Sentinels {
+        names: Vec<String>,
+        of: String,
+        on: Option<String>,
+        quorum: u32,
+        down_after_ms: Option<u32>,
+        failover_timeout_ms: Option<u32>,
+    },
     /// The redis.conf of a node or of all, or lines for its end.
     Conf { node: Option<String>, add: bool, text: String },
     /// A shard of the cluster that the operator forms.
@@ -208,11 +221,20 @@ pub(crate) static ROWS: &[Verb] = &[
         "node D1 ip 10.0.0.7 port 7007", |a| Command::Head(Head::Node {
             name: a.get_text("NAME"), ip: a.maybe_text("IP"), port: a.maybe_num("PORT"),
         })),
+    row(G::Head, "sentinels", "sentinels", &[
+            Arg("NAME", Kind::NamesTill(&["of"])), Word("of"), Arg("MASTER", Kind::Text), Opt(&[Word("on"), NODE]),
+            Word("quorum"), Arg("QUORUM", Kind::Number(COUNT_MAX)),
+            Opt(&[Word("down-after"), Arg("MS", Kind::Millis)]), Opt(&[Word("failover-timeout"), Arg("TIMEOUT", Kind::Millis)])],
+        "Sentinels that watch the first server, or the one after `on`, under a name: with `down-after` 5 s and `failover-timeout` 60 s, if nothing else is said. Without a server before them, there are `master`, `replica1` and `replica2`.",
+        "sentinels S1 S2 S3 of mymaster quorum 2", |a| Command::Head(Head::Sentinels {
+            names: a.get_names("NAME"), of: a.get_text("MASTER"), on: a.maybe_text("NODE"), quorum: a.get_num("QUORUM"),
+            down_after_ms: a.maybe_num("MS"), failover_timeout_ms: a.maybe_num("TIMEOUT"),
+        })),
     row(G::Head, "conf-all", "conf", &[Word("all"), ADD, CONF],
-        "The redis.conf of every node; with `add`, lines for its end.",
+        "The redis.conf of every Redis server; with `add`, lines for its end.",
         r#"conf all add "appendfsync always""#, |a| Command::Head(Head::Conf { node: None, add: a.has("add"), text: a.get_text("CONF") })),
     row(G::Head, "conf", "conf", &[NODE, ADD, CONF],
-        "The redis.conf of a node; with `add`, lines for its end.",
+        "The redis.conf or sentinel.conf of a node; with `add`, lines for its end.",
         r#"conf A1 add "save 900 1""#, |a| Command::Head(Head::Conf { node: Some(a.get_text("NODE")), add: a.has("add"), text: a.get_text("CONF") })),
     row(G::Head, "shard", "shard", &[Arg("NODE", Kind::Names), Opt(&[Word("slots"), Arg("SLOTS", Kind::Slots)])],
         "A shard of the cluster that the operator forms: the master first. Without slots, all shards get equal parts.",
@@ -279,6 +301,15 @@ pub(crate) fn line_of_head(head: &Head) -> (&'static str, Args) {
         Head::Node { name, ip, port } => {
             ("node", args.text("NAME", name).opt_text("IP", ip.as_ref()).opt_num("PORT", *port))
         }
+        Head::Sentinels { names, of, on, quorum, down_after_ms, failover_timeout_ms } => (
+            "sentinels",
+            args.names("NAME", names)
+                .text("MASTER", of)
+                .opt_text("NODE", on.as_ref())
+                .num("QUORUM", *quorum)
+                .opt_num("MS", *down_after_ms)
+                .opt_num("TIMEOUT", *failover_timeout_ms),
+        ),
         Head::Conf { node: None, add, text } => ("conf-all", args.flag("add", *add).text("CONF", text)),
         Head::Conf { node: Some(node), add, text } => {
             ("conf", args.text("NODE", node).flag("add", *add).text("CONF", text))
@@ -381,10 +412,6 @@ fn default_conf(index: usize) -> String {
     format!("port {}\n", 7001 + index)
 }
 
-fn default_ip(index: usize) -> String {
-    format!("10.0.{}.{}", index / 250, index % 250 + 1)
-}
-
 impl Building {
     /// Puts the nodes there that are there if nothing is said.
     pub fn need_nodes(&mut self) {
@@ -481,6 +508,12 @@ impl Building {
                 }
             }
             Head::Node { name, ip, port } => self.add_node(name, ip, port)?,
+            Head::Sentinels { names, of, on, quorum, down_after_ms, failover_timeout_ms } => {
+                let mut monitor = Monitor { name: of, ..Monitor::new(&on.unwrap_or_default(), quorum) };
+                monitor.down_after_ms = down_after_ms.unwrap_or(monitor.down_after_ms);
+                monitor.failover_timeout_ms = failover_timeout_ms.unwrap_or(monitor.failover_timeout_ms);
+                self.add_sentinels(names, monitor)?;
+            }
             Head::Conf { node, add, text } => self.conf(node.as_deref(), add, &text)?,
             Head::Shard { nodes, slots } => {
                 // The shards that are named take the place of the usual ones.
@@ -545,7 +578,9 @@ impl Building {
             nodes.iter_mut().filter(|n| node.map_or_else(|| n.program().holds_data(), |name| name == n.name))
         {
             if !add {
-                at.conf.clear();
+                // A Sentinel stays one.
+                let is_marked = at.conf.starts_with(CONF_MARK) && !text.starts_with("#!");
+                at.conf.truncate(if is_marked { CONF_MARK.len() } else { 0 });
             } else if !at.conf.is_empty() && !at.conf.ends_with('\n') {
                 at.conf.push('\n');
             }
@@ -559,6 +594,27 @@ impl Building {
             }
         }
         Ok(())
+    }
+
+    /// An empty name of the master's node means the first server.
+    fn add_sentinels(&mut self, names: Vec<String>, mut monitor: Monitor) -> Result<(), String> {
+        if monitor.quorum == 0 || names.len() > SENTINELS_MAX {
+            return Err(format!(
+                "a quorum is 1 or more, and a line has no more than {SENTINELS_MAX} Sentinels"
+            ));
+        }
+        if self.setup.nodes.is_empty() {
+            self.take_nodes(Setup::replicated(self.setup.seed, 2));
+        }
+        if monitor.master.is_empty() {
+            monitor.master = self.setup.data_nodes().next().map(|node| node.name.clone()).unwrap_or_default();
+        }
+        // They are added as plain nodes first, which checks their names and addresses.
+        let first = self.setup.nodes.len();
+        names.into_iter().try_for_each(|name| self.add_node(name, None, None))?;
+        let sentinels: Vec<_> =
+            self.setup.nodes.drain(first..).map(|node| (node.name, (node.ip, SENTINEL_PORT))).collect();
+        self.setup.add_sentinels(&monitor, &sentinels)
     }
 
     fn add_node(&mut self, name: String, ip: Option<String>, port: Option<u16>) -> Result<(), String> {

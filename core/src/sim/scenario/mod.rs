@@ -41,7 +41,7 @@ pub use console::{Answer, Console, Done, Host, expand};
 pub use engine::{OtherEngine, engine_hash};
 pub use error::{ScenarioError, nearest};
 pub(crate) use expect::owner_of;
-pub use expect::{ANSWER_WITHIN_US, Compare, Condition, Expect, KeyState, ProcessState};
+pub use expect::{ANSWER_WITHIN_US, Compare, Condition, Expect, KeyState, ProcessState, SentinelState};
 pub use file::{HEAD_LINES_MAX, LINES_MAX, REPEATS_MAX, TEXT_LEN_MAX, TITLE_LEN_MAX};
 pub use grammar::{Group, Kind, Part, Verb, show_name};
 pub use head::{CONF_LEN_MAX, Head};

@@ -343,7 +343,8 @@ impl Seen {
             | Event::Ready { .. }
             | Event::Saved { .. }
             | Event::Executed(_)
-            | Event::Applied { .. } => {}
+            | Event::Applied { .. }
+            | Event::Sentinel(_) => {}
         }
     }
 
@@ -496,7 +497,8 @@ impl Seen {
             | Event::Ready { .. }
             | Event::Saved { .. }
             | Event::Executed(_)
-            | Event::Applied { .. } => {}
+            | Event::Applied { .. }
+            | Event::Sentinel(_) => {}
         }
     }
 }

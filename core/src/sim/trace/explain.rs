@@ -366,6 +366,7 @@ impl World {
                 format!("{who} learned that {count} slots belong to {}", name(owner))
             }
             Event::Executed(executed) => format!("{who} executed {}", executed.command),
+            Event::Sentinel(event) => format!("{who} announces {} {}", event.kind, event.text),
             Event::Applied { offset, .. } => format!("{who} applied its master's stream up to {offset}"),
             Event::Slots { owner: None, count } => format!("{who} learned that {count} slots have no owner"),
         }

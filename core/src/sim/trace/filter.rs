@@ -84,6 +84,14 @@ fn classes(what: &TraceKind) -> u32 {
             Event::MasterLink { .. } | Event::Resync { .. } => of(&[C::Replication]),
             Event::Ready { .. } | Event::Saved { .. } => of(&[C::Persistence]),
             // These go to the ledger.
+            Event::Sentinel(event) => match event.kind.trim_start_matches(['+', '-']) {
+                "odown" if event.kind == "+odown" => of(&[C::Opinion, C::Fail]),
+                "sdown" | "odown" | "tilt" => of(&[C::Opinion]),
+                "new-epoch" => of(&[C::Epoch]),
+                "try-failover" | "vote-for-leader" | "elected-leader" => of(&[C::Vote]),
+                "promoted-slave" | "switch-master" => of(&[C::Role]),
+                _ => of(&[C::Replication]),
+            },
             Event::Executed(_) | Event::Applied { .. } => 0,
         },
     }

@@ -119,3 +119,13 @@ pub fn raise_file_limit(settings: &mut Settings, log: &Log) -> bool {
     }
     true
 }
+
+/// Whether there is a program at this path that this process may run.
+pub fn can_run(path: &std::path::Path) -> bool {
+    rustix::fs::access(path, rustix::fs::Access::EXEC_OK).is_ok()
+}
+
+/// The signal that ended a process, or 0.
+pub fn signal_of(status: std::process::ExitStatus) -> i32 {
+    std::os::unix::process::ExitStatusExt::signal(&status).unwrap_or(0)
+}

@@ -62,3 +62,13 @@ pub fn daemonize(_args: &[String], _stdin_text: Option<&str>) -> Option<i32> {
 pub fn raise_file_limit(_settings: &mut Settings, _log: &Log) -> bool {
     true
 }
+
+/// Whether there is a program at this path. Windows has no permission for running one.
+pub fn can_run(path: &std::path::Path) -> bool {
+    path.is_file()
+}
+
+/// Windows has no signals. A process that was killed has the exit code 1, on which a Sentinel tries again as after a signal.
+pub fn signal_of(_status: std::process::ExitStatus) -> i32 {
+    0
+}

@@ -55,6 +55,18 @@ choice! {
 }
 
 choice! {
+    /// What can be said of a Sentinel and its master.
+    pub enum SentinelState as SENTINEL_STATE("state") {
+        Ok = "ok": "the master answers it",
+        Sdown = "sdown": "the master does not answer it",
+        Odown = "odown": "a quorum of Sentinels agrees that the master is down",
+        Candidate = "candidate": "it asks for votes",
+        Leader = "leader": "it leads a failover",
+        Tilt = "tilt": "it does not trust its clock, and does not act",
+    }
+}
+
+choice! {
     /// A count of a workload.
     pub enum Figure as FIGURE("figure") {
         Acknowledged = "acknowledged": "operations that were acknowledged",

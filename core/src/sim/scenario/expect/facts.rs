@@ -198,7 +198,7 @@ pub(super) fn whole(world: &World) -> Found {
         found(!status.loading, || format!("{name} is loading"))?;
         found(status.master.is_none_or(|m| m.up), || format!("{name} has no link to its master"))?;
     }
-    Ok(())
+    super::sentinels::are_whole(world)
 }
 
 /// Whether all nodes went off together, by a loss of power.

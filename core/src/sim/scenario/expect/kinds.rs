@@ -3,7 +3,7 @@
 
 use super::choices::*;
 use super::declare::{Field, Look, conditions, expect, of_answer, of_ledger, of_world};
-use super::{facts, found, short};
+use super::{facts, found, sentinels, short};
 use crate::event::Opinion;
 use crate::sim::ledger::CauseKind;
 use crate::sim::process::LOG_LINES_MAX;
@@ -25,6 +25,7 @@ const SIZE: Part = Arg("SIZE", Kind::Size);
 const HASH: Part = Arg("HASH", Kind::Hash);
 const KEY: Part = Arg("KEY", Kind::Text);
 const NAME: Part = Arg("NAME", Kind::Text);
+const OF: Part = Opt(&[Word("of"), NAME]);
 const TEXT: Part = Arg("TEXT", Kind::Text);
 const PATTERN: Part = Arg("PATTERN", Kind::Text);
 const DIRECTIVE: Part = Arg("DIRECTIVE", Kind::Text);
@@ -328,6 +329,60 @@ conditions! {
             let is = facts::files_len(world, node, |path| like(pattern, path))?;
             found(compare.holds(is, *bytes), || format!("they have {is} bytes"))
         }),
+    }
+
+    /// The node whose address a Sentinel gives for a master's name, or for its first one.
+    SentinelSays { node: String = NODE, other: String = OTHER, name: Option<String> = NAME } => {
+        row "sentinel-says": [Word("sentinel"), NODE, Word("says"), OTHER, OF, WITHIN, FOR],
+            "A Sentinel gives clients the address of this node as the master. `of` chooses among several masters that it watches.",
+            "expect sentinel S1 says replica1 within 20s";
+        holds: of_world(move |world| sentinels::says(world, node, other, name.as_deref())),
+    }
+
+    /// What a Sentinel finds of its master, or does about it.
+    SentinelIs { node: String = NODE, state: SentinelState = SENTINEL_STATE, name: Option<String> = NAME } => {
+        row "sentinel-is": [Word("sentinel"), NODE, SENTINEL_STATE, OF, WITHIN, FOR],
+            "What a Sentinel finds of its master, or does about it.",
+            "expect sentinel S1 odown within 10s";
+        holds: of_world(move |world| sentinels::is(world, node, *state, name.as_deref())),
+    }
+
+    /// Every Sentinel that runs gives the address of this node.
+    AllSentinelsSay { node: String = NODE, name: Option<String> = NAME } => {
+        row "all-sentinels-say": [Word("sentinels"), Word("say"), NODE, OF, WITHIN, FOR],
+            "Every Sentinel that runs gives the address of this node as the master.",
+            "expect sentinels say replica1 within 20s";
+        holds: of_world(move |world| sentinels::all_say(world, node, name.as_deref())),
+    }
+
+    /// How many Sentinels give the address of this node.
+    SentinelsSay { compare: Compare = COMPARE, count: u64 = COUNT, node: String = NODE, name: Option<String> = NAME } => {
+        row "sentinels-say": [Word("sentinels"), COMPARE, COUNT, Word("say"), NODE, OF, WITHIN, FOR],
+            "How many Sentinels give the address of this node as the master.",
+            "expect sentinels at-least 2 say replica1";
+        holds: of_world(move |world| {
+            let is = sentinels::count(world, |sentinel| sentinels::says(world, sentinel, node, name.as_deref()));
+            found(compare.holds(is, *count), || sentinels::beliefs(world, name.as_deref()))
+        }),
+    }
+
+    /// How many Sentinels are so.
+    SentinelsAre { compare: Compare = COMPARE, count: u64 = COUNT, state: SentinelState = SENTINEL_STATE, name: Option<String> = NAME } => {
+        row "sentinels-are": [Word("sentinels"), COMPARE, COUNT, SENTINEL_STATE, OF, WITHIN, FOR],
+            "How many Sentinels find or do this.",
+            "expect sentinels 2 odown within 10s";
+        holds: of_world(move |world| {
+            let is = sentinels::count(world, |sentinel| sentinels::is(world, sentinel, *state, name.as_deref()));
+            found(compare.holds(is, *count), || format!("that holds for {is}"))
+        }),
+    }
+
+    /// Every Sentinel that runs has replaced this node by the same other one, and that is a master.
+    Replaced { node: String = NODE, name: Option<String> = NAME } => {
+        row "replaced": [Word("sentinels"), Word("replaced"), NODE, OF, WITHIN, FOR],
+            "Every Sentinel that runs gives the same address, of a master that is not this node.",
+            "expect sentinels replaced master within 30s";
+        holds: of_world(move |world| sentinels::have_replaced(world, node, name.as_deref())),
     }
 
     /// The trace hash of the run so far.

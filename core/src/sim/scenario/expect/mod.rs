@@ -7,8 +7,9 @@ mod choices;
 mod declare;
 mod facts;
 mod kinds;
+mod sentinels;
 
-pub use choices::{Compare, KeyState, ProcessState};
+pub use choices::{Compare, KeyState, ProcessState, SentinelState};
 pub(crate) use facts::owner as owner_of;
 pub use kinds::Condition;
 pub(crate) use kinds::ROWS;

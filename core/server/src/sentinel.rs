@@ -1,0 +1,77 @@
+//! What a Sentinel needs of a real machine: a file that it may write, the addresses of names, and its scripts.
+
+use crate::conf::{Settings, strerror};
+use crate::system;
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::net::ToSocketAddrs;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command};
+use std::rc::Rc;
+use vitrine_core::config::ConfigError;
+use vitrine_core::host::{ScriptEnd, ScriptStart, SentinelHost};
+use vitrine_core::sentinel::Sentinel;
+
+/// Whether a program of this path is a Sentinel without being told so.
+pub fn is_its_name(program: &str) -> bool {
+    let name = Path::new(program).file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    name.contains("redis-sentinel") || name.contains("vitrine-sentinel")
+}
+
+/// Refuses what a Sentinel cannot start with, before the process goes to the background.
+pub fn check(settings: &Settings) -> Result<(), ConfigError> {
+    Sentinel::check(&settings.config, Rc::new(Machine::new(settings)))?;
+    let logged = |reason: String| ConfigError { line: None, reason, unreadable: true };
+    let path = settings.conf_path.as_ref();
+    let path =
+        path.ok_or_else(|| logged("Sentinel needs config file on disk to save state. Exiting...".into()))?;
+    let opened = std::fs::OpenOptions::new().write(true).open(path);
+    opened.map(drop).map_err(|error| {
+        logged(format!("Sentinel config file {path} is not writable: {}. Exiting...", strerror(&error)))
+    })
+}
+
+/// This machine, seen from the working directory of a Sentinel.
+pub struct Machine {
+    dir: PathBuf,
+    scripts: RefCell<HashMap<u32, Child>>,
+}
+
+impl Machine {
+    pub fn new(settings: &Settings) -> Machine {
+        Machine { dir: settings.dir.clone(), scripts: RefCell::default() }
+    }
+}
+
+impl SentinelHost for Machine {
+    // It blocks, as in Redis: a slow name server can put a Sentinel into TILT.
+    fn resolve(&self, name: &str) -> Option<String> {
+        (name, 0).to_socket_addrs().ok()?.next().map(|address| address.ip().to_string())
+    }
+
+    fn can_run(&self, path: &str) -> bool {
+        system::can_run(&self.dir.join(path))
+    }
+
+    fn start_script(&self, args: &[String]) -> ScriptStart {
+        let Some((path, args)) = args.split_first() else { return ScriptStart::Failed };
+        let Ok(child) = Command::new(self.dir.join(path)).args(args).current_dir(&self.dir).spawn() else {
+            return ScriptStart::Failed;
+        };
+        let pid = child.id();
+        self.scripts.borrow_mut().insert(pid, child);
+        ScriptStart::Running { pid }
+    }
+
+    fn script_end(&self, pid: u32) -> Option<ScriptEnd> {
+        let mut scripts = self.scripts.borrow_mut();
+        let status = scripts.get_mut(&pid)?.try_wait().ok()??;
+        scripts.remove(&pid);
+        Some(ScriptEnd { code: status.code().unwrap_or(0), signal: system::signal_of(status) })
+    }
+
+    fn kill_script(&self, pid: u32) {
+        // One that has just ended needs no killing.
+        let _ = self.scripts.borrow_mut().get_mut(&pid).map(Child::kill);
+    }
+}

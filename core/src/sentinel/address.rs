@@ -1,0 +1,88 @@
+//! Addresses, which have a name as well as an IP address under `resolve-hostnames yes`.
+
+use super::Shared;
+use crate::host::LogLevel;
+use core::net::IpAddr;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Address {
+    /// As it was given: a name, or an IP address.
+    pub hostname: String,
+    /// Empty while the name does not resolve.
+    pub ip: String,
+    pub port: u16,
+}
+
+impl Address {
+    /// Whether both mean one server.
+    pub fn is(&self, other: &Address) -> bool {
+        // Two names that do not resolve are not the same for that.
+        let same_ip = !self.ip.is_empty() && self.ip == other.ip;
+        self.port == other.port && (same_ip || self.hostname.eq_ignore_ascii_case(&other.hostname))
+    }
+}
+
+/// What to do with a name that does not resolve now.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Unresolved {
+    /// It may resolve later.
+    Keep,
+    Refuse,
+}
+
+impl Shared {
+    /// The IP address of a host. Names count only under `resolve-hostnames yes`.
+    pub(super) fn resolve(&self, host: &str) -> Option<String> {
+        match host.parse::<IpAddr>() {
+            Ok(ip) => Some(ip.to_string()),
+            Err(_) if self.settings.resolve_hostnames => self.host.resolve(host),
+            Err(_) => None,
+        }
+    }
+
+    /// The error is Redis's sentence.
+    pub(super) fn address(
+        &mut self,
+        host: &str,
+        port: i64,
+        unresolved: Unresolved,
+    ) -> Result<Address, &'static str> {
+        let port = u16::try_from(port).map_err(|_| "Invalid port number.")?;
+        let ip = self.resolve(host);
+        if ip.is_none() {
+            self.log(LogLevel::Warning, format!("Failed to resolve hostname '{host}'"));
+            if !self.settings.resolve_hostnames || unresolved == Unresolved::Refuse {
+                return Err("Can't resolve instance hostname.");
+            }
+        }
+        Ok(Address { hostname: host.to_owned(), ip: ip.unwrap_or_default(), port })
+    }
+
+    /// Whether a host and a port, as a server or another Sentinel names them, are this address.
+    pub(super) fn is_at(&self, address: &Address, host: &str, port: i64) -> bool {
+        i64::from(address.port) == port
+            && match self.resolve(host) {
+                Some(ip) => address.ip.eq_ignore_ascii_case(&ip),
+                None if self.settings.resolve_hostnames => address.hostname.eq_ignore_ascii_case(host),
+                None => address.ip.eq_ignore_ascii_case(host),
+            }
+    }
+
+    /// The host as this Sentinel tells it to others.
+    pub(super) fn shown<'a>(&self, address: &'a Address) -> &'a str {
+        if self.settings.announce_hostnames { &address.hostname } else { &address.ip }
+    }
+
+    /// `host port`, as events and the configuration have it.
+    pub(super) fn host_and_port(&self, address: &Address) -> String {
+        format!("{} {}", self.shown(address), address.port)
+    }
+
+    /// `host:port`, which is the name of a replica.
+    pub(super) fn replica_name(&self, address: &Address) -> String {
+        match self.shown(address) {
+            host if host.contains(':') => format!("[{host}]:{}", address.port),
+            host => format!("{host}:{}", address.port),
+        }
+    }
+}

@@ -1,0 +1,135 @@
+//! Agreement and votes. A *quorum* of Sentinels must agree that the master is down. The one that acts needs the votes of a *majority* of all
+//! Sentinels, and of the quorum too if that is more.
+
+use super::Shared;
+use super::link::Purpose;
+use super::master::{Master, Vote, Who};
+use crate::host::LogLevel;
+use crate::resp::Value;
+use std::collections::BTreeMap;
+
+/// The next try of a failover is put off by up to so many milliseconds more, so that Sentinels do not split the vote again.
+const DESYNC_MS: u64 = 1000;
+
+impl Master {
+    /// How many Sentinels say that the master is down, this one among them; 0 if this one does not.
+    pub(super) fn agreeing(&self) -> usize {
+        let others = self.sentinels.iter().filter(|other| other.says_master_is_down).count();
+        if self.server.is_down { 1 + others } else { 0 }
+    }
+
+    /// More than half of all Sentinels that this one has ever heard of.
+    pub(super) fn majority(&self) -> usize {
+        self.sentinels.len().div_ceil(2) + 1
+    }
+
+    pub(super) fn votes_needed(&self) -> usize {
+        self.majority().max(usize::try_from(self.quorum).unwrap_or(usize::MAX))
+    }
+
+    pub(super) fn check_agreement(&mut self, shared: &mut Shared) {
+        let agreeing = self.agreeing();
+        match (agreeing as i64 >= self.quorum, self.agreed_since_ms) {
+            (true, None) => {
+                let more = format!(" #quorum {agreeing}/{}", self.quorum);
+                self.event(shared, LogLevel::Warning, "+odown", Who::Master, &more);
+                self.agreed_since_ms = Some(shared.now_ms);
+            }
+            (false, Some(_)) => {
+                self.event(shared, LogLevel::Warning, "-odown", Who::Master, "");
+                self.agreed_since_ms = None;
+            }
+            _ => {}
+        }
+    }
+
+    /// Asks the others whether they find the master down. During a failover the same question asks for their vote.
+    pub(super) fn ask_sentinels(&mut self, shared: &mut Shared, at_once: bool) {
+        for who in self.each_sentinel() {
+            let age_ms = shared.since(self[who].last_opinion_ms);
+            if age_ms > shared.periods.ask.saturating_mul(5) {
+                (self[who].says_master_is_down, self[who].vote.leader) = (false, None);
+            }
+            let is_due = at_once || age_ms >= shared.periods.ask;
+            let link = &shared.links[self[who].link];
+            if !self.server.is_down || link.is_disconnected || !is_due {
+                continue;
+            }
+            let address = &self.server.address;
+            let (host, port, epoch) =
+                (shared.shown(address), address.port.to_string(), shared.current_epoch.to_string());
+            let candidate = if self.failover.is_some() { shared.id.clone() } else { "*".to_owned() };
+            let args = ["SENTINEL", "is-master-down-by-addr", host, &port, &epoch, &candidate];
+            self.command(shared, who, Purpose::IsMasterDown, &args);
+        }
+    }
+
+    /// The reply to that question.
+    pub(super) fn take_opinion(&mut self, shared: &mut Shared, who: Who, reply: &Value) {
+        let Some([Value::Integer(is_down), Value::Bulk(leader), Value::Integer(epoch)]) = reply.as_array()
+        else {
+            return;
+        };
+        let other = &mut self[who];
+        (other.last_opinion_ms, other.says_master_is_down) = (shared.now_ms, *is_down == 1);
+        if leader != b"*" {
+            let (leader, epoch) = (super::text(leader), epoch.cast_unsigned());
+            if other.vote.epoch != epoch {
+                shared.log(LogLevel::Warning, format!("{} voted for {leader} {epoch}", other.name));
+            }
+            other.vote = Vote { leader: Some(leader), epoch };
+        }
+    }
+
+    /// Goes on to an epoch that somebody has named, if that is a later one.
+    pub(super) fn raise_epoch(&self, shared: &mut Shared, epoch: u64) {
+        if epoch > shared.current_epoch {
+            (shared.current_epoch, shared.must_save) = (epoch, true);
+            self.event_with(shared, LogLevel::Warning, "+new-epoch", None, epoch.to_string());
+        }
+    }
+
+    /// Votes for a candidate, unless this Sentinel has voted in that epoch or knows a later one.
+    pub(super) fn vote_for(&mut self, shared: &mut Shared, epoch: u64, candidate: &str) {
+        self.raise_epoch(shared, epoch);
+        if self.vote.epoch >= epoch || shared.current_epoch > epoch {
+            return;
+        }
+        (self.vote, shared.must_save) = (Vote { leader: Some(candidate.to_owned()), epoch }, true);
+        self.event_with(shared, LogLevel::Warning, "+vote-for-leader", None, format!("{candidate} {epoch}"));
+        if !candidate.eq_ignore_ascii_case(&shared.id) {
+            self.put_off_next_try(shared);
+        }
+    }
+
+    pub(super) fn put_off_next_try(&mut self, shared: &mut Shared) {
+        self.last_try_ms = shared.now_ms + shared.rng.below(DESYNC_MS) as i64;
+    }
+
+    /// The votes of the other Sentinels in the current epoch, by candidate.
+    fn others_votes(&self, shared: &Shared) -> BTreeMap<String, usize> {
+        let mut votes = BTreeMap::new();
+        for vote in
+            self.sentinels.iter().map(|other| &other.vote).filter(|vote| vote.epoch == shared.current_epoch)
+        {
+            if let Some(leader) = &vote.leader {
+                *votes.entry(leader.clone()).or_default() += 1;
+            }
+        }
+        votes
+    }
+
+    /// How many votes this Sentinel has in its election of an epoch, its own among them.
+    pub(super) fn own_votes(&self, shared: &Shared, epoch: u64) -> usize {
+        let own = self.vote.epoch == epoch && self.vote.leader.as_ref() == Some(&shared.id);
+        self.others_votes(shared).get(&shared.id).unwrap_or(&0) + usize::from(own)
+    }
+
+    /// Gives its own vote, to whoever has the most or else to itself, and says whether it has won.
+    pub(super) fn is_elected(&mut self, shared: &mut Shared, epoch: u64) -> bool {
+        let favourite = self.others_votes(shared).into_iter().max_by_key(|(_, votes)| *votes);
+        let candidate = favourite.map_or_else(|| shared.id.clone(), |(candidate, _)| candidate);
+        self.vote_for(shared, epoch, &candidate);
+        self.own_votes(shared, epoch) >= self.votes_needed()
+    }
+}

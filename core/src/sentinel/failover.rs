@@ -1,0 +1,343 @@
+//! A failover as its leader does it: choose a replica, promote it, and have the other replicas follow it.
+
+use super::Shared;
+use super::address::Address;
+use super::link::Purpose;
+use super::master::{Master, Reconf, Who};
+use super::view::Choice;
+use crate::host::LogLevel;
+use serde::{Deserialize, Serialize};
+use std::cmp::Reverse;
+use std::rc::Rc;
+
+/// The steps of a failover, in their order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum FailoverState {
+    /// It asks for votes.
+    WaitStart,
+    /// It was elected.
+    SelectReplica,
+    /// It has chosen a replica.
+    SendReplicaofNoOne,
+    /// It waits for that replica's INFO to say that it is a master.
+    WaitPromotion,
+    /// It has the other replicas follow the new master. Clients get the new address from here on.
+    ReconfReplicas,
+    /// It is done.
+    UpdateConfig,
+}
+
+impl FailoverState {
+    /// Its name in `SENTINEL MASTER`.
+    pub fn name(self) -> &'static str {
+        match self {
+            FailoverState::WaitStart => "wait_start",
+            FailoverState::SelectReplica => "select_slave",
+            FailoverState::SendReplicaofNoOne => "send_slaveof_noone",
+            FailoverState::WaitPromotion => "wait_promotion",
+            FailoverState::ReconfReplicas => "reconf_slaves",
+            FailoverState::UpdateConfig => "update_config",
+        }
+    }
+}
+
+/// Why a replica may not be promoted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Unfit {
+    /// It is subjectively down.
+    Down,
+    /// The Sentinel has no connection to it.
+    Disconnected,
+    /// It has not answered a PING for five seconds.
+    Silent,
+    /// It has `replica-priority 0`.
+    PriorityZero,
+    /// Its last INFO is too old: five seconds while the master is down, else thirty.
+    OldInfo,
+    /// It had lost its master ten times `down-after-milliseconds` before the master was found down.
+    OldData,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Failover {
+    pub epoch: u64,
+    pub state: FailoverState,
+    /// When it came to that state.
+    since_ms: i64,
+    /// `SENTINEL FAILOVER` asked for it, so it needs no votes.
+    pub is_forced: bool,
+    /// Replicas are removed only with the failover, so this stays good.
+    promoted: Option<Who>,
+}
+
+impl Master {
+    pub(super) fn failover_state(&self) -> Option<FailoverState> {
+        self.failover.as_ref().map(|failover| failover.state)
+    }
+
+    /// The replica that this Sentinel has chosen in its failover.
+    pub(super) fn promoted(&self) -> Option<Who> {
+        self.failover.as_ref()?.promoted
+    }
+
+    /// The address that clients and other Sentinels are given.
+    pub(super) fn current_address(&self) -> &Address {
+        let promoted =
+            self.promoted().filter(|_| self.failover_state() >= Some(FailoverState::ReconfReplicas));
+        &self[promoted.unwrap_or(Who::Master)].address
+    }
+
+    fn enter(&mut self, shared: &Shared, state: FailoverState) {
+        if let Some(failover) = &mut self.failover {
+            (failover.state, failover.since_ms) = (state, shared.now_ms);
+        }
+    }
+
+    /// The instant before which this Sentinel begins no failover by itself.
+    pub(super) fn next_try_ms(&self) -> i64 {
+        if self.last_try_ms == 0 {
+            0
+        } else {
+            self.last_try_ms.saturating_add(self.failover_timeout_ms.saturating_mul(2))
+        }
+    }
+
+    pub(super) fn begin_failover_if_due(&mut self, shared: &mut Shared) -> bool {
+        if self.agreed_since_ms.is_none() || self.failover.is_some() {
+            return false;
+        }
+        if shared.now_ms >= self.next_try_ms() {
+            self.begin_failover(shared, false);
+            return true;
+        }
+        if std::mem::replace(&mut self.logged_try_ms, self.last_try_ms) != self.last_try_ms {
+            let when = ctime(self.next_try_ms() / 1000);
+            shared.log(
+                LogLevel::Warning,
+                format!("Next failover delay: I will not start a failover before {when}"),
+            );
+        }
+        false
+    }
+
+    pub(super) fn begin_failover(&mut self, shared: &mut Shared, is_forced: bool) {
+        shared.current_epoch = shared.current_epoch.wrapping_add(1);
+        let (epoch, state) = (shared.current_epoch, FailoverState::WaitStart);
+        self.failover = Some(Failover { epoch, state, since_ms: shared.now_ms, is_forced, promoted: None });
+        self.event_with(shared, LogLevel::Warning, "+new-epoch", None, epoch.to_string());
+        self.event(shared, LogLevel::Warning, "+try-failover", Who::Master, "");
+        self.put_off_next_try(shared);
+    }
+
+    fn abort(&mut self, shared: &mut Shared, why: &str) {
+        self.event(shared, LogLevel::Warning, why, Who::Master, "");
+        self.failover = None;
+    }
+
+    /// One step for each run of the timer.
+    pub(super) fn go_on_with_failover(&mut self, shared: &mut Shared) {
+        let Some(Failover { epoch, state, since_ms, is_forced, promoted }) = self.failover.clone() else {
+            return;
+        };
+        let is_late = shared.since(since_ms) > self.failover_timeout_ms;
+        match (state, promoted) {
+            (FailoverState::WaitStart, _) => self.await_votes(shared, epoch, is_forced),
+            (FailoverState::SelectReplica, _) => self.select(shared, epoch),
+            (FailoverState::SendReplicaofNoOne, Some(chosen))
+                if !shared.links[self[chosen].link].is_disconnected
+                    && self.send_replicaof(shared, chosen, None) =>
+            {
+                self.event(shared, LogLevel::Notice, "+failover-state-wait-promotion", chosen, "");
+                self.enter(shared, FailoverState::WaitPromotion);
+            }
+            (FailoverState::SendReplicaofNoOne | FailoverState::WaitPromotion, _) if is_late => {
+                self.abort(shared, "-failover-abort-slave-timeout");
+            }
+            (FailoverState::ReconfReplicas, Some(promoted)) => {
+                self.reconf_next(shared, promoted);
+                self.end_if_done(shared, promoted, is_late);
+            }
+            _ => {}
+        }
+    }
+
+    fn await_votes(&mut self, shared: &mut Shared, epoch: u64, is_forced: bool) {
+        if !self.is_elected(shared, epoch) && !is_forced {
+            if shared.since(self.last_try_ms) > shared.periods.election_timeout.min(self.failover_timeout_ms)
+            {
+                self.abort(shared, "-failover-abort-not-elected");
+            }
+            return;
+        }
+        self.event(shared, LogLevel::Warning, "+elected-leader", Who::Master, "");
+        if shared.crashes_after_election {
+            return shared.crash();
+        }
+        self.enter(shared, FailoverState::SelectReplica);
+        self.event(shared, LogLevel::Warning, "+failover-state-select-slave", Who::Master, "");
+    }
+
+    pub(super) fn unfit(&self, shared: &Shared, who: Who, now_ms: i64) -> Option<Unfit> {
+        let (replica, link, periods) = (&self[who], &shared.links[self[who].link], &shared.periods);
+        let fresh_ms = periods.ping.saturating_mul(5);
+        let (info_age_max_ms, master_down_ms) = match self.server.is_down {
+            true => (fresh_ms, now_ms - self.server.down_since_ms),
+            false => (periods.info.saturating_mul(3), 0),
+        };
+        let reasons = [
+            (replica.is_down, Unfit::Down),
+            (link.is_disconnected, Unfit::Disconnected),
+            (now_ms - link.last_good_ms > fresh_ms, Unfit::Silent),
+            (replica.priority == 0, Unfit::PriorityZero),
+            (now_ms - replica.info_ms > info_age_max_ms, Unfit::OldInfo),
+            (
+                replica.link_down_ms > master_down_ms.saturating_add(self.down_after_ms.saturating_mul(10)),
+                Unfit::OldData,
+            ),
+        ];
+        reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
+    }
+
+    /// Of the replicas that may be promoted: the lowest priority, then the highest offset, then the first run id.
+    pub(super) fn best_replica(&self, shared: &Shared, now_ms: i64) -> Option<Who> {
+        self.each_replica().filter(|&who| self.unfit(shared, who, now_ms).is_none()).min_by_key(|&who| {
+            let run_id = self[who].run_id.as_ref().map(|id| id.to_ascii_lowercase());
+            (self[who].priority, Reverse(self[who].offset), run_id.is_none(), run_id)
+        })
+    }
+
+    fn select(&mut self, shared: &mut Shared, epoch: u64) {
+        let (at_ms, chosen) = (shared.now_ms, self.best_replica(shared, shared.now_ms));
+        self.last_choice =
+            Some(Rc::new(Choice { epoch, at_ms, replicas: self.replica_views(shared, at_ms) }));
+        let (Some(chosen), Some(failover)) = (chosen, &mut self.failover) else {
+            return self.abort(shared, "-failover-abort-no-good-slave");
+        };
+        failover.promoted = Some(chosen);
+        self.event(shared, LogLevel::Warning, "+selected-slave", chosen, "");
+        self.enter(shared, FailoverState::SendReplicaofNoOne);
+        self.event(shared, LogLevel::Notice, "+failover-state-send-slaveof-noone", chosen, "");
+    }
+
+    /// Tells a server whom to follow, or nobody. It is also to write that into its redis.conf, and to drop its clients so that they ask anew.
+    /// No reply is looked at: only its next INFO counts. Gives whether there is a connection.
+    pub(super) fn send_replicaof(&self, shared: &mut Shared, server: Who, master: Option<Who>) -> bool {
+        let (host, port) = match master.map(|master| &self[master].address) {
+            Some(address) => (shared.shown(address), address.port.to_string()),
+            None => ("NO", "ONE".to_owned()),
+        };
+        let commands: [&[&str]; 6] = [
+            &["MULTI"],
+            &["SLAVEOF", host, &port],
+            &["CONFIG", "REWRITE"],
+            &["CLIENT", "KILL", "TYPE", "normal"],
+            &["CLIENT", "KILL", "TYPE", "pubsub"],
+            &["EXEC"],
+        ];
+        commands.iter().all(|args| self.command(shared, server, Purpose::Nothing, args))
+    }
+
+    /// The chosen replica says that it is a master. From here on the failover cannot be given up.
+    pub(super) fn promotion_has_worked(&mut self, shared: &mut Shared, promoted: Who) {
+        self.config_epoch = self.failover.as_ref().map_or(self.config_epoch, |failover| failover.epoch);
+        self.enter(shared, FailoverState::ReconfReplicas);
+        shared.must_save = true;
+        self.event(shared, LogLevel::Warning, "+promoted-slave", promoted, "");
+        if shared.crashes_after_promotion {
+            return shared.crash();
+        }
+        self.event(shared, LogLevel::Warning, "+failover-state-reconf-slaves", Who::Master, "");
+        self.call_reconfig_script(shared, "leader", &self.server.address, &self[promoted].address);
+        self.hurry_hello();
+    }
+
+    /// No more than `parallel-syncs` replicas load the new master's data at a time, so the others still serve reads.
+    fn reconf_next(&mut self, shared: &mut Shared, promoted: Who) {
+        let is_busy = |reconf: Reconf| matches!(reconf, Reconf::Sent { .. } | Reconf::InProgress);
+        let mut busy = self.replicas.iter().filter(|replica| is_busy(replica.reconf)).count() as i64;
+        for who in self.each_replica().filter(|&who| who != promoted) {
+            if busy >= self.parallel_syncs {
+                return;
+            }
+            match self[who].reconf {
+                Reconf::Sent { at_ms } if shared.since(at_ms) > shared.periods.replica_reconf_timeout => {
+                    self.event(shared, LogLevel::Notice, "-slave-reconf-sent-timeout", who, "");
+                    self[who].reconf = Reconf::Done;
+                    // It gets the command once more, and is not waited for.
+                    if !shared.links[self[who].link].is_disconnected
+                        && self.send_replicaof(shared, who, Some(promoted))
+                    {
+                        self.event(shared, LogLevel::Notice, "+slave-reconf-sent", who, "");
+                    }
+                }
+                Reconf::NotYet => busy += i64::from(self.reconf(shared, who, promoted, "+slave-reconf-sent")),
+                _ => {}
+            }
+        }
+    }
+
+    fn reconf(&mut self, shared: &mut Shared, who: Who, promoted: Who, event: &str) -> bool {
+        let is_sent =
+            !shared.links[self[who].link].is_disconnected && self.send_replicaof(shared, who, Some(promoted));
+        if is_sent {
+            self[who].reconf = Reconf::Sent { at_ms: shared.now_ms };
+            self.event(shared, LogLevel::Notice, event, who, "");
+        }
+        is_sent
+    }
+
+    fn end_if_done(&mut self, shared: &mut Shared, promoted: Who, is_late: bool) {
+        let others = self.each_replica().filter(move |&who| who != promoted);
+        let open: Vec<Who> = others.filter(|&who| self[who].reconf != Reconf::Done).collect();
+        if self[promoted].is_down || (!is_late && open.iter().any(|&who| !self[who].is_down)) {
+            return;
+        }
+        if is_late {
+            self.event(shared, LogLevel::Warning, "+failover-end-for-timeout", Who::Master, "");
+        }
+        self.event(shared, LogLevel::Warning, "+failover-end", Who::Master, "");
+        self.enter(shared, FailoverState::UpdateConfig);
+        for who in open {
+            if is_late && !matches!(self[who].reconf, Reconf::Sent { .. }) {
+                self.reconf(shared, who, promoted, "+slave-reconf-sent-be");
+            }
+        }
+    }
+}
+
+/// An instant in seconds since 1970 as C's `ctime` prints it, in UTC: `Tue Nov 14 22:13:20 2023`.
+fn ctime(seconds: i64) -> String {
+    const DAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
+    const MONTHS: [&str; 12] =
+        ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+    /// The calendar repeats after 400 years, which have so many days.
+    const CYCLE_DAYS: i64 = 146_097;
+    let (days, time) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
+    let (mut year, mut month, mut day) =
+        (1970 + 400 * days.div_euclid(CYCLE_DAYS), 0, days.rem_euclid(CYCLE_DAYS));
+    loop {
+        let is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+        let len = [31, 28 + i64::from(is_leap), 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][month];
+        if day < len {
+            break;
+        }
+        (day, year, month) = (day - len, year + i64::from(month == 11), (month + 1) % 12);
+    }
+    let (weekday, month) = (DAYS[days.rem_euclid(7) as usize], MONTHS[month]);
+    format!(
+        "{weekday} {month} {:2} {:02}:{:02}:{:02} {year}",
+        day + 1,
+        time / 3600,
+        time / 60 % 60,
+        time % 60
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_instant_reads_as_in_c() {
+        assert_eq!(super::ctime(1_700_000_000), "Tue Nov 14 22:13:20 2023");
+        assert_eq!(super::ctime(1_709_251_200), "Fri Mar  1 00:00:00 2024");
+    }
+}

@@ -1,0 +1,124 @@
+//! Hello messages: how Sentinels find each other, and how a new master's address spreads.
+//!
+//! A message is `ip,port,id,current epoch,master's name,its ip,its port,config epoch`. It is published on every server and on every other
+//! Sentinel.
+
+use super::address::Unresolved;
+use super::link::Purpose;
+use super::master::{Master, Who};
+use super::{HELLO_CHANNEL, Sentinel, Shared, epoch_of, leading_number, text};
+use crate::host::LogLevel;
+
+impl Master {
+    pub(super) fn send_hello(&self, shared: &mut Shared, who: Who) {
+        let local_ip = shared.links[self[who].link].commands.as_ref().and_then(|conn| conn.local_ip.as_ref());
+        let Some(ip) = shared.settings.announce_ip.as_ref().or(local_ip) else { return };
+        let port = if shared.settings.announce_port != 0 {
+            shared.settings.announce_port
+        } else {
+            shared.port.into()
+        };
+        let master = self.current_address();
+        let hello = format!(
+            "{ip},{port},{},{},{},{},{},{}",
+            shared.id,
+            shared.current_epoch,
+            self.name,
+            shared.shown(master),
+            master.port,
+            self.config_epoch
+        );
+        self.command(shared, who, Purpose::Publish, &["PUBLISH", HELLO_CHANNEL, &hello]);
+    }
+
+    /// The next run of the timer says hello to everybody.
+    pub(super) fn hurry_hello(&mut self) {
+        for who in self.all() {
+            self[who].last_publish_ms = 0;
+        }
+    }
+}
+
+impl Sentinel {
+    /// Takes in the hello message of another Sentinel.
+    pub(crate) fn take_hello(&mut self, hello: &[u8]) {
+        let hello = text(hello);
+        let parts: Vec<&str> = hello.split(',').collect();
+        let [host, port, id, current_epoch, name, master_host, master_port, config_epoch] = parts[..] else {
+            return;
+        };
+        let sender = self.meet(name, id, host, leading_number(port));
+        let (Some(master), shared) = (self.masters.get_mut(name), &mut self.shared) else { return };
+        master.raise_epoch(shared, epoch_of(current_epoch));
+        let Some(sender) = sender else { return };
+        master[sender].last_hello_ms = shared.now_ms;
+        if epoch_of(config_epoch) <= master.config_epoch {
+            return;
+        }
+        master.config_epoch = epoch_of(config_epoch);
+        let (old, master_port) = (master.server.address.clone(), leading_number(master_port));
+        if !shared.is_at(&old, master_host, master_port) {
+            master.event(shared, LogLevel::Warning, "+config-update-from", sender, "");
+            master.announce_switch(shared, master_host, master_port);
+            master.switch_to(shared, master_host, master_port);
+            master.call_reconfig_script(shared, "observer", &old, &master.server.address);
+        }
+    }
+
+    /// The Sentinel of this id and address among those of a master. It is added if it is new, in place of one that has either of the two.
+    fn meet(&mut self, name: &str, id: &str, host: &str, port: i64) -> Option<Who> {
+        let (master, shared) = (self.masters.get_mut(name)?, &mut self.shared);
+        let address = shared.address(host, port, Unresolved::Keep).ok();
+        let is_there =
+            |master: &Master, who: Who| address.as_ref().is_some_and(|at| master[who].address.is(at));
+        if let Some(known) =
+            master.each_sentinel().find(|&who| master[who].name == id && is_there(master, who))
+        {
+            return Some(known);
+        }
+        let has_moved = master.remove_sentinel(shared, id);
+        if has_moved {
+            let more = format!(" ip {host} port {port} for {id}");
+            master.event(shared, LogLevel::Notice, "+sentinel-address-switch", Who::Master, &more);
+        } else if let Some(before) = master.each_sentinel().find(|&who| is_there(master, who)) {
+            master.event(shared, LogLevel::Notice, "+sentinel-invalid-addr", before, "");
+            let obsolete = master[before].name.clone();
+            for master in self.masters.values_mut() {
+                master.remove_sentinel(shared, &obsolete);
+            }
+        }
+        let master = self.masters.get_mut(name)?;
+        let new = master.add_sentinel(shared, id, host, port).ok()?;
+        if !has_moved {
+            master.event(shared, LogLevel::Notice, "+sentinel", new, "");
+        }
+        shared.must_save = true;
+        self.share_link(name);
+        if has_moved {
+            self.spread_address(name, new);
+        }
+        Some(new)
+    }
+
+    /// A Sentinel has a new address for one master, so it has it for all.
+    fn spread_address(&mut self, name: &str, moved: Who) {
+        let moved_one = self.masters[name][moved].clone();
+        let mut count = 0;
+        let all = self.masters.values_mut().flat_map(|master| &mut master.sentinels);
+        for same in all.filter(|known| known.name == moved_one.name) {
+            self.shared.close_both(same.link);
+            same.address = moved_one.address.clone();
+            count += usize::from(same.number != moved_one.number);
+        }
+        if count > 0 {
+            let more = format!(" {count} additional matching instances");
+            self.masters[name].event(
+                &mut self.shared,
+                LogLevel::Notice,
+                "+sentinel-address-update",
+                moved,
+                &more,
+            );
+        }
+    }
+}

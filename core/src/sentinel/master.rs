@@ -1,0 +1,355 @@
+//! What a Sentinel knows of a master, of its replicas, and of the other Sentinels that watch it.
+
+use super::Shared;
+use super::address::{Address, Unresolved};
+use super::failover::Failover;
+use super::link::LinkId;
+use super::view::Choice;
+use crate::event::SentinelEvent;
+use crate::host::LogLevel;
+use std::rc::Rc;
+
+/// One of the instances of a master. It is good until replicas or Sentinels are removed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Who {
+    Master,
+    Replica(usize),
+    Sentinel(usize),
+}
+
+impl Who {
+    /// Its word in events.
+    pub fn word(self) -> &'static str {
+        match self {
+            Who::Master => "master",
+            Who::Replica(_) => "slave",
+            Who::Sentinel(_) => "sentinel",
+        }
+    }
+
+    pub fn is_server(self) -> bool {
+        !matches!(self, Who::Sentinel(_))
+    }
+}
+
+/// What a server says that it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Master,
+    Replica,
+    /// Its INFO names no role.
+    Unknown,
+}
+
+/// How far a replica is in following the new master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Reconf {
+    NotYet,
+    Sent { at_ms: i64 },
+    InProgress,
+    Done,
+}
+
+/// A master, a replica or another Sentinel. All instants are of the wall clock, in milliseconds.
+#[derive(Clone, Debug)]
+pub(super) struct Instance {
+    /// No other instance of this Sentinel has or had it.
+    pub number: u64,
+    pub name: String,
+    pub run_id: Option<String>,
+    pub address: Address,
+    pub link: LinkId,
+    pub last_publish_ms: i64,
+    /// Subjectively down (`sdown`): this Sentinel gets no good reply.
+    pub is_down: bool,
+    /// When that began last; 0 is never.
+    pub down_since_ms: i64,
+    pub has_got_script_kill: bool,
+
+    /// Its last INFO, and when that came; 0 is never.
+    pub info: Option<Rc<str>>,
+    pub info_ms: i64,
+    pub role: Role,
+    pub role_since_ms: i64,
+    /// The master that it names, and since when.
+    pub follows: (Option<String>, i64),
+    pub follows_since_ms: i64,
+    pub is_link_up: bool,
+    /// How long its link to the master has been down; 0 if it is up, and negative if it never was.
+    pub link_down_ms: i64,
+    pub priority: i64,
+    pub offset: u64,
+    /// `replica-announced`: whether clients are told of it.
+    pub announced: i64,
+    pub reconf: Reconf,
+
+    /// The rest is of a Sentinel.
+    pub last_hello_ms: i64,
+    pub says_master_is_down: bool,
+    pub last_opinion_ms: i64,
+    pub vote: Vote,
+}
+
+/// For whom a Sentinel has voted last.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Vote {
+    /// The file keeps only the epoch, so after a restart this is not known.
+    pub leader: Option<String>,
+    pub epoch: u64,
+}
+
+/// A master's name with all that belongs to it. The server behind the name changes with each failover.
+#[derive(Clone, Debug)]
+pub(super) struct Master {
+    pub name: Rc<str>,
+    pub server: Instance,
+    pub replicas: Vec<Instance>,
+    pub sentinels: Vec<Instance>,
+    /// The epoch of the failover that made this server the master. The higher one wins where Sentinels differ.
+    pub config_epoch: u64,
+
+    pub quorum: i64,
+    pub down_after_ms: i64,
+    pub failover_timeout_ms: i64,
+    pub parallel_syncs: i64,
+    /// `master-reboot-down-after-period`; 0 is off.
+    pub reboot_down_after_ms: i64,
+    pub auth_user: Option<Vec<u8>>,
+    pub auth_pass: Option<Vec<u8>>,
+    pub notification_script: Option<String>,
+    pub client_reconfig_script: Option<String>,
+    /// Commands that have other names on these servers.
+    pub renamed: Vec<(Vec<u8>, Vec<u8>)>,
+
+    /// Since when it is objectively down (`odown`): a quorum of Sentinels agrees.
+    pub agreed_since_ms: Option<i64>,
+    /// Since when it has had a new run id without saying PONG.
+    pub rebooted_ms: Option<i64>,
+    /// This Sentinel's own vote.
+    pub vote: Vote,
+    /// The failover that this Sentinel tries.
+    pub failover: Option<Failover>,
+    /// When this Sentinel last began a failover or voted for another's. It begins none for twice `failover-timeout` after that.
+    pub last_try_ms: i64,
+    /// The value of `last_try_ms` for which the log has said so.
+    pub logged_try_ms: i64,
+    /// How it chose a replica last, for observers.
+    pub last_choice: Option<Rc<Choice>>,
+}
+
+impl std::ops::Index<Who> for Master {
+    type Output = Instance;
+
+    fn index(&self, who: Who) -> &Instance {
+        match who {
+            Who::Master => &self.server,
+            Who::Replica(at) => &self.replicas[at],
+            Who::Sentinel(at) => &self.sentinels[at],
+        }
+    }
+}
+
+impl std::ops::IndexMut<Who> for Master {
+    fn index_mut(&mut self, who: Who) -> &mut Instance {
+        match who {
+            Who::Master => &mut self.server,
+            Who::Replica(at) => &mut self.replicas[at],
+            Who::Sentinel(at) => &mut self.sentinels[at],
+        }
+    }
+}
+
+impl Instance {
+    fn new(shared: &mut Shared, name: String, address: Address, role: Role) -> Instance {
+        shared.instances += 1;
+        let now_ms = shared.now_ms;
+        Instance {
+            number: shared.instances,
+            name,
+            run_id: None,
+            address,
+            link: shared.new_link(),
+            last_publish_ms: now_ms,
+            is_down: false,
+            down_since_ms: 0,
+            has_got_script_kill: false,
+            info: None,
+            info_ms: 0,
+            role,
+            role_since_ms: now_ms,
+            follows: (None, 0),
+            follows_since_ms: now_ms,
+            is_link_up: false,
+            link_down_ms: 0,
+            priority: 100,
+            offset: 0,
+            announced: 1,
+            reconf: Reconf::NotYet,
+            last_hello_ms: now_ms,
+            says_master_is_down: false,
+            last_opinion_ms: now_ms,
+            vote: Vote::default(),
+        }
+    }
+}
+
+impl Master {
+    pub fn new(shared: &mut Shared, name: &str, address: Address, quorum: i64) -> Master {
+        Master {
+            name: name.into(),
+            server: Instance::new(shared, name.to_owned(), address, Role::Master),
+            replicas: Vec::new(),
+            sentinels: Vec::new(),
+            config_epoch: 0,
+            quorum,
+            down_after_ms: shared.periods.down_after,
+            failover_timeout_ms: shared.periods.failover_timeout,
+            parallel_syncs: 1,
+            reboot_down_after_ms: 0,
+            auth_user: None,
+            auth_pass: None,
+            notification_script: None,
+            client_reconfig_script: None,
+            renamed: Vec::new(),
+            agreed_since_ms: None,
+            rebooted_ms: None,
+            vote: Vote::default(),
+            failover: None,
+            last_try_ms: 0,
+            logged_try_ms: 0,
+            last_choice: None,
+        }
+    }
+
+    pub fn each_replica(&self) -> impl Iterator<Item = Who> + use<> {
+        (0..self.replicas.len()).map(Who::Replica)
+    }
+
+    pub fn each_sentinel(&self) -> impl Iterator<Item = Who> + use<> {
+        (0..self.sentinels.len()).map(Who::Sentinel)
+    }
+
+    pub fn all(&self) -> impl Iterator<Item = Who> + use<> {
+        [Who::Master].into_iter().chain(self.each_replica()).chain(self.each_sentinel())
+    }
+
+    pub fn instances(&self) -> impl Iterator<Item = &Instance> {
+        self.all().map(|who| &self[who])
+    }
+
+    /// The error is Redis's sentence.
+    pub fn add_replica(&mut self, shared: &mut Shared, host: &str, port: i64) -> Result<Who, &'static str> {
+        let address = shared.address(host, port, Unresolved::Keep)?;
+        let name = shared.replica_name(&address);
+        if self.replicas.iter().any(|known| known.name == name) {
+            return Err("Duplicate hostname and port for replica.");
+        }
+        self.replicas.push(Instance::new(shared, name, address, Role::Replica));
+        Ok(Who::Replica(self.replicas.len() - 1))
+    }
+
+    /// The error is Redis's sentence.
+    pub fn add_sentinel(
+        &mut self,
+        shared: &mut Shared,
+        id: &str,
+        host: &str,
+        port: i64,
+    ) -> Result<Who, &'static str> {
+        let address = shared.address(host, port, Unresolved::Keep)?;
+        if self.sentinels.iter().any(|known| known.name == id) {
+            return Err("Duplicate runid for sentinel.");
+        }
+        let instance = Instance::new(shared, id.to_owned(), address, Role::Unknown);
+        self.sentinels.push(Instance { run_id: Some(id.to_owned()), ..instance });
+        Ok(Who::Sentinel(self.sentinels.len() - 1))
+    }
+
+    /// Gives whether there was one of this id.
+    pub fn remove_sentinel(&mut self, shared: &mut Shared, id: &str) -> bool {
+        let Some(at) = self.sentinels.iter().position(|known| known.name == id) else { return false };
+        shared.release(self.sentinels.remove(at).link);
+        true
+    }
+
+    /// Forgets the replicas and all that was found out about the master (`sentinelResetMaster`).
+    pub fn reset(&mut self, shared: &mut Shared) {
+        self.replicas.drain(..).for_each(|replica| shared.release(replica.link));
+        shared.close_both(self.server.link);
+        shared.links[self.server.link].begin_anew(shared.now_ms);
+        (self.agreed_since_ms, self.rebooted_ms, self.failover, self.last_try_ms) = (None, None, None, 0);
+        self.vote.leader = None;
+        let server = &mut self.server;
+        (server.is_down, server.has_got_script_kill, server.run_id, server.follows.0) =
+            (false, false, None, None);
+        (server.role, server.role_since_ms) = (Role::Master, shared.now_ms);
+    }
+
+    /// Another server is the master from now on. The old one and the other replicas are its replicas.
+    pub fn switch_to(&mut self, shared: &mut Shared, host: &str, port: i64) {
+        let Ok(new) = shared.address(host, port, Unresolved::Refuse) else { return };
+        let servers = self.replicas.iter().chain([&self.server]).map(|server| server.address.clone());
+        let replicas: Vec<Address> = servers.filter(|address| !address.is(&new)).collect();
+        self.reset(shared);
+        (self.server.address, self.server.down_since_ms) = (new, 0);
+        for address in replicas {
+            if let Ok(replica) = self.add_replica(shared, &address.hostname, address.port.into()) {
+                self.event(shared, LogLevel::Notice, "+slave", replica, "");
+            }
+        }
+        shared.must_save = true;
+    }
+
+    pub fn announce_monitor(&self, shared: &mut Shared) {
+        self.event(shared, LogLevel::Warning, "+monitor", Who::Master, &format!(" quorum {}", self.quorum));
+    }
+
+    /// An event whose text names an instance, and goes on with `more`.
+    pub fn event(&self, shared: &mut Shared, level: LogLevel, kind: &str, who: Who, more: &str) {
+        let named = |who: Who| format!("{} {}", self[who].name, shared.host_and_port(&self[who].address));
+        let text = match who {
+            Who::Master => format!("master {}{more}", named(who)),
+            _ => format!("{} {} @ {}{more}", who.word(), named(who), named(Who::Master)),
+        };
+        self.event_with(shared, level, kind, Some(&self[who].address), text);
+    }
+
+    /// An event with a text of its own. Warnings go to the notification script too.
+    pub fn event_with(
+        &self,
+        shared: &mut Shared,
+        level: LogLevel,
+        kind: &str,
+        about: Option<&Address>,
+        text: String,
+    ) {
+        if let (LogLevel::Warning, Some(script)) = (level, &self.notification_script) {
+            shared.schedule_script(vec![script.clone(), kind.to_owned(), text.clone()]);
+        }
+        let event = SentinelEvent {
+            kind: kind.to_owned(),
+            text,
+            master: self.name.to_string(),
+            about: about.map(|address| (address.ip.clone(), address.port)),
+            epoch: self.failover.as_ref().map_or(shared.current_epoch, |failover| failover.epoch),
+        };
+        shared.emit(level, event);
+    }
+
+    /// `+switch-master`, on which clients reconnect.
+    pub fn announce_switch(&self, shared: &mut Shared, host: &str, port: i64) {
+        let text = format!("{} {} {host} {port}", self.name, shared.host_and_port(&self.server.address));
+        let ip = shared.resolve(host).unwrap_or_default();
+        let new = u16::try_from(port).ok().map(|port| Address { hostname: host.to_owned(), ip, port });
+        self.event_with(shared, LogLevel::Warning, "+switch-master", new.as_ref(), text);
+    }
+
+    /// `role` is `leader` or `observer`.
+    pub fn call_reconfig_script(&self, shared: &mut Shared, role: &str, from: &Address, to: &Address) {
+        let Some(script) = &self.client_reconfig_script else { return };
+        let (from_port, to_port) = (from.port.to_string(), to.port.to_string());
+        let args =
+            [script, &*self.name, role, "start", shared.shown(from), &from_port, shared.shown(to), &to_port];
+        shared.schedule_script(args.map(str::to_owned).into());
+    }
+}

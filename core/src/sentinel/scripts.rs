@@ -1,0 +1,130 @@
+//! Notification and reconfiguration scripts: a queue, a limit on their time, and further tries for those that ask for one.
+
+use super::Shared;
+use crate::host::{LogLevel, ScriptEnd, ScriptStart};
+use crate::resp::Reply;
+
+/// With more scripts than this in the queue, the oldest that waits is dropped.
+const QUEUE_LEN_MAX: usize = 256;
+const RUNNING_MAX: usize = 16;
+const TRIES_MAX: u32 = 10;
+
+#[derive(Clone, Debug)]
+struct Job {
+    /// The path, and the arguments.
+    args: Vec<String>,
+    /// `None` while it waits.
+    pid: Option<u32>,
+    /// When it began to run, or when it may: the wall clock in milliseconds.
+    start_ms: i64,
+    tries: u32,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Scripts(Vec<Job>);
+
+impl Scripts {
+    pub fn queued(&self) -> usize {
+        self.0.len()
+    }
+
+    pub fn running(&self) -> usize {
+        self.0.iter().filter(|job| job.pid.is_some()).count()
+    }
+}
+
+impl Shared {
+    pub(super) fn schedule_script(&mut self, args: Vec<String>) {
+        let jobs = &mut self.scripts.0;
+        jobs.push(Job { args, pid: None, start_ms: 0, tries: 0 });
+        if let Some(oldest) =
+            jobs.iter().position(|job| job.pid.is_none()).filter(|_| jobs.len() > QUEUE_LEN_MAX)
+        {
+            jobs.remove(oldest);
+        }
+    }
+
+    /// What the timer does for scripts.
+    pub(super) fn run_scripts(&mut self) {
+        let (mut running, mut jobs) = (self.scripts.running(), std::mem::take(&mut self.scripts.0));
+        jobs.retain_mut(|job| match job.pid {
+            None if running < RUNNING_MAX && job.start_ms <= self.now_ms => {
+                let stays = self.start_script(job);
+                running += usize::from(job.pid.is_some());
+                stays
+            }
+            None => true,
+            Some(pid) => self.look_after_script(job, pid),
+        });
+        self.scripts.0 = jobs;
+    }
+
+    /// Gives whether it stays in the queue.
+    fn start_script(&mut self, job: &mut Job) -> bool {
+        (job.start_ms, job.tries) = (self.now_ms, job.tries + 1);
+        match self.host.start_script(&job.args) {
+            ScriptStart::Running { pid } => {
+                job.pid = Some(pid);
+                self.announce(LogLevel::Debug, "+script-child", pid.to_string());
+                true
+            }
+            ScriptStart::NotHere => {
+                let args: Vec<String> =
+                    job.args.iter().map(|arg| super::conf::word(arg.as_bytes())).collect();
+                self.log(LogLevel::Notice, format!("A real Sentinel would run now: {}", args.join(" ")));
+                false
+            }
+            // The child of a real Sentinel exits with 2 when it cannot become the script.
+            ScriptStart::Failed => self.script_has_ended(job, ScriptEnd { code: 2, signal: 0 }),
+        }
+    }
+
+    /// Gives whether it stays in the queue.
+    fn look_after_script(&mut self, job: &mut Job, pid: u32) -> bool {
+        if let Some(end) = self.host.script_end(pid) {
+            self.announce(LogLevel::Debug, "-script-child", format!("{pid} {} {}", end.code, end.signal));
+            return self.script_has_ended(job, end);
+        }
+        if self.since(job.start_ms) > self.periods.script_runtime_max {
+            self.announce(LogLevel::Warning, "-script-timeout", format!("{} {pid}", job.args[0]));
+            self.host.kill_script(pid);
+        }
+        true
+    }
+
+    /// A script that exits with 1 or is killed runs again later. Gives whether it does.
+    fn script_has_ended(&mut self, job: &mut Job, ScriptEnd { code, signal }: ScriptEnd) -> bool {
+        if (signal != 0 || code == 1) && job.tries < TRIES_MAX {
+            let delay_ms = self.periods.script_retry_delay.saturating_mul(1 << (job.tries - 1));
+            (job.pid, job.start_ms) = (None, self.now_ms.saturating_add(delay_ms));
+            return true;
+        }
+        if signal != 0 || code != 0 {
+            self.announce(LogLevel::Warning, "-script-error", format!("{} {signal} {code}", job.args[0]));
+        }
+        false
+    }
+
+    /// `SENTINEL PENDING-SCRIPTS`
+    pub(super) fn describe_scripts(&self, reply: &mut Reply) {
+        reply.array(self.scripts.0.len());
+        for job in &self.scripts.0 {
+            reply.map(5);
+            reply.bulk_str("argv");
+            reply.array(job.args.len());
+            job.args.iter().for_each(|arg| reply.bulk_str(arg));
+            reply.bulk_str("flags");
+            reply.bulk_str(if job.pid.is_some() { "running" } else { "scheduled" });
+            let time = match job.pid {
+                Some(_) => ("run-time", self.since(job.start_ms)),
+                None => ("run-delay", job.start_ms.saturating_sub(self.now_ms).max(0)),
+            };
+            for (name, number) in
+                [("pid", job.pid.unwrap_or(0).into()), time, ("retry-num", job.tries.into())]
+            {
+                reply.bulk_str(name);
+                reply.bulk_integer(number);
+            }
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! redis-sentinel as a program of the simulator.
+
+use super::{Executable, Launch, Ports, Running};
+use crate::config::Config;
+use crate::host::{ScriptEnd, ScriptStart, SentinelHost};
+use crate::node::{Node, NodeOptions};
+use crate::sim::net::Net;
+use crate::sim::setup::CONF_PATH;
+use crate::sim::shared::own;
+use crate::sim::world::World;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+pub(super) static EXECUTABLE: Executable =
+    Executable { name: "redis-sentinel", holds_data: false, ports, start };
+
+fn ports(conf: &str) -> Option<Ports> {
+    Some(Ports { client: Config::parse_sentinel(conf).ok()?.port, bus: 0 })
+}
+
+fn start(Launch { now, conf_text, seed, pid, costs, net, .. }: Launch<'_>) -> Result<Running, String> {
+    let options = NodeOptions {
+        conf_text,
+        conf_path: Some(CONF_PATH.to_string()),
+        seed,
+        pid,
+        executable: "/usr/bin/redis-sentinel".to_string(),
+        os: "Linux 6.1.0 x86_64".to_string(),
+    };
+    let mut node = Node::new_sentinel(now, options, Rc::new(Names::of(net)), None)?;
+    node.set_cpu_costs(costs);
+    node.guard();
+    Ok(Running::Sentinel(Rc::new(node)))
+}
+
+/// The addresses of the hosts, by their names in small letters. Every script is there, and none runs.
+struct Names(BTreeMap<String, String>);
+
+impl Names {
+    fn of(net: &Net) -> Names {
+        let localhost = ("localhost".to_owned(), "127.0.0.1".to_owned());
+        let hosts = net.hosts.iter().map(|host| (host.name.to_ascii_lowercase(), host.ip.clone()));
+        Names(hosts.chain([localhost]).collect())
+    }
+}
+
+impl SentinelHost for Names {
+    fn resolve(&self, name: &str) -> Option<String> {
+        self.0.get(&name.to_ascii_lowercase()).cloned()
+    }
+
+    fn can_run(&self, _path: &str) -> bool {
+        true
+    }
+
+    fn start_script(&self, _args: &[String]) -> ScriptStart {
+        ScriptStart::NotHere
+    }
+
+    fn script_end(&self, _pid: u32) -> Option<ScriptEnd> {
+        None
+    }
+
+    fn kill_script(&self, _pid: u32) {}
+}
+
+impl World {
+    /// A host has got another address.
+    pub(crate) fn tell_sentinels_the_names(&mut self) {
+        for process in &mut self.procs {
+            if let Some(Running::Sentinel(node)) = &mut process.program
+                && let Some(sentinel) = own(node).sentinel_now()
+            {
+                sentinel.set_host(Rc::new(Names::of(&self.net)));
+            }
+        }
+    }
+}
