@@ -81,8 +81,11 @@ fn a_master_that_comes_back_with_another_address_is_found_by_its_name() {
                 sentinel notification-script shop /usr/bin/tell\n";
     play(
         &format!("sentinels S1 of shop quorum 1\nconf S1 <<END\n{conf}END"),
-        "readdress master 10.9.0.1
-         expect sentinel S1 says master within 40s
+        "kill master
+         readdress master 10.9.0.1
+         start master
+         expect sentinel S1 says master within 5s
+         expect sentinel S1 ok for 40s
          expect log S1 \"A real Sentinel would run now: /usr/bin/tell +monitor *\"",
     );
 }

@@ -17,7 +17,6 @@ const REFUSED: &[(&str, u32, &str)] = &[
     ("user bob on\naclfile /etc/redis/users.acl", 2, "not in both"),
     ("loadmodule /usr/lib/redisjson.so", 2, "modules"),
     ("redisjson.limit 5", 2, "modules"),
-    ("sentinel", 2, "Sentinel"),
     ("appendonly no\0\nrequirepass secret", 2, "NUL byte"),
 ];
 

@@ -31,7 +31,6 @@ pub(super) fn why(args: &[Vec<u8>]) -> Option<&'static str> {
         b"tls-port" if value != b"0" => Some(TLS),
         b"tls-replication" | b"tls-cluster" if value.eq_ignore_ascii_case(b"yes") => Some(TLS),
         b"loadmodule" => Some("modules are not supported: its commands and data types would be missing"),
-        b"sentinel" => Some("there is no Sentinel here. Use redis-sentinel"),
         name if name.contains(&b'.') => Some("modules are not supported, and this line configures one"),
         _ => None,
     }
