@@ -20,6 +20,7 @@ mod replication;
 mod scenario;
 mod search;
 mod sentinel;
+mod sentinel_clients;
 mod slot_move;
 mod story;
 mod sweep;

@@ -144,7 +144,8 @@ pub(crate) static ROWS: &[Verb] = &[
                client pause between its operations instead. Keys are asked for evenly, by `zipf`, in `sequential` order, or mostly in a \
                `hot-slot`. `strings`, `counters` and so on are how often each kind of operation comes. `locks` are taken by SET NX PX and released by a script a few \
                milliseconds later; `limits` are a script that allows 10 calls a second for each key. `reads` does not apply to these two. \
-               With `password`, every connection begins with AUTH.",
+               With `password`, every connection begins with AUTH. In a world with Sentinels the clients ask these for the master, \
+               with the Sentinels' own password, and reconnect on `+switch-master`. If `seeds` names Redis servers there, they keep those addresses.",
         example: "workload app clients 50 seeds A1 B1 rate 500 keys 1000 zipf 0.99 values 64B reads 90%",
         tools: &[],
         make: |a| Command::Act(Action::StartWorkload { name: a.get_text("NAME"), workload: Box::new(workload(a)) }),

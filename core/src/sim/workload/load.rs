@@ -5,6 +5,7 @@
 //! What several commands of one event have to say over one connection leaves together.
 
 use super::answers::Answers;
+use super::discovery::Discovery;
 use super::draw::{Dice, Op, interval_us};
 use super::history::{HISTORY_LEN_MAX, OpRecord, Outcome, PendingOp, Seen, WriteId};
 use super::map::{Directory, SlotMap};
@@ -35,6 +36,8 @@ const BACKOFF_MAX_US: u64 = 1_000_000;
 const START_SPREAD_US: u64 = 100_000;
 /// The place of a subscriber's own connection among its connections.
 const SUBSCRIPTION: u16 = u16::MAX;
+/// The place of a subscription at a Sentinel. These are among the first client's connections.
+pub(super) const LISTENER: u16 = u16::MAX - 1;
 /// How many replicas of replicas lead a client to their master before it gives that up: they could follow each other in a circle.
 const HOPS_MAX: u8 = 8;
 /// Room for a usual command without its value, in bytes.
@@ -52,7 +55,7 @@ pub(crate) struct LoadConn {
 pub(super) enum Await {
     /// AUTH and READONLY.
     Nothing,
-    /// CLUSTER SLOTS, or ROLE.
+    /// CLUSTER SLOTS, ROLE, or the question to a Sentinel.
     Map,
     /// A command of this operation.
     Op(u32),
@@ -80,6 +83,10 @@ impl Conn {
     pub fn subscribes(&self) -> bool {
         self.place == SUBSCRIPTION
     }
+
+    pub fn listens(&self) -> bool {
+        self.place == LISTENER
+    }
 }
 
 /// How a client comes to its map.
@@ -106,6 +113,8 @@ pub(super) struct AppClient {
     pub refresh: Refresh,
     pub refreshed_us: u64,
     pub attempts: u32,
+    /// The place of the seed that it asks first.
+    pub first_seed: usize,
     /// How many replicas have named another node as their master since it asked last.
     hops: u8,
     /// Why a node gave it no map when it asked last, if it was not let in.
@@ -159,6 +168,8 @@ pub(super) enum Timer {
     Refresh(u32),
     /// A subscriber subscribes.
     Subscribe(u32),
+    /// The workload subscribes at a Sentinel.
+    Listen(u16),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -182,7 +193,8 @@ pub(crate) struct Load {
     dice: Dice,
     pub(super) rng: Rng,
     pub(super) directory: Directory,
-    seeds: Vec<u16>,
+    pub(super) seeds: Vec<u16>,
+    pub(super) discovery: Discovery,
     pub(super) clients: Vec<AppClient>,
     pub(super) conns: Vec<Conn>,
     free_conns: Vec<u32>,
@@ -232,6 +244,7 @@ impl Load {
             refresh: Refresh::Idle,
             refreshed_us: 0,
             attempts: 0,
+            first_seed: number as usize,
             hops: 0,
             refused: None,
             stamp: 0,
@@ -247,6 +260,7 @@ impl Load {
             rng,
             directory,
             seeds,
+            discovery: Discovery::Servers,
             conns: Vec::new(),
             free_conns: Vec::new(),
             ops: Vec::new(),
@@ -266,6 +280,18 @@ impl Load {
             history: history.then(Chunks::default),
             history_lost: 0,
         }
+    }
+
+    /// Says how the clients find their server, before they start.
+    pub(super) fn discover_by(&mut self, discovery: Discovery) {
+        for (client, &seed) in self.clients.iter_mut().zip(self.seeds.iter().cycle()) {
+            match discovery {
+                Discovery::Servers => {}
+                Discovery::Fixed => client.map = Rc::new(SlotMap::of_server(seed)),
+                Discovery::Sentinels(_) => client.first_seed = 0,
+            }
+        }
+        self.discovery = discovery;
     }
 
     /// Whether it has not come to its end.
@@ -353,6 +379,9 @@ impl Load {
         for subscriber in self.workload.clients..self.clients.len() as u32 {
             let at = now_us + self.rng.below(START_SPREAD_US);
             self.at(at, Timer::Subscribe(subscriber));
+        }
+        if self.sentinels().is_some() {
+            self.seeds.clone().into_iter().for_each(|sentinel| self.listen(io, sentinel));
         }
         self.settle(io);
     }
@@ -444,6 +473,7 @@ impl Load {
                 self.ask_map(io, client);
             }
             Timer::Subscribe(client) if running => self.subscribe(io, client),
+            Timer::Listen(sentinel) if running => self.listen(io, sentinel),
             _ => {}
         }
     }
@@ -742,7 +772,7 @@ impl Load {
         }
     }
 
-    fn open(&mut self, io: &mut Io<'_>, client: u32, node: u16, place: u16) -> u32 {
+    pub(super) fn open(&mut self, io: &mut Io<'_>, client: u32, node: u16, place: u16) -> u32 {
         let (ip, port) = self.directory.get(node).map_or(("".into(), 0), |n| (Rc::clone(&n.ip), n.port));
         let index = self.free_conns.pop().unwrap_or(self.conns.len() as u32);
         let generation = self.conns.get(index as usize).map_or(0, |old| old.generation.wrapping_add(1));
@@ -762,11 +792,15 @@ impl Load {
             awaits: VecDeque::new(),
             dirty: false,
         };
-        if !self.workload.password.is_empty() {
-            encode_command(&mut conn.out, &[&b"AUTH"[..], self.workload.password.as_bytes()]);
+        let password = match self.sentinel(node) {
+            Some((_, sentinel)) => sentinel.password.as_deref().unwrap_or_default(),
+            None => self.workload.password.as_bytes(),
+        };
+        if !password.is_empty() {
+            encode_command(&mut conn.out, &[&b"AUTH"[..], password]);
             conn.awaits.push_back(Await::Nothing);
         }
-        let plain = self.clients[client as usize].map.plain;
+        let plain = self.clients[client as usize].map.plain || self.sentinels().is_some();
         if self.workload.read_from_replicas && place != SUBSCRIPTION && !plain {
             encode_command(&mut conn.out, &[b"READONLY"]);
             conn.awaits.push_back(Await::Nothing);
@@ -818,7 +852,7 @@ impl Load {
     pub(super) fn refresh(&mut self, io: &mut Io<'_>, client: u32) {
         let now_us = io.now_us();
         let state = &mut self.clients[client as usize];
-        if state.refresh != Refresh::Idle {
+        if state.refresh != Refresh::Idle || matches!(self.discovery, Discovery::Fixed) {
             return;
         }
         let again_us = state.refreshed_us + REFRESH_PAUSE_US;
@@ -835,7 +869,7 @@ impl Load {
     fn ask_map(&mut self, io: &mut Io<'_>, client: u32) {
         let pick = self.rng.next_u64() >> 1;
         let state = &mut self.clients[client as usize];
-        let seed = self.seeds.get((client as usize + state.attempts as usize) % self.seeds.len().max(1));
+        let seed = self.seeds.get((state.first_seed + state.attempts as usize) % self.seeds.len().max(1));
         let asks_known = state.attempts.is_multiple_of(2) && !state.map.plain;
         let known = if asks_known { state.map.any(pick) } else { None };
         let Some(node) = known.or(seed.copied()) else { return };
@@ -844,7 +878,12 @@ impl Load {
         state.stamp = state.stamp.wrapping_add(1);
         let stamp = state.stamp;
         self.expire(io.now_us(), Expiry::Map(client, stamp));
-        self.ask(io, client, node, &[b"CLUSTER", b"SLOTS"]);
+        match self.sentinels().map(|sentinels| Rc::clone(&sentinels.master)) {
+            Some(name) => {
+                self.ask(io, client, node, &[b"SENTINEL", b"get-master-addr-by-name", name.as_bytes()])
+            }
+            None => self.ask(io, client, node, &[b"CLUSTER", b"SLOTS"]),
+        }
     }
 
     /// Sends a node a command whose reply makes a map.

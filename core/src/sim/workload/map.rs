@@ -135,6 +135,17 @@ impl SlotMap {
         Some(SlotMap { ranges: vec![Range { first: 0, last: SLOTS - 1, nodes }], plain: true })
     }
 
+    /// The map of a client that knows one server.
+    pub fn of_server(server: u16) -> SlotMap {
+        let nodes = SmallVec::from_slice(&[server]);
+        SlotMap { ranges: vec![Range { first: 0, last: SLOTS - 1, nodes }], plain: true }
+    }
+
+    /// The server that takes all writes, outside of a cluster.
+    pub fn master(&self) -> Option<u16> {
+        self.nodes_of(0).first().copied().filter(|_| self.plain)
+    }
+
     /// The nodes that serve a slot, the master first.
     pub fn nodes_of(&self, slot: u16) -> &[u16] {
         let after = self.ranges.partition_point(|range| range.first <= slot);

@@ -11,11 +11,15 @@
 //! so, with all slots and, where they read from replicas, the replicas that it names. Nobody sends them elsewhere by MOVED: when a
 //! connection breaks, an answer fails to come or a replica says READONLY, they ask the nodes that they know from their configuration.
 //!
+//! In a world with Sentinels the clients ask these for the master. If their seeds name Redis servers, each keeps one of those addresses, as
+//! a client without support for Sentinel does.
+//!
 //! | file | what |
 //! | --- | --- |
 //! | `draw.rs` | which command, key and value comes next |
 //! | `scripts.rs` | the scripts that they run |
 //! | `map.rs` | a client's map of slots |
+//! | `discovery.rs` | how they find a master through Sentinels |
 //! | `load.rs` | the clients themselves |
 //! | `replies.rs` | what they make of replies, closed connections and silence |
 //! | `running.rs` | workloads in a world |
@@ -25,6 +29,7 @@
 //! | `traffic.rs` | which nodes the clients talk to now, for a drawing of it |
 
 mod answers;
+mod discovery;
 pub mod draw;
 pub mod history;
 mod load;
@@ -36,7 +41,7 @@ pub mod stats;
 pub mod traffic;
 
 pub(crate) use load::{Load, LoadConn};
-pub use running::History;
+pub use running::{GivenMaster, History};
 
 use serde::{Deserialize, Serialize};
 
@@ -224,6 +229,7 @@ pub struct Workload {
     /// How many clients, 1 to [`CLIENTS_MAX`].
     pub clients: u32,
     /// The nodes that they know from their configuration, by name; client `i` asks the `i`-th first. Empty for all nodes.
+    /// In a world with Sentinels: the Sentinels to ask, in order, and empty for all of them; or Redis servers, whose addresses they keep.
     pub seeds: Vec<String>,
     /// When operations begin.
     pub pace: Pace,

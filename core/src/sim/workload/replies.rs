@@ -1,5 +1,6 @@
 //! What clients make of what they hear: replies, redirections, errors, closed connections, and nothing at all.
 
+use super::discovery::Discovery;
 use super::draw::Op;
 use super::history::{Outcome, Seen, WriteId};
 use super::load::{Await, Expiry, Load, LoadConn, Refresh, Stage, Timer};
@@ -92,6 +93,10 @@ impl Load {
         if conn.subscribes() && conn.awaits.is_empty() {
             return self.heard(io, index, reply);
         }
+        if conn.listens() && conn.awaits.is_empty() {
+            let sentinel = conn.node;
+            return self.announced(io, sentinel, reply);
+        }
         match conn.awaits.front().copied() {
             None => {}
             Some(Await::Nothing) => {
@@ -164,7 +169,14 @@ impl Load {
                 (op.target, op.asking, op.sends_script) = (Some(from), asking, true);
                 self.dispatch(io, index);
             }
+            // It knows no other server to try.
+            ("READONLY", _) if matches!(self.discovery, Discovery::Fixed) => {
+                self.end_op(io, index, Outcome::Error(kind.into()));
+            }
             ("TRYAGAIN" | "CLUSTERDOWN" | "LOADING" | "MASTERDOWN" | "READONLY", _) => {
+                if kind == "READONLY" {
+                    self.doubt_master(client, from);
+                }
                 if kind != "TRYAGAIN" {
                     self.refresh(io, client);
                 }
@@ -216,7 +228,7 @@ impl Load {
     }
 
     /// Closes a connection that is of no more use.
-    fn give_up(&mut self, io: &mut Io<'_>, index: u32, kind: &str) {
+    pub(super) fn give_up(&mut self, io: &mut Io<'_>, index: u32, kind: &str) {
         io.net.close(io.s, self.conns[index as usize].reference, 0, false);
         self.lost(io, index, kind);
     }
@@ -225,8 +237,20 @@ impl Load {
     fn lost(&mut self, io: &mut Io<'_>, index: u32, kind: &str) {
         let conn = &self.conns[index as usize];
         let (client, was_up, subscribes) = (conn.client, conn.up, conn.subscribes());
-        self.notes.note(conn.node, Way::Silent, io.now_us());
+        let (node, listens) = (conn.node, conn.listens());
         let awaits: VecDeque<Await> = self.forget_conn(index);
+        if listens {
+            return self.listen_later(io.now_us(), node);
+        }
+        if self.sentinel(node).is_some() {
+            // A client that has its master needs no Sentinel.
+            if awaits.contains(&Await::Map) {
+                self.refresh_failed(io, client);
+            }
+            return;
+        }
+        self.notes.note(node, Way::Silent, io.now_us());
+        self.doubt_master(client, node);
         for what in awaits {
             match what {
                 Await::Nothing => {}
@@ -289,12 +313,15 @@ impl Load {
                 _ => self.refresh_failed(io, client),
             };
         }
-        let replicas = self.workload.read_from_replicas;
+        if self.sentinel(from).is_some() {
+            return self.sentinel_reply(io, client, from, reply);
+        }
+        let (replicas, asks_sentinels) = (self.workload.read_from_replicas, self.sentinels().is_some());
         let map = SlotMap::read(reply, from, &mut self.directory)
             .or_else(|| SlotMap::of_role(reply, from, replicas, &mut self.directory, io.net));
         let Some(map) = map else { return self.refresh_failed(io, client) };
-        if let Some(&master) = map.nodes_of(0).first().filter(|&&first| map.plain && first != from) {
-            if !self.ask_master(io, client, master) {
+        if let Some(master) = map.master().filter(|&master| master != from) {
+            if asks_sentinels || !self.ask_master(io, client, master) {
                 self.refresh_failed(io, client);
             }
             return;
@@ -308,6 +335,9 @@ impl Load {
         state.moved.clear();
         state.refresh = Refresh::Idle;
         state.refreshed_us = io.now_us();
+        if asks_sentinels {
+            state.first_seed = (state.first_seed + state.attempts as usize) % self.seeds.len().max(1);
+        }
         state.attempts = 0;
         state.refused = None;
         for op in std::mem::take(&mut state.parked) {
@@ -327,7 +357,7 @@ impl Load {
         }
     }
 
-    fn refresh_failed(&mut self, io: &mut Io<'_>, client: u32) {
+    pub(super) fn refresh_failed(&mut self, io: &mut Io<'_>, client: u32) {
         let state = &mut self.clients[client as usize];
         state.refused = None;
         state.attempts = state.attempts.saturating_add(1);

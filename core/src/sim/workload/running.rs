@@ -1,14 +1,19 @@
 //! Workloads in a world: starting and stopping them, and what they tell.
 
+use super::discovery::{Discovery, KnownSentinel, Sentinels};
 use super::history::{OpRecord, PendingOp};
 use super::stats::{Measured, Meter, WorkloadStats};
 use super::{Load, LoadConn, Workload};
+use crate::config::Config;
 use crate::rng::Rng;
+use crate::sentinel::view::Place;
 use crate::sim::act::CLIENTS_MAX;
 use crate::sim::client::{Client, Io, Kind};
 use crate::sim::fault::Action;
 use crate::sim::histogram::Histogram;
 use crate::sim::net::Notice;
+use crate::sim::program::ProgramKind;
+use crate::sim::sentinels::MASTER_NAME;
 use crate::sim::setup::NAME_LEN_MAX;
 use crate::sim::world::World;
 use std::rc::Rc;
@@ -22,7 +27,82 @@ pub struct History {
     pub lost: u64,
 }
 
+/// An address that a Sentinel gave to a client of a workload.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GivenMaster {
+    /// The number of the Sentinel.
+    pub sentinel: u32,
+    /// Where it said that the master is.
+    pub address: Place,
+    /// When its answer arrived, in virtual microseconds.
+    pub at_us: u64,
+}
+
+/// The name in the first `sentinel monitor` line of a configuration.
+fn monitored(conf: &str) -> Option<String> {
+    conf.lines().find_map(|line| match &crate::config::text::split_args(line.as_bytes())?[..] {
+        [first, second, name, ..]
+            if first.eq_ignore_ascii_case(b"sentinel") && second.eq_ignore_ascii_case(b"monitor") =>
+        {
+            Some(String::from_utf8_lossy(name).into_owned())
+        }
+        _ => None,
+    })
+}
+
 impl World {
+    /// The nodes that a workload's clients know at first, in order, and how they find their server from there.
+    fn seeds_of(&self, workload: &Workload) -> (Vec<u32>, Discovery) {
+        let name = |seed: u32| &self.procs[seed as usize].name;
+        let kind = |seed: &u32| self.procs[*seed as usize].kind;
+        let place = |seed: &u32| workload.seeds.iter().position(|named| named == name(*seed));
+        let mut seeds: Vec<u32> = (0..self.procs.len() as u32)
+            .filter(|seed| workload.seeds.is_empty() || place(seed).is_some())
+            .collect();
+        seeds.sort_by_key(place);
+        let (sentinels, mut servers): (Vec<u32>, Vec<u32>) =
+            seeds.iter().partition(|seed| kind(seed) == ProgramKind::Sentinel);
+        if workload.seeds.is_empty() {
+            servers.retain(|seed| kind(seed).holds_data());
+        }
+        let is_cluster = |&seed: &u32| {
+            Config::parse(&self.setup().nodes[seed as usize].conf).is_ok_and(|config| config.cluster_enabled)
+        };
+        if self.sentinels().next().is_none() || servers.iter().any(is_cluster) {
+            (servers, Discovery::Servers)
+        } else if !workload.seeds.is_empty() && !servers.is_empty() {
+            (servers, Discovery::Fixed)
+        } else {
+            let known = self.known_sentinels(&sentinels);
+            (sentinels, Discovery::Sentinels(known))
+        }
+    }
+
+    /// What an application's configuration says of these Sentinels: the name of their first master, and their passwords.
+    fn known_sentinels(&self, sentinels: &[u32]) -> Sentinels {
+        let conf = |node: u32| self.setup().nodes[node as usize].conf.as_str();
+        let name =
+            |&node: &u32| monitored(conf(node)).or_else(|| Some(self.sentinel_belief(node, None)?.name));
+        let known = |&node: &u32| KnownSentinel {
+            node,
+            password: Config::parse_sentinel(conf(node)).ok().and_then(|config| config.requirepass),
+        };
+        Sentinels {
+            master: sentinels.iter().find_map(name).as_deref().unwrap_or(MASTER_NAME).into(),
+            all: sentinels.iter().map(known).collect(),
+            given: None,
+        }
+    }
+
+    /// Which Sentinel gave which address last to a client of a workload. `None` before the first answer, and if they ask no Sentinels.
+    pub fn workload_master(&self, name: &str) -> Option<GivenMaster> {
+        let load = self.loads().find(|load| load.name() == name)?;
+        let given = load.sentinels()?.given?;
+        let server = load.directory.get(given.server)?;
+        let address = (server.ip.to_string(), server.port);
+        Some(GivenMaster { sentinel: given.sentinel, address, at_us: given.at_us })
+    }
+
     fn loads(&self) -> impl Iterator<Item = &Load> {
         self.clients.iter().filter_map(|client| match &client.kind {
             Kind::Load(load) => Some(&**load),
@@ -66,19 +146,12 @@ impl World {
     }
 
     pub(crate) fn begin_workload(&mut self, name: String, workload: Workload) -> u32 {
-        let known = |p: &&crate::sim::process::Process| {
-            workload.seeds.is_empty() && p.kind.holds_data() || workload.seeds.contains(&p.name)
-        };
-        let mut seeds: Vec<(usize, String, u16)> = self
-            .procs
-            .iter()
-            .filter(known)
-            .map(|p| (workload.seeds.iter().position(|s| *s == p.name).unwrap_or(0), p.ip.clone(), p.port))
-            .collect();
-        seeds.sort_by_key(|(place, ..)| *place);
-        let seeds: Vec<(String, u16)> = seeds.into_iter().map(|(_, ip, port)| (ip, port)).collect();
+        let (seeds, discovery) = self.seeds_of(&workload);
+        let address = |&seed: &u32| (self.procs[seed as usize].ip.clone(), self.procs[seed as usize].port);
+        let seeds: Vec<Place> = seeds.iter().map(address).collect();
         let rng = Rng::new(self.s.rng.next_u64());
         let mut load = Load::new(workload, &name, &seeds, rng, self.s.now_us, self.recording_history);
+        load.discover_by(discovery);
         let number = match self.workload_number(&name) {
             Some(number) => {
                 self.with_load(number, |before, io| load.succeed(before, io));
@@ -174,6 +247,11 @@ impl World {
     /// The nodes that the clients of a workload ask first, by name.
     pub fn workload_seeds(&self, name: &str) -> Option<Vec<String>> {
         let load = self.loads().find(|load| load.name() == name)?;
+        if let Some(sentinels) = load.sentinels() {
+            return Some(
+                sentinels.all.iter().map(|known| self.procs[known.node as usize].name.clone()).collect(),
+            );
+        }
         let all = || self.setup().data_nodes().map(|node| node.name.clone()).collect();
         Some(if load.workload.seeds.is_empty() { all() } else { load.workload.seeds.clone() })
     }
