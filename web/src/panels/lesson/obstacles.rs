@@ -3,7 +3,7 @@
 use super::text::{Lesson, Task};
 use crate::panels::faults::name_in_line;
 use crate::protocol::model::{Cluster, NodeIndex, Process};
-use vitrine_core::sim::scenario::Command;
+use vitrine_core::sim::scenario::{Command, show_name};
 
 /// Something that may keep a check from holding.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ impl OwnLines {
 
     /// Whether they stop a node, or speak of its process. Then the lesson means it to be off.
     pub fn stop(&self, node: &str) -> bool {
-        let name = name_in_line(node);
+        let name = show_name(node);
         let verbs = [
             "kill",
             "crash",
@@ -59,13 +59,14 @@ impl OwnLines {
         ];
         let ends_it = |line: &String| line.to_ascii_lowercase().contains("> shutdown");
         verbs.iter().any(|verb| self.begin_with(&format!("{verb} {name}")))
-            || self.black_out(node)
+            || self.black_out(&name)
             || self.0.iter().any(ends_it)
     }
 
-    fn black_out(&self, node: &str) -> bool {
+    /// `name` is written as in a line, where a name such as `master` has quotes.
+    fn black_out(&self, name: &str) -> bool {
         let names_it =
-            |line: &String| line.starts_with("blackout ") && line.split(' ').any(|word| word == node);
+            |line: &String| line.starts_with("blackout ") && format!("{line} ").contains(&format!(" {name} "));
         self.have("blackout") || self.begin_with("expect blackout") || self.0.iter().any(names_it)
     }
 }
@@ -97,6 +98,14 @@ mod tests {
     use super::*;
     use crate::panels::tests::formed;
     use crate::protocol::{Answer, FromWorker, ToEngine};
+
+    #[test]
+    fn a_lesson_stops_a_node_whose_name_has_small_letters() {
+        let world = "vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2";
+        let text = format!("# T\n\n```vitrine\n{world}\n```\n\n## One\n\n```vitrine\nblackout master S1\nkill replica1\n```\n");
+        let lines = OwnLines::of(&Lesson::parse(&text).unwrap(), 0);
+        assert_eq!(["master", "replica1", "S1", "S2"].map(|node| lines.stop(node)), [true, true, true, false]);
+    }
 
     #[test]
     fn what_the_lesson_breaks_is_no_obstacle() {

@@ -32,7 +32,7 @@ pub fn Offer(props: &Props) -> Html {
     let close = act.reform(|()| Act::Lesson(LessonAct::Offer(None)));
     html! {
         <Dialog title={props.of.lesson.title.clone()} class={classes!("offer")} close={close.clone()}>
-            <div class="sheet__p">{ beginning(&props.of.lesson, &Writer::new(None, act)) }</div>
+            <div class="sheet__p">{ beginning(&props.of.lesson, &Writer::new(None, act).about(&props.of.lesson.world.setup)) }</div>
             <p class="dim">{ format!("A lesson of {}. It has a cluster of its own; yours stays as it is.", size(&props.of.lesson)) }</p>
             if let Some(found) = rehearsal.filter(|found| !found.is_empty()) {
                 <div class="al" id="offer-warning" role="status">{ for found.into_iter().map(|why| html! { <p>{ why }</p> }) }</div>

@@ -10,6 +10,7 @@ use crate::shell::tip::explained_word;
 use crate::shell::ui::{Act, Sheet};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
+use vitrine_core::sim::Setup;
 use yew::prelude::*;
 
 /// The file with the list of all lessons.
@@ -17,6 +18,8 @@ const LIST: &str = "README.md";
 /// Words of the glossary that are everyday words in a running text.
 const EVERYDAY: [&str; 10] =
     ["request", "reply", "written", "buffered", "lost", "safe", "off", "cur", "cfg", "tape"];
+/// Words that the glossary explains as a cluster means them. With Sentinels a master has no slots and no vote.
+const OF_A_CLUSTER: [&str; 6] = ["master", "masters", "majority", "candidate", "epoch", "config epoch"];
 
 /// Words for a button: nothing in them can be pressed by itself.
 pub fn label(words: &[Inline]) -> Html {
@@ -43,6 +46,14 @@ impl<'a> Writer<'a> {
         let inside = name.and_then(|name| name.rfind('/').map(|end| &name[..=end])).unwrap_or_default();
         let folder = if inside.starts_with('/') { inside.to_owned() } else { format!("lessons/{inside}") };
         Writer { folder, inside, act, marked: RefCell::default() }
+    }
+
+    /// For a text about this world.
+    pub fn about(self, world: &Setup) -> Writer<'a> {
+        if world.sentinels().next().is_some() {
+            self.marked.borrow_mut().extend(OF_A_CLUSTER);
+        }
+        self
     }
 
     pub fn block(&self, block: &Block) -> Html {
@@ -131,5 +142,23 @@ impl<'a> Writer<'a> {
         }
         parts.push(html! { { &text[done..] } });
         parts.into_iter().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_majority_of_sentinels_is_not_explained_as_one_of_masters() {
+        let act = Callback::noop();
+        let marks = |world: Setup, text: &str| {
+            let writer = Writer::new(None, &act).about(&world);
+            let before = writer.marked.borrow().len();
+            drop(writer.text(text));
+            writer.marked.borrow().len() - before
+        };
+        assert_eq!(marks(Setup::six_nodes(1), "A majority promotes a replica."), 2);
+        assert_eq!(marks(Setup::with_sentinels(1, 2, 3), "A majority promotes a replica."), 1);
     }
 }

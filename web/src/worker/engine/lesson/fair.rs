@@ -37,11 +37,15 @@ fn spares_clients(what: &Condition) -> bool {
 
 /// Whether switching a server off can make a condition true.
 fn gains_from_silence(what: &Condition) -> bool {
-    use Condition::{Cluster, Error, Known, Link};
+    use Condition::{AllSentinelsSay, Cluster, Error, Known, Link, Replaced, SentinelsAre, SentinelsSay};
     spares_clients(what)
         || matches!(
             what,
             Known { compare: Compare::AtMost | Compare::Exactly, .. }
+                | SentinelsAre { compare: Compare::AtMost | Compare::Exactly, .. }
+                | SentinelsSay { compare: Compare::AtMost | Compare::Exactly, .. }
+                | AllSentinelsSay { .. }
+                | Replaced { .. }
                 | Cluster { .. }
                 | Link { up: false, .. }
                 | Error { pattern: None }

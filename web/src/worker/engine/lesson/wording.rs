@@ -6,6 +6,20 @@ use vitrine_core::sim::world::World;
 
 /// What stands for any node, where it does not matter which one is named.
 const ANY_NODE: &[u8] = b"\0node";
+/// The subcommands of SENTINEL that change nothing.
+const SENTINEL_ASKS: [&str; 11] = [
+    "ckquorum",
+    "get-master-addr-by-name",
+    "help",
+    "info-cache",
+    "master",
+    "masters",
+    "myid",
+    "pending-scripts",
+    "replicas",
+    "sentinels",
+    "slaves",
+];
 
 fn command(words: &[Vec<u8>]) -> Option<CommandId> {
     match command_table::resolve(words.first()?, words.get(1).map(Vec::as_slice)) {
@@ -23,8 +37,10 @@ fn keys(words: &[Vec<u8>]) -> Vec<usize> {
 /// Whether a line only reads keys, or asks how the server is.
 pub fn only_looks(line: &str) -> bool {
     let asks = ["ping", "info", "role", "config|get", "cluster|info", "cluster|nodes", "cluster|slots"];
+    let asks_a_sentinel =
+        |name: &str| name.strip_prefix("sentinel|").is_some_and(|sub| SENTINEL_ASKS.contains(&sub));
     command(&split_args(line).unwrap_or_default())
-        .is_some_and(|id| id.has(flags::READONLY) || asks.contains(&id.name()))
+        .is_some_and(|id| id.has(flags::READONLY) || asks.contains(&id.name()) || asks_a_sentinel(id.name()))
 }
 
 /// The line as somebody types it who never presses Shift for a word of Redis.

@@ -158,3 +158,30 @@ fn a_terminal_is_as_it_was_at_the_instant_that_is_shown() {
     pass_ms(&mut engine, 100);
     assert!(prompt(&mut engine).ends_with("[3]>"));
 }
+
+/// A lesson of one step on a master, two replicas and three Sentinels.
+fn with_sentinels(before: &str, lines: &str) -> Engine {
+    let world = format!("sentinels S1 S2 S3 of mymaster quorum 2\nexpect whole within 20s\n{before}");
+    at_step(&one_step(lines).replace("nodes A1 B1\nconf all \"port 6379\"", &world), 0).unwrap()
+}
+
+#[test]
+fn sentinels_do_not_agree_because_one_was_switched_off() {
+    let before = "partition S3 | master replica1 replica2 S1 S2\nkill master\nrun for 10s";
+    let mut engine = with_sentinels(before, "expect sentinels replaced master within 1s");
+    line(&mut engine, "kill S3").unwrap();
+    pass_ms(&mut engine, 1500);
+    assert_eq!(engine.lesson_state().unwrap().late, "this does not count while S3 is off");
+}
+
+#[test]
+fn a_question_to_a_sentinel_does_not_replace_a_line() {
+    let mut engine =
+        with_sentinels("after 1ms pause master for 3s", "resume master\nexpect process master running");
+    type_into(&mut engine, 4, "sentinel ckquorum mymaster");
+    pass_ms(&mut engine, 4000);
+    assert!(!engine.lesson_state().unwrap().done);
+    type_into(&mut engine, 4, "sentinel set mymaster quorum 3");
+    pass_ms(&mut engine, 500);
+    assert!(engine.lesson_state().unwrap().done, "a change is a way of one's own");
+}
