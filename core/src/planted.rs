@@ -34,6 +34,14 @@ pub enum Bug {
     AcksAhead,
     /// A replica that loses its master counts one byte back.
     OffsetFalls,
+    /// A Sentinel votes for a second candidate in an epoch.
+    SentinelVotesTwice,
+    /// A Sentinel leads with the votes of the quorum, without a majority.
+    SentinelNeedsNoMajority,
+    /// A Sentinel takes every replica for one that may be promoted.
+    SentinelPromotesAny,
+    /// A Sentinel does not adopt the newer configuration in a hello message.
+    SentinelIgnoresNews,
 }
 
 /// The bug that a node has, if any. Empty without the feature `planted`.

@@ -41,6 +41,7 @@ impl Node {
     pub(crate) fn sentinel_now(&mut self) -> Option<&mut Sentinel> {
         let machine = &mut self.sentinel.as_mut()?.machine;
         machine.set_now(self.now.wall_ms());
+        machine.plant(self.planted);
         Some(machine)
     }
 

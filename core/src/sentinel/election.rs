@@ -5,6 +5,7 @@ use super::Shared;
 use super::link::Purpose;
 use super::master::{Master, Vote, Who};
 use crate::host::LogLevel;
+use crate::planted::Bug;
 use crate::resp::Value;
 use std::collections::BTreeMap;
 
@@ -92,7 +93,8 @@ impl Master {
     /// Votes for a candidate, unless this Sentinel has voted in that epoch or knows a later one.
     pub(super) fn vote_for(&mut self, shared: &mut Shared, epoch: u64, candidate: &str) {
         self.raise_epoch(shared, epoch);
-        if self.vote.epoch >= epoch || shared.current_epoch > epoch {
+        let votes_again = shared.planted.is(Bug::SentinelVotesTwice) && candidate != shared.id;
+        if (self.vote.epoch >= epoch && !votes_again) || shared.current_epoch > epoch {
             return;
         }
         (self.vote, shared.must_save) = (Vote { leader: Some(candidate.to_owned()), epoch }, true);
@@ -130,6 +132,8 @@ impl Master {
         let favourite = self.others_votes(shared).into_iter().max_by_key(|(_, votes)| *votes);
         let candidate = favourite.map_or_else(|| shared.id.clone(), |(candidate, _)| candidate);
         self.vote_for(shared, epoch, &candidate);
-        self.own_votes(shared, epoch) >= self.votes_needed()
+        let needs_no_majority = shared.planted.is(Bug::SentinelNeedsNoMajority);
+        self.own_votes(shared, epoch)
+            >= if needs_no_majority { self.quorum as usize } else { self.votes_needed() }
     }
 }

@@ -6,6 +6,7 @@ use super::link::Purpose;
 use super::master::{Master, Reconf, Who};
 use super::view::Choice;
 use crate::host::LogLevel;
+use crate::planted::Bug;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
 use std::rc::Rc;
@@ -195,7 +196,8 @@ impl Master {
                 Unfit::OldData,
             ),
         ];
-        reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason))
+        let reason = reasons.into_iter().find_map(|(applies, reason)| applies.then_some(reason));
+        reason.filter(|_| !shared.planted.is(Bug::SentinelPromotesAny))
     }
 
     /// Of the replicas that may be promoted: the lowest priority, then the highest offset, then the first run id.

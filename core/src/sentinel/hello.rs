@@ -8,6 +8,7 @@ use super::link::Purpose;
 use super::master::{Master, Who};
 use super::{HELLO_CHANNEL, Sentinel, Shared, epoch_of, leading_number, text};
 use crate::host::LogLevel;
+use crate::planted::Bug;
 
 impl Master {
     pub(super) fn send_hello(&self, shared: &mut Shared, who: Who) {
@@ -52,7 +53,7 @@ impl Sentinel {
         master.raise_epoch(shared, epoch_of(current_epoch));
         let Some(sender) = sender else { return };
         master[sender].last_hello_ms = shared.now_ms;
-        if epoch_of(config_epoch) <= master.config_epoch {
+        if epoch_of(config_epoch) <= master.config_epoch || shared.planted.is(Bug::SentinelIgnoresNews) {
             return;
         }
         master.config_epoch = epoch_of(config_epoch);

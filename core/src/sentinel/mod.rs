@@ -29,6 +29,7 @@ pub use failover::{FailoverState, Unfit};
 use crate::config::{Config, ConfigError};
 use crate::event::SentinelEvent;
 use crate::host::{ConnId, LogLevel, SentinelHost};
+use crate::planted::Planted;
 use crate::rng::Rng;
 use link::Links;
 use master::Master;
@@ -107,6 +108,7 @@ struct Shared {
     actions: Vec<Action>,
     /// Its configuration file is out of date.
     must_save: bool,
+    planted: Planted,
 }
 
 /// One Sentinel.
@@ -153,6 +155,7 @@ impl Sentinel {
             host,
             actions: Vec::new(),
             must_save: false,
+            planted: Planted::default(),
         };
         let mut sentinel =
             Sentinel { shared, masters: BTreeMap::new(), last_tick_ms: now_ms, hz: HZ_MIN as i32 };
@@ -194,6 +197,11 @@ impl Sentinel {
     /// Says what the wall clock shows, before any other call.
     pub(crate) fn set_now(&mut self, now_ms: i64) {
         self.shared.now_ms = now_ms;
+    }
+
+    /// Gives it the bug of its node, for a test of the checkers.
+    pub(crate) fn plant(&mut self, planted: Planted) {
+        self.shared.planted = planted;
     }
 
     /// Names have other addresses now.

@@ -28,6 +28,7 @@ mod formed;
 pub mod handover;
 pub mod histogram;
 pub mod ledger;
+mod named_masters;
 pub mod net;
 pub mod obstacle;
 mod peek;

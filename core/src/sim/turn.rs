@@ -94,6 +94,10 @@ impl World {
         let now = process.clock.now(self.s.now_us);
         let speed =
             CpuSpeed { slow_factor: process.cpu_slow_factor, clock_rate_ppm: process.clock.rate_ppm() };
+        if let Some(Running::Sentinel(_)) = process.program {
+            self.watch_sentinel_input(index, now.wall_ms(), &input);
+        }
+        let process = &mut self.procs[index as usize];
         if let Some(program) = process.program.as_deref_mut() {
             program.set_cpu_speed(speed);
             program.handle(now, input);
@@ -246,6 +250,9 @@ impl World {
                 && let Some(node) = program.node_mut()
             {
                 self.watch_output(index, node, &output);
+            }
+            if let Running::Sentinel(node) = program {
+                self.watch_sentinel(index, now.wall_ms(), node, &output);
             }
             match output {
                 Output::Log { level, text } => self.log(index, level, text),

@@ -4,7 +4,7 @@
 //! part of the trace, and the hash is the same whether they are there or not.
 
 use crate::event::Event;
-use crate::host::{ConnId, DiskRequest, OpId, Output};
+use crate::host::{ConnId, DiskRequest, Input, OpId, Output};
 use crate::node::Node;
 use crate::note::Note;
 use crate::rng::Rng;
@@ -12,7 +12,9 @@ use crate::sim::check::{Checker, Checks, Violation};
 use crate::sim::disk::{Completion, Disk};
 use crate::sim::ledger::{End, Ledger};
 use crate::sim::process::Process;
+use crate::sim::program::{ProgramKind, Running};
 use crate::sim::queue::ConnRef;
+use crate::sim::shared::own;
 use crate::sim::world::World;
 
 /// What watches a world.
@@ -30,6 +32,12 @@ impl Watch {
         node.observe(self.on());
         node.tell_only_notes(self.checker.is_none());
         node.make_notes(self.ledger.is_some(), self.ledger.as_deref().is_some_and(Ledger::wants_values));
+    }
+
+    fn plant_in(&self, process: &mut Process) {
+        if let Some(Running::Redis(node) | Running::Sentinel(node)) = &mut process.program {
+            own(node).planted = self.planted;
+        }
     }
 
     /// Whether anybody watches.
@@ -87,9 +95,7 @@ impl World {
     #[cfg(feature = "planted")]
     pub fn plant(&mut self, bug: crate::planted::Bug) {
         self.watch.planted = crate::planted::Planted::with(bug);
-        for node in self.procs.iter_mut().filter_map(Process::node_mut) {
-            node.planted = self.watch.planted;
-        }
+        self.procs.iter_mut().for_each(|process| self.watch.plant_in(process));
     }
 
     pub(crate) fn tell_nodes(&mut self) {
@@ -120,6 +126,28 @@ impl World {
             Output::Disk { op, request } => self.watch_disk(index, *op, request),
             Output::Send { conn, bytes } => self.watch_answer(index, *conn, bytes.len()),
             _ => {}
+        }
+    }
+
+    /// A Sentinel takes an input when its wall clock shows `now_ms`.
+    pub(crate) fn watch_sentinel_input(&mut self, index: u32, now_ms: i64, input: &Input) {
+        let Some(checker) = &mut self.watch.checker else { return };
+        let peer = |conn: ConnId| {
+            let (reference, side) = self.net.lookup(index, conn).filter(|_| conn.is_outgoing())?;
+            let process = self.procs.get(self.net.host_at(reference, 1 - side)? as usize)?;
+            Some((process.ip.clone(), process.port))
+        };
+        checker.sentinel_input(index, now_ms, input, peer);
+    }
+
+    /// A Sentinel has given an output when its wall clock showed `now_ms`.
+    pub(crate) fn watch_sentinel(&mut self, index: u32, now_ms: i64, node: &Node, output: &Output) {
+        if let Output::Event(Event::Sentinel(event)) = output {
+            self.know_sentinel(index, node, event);
+        }
+        if let Some(checker) = &mut self.watch.checker {
+            checker.at(self.s.now_us, self.s.trace.last_id());
+            checker.sentinel_output(&self.procs, index, now_ms, node, output);
         }
     }
 
@@ -231,15 +259,18 @@ impl World {
 
     /// A process begins.
     pub(crate) fn watch_start(&mut self, index: u32) {
+        self.watch.plant_in(&mut self.procs[index as usize]);
         if let Some(node) = self.procs[index as usize].node_mut() {
             self.watch.ask(node);
-            node.planted = self.watch.planted;
             if let Some(ledger) = &mut self.watch.ledger {
                 ledger.started(index, node, None);
             }
         }
         if let Some(checker) = &mut self.watch.checker {
             checker.started(index);
+            if self.procs[index as usize].kind == ProgramKind::Sentinel {
+                checker.sentinel_started(index);
+            }
         }
     }
 
@@ -255,6 +286,12 @@ impl World {
 
     /// Changes a node's disk from outside of its process, and tells all who must know.
     pub(crate) fn change_disk(&mut self, index: u32, how: End, change: impl FnOnce(&mut Disk, &mut Rng)) {
+        // A wiped disk keeps its configuration file.
+        if let Some(checker) =
+            self.watch.checker.as_mut().filter(|_| !matches!(how, End::Power(_) | End::Wiped))
+        {
+            checker.disk_changed(index);
+        }
         let disk = &mut self.procs[index as usize].disk;
         let watched = self.watch.ledger.as_mut().map(|ledger| (ledger, disk.clone()));
         change(disk, &mut self.s.rng);

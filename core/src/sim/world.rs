@@ -444,6 +444,14 @@ impl World {
         }
     }
 
+    /// Keeps in mind which id a Sentinel has, and which node its event is about.
+    pub(super) fn know_sentinel(&mut self, index: u32, node: &Node, event: &crate::event::SentinelEvent) {
+        let about = event.about.as_ref().and_then(|place| Some((place, self.node_at_place(place)?)));
+        if let Some(sentinel) = node.sentinel() {
+            self.s.trace.know_sentinel(index, sentinel.id(), about);
+        }
+    }
+
     /// Keeps in mind which node id a process has.
     pub(super) fn know_id(&mut self, index: u32, node: &Node) {
         let Some(name) = node.cluster().map(|cluster| cluster.myself().name) else { return };
@@ -563,8 +571,10 @@ impl World {
     /// Something happens to a client.
     pub(crate) fn client_event(&mut self, client: u32, event: ClientEvent) {
         let Some(Client { link, kind, .. }) = self.clients.get_mut(client as usize) else { return };
-        if let Kind::Former(former) = kind {
-            former.look_up(&self.procs);
+        match kind {
+            Kind::Former(former) => former.look_up(&self.procs),
+            Kind::Terminal(terminal) => terminal.look_up(&self.procs),
+            _ => {}
         }
         let mut io = Io { s: &mut self.s, net: &mut self.net, link };
         kind.on(&mut io, event);

@@ -1,6 +1,7 @@
 //! Whether a cluster that nothing is wrong with becomes whole, in time.
 
 use crate::node::Node;
+use crate::sim::named_masters::disagreement;
 use crate::sim::process::Process;
 use crate::sim::trace::Life;
 use crate::sim::world::World;
@@ -47,7 +48,12 @@ fn trouble_of(process: &Process, node: Option<&Node>) -> Option<String> {
 
 /// What keeps a world from being whole; `None` if nothing does.
 pub fn trouble(world: &World) -> Option<String> {
-    world.procs.iter().find_map(|process| trouble_of(process, process.node()))
+    first_trouble(&world.procs, |index| world.procs[index as usize].node())
+}
+
+fn first_trouble<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&'a Node>) -> Option<String> {
+    let own = (0..).zip(procs).find_map(|(index, process)| trouble_of(process, node(index)));
+    own.or_else(|| disagreement(procs, node))
 }
 
 /// Until when a process is held up by what it began under a fault, if one is: a turn is computed at its beginning, so one that began on
@@ -89,11 +95,7 @@ impl Watchdog {
             return None;
         }
         self.look_at_us = now_us + LOOK_PERIOD_US;
-        let nodes = procs.iter().enumerate();
-        let mut troubles = nodes.filter_map(|(i, process)| {
-            trouble_of(process, if i == index as usize { Some(node) } else { process.node() })
-        });
-        let first = troubles.next()?;
+        let first = first_trouble(procs, |i| if i == index { Some(node) } else { procs[i as usize].node() })?;
         self.reported = true;
         Some(format!("{} s after the last fault: {first}", (now_us - since) / 1_000_000))
     }

@@ -25,6 +25,16 @@
 //! - [`Rule::Durable`]: under `appendfsync always` a reply to a write leaves after the fsync that covers it.
 //! - [`Rule::Whole`]: once no fault is active and all processes run, the cluster is whole within a bound ([`whole_within_us`]).
 //!
+//! For Sentinels:
+//!
+//! - [`Rule::Votes`]: the epochs of a Sentinel's votes rise, restarts included, unless it could not write its file or has lost it.
+//! - [`Rule::Election`]: a leader was given the votes of a majority of the Sentinels that it knows, and of the quorum. SENTINEL FAILOVER needs none.
+//! - [`Rule::OneLeader`]: an epoch has at most one leader. Redis has four exceptions: SENTINEL FAILOVER, a voter of that epoch that has forgotten
+//!   its vote with its file, Sentinels that do not know all others, and a candidate that wins with votes of a later epoch.
+//! - [`Rule::Promotion`]: a leader chooses no replica that it finds down, that has priority 0, that has not answered lately, or that had lost its
+//!   master long before.
+//! - [`Rule::Whole`]: all name one server, that is a master, and the other servers that they know follow it.
+//!
 //! A cluster whose slots were moved, whose nodes were wiped or that was never formed is not expected to be whole; nor one that lost power
 //! before its kernels wrote back what CLUSTER REPLICATE put into nodes.conf, for Redis does not sync that (`clusterCommand`, cluster.c
 //! 7.0.15) and the replica comes back as a master that keeps its old master's slots as being imported. Who arms that rule must know. What clients saw is judged by [`linear`], from their history.
@@ -32,16 +42,19 @@
 pub mod linear;
 mod liveness;
 pub(crate) mod reload;
+mod sentinels;
 
 pub use liveness::{held_up_until_us, trouble, whole_within_us};
 
 use crate::config::AppendFsync;
 use crate::event::{Event, Executed};
-use crate::host::ConnId;
+use crate::host::{ConnId, Input, Output};
 use crate::node::Node;
 use crate::persist::aof::AofState;
+use crate::sentinel::view::Place;
 use crate::sim::disk::{Completion, Disk};
 use crate::sim::process::Process;
+use crate::sim::program::ProgramKind;
 use crate::sim::trace::BusKind;
 use crate::store::digest::dataset_digest;
 use serde::{Deserialize, Serialize};
@@ -73,6 +86,8 @@ pub enum Rule {
     Reload,
     Durable,
     Whole,
+    OneLeader,
+    Promotion,
 }
 
 /// A rule that was broken.
@@ -147,7 +162,7 @@ struct Seen {
 /// A node and the slots that it claims, as ranges.
 type Claim = (u32, Vec<(u16, u16)>);
 
-/// Watches every turn of every Redis server, and keeps the violations that it finds.
+/// Watches every turn of every Redis server and Sentinel, and keeps the violations that it finds.
 #[derive(Clone, Debug, Default)]
 pub struct Checker {
     checks: Checks,
@@ -162,6 +177,7 @@ pub struct Checker {
     /// Replies that must wait for an fsync: by node and connection, the file and how much of it.
     due: BTreeMap<(u32, u64), (u32, u64)>,
     liveness: liveness::Watchdog,
+    sentinels: sentinels::Sentinels,
     now: (u64, u64),
 }
 
@@ -193,6 +209,43 @@ impl Checker {
             let (at_us, record) = self.now;
             self.violations.push(Violation { rule, node, at_us, record, text });
         }
+    }
+
+    pub(crate) fn sentinel_started(&mut self, index: u32) {
+        self.sentinels.started(index);
+    }
+
+    /// A Sentinel takes an input when its wall clock shows `now_ms`. `peer` says where a connection leads that is older than the checker.
+    pub(crate) fn sentinel_input(
+        &mut self,
+        index: u32,
+        now_ms: i64,
+        input: &Input,
+        peer: impl Fn(ConnId) -> Option<Place>,
+    ) {
+        self.sentinels.input(index, now_ms, input, peer);
+    }
+
+    pub(crate) fn sentinel_output(
+        &mut self,
+        procs: &[Process],
+        index: u32,
+        now_ms: i64,
+        node: &Node,
+        output: &Output,
+    ) {
+        let (Output::Event(Event::Sentinel(event)), Some(machine)) = (output, node.sentinel()) else {
+            return self.sentinels.connection(index, now_ms, output);
+        };
+        let all = procs.iter().filter(|process| process.kind == ProgramKind::Sentinel).count();
+        for (rule, text) in self.sentinels.event(index, now_ms, machine, event, all) {
+            self.broken(rule, procs, index, text);
+        }
+    }
+
+    /// Somebody has changed a node's disk by hand.
+    pub(crate) fn disk_changed(&mut self, index: u32) {
+        self.sentinels.disk_changed(index);
     }
 
     /// A process begins.
@@ -282,6 +335,7 @@ impl Checker {
 
     /// A disk operation is done.
     pub(crate) fn disk_done(&mut self, index: u32, disk: &Disk, done: &Completion) {
+        self.sentinels.disk_done(index, done.op, done.result.is_ok());
         if done.op == "fsync"
             && done.result.is_ok()
             && let Some(file) = disk.inode(&done.path, false)

@@ -8,6 +8,7 @@ use super::moves::Route;
 use super::past::{End, Ended, Happened, Reads, Refusal, What};
 use crate::sim::Unsynced;
 use crate::sim::process::Process;
+use crate::sim::program::ProgramKind;
 use crate::sim::trace::Life;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -259,6 +260,20 @@ impl<'a> Inquiry<'a> {
         self.in_memory().rfind(is_it).filter(|_| is_harmless)
     }
 
+    /// The sentence for a master that restarted before its Sentinels acted, and then took the write from a replica too.
+    fn followed_into_loss(&self, memory: Lapse<'_>) -> Option<String> {
+        let resync = End::Resync(Some(memory.happened.node));
+        let replica =
+            self.in_memory().find(|lapse| lapse.index > memory.index && lapse.ended.how == resync)?;
+        let mut between = self.ledger.past.all.iter().take(replica.index).skip(memory.index);
+        let was_replaced = between.any(|happened| matches!(happened.what, What::Promoted { .. }));
+        let is_watched = self.procs.iter().any(|process| process.kind == ProgramKind::Sentinel);
+        (is_watched && memory.ended.was_master && !was_replaced).then(|| {
+            let replica = self.name(replica.happened.node);
+            format!(". It was back before the Sentinels replaced it, so {replica} copied its data and lost the write too")
+        })
+    }
+
     /// A node lost the write without a takeover. `came_back`: it was a master again afterwards.
     fn own_loss(&self, memory: Lapse<'_>, came_back: bool) -> Found {
         let memory = self.slot_lost_before(memory).unwrap_or(memory);
@@ -272,7 +287,8 @@ impl<'a> Inquiry<'a> {
                 } else {
                     ", and no other node has the write"
                 };
-                return decisive.cause(kind, format!("{node} {ended}{then}: {why}"));
+                let replicas = self.followed_into_loss(memory).unwrap_or_default();
+                return decisive.cause(kind, format!("{node} {ended}{then}: {why}{replicas}"));
             }
             End::Reload => CauseKind::OtherFiles,
             _ => CauseKind::Discarded,

@@ -192,7 +192,8 @@ impl Survey<'_> {
         }
         // A key whose slot nobody claims is served only outside of the cluster.
         let serving = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
-        let serving: Vec<u32> = serving.map(|(index, _)| index).collect();
+        let serving: Vec<u32> =
+            serving.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
         owner.is_none_or(|owner| serving.contains(&owner))
             && owner.as_ref().is_some_and(has) == serving.iter().any(has)
     }

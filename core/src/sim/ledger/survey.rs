@@ -10,6 +10,7 @@ use super::lines::{Block, Group, Write};
 use super::moves::Route;
 use super::owners::{Owners, Serving, masters};
 use super::{Holds, Ledger, Risk, Status};
+use crate::sim::named_masters;
 use crate::sim::process::Process;
 use crate::sim::trace::TraceHash;
 use smallvec::SmallVec;
@@ -47,6 +48,8 @@ pub(super) struct Survey<'a> {
     /// In order. A piece ends at each.
     borders: Vec<Pos>,
     owners: Owners,
+    /// The servers that Sentinels watch, each with the master that they name.
+    named: BTreeMap<u32, u32>,
     pub spoiled: BTreeSet<KeyId>,
     /// A hash of what the groups of all blocks depend on.
     stamp: TraceHash,
@@ -78,6 +81,7 @@ impl<'a> Survey<'a> {
             holders,
             borders,
             owners,
+            named: named_masters::serving(procs),
             spoiled,
             stamp,
             verdicts: RefCell::default(),
@@ -193,6 +197,11 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// Whether the Sentinels name another running master than this server.
+    pub fn is_replaced(&self, server: u32) -> bool {
+        self.named.get(&server).is_some_and(|&master| master != server)
+    }
+
     /// The master that clients ask for the key of a write.
     fn owner(&self, route: &Route, held: &[(u32, Holds)]) -> Option<u32> {
         let has = |node: &u32| held.contains(&(*node, Holds::Memory));
@@ -204,12 +213,14 @@ impl<'a> Survey<'a> {
             return owner.filter(has).or(target.filter(has)).or(owner);
         }
         let masters = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
-        let masters: Vec<u32> = masters.map(|(index, _)| index).collect();
+        let masters: Vec<u32> =
+            masters.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
         let reach = |node: u32| self.ledger.nodes[node as usize].memory.reach(last.line);
         let related = masters.iter().copied().filter(|node| has(node) || reach(*node).is_some());
         // Several may be masters: one that has the write comes first, then the one that has most of what its writer wrote.
         let rank = |node: &u32| (has(node), has(node) && *node == writer, reach(*node), *node == writer);
-        related.max_by_key(rank).or_else(|| self.heirs(writer).find(|node| masters.contains(node)))
+        let named = self.named.get(&writer).copied().filter(|node| masters.contains(node));
+        related.max_by_key(rank).or(named).or_else(|| self.heirs(writer).find(|node| masters.contains(node)))
     }
 
     /// A node, its master, that one's master and so on; then the replica that was promoted in its place.

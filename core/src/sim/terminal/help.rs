@@ -1,7 +1,7 @@
 //! What redis-cli tells of commands: `help`, and the hints behind what is being typed (`cliOutputHelp`, `hintsCallback`,
 //! redis-cli.c 7.0.15). It makes both of COMMAND DOCS; here they come straight from the table that COMMAND DOCS is made of.
 
-use crate::command::handler;
+use crate::command::{handler, sentinel_handlers};
 use crate::command_table::{Arg, ArgType, CommandId, lookup, parse_args};
 
 /// What `help` alone says.
@@ -18,7 +18,16 @@ Also here:
 
 /// The commands and subcommands that have code, by their full names.
 pub fn commands() -> Vec<CommandId> {
-    let is_there = |id: &CommandId| handler(*id).is_some() || id.subs().any(|sub| handler(sub).is_some());
+    commands_with(|id| handler(id).is_some())
+}
+
+/// The same of a Sentinel.
+pub fn sentinel_commands() -> Vec<CommandId> {
+    commands_with(|id| sentinel_handlers()[id.index()].is_some())
+}
+
+fn commands_with(has_code: fn(CommandId) -> bool) -> Vec<CommandId> {
+    let is_there = |id: &CommandId| has_code(*id) || id.subs().any(has_code);
     let mut all: Vec<CommandId> = CommandId::all().filter(is_there).collect();
     // A blank comes before all letters, `|` after them.
     all.sort_by_key(|id| id.name().replace('|', " "));
@@ -95,17 +104,22 @@ fn entry(id: CommandId, with_group: bool) -> String {
 
 /// What `help` prints with these arguments behind it.
 pub fn help(args: &[Vec<u8>]) -> String {
+    help_on(commands(), args)
+}
+
+/// The same for a server that has these commands.
+pub(super) fn help_on(commands: Vec<CommandId>, args: &[Vec<u8>]) -> String {
     let Some(first) = args.first() else { return GENERIC.to_string() };
     let mut out = String::new();
     if let Some(group) = first.strip_prefix(b"@") {
-        for id in commands() {
+        for id in commands {
             if id.spec().group.name().as_bytes().eq_ignore_ascii_case(group) {
                 out.push_str(&entry(id, false));
             }
         }
         return out;
     }
-    for id in commands() {
+    for id in commands {
         let words: Vec<&str> = id.name().split('|').collect();
         let is_asked = |(word, arg): (&&str, &Vec<u8>)| word.as_bytes().eq_ignore_ascii_case(arg);
         if args.len() <= words.len() && words.iter().zip(args).all(is_asked) {

@@ -4,6 +4,7 @@
 //! said (`redis-cli.c` 7.0.15). Two things are kinder than the original: a command that gets no answer is given up after a while,
 //! so that a terminal never hangs on a dead node, and a cluster's terminal whose node is gone goes on with another one, as clients of
 //! applications do. A command that changes something is not sent again: the node may have run it before it was gone.
+//! In a world with Sentinels that terminal goes to the master that they name.
 //!
 //! A shell would be needed to start `redis-cli --cluster`; here it is typed as it stands and runs in the terminal's place
 //! ([`tool`], [`crate::sim::cluster_cli`]).
@@ -21,6 +22,9 @@ use crate::host::NetError;
 use crate::resp::Value;
 use crate::sim::chunks::Chunks;
 use crate::sim::client::{ClientEvent, Io};
+use crate::sim::named_masters;
+use crate::sim::process::Process;
+use crate::sim::program::ProgramKind;
 use print::{may_run_twice, prints_raw, waits_by_design};
 use serde::Serialize;
 use std::collections::VecDeque;
@@ -133,6 +137,10 @@ pub(crate) struct Terminal {
     seed: usize,
     /// All nodes, for what a loopback address means.
     nodes: Rc<[(String, u16)]>,
+    /// The master that the Sentinels name, if a cluster's terminal has yet to turn to it.
+    new_master: Option<(String, u16)>,
+    /// Whether its address is a Sentinel's.
+    at_sentinel: bool,
     ip: String,
     port: u16,
     up: bool,
@@ -162,6 +170,8 @@ impl Terminal {
             seeds,
             seed: 0,
             nodes: nodes.into(),
+            new_master: None,
+            at_sentinel: false,
             ip,
             port,
             up: false,
@@ -184,6 +194,34 @@ impl Terminal {
         known.filter(|node| *node == old).for_each(|node| node.clone_from(new));
         if (&self.ip, self.port) == (&old.0, old.1) {
             (self.ip, self.port) = new.clone();
+        }
+    }
+
+    /// Looks where the Sentinels are, and which master they name.
+    pub fn look_up(&mut self, procs: &[Process]) {
+        let is_here = |process: &Process| process.ip == self.ip && process.port == self.port;
+        self.at_sentinel =
+            procs.iter().any(|process| process.kind == ProgramKind::Sentinel && is_here(process));
+        if !self.cluster || procs.iter().any(|process| process.last_id.is_some()) {
+            return;
+        }
+        let beliefs = named_masters::beliefs(procs);
+        if let Some(master) = named_masters::latest(&beliefs).find_map(|belief| belief.master) {
+            let master = (procs[master as usize].ip.clone(), procs[master as usize].port);
+            self.new_master = Some(master).filter(|master| self.seeds != std::slice::from_ref(master));
+        }
+    }
+
+    /// Turns to the master that the Sentinels name. A transaction stays with its server.
+    fn follow_sentinels(&mut self, io: &mut Io<'_>) {
+        let Some(master) = self.new_master.take_if(|_| !self.in_multi) else { return };
+        self.seeds = vec![master.clone()];
+        if (&self.ip, self.port) != (&master.0, master.1) {
+            (self.ip, self.port) = master;
+            io.disconnect();
+            self.forget_connection();
+            let text = format!("-> The Sentinels name {} as the master", self.address());
+            self.print(io.now_us(), TermKind::Redirect, text);
         }
     }
 
@@ -334,6 +372,7 @@ impl Terminal {
         if self.begin_tool(io, &args) {
             return;
         }
+        self.follow_sentinels(io);
         match (name.as_slice(), args.len()) {
             (b"quit" | b"exit", _) => {
                 io.disconnect();
@@ -348,7 +387,7 @@ impl Terminal {
                 self.output.clear();
                 return;
             }
-            (b"help" | b"?", _) => return self.print(now, TermKind::Info, help::help(&args[1..])),
+            (b"help" | b"?", _) => return self.help(now, &args[1..]),
             (b"connect", 3) => {
                 let host = String::from_utf8_lossy(&args[1]);
                 self.port = std::str::from_utf8(&args[2]).ok().and_then(|p| p.parse().ok()).unwrap_or(0);
@@ -369,6 +408,12 @@ impl Terminal {
             unreached: 0,
         });
         if self.up { self.send(io) } else { self.connect(io) }
+    }
+
+    /// redis-cli knows the commands of the server that it is connected to.
+    fn help(&mut self, now_us: u64, args: &[Vec<u8>]) {
+        let commands = if self.at_sentinel { help::sentinel_commands() } else { help::commands() };
+        self.print(now_us, TermKind::Info, help::help_on(commands, args));
     }
 
     fn connect(&mut self, io: &mut Io<'_>) {

@@ -5,8 +5,9 @@
 //! record about something that did not happen (no PONG), or about the agreement of many (FAIL, a won election), names what
 //! it came from. It only watches: nothing of it flows back.
 
+use super::sentinel::{Sentinels, tells_failover};
 use super::{ALSO_MAX, BusKind, Channel, Life, TraceKind};
-use crate::event::{Event, Opinion};
+use crate::event::{Event, Opinion, SentinelEvent};
 use crate::sim::fault::{Action, Fault, Scope};
 use smallvec::SmallVec;
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,16 +37,24 @@ impl Because {
         }
     }
 
-    fn and_all(&mut self, causes: impl IntoIterator<Item = u64>) {
+    pub fn and_all(&mut self, causes: impl IntoIterator<Item = u64>) {
         causes.into_iter().for_each(|cause| self.and(cause));
     }
 
     /// What explains it better than the input of the turn, which stays a cause.
-    fn mainly(&mut self, cause: u64) {
+    pub fn mainly(&mut self, cause: u64) {
         if cause != 0 {
             let before = std::mem::replace(&mut self.main, cause);
             self.and(before);
         }
+    }
+
+    /// Several that had to come together. The last one decided.
+    pub fn latest_of(&mut self, causes: impl Iterator<Item = u64>) {
+        let mut causes: Vec<u64> = causes.collect();
+        causes.sort_unstable();
+        self.mainly(causes.pop().unwrap_or(0));
+        self.and_all(causes.into_iter().rev());
     }
 
     /// The main cause and the others, each once.
@@ -115,6 +124,7 @@ pub(crate) struct Seen {
     /// Faults with the records of their beginning. Those that are over stay for a while: what they did goes on.
     faults: Vec<(u64, Box<Action>)>,
     names: Vec<String>,
+    pub(super) sentinels: Sentinels,
 }
 
 impl Seen {
@@ -244,8 +254,58 @@ impl Seen {
                 };
                 because.and_all(self.faults.iter().rev().filter(|(_, a)| of_disk(a)).map(|f| f.0).take(1));
             }
-            TraceKind::Node { node, event } => self.causes_of_event(at_us, *node, event, because),
+            TraceKind::Node { node, event: Event::Sentinel(event) } => {
+                self.causes_for_sentinel(*node, event, because)
+            }
+            TraceKind::Node { node, event } => {
+                if let Event::Role { replica, .. } = event {
+                    because.mainly(self.sentinels.order_for(*node, *replica));
+                }
+                self.causes_of_event(at_us, *node, event, because);
+            }
             _ => {}
+        }
+    }
+
+    fn causes_for_sentinel(&self, i: u32, event: &SentinelEvent, because: &mut Because) {
+        match (event.kind.as_str(), self.sentinels.about(event)) {
+            ("+sdown", Some(x)) => {
+                // What silenced it, then the end of the connection and the last sign of life.
+                let silence = self.silence(i, x);
+                because.mainly(silence.first().copied().unwrap_or(0));
+                because.and_all(silence.into_iter().skip(1));
+                because.and_all(
+                    [self.ended.get(&(i, x)), self.asked.get(&(x, i))].into_iter().flatten().copied(),
+                );
+            }
+            ("+promoted-slave", Some(x)) => because.and(self.role(x).unwrap_or(0)),
+            _ => {}
+        }
+        self.sentinels.add_causes(i, event, because);
+    }
+
+    /// A Sentinel's `+sdown` answers the question for PFAIL, `+odown` for FAIL, `+switch-master` for its role, and the last step of a
+    /// failover for its state.
+    fn learn_from_sentinel(&mut self, id: u64, i: u32, event: &SentinelEvent) {
+        self.sentinels.learn(id, i, event);
+        if tells_failover(&event.kind) {
+            self.known(i).state = id;
+        }
+        let Some(x) = self.sentinels.about(event) else { return };
+        match event.kind.as_str() {
+            "+sdown" => self.suspected.extend([((i, x), id)]),
+            "+odown" => self.failed.extend([((i, x), id)]),
+            "-sdown" => self.suspected.retain(|pair, _| *pair != (i, x)),
+            "-odown" => self.failed.retain(|pair, _| *pair != (i, x)),
+            // It makes its list of servers anew.
+            "+slave" | "+switch-master" | "+reset-master" => {
+                self.suspected.remove(&(i, x));
+                self.failed.remove(&(i, x));
+            }
+            _ => {}
+        }
+        if event.kind == "+switch-master" {
+            self.known(i).role = id;
         }
     }
 
@@ -402,6 +462,7 @@ impl Seen {
                         map.retain(|(who, _), _| who != node);
                     }
                     self.reports.retain(|(who, _), _| who != node);
+                    self.sentinels.process_ended(*node);
                 }
             }
             TraceKind::Action { action } => {
@@ -416,6 +477,10 @@ impl Seen {
                 }
             }
             TraceKind::FaultOver { fault, .. } => self.fault_ended(fault),
+            TraceKind::Command { text, .. } => self.sentinels.typed(text),
+            TraceKind::Node { node, event: Event::Sentinel(event) } => {
+                self.learn_from_sentinel(id, *node, event)
+            }
             TraceKind::Node { node, event } => self.learn_event(id, at_us, *node, event),
             _ => {}
         }
@@ -467,6 +532,7 @@ impl Seen {
                 known.votes.clear();
             }
             Event::Role { replica, master } => {
+                self.sentinels.role_changed(i);
                 let master = master.as_ref().and_then(|m| self.node_of(m));
                 if *replica {
                     self.replicas.insert(i);

@@ -1,7 +1,8 @@
 //! What happened, in words.
 
+use super::sentinel::{self, vote_of};
 use super::{BusKind, Channel, Life, TraceKind, TraceRecord};
-use crate::event::{Event, Opinion, SaveKind};
+use crate::event::{Event, Opinion, SaveKind, SentinelEvent};
 use crate::sim::fault::{Action, Scope, Target};
 use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
@@ -65,19 +66,19 @@ pub fn action_words(action: &Action) -> String {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "ask", rename_all = "kebab-case")]
 pub enum Question {
-    /// Why is this node a master, or a replica?
+    /// Why is this node a master, or a replica? Of a Sentinel: why has it switched to its master?
     Role {
         /// Its name.
         node: String,
     },
-    /// Why does somebody think that this node fails (PFAIL, FAIL)?
+    /// Why does somebody think that this node fails (PFAIL, FAIL; `sdown`, `odown`)?
     Failing {
         /// Its name.
         node: String,
         /// Who thinks so; whoever does, and best of all has it as FAIL, if nobody is named.
         by: Option<String>,
     },
-    /// Why does the cluster serve, or not, as this node sees it?
+    /// Why does the cluster serve, or not, as this node sees it? Of a Sentinel: how did its last failover go on or end?
     State {
         /// Its name.
         node: String,
@@ -305,6 +306,30 @@ impl World {
         }
     }
 
+    /// The name of the node that a Sentinel's event is about, or of the candidate of its vote.
+    fn subject_of(&self, event: &SentinelEvent) -> String {
+        let seen = self.trace().seen().map(|seen| &seen.sentinels);
+        let (node, fallback) = match (vote_of(event), &event.about) {
+            (Some((id, _)), _) => {
+                let has_it = |&index: &u32| {
+                    self.sentinel_node(index)
+                        .and_then(|node| node.sentinel())
+                        .is_some_and(|own| own.id() == id)
+                };
+                (
+                    seen.and_then(|seen| seen.with_id(id)).or_else(|| self.sentinels().find(has_it)),
+                    id.to_owned(),
+                )
+            }
+            (None, Some(place)) => (
+                seen.and_then(|seen| seen.about(event)).or_else(|| self.node_at_place(place)),
+                format!("{}:{}", place.0, place.1),
+            ),
+            (None, None) => (None, event.master.clone()),
+        };
+        node.map_or(fallback, |node| self.host_words(node).to_owned())
+    }
+
     fn event_sentence(&self, who: &str, event: &Event) -> String {
         let name = |id: &str| self.id_words(id).to_string();
         match event {
@@ -366,7 +391,7 @@ impl World {
                 format!("{who} learned that {count} slots belong to {}", name(owner))
             }
             Event::Executed(executed) => format!("{who} executed {}", executed.command),
-            Event::Sentinel(event) => format!("{who} announces {} {}", event.kind, event.text),
+            Event::Sentinel(event) => sentinel::sentence(who, &self.subject_of(event), event),
             Event::Applied { offset, .. } => format!("{who} applied its master's stream up to {offset}"),
             Event::Slots { owner: None, count } => format!("{who} learned that {count} slots have no owner"),
         }

@@ -18,6 +18,7 @@ mod cause;
 pub mod explain;
 pub mod filter;
 mod hash;
+mod sentinel;
 
 use crate::event::Event;
 use crate::host::{DiskError, LogLevel, NetError};
@@ -27,6 +28,7 @@ use cause::Seen;
 pub use explain::{Question, Why};
 pub use filter::{TraceClass, TraceFilter};
 pub use hash::TraceHash;
+pub(crate) use sentinel::vote_of;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -329,6 +331,13 @@ impl Trace {
             && seen.node_of(id) != Some(node)
         {
             Rc::make_mut(seen).know(node, id);
+        }
+    }
+
+    /// The id of a Sentinel, and the node at a place that it names.
+    pub(crate) fn know_sentinel(&mut self, node: u32, id: &str, about: Option<(&(String, u16), u32)>) {
+        if let Some(seen) = &mut self.seen {
+            Rc::make_mut(seen).sentinels.know(node, id, about);
         }
     }
 

@@ -7,6 +7,7 @@ use crate::event::Opinion;
 use crate::node::Node;
 use crate::resp::Value;
 use crate::sim::ledger::Summary;
+use crate::sim::named_masters;
 use crate::sim::process::Process;
 use crate::sim::trace::Life;
 use crate::sim::world::World;
@@ -35,7 +36,8 @@ fn cluster_view(world: &World, name: &str) -> Result<ClusterView, String> {
         .ok_or_else(|| format!("{name} is in no cluster or does not run"))
 }
 
-/// The master that serves a key's slot. Of two that claim it, the one with the later epoch. Outside of a cluster it is the first master.
+/// The master that serves a key's slot. Of two that claim it, the one with the later epoch. Outside of a cluster it is the first master
+/// that Sentinels have not replaced.
 pub(crate) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> {
     let slot = key_slot(key.as_bytes());
     let claim = |process: &'a Process| {
@@ -47,7 +49,10 @@ pub(crate) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> 
         let serves = own.slots.iter().any(|(first, last)| (*first..=*last).contains(&slot));
         serves.then_some((own.config_epoch, process))
     };
-    let claims = world.procs.iter().filter_map(claim);
+    let named = named_masters::serving(&world.procs);
+    let present =
+        (0..).zip(&world.procs).filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
+    let claims = present.filter_map(|(_, process)| claim(process));
     let latest = claims.reduce(|best, other| if other.0 > best.0 { other } else { best });
     latest
         .map(|(_, process)| process.name.as_str())

@@ -1,0 +1,216 @@
+//! The causes of what Sentinels announce, and its words.
+//!
+//! A Sentinel acts on its timer, so the input of a turn explains nothing. What explains a step is the step before it, and the steps of
+//! the other Sentinels that it has counted.
+
+use super::cause::Because;
+use crate::event::SentinelEvent;
+use crate::sentinel::view::Place;
+use std::collections::BTreeMap;
+
+/// Records of one Sentinel about one master's name; 0 is none.
+#[derive(Clone, Debug, Default)]
+struct Steps {
+    /// The `+sdown` of the master, while that holds.
+    sdown: u64,
+    odown: u64,
+    /// The `+sdown` of replicas and of other Sentinels.
+    others_down: BTreeMap<Place, (bool, u64)>,
+    /// Its last `+try-failover`.
+    tried: u64,
+    /// Its last vote: the id of the candidate, the epoch and the record.
+    vote: (String, u64, u64),
+    /// The last step of a failover that it leads, or has heard of.
+    step: u64,
+    /// The step that gave it its present master.
+    configured: u64,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Sentinels {
+    /// Nodes by their place, and Sentinels by their id.
+    places: BTreeMap<Place, u32>,
+    ids: BTreeMap<String, u32>,
+    steps: BTreeMap<(String, u32), Steps>,
+    /// The last REPLICAOF for each server that it has not obeyed yet, and whether it makes a replica of it.
+    orders: BTreeMap<u32, (bool, u64)>,
+}
+
+/// The candidate's id and the epoch of a `+vote-for-leader`.
+pub(crate) fn vote_of(event: &SentinelEvent) -> Option<(&str, u64)> {
+    let (id, epoch) = event.text.split_once(' ').filter(|_| event.kind == "+vote-for-leader")?;
+    Some((id, epoch.parse().ok()?))
+}
+
+fn is_about_master(event: &SentinelEvent) -> bool {
+    event.text.starts_with("master ")
+}
+
+/// Whether a failover goes on from this event.
+fn is_step(kind: &str) -> bool {
+    matches!(
+        kind,
+        "+try-failover"
+            | "+elected-leader"
+            | "+selected-slave"
+            | "+promoted-slave"
+            | "+failover-end"
+            | "+config-update-from"
+    )
+}
+
+/// Whether it tells how far a failover has come, or why it ended.
+pub(super) fn tells_failover(kind: &str) -> bool {
+    is_step(kind) || kind == "+switch-master" || kind.starts_with("-failover-abort")
+}
+
+impl Sentinels {
+    pub fn know(&mut self, sentinel: u32, id: &str, about: Option<(&Place, u32)>) {
+        self.ids.insert(id.to_owned(), sentinel);
+        self.places.extend(about.map(|(place, node)| (place.clone(), node)));
+    }
+
+    pub fn with_id(&self, id: &str) -> Option<u32> {
+        self.ids.get(id).copied()
+    }
+
+    /// The node that an event is about.
+    pub fn about(&self, event: &SentinelEvent) -> Option<u32> {
+        self.places.get(event.about.as_ref()?).copied()
+    }
+
+    /// The order by which a server takes a role.
+    pub fn order_for(&self, server: u32, replica: bool) -> u64 {
+        self.orders.get(&server).filter(|order| order.0 == replica).map_or(0, |order| order.1)
+    }
+
+    pub fn role_changed(&mut self, server: u32) {
+        self.orders.remove(&server);
+    }
+
+    /// Somebody types a command. A change of role after a REPLICAOF by hand is no Sentinel's work.
+    pub fn typed(&mut self, command: &str) {
+        let name = command.split(' ').next().unwrap_or_default();
+        if name.eq_ignore_ascii_case("replicaof") || name.eq_ignore_ascii_case("slaveof") {
+            self.orders.clear();
+        }
+    }
+
+    pub fn process_ended(&mut self, node: u32) {
+        self.steps.retain(|(_, sentinel), _| *sentinel != node);
+        self.orders.remove(&node);
+    }
+
+    pub fn add_causes(&self, sentinel: u32, event: &SentinelEvent, because: &mut Because) {
+        let none = Steps::default();
+        let of = |sentinel: Option<u32>| {
+            sentinel.and_then(|sentinel| self.steps.get(&(event.master.clone(), sentinel))).unwrap_or(&none)
+        };
+        let own = of(Some(sentinel));
+        let all = || self.steps.iter().filter(|((name, _), _)| *name == event.master).map(|(_, steps)| steps);
+        let down = |sentinels: bool| {
+            own.others_down.values().filter(move |down| down.0 == sentinels).map(|down| down.1)
+        };
+        match event.kind.as_str() {
+            "+odown" => because.latest_of(all().map(|steps| steps.sdown)),
+            "+try-failover" => because.mainly(own.odown),
+            "+vote-for-leader" => {
+                because.mainly(of(vote_of(event).and_then(|(id, _)| self.with_id(id))).tried)
+            }
+            "+elected-leader" => {
+                let is_for_it = |vote: &&(String, u64, u64)| {
+                    self.with_id(&vote.0) == Some(sentinel) && vote.2 > own.tried
+                };
+                because.latest_of(
+                    all().map(|steps| &steps.vote).filter(is_for_it).map(|vote| vote.2).chain([own.tried]),
+                );
+            }
+            "-failover-abort-not-elected" => {
+                because.mainly(own.tried);
+                because.and_all(down(true));
+                because.and_all(
+                    all().map(|steps| &steps.vote).filter(|vote| vote.1 == event.epoch).map(|vote| vote.2),
+                );
+            }
+            "-failover-abort-no-good-slave" | "-failover-abort-slave-timeout" => {
+                because.mainly(own.step);
+                because.and_all(down(false));
+            }
+            "+config-update-from" => because.mainly(of(self.about(event)).configured),
+            "+convert-to-slave" | "+fix-slave-config" => because.mainly(own.configured),
+            "+selected-slave" | "+promoted-slave" | "+switch-master" => because.mainly(own.step),
+            kind if kind.starts_with("+failover-") || kind.starts_with("+slave-reconf-") => {
+                because.mainly(own.step)
+            }
+            _ => {}
+        }
+    }
+
+    pub fn learn(&mut self, record: u64, sentinel: u32, event: &SentinelEvent) {
+        let (kind, about) = (event.kind.as_str(), self.about(event));
+        let own = self.steps.entry((event.master.clone(), sentinel)).or_default();
+        if is_step(kind) {
+            own.step = record;
+        }
+        match (kind, &event.about) {
+            ("+sdown", _) if is_about_master(event) => own.sdown = record,
+            ("-sdown", _) if is_about_master(event) => own.sdown = 0,
+            ("+sdown", Some(place)) => {
+                own.others_down.insert(place.clone(), (event.text.starts_with("sentinel "), record));
+            }
+            ("-sdown", Some(place)) => {
+                own.others_down.remove(place);
+            }
+            ("+odown", _) => own.odown = record,
+            ("-odown", _) => own.odown = 0,
+            ("+try-failover", _) => own.tried = record,
+            ("+promoted-slave", _) => own.configured = record,
+            ("+switch-master" | "+reset-master", _) => {
+                (own.sdown, own.odown) = (0, 0);
+                own.others_down.retain(|_, down| down.0);
+                if kind == "+switch-master" {
+                    own.configured = record;
+                }
+            }
+            ("+selected-slave", _) => self.orders.extend(about.map(|server| (server, (false, record)))),
+            (
+                "+slave-reconf-sent" | "+slave-reconf-sent-be" | "+convert-to-slave" | "+fix-slave-config",
+                _,
+            ) => {
+                self.orders.extend(about.map(|server| (server, (true, record))));
+            }
+            _ => {
+                if let Some((id, epoch)) = vote_of(event) {
+                    own.vote = (id.to_owned(), epoch, record);
+                }
+            }
+        }
+    }
+}
+
+/// What an event says. `it` is the name of the node that it is about, or of the candidate of a vote.
+pub(super) fn sentence(who: &str, it: &str, event: &SentinelEvent) -> String {
+    let epoch = vote_of(event).map_or(event.epoch, |(_, epoch)| epoch);
+    let words = match event.kind.as_str() {
+        "+sdown" => format!("found {it} down"),
+        "-sdown" => format!("found that {it} is back"),
+        "+odown" => format!("counted a quorum of Sentinels that find {it} down"),
+        "-odown" => format!("no longer counted a quorum that finds {it} down"),
+        "+try-failover" => format!("began a failover of {it} in epoch {epoch}"),
+        "+vote-for-leader" => format!("gave {it} its vote for epoch {epoch}"),
+        "+elected-leader" => format!("became the leader of epoch {epoch}"),
+        "-failover-abort-not-elected" => format!("got too few votes in epoch {epoch}, and gave up"),
+        "-failover-abort-no-good-slave" => "found no replica that may be promoted, and gave up".to_owned(),
+        "-failover-abort-slave-timeout" => "did not see its replica become a master, and gave up".to_owned(),
+        "+selected-slave" => format!("chose {it} for promotion"),
+        "+promoted-slave" => format!("saw that {it} is a master now"),
+        "+slave-reconf-sent" | "+fix-slave-config" => format!("told {it} which master to follow"),
+        "+convert-to-slave" => format!("told {it} to become a replica"),
+        "+failover-end" => format!("ended the failover of {it}"),
+        "+config-update-from" => format!("heard of a newer configuration from {it}"),
+        "+switch-master" => format!("announced {it} as the new master"),
+        "+tilt" => "saw its clock jump, or stood still, and stopped acting".to_owned(),
+        kind => return format!("{who} announced {kind} {}", event.text),
+    };
+    format!("{who} {words}: {}", event.kind)
+}
