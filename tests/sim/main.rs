@@ -21,6 +21,7 @@ mod scenario;
 mod search;
 mod sentinel;
 mod sentinel_clients;
+mod sentinel_sweep;
 mod slot_move;
 mod story;
 mod sweep;

@@ -4,12 +4,13 @@
 //! this file stays as it is. What was thought of later is drawn from others (`operator_actions.rs`, `later.rs`).
 
 use super::dice::{Dice, Die, SECOND_US};
-use super::{Case, Deed};
+use super::{Case, Deed, FIRST_SENTINEL_SEED, with_sentinels};
 use crate::rng::Rng;
 use crate::sim::check::Checks;
 use crate::sim::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
 use crate::sim::{Action, Scope, Setup};
 use crate::store::slot::SLOTS;
+use std::ops::Range;
 
 /// A cluster is formed by then, in virtual microseconds.
 const FORMED_US: u64 = 15 * SECOND_US;
@@ -78,10 +79,46 @@ impl Dice {
             ..Workload::default()
         }
     }
+
+    /// Workloads that start at the beginning of a time, and faults all through it.
+    pub(super) fn deeds(&mut self, alone: bool, honest: bool, time_us: Range<u64>) -> Vec<Deed> {
+        let Range { start: begin_us, end: until_us } = time_us;
+        let mut deeds = Vec::new();
+        for number in 0..1 + self.below(2) {
+            let mut workload = self.workload(alone);
+            workload.keys.prefix = format!("w{number}:");
+            let action =
+                Action::StartWorkload { name: format!("load-{number}"), workload: Box::new(workload) };
+            deeds.push(Deed { at_us: begin_us, action });
+        }
+        let mut at_us = begin_us + self.below(FAULT_EVERY_US);
+        while at_us < until_us {
+            // Faults come in bursts and leave each other time: some are only seen in company, some only alone.
+            for _ in 0..1 + self.below(3) {
+                deeds.extend(self.action(honest).map(|action| Deed { at_us, action }));
+            }
+            at_us += self.below(4 * FAULT_EVERY_US);
+        }
+        deeds
+    }
+}
+
+pub(super) fn checks() -> Checks {
+    Checks {
+        digest_period_us: 2 * SECOND_US,
+        reload_period_us: 10 * SECOND_US,
+        // The end of the run waits for that by itself, with the processes started.
+        whole_within_us: 0,
+        ..Checks::default()
+    }
 }
 
 /// Draws the case of a seed, with so many virtual minutes from the first client to the end of the last fault.
 pub fn draw(seed: u64, minutes: u64) -> Case {
+    if seed >= FIRST_SENTINEL_SEED { with_sentinels::draw(seed, minutes) } else { cluster(seed, minutes) }
+}
+
+fn cluster(seed: u64, minutes: u64) -> Case {
     let mut dice = Dice { rng: Rng::new(seed ^ 0x0073_7765_6570), names: Vec::new(), always: false };
     // A cluster of one: clients ask it for its slots, as they do everywhere.
     let alone = dice.chance(15);
@@ -125,28 +162,7 @@ pub fn draw(seed: u64, minutes: u64) -> Case {
     let honest = dice.chance(88);
     let begin_us = FORMED_US;
     let until_us = begin_us + minutes * 60 * SECOND_US;
-    let mut deeds = Vec::new();
-    for number in 0..1 + dice.below(2) {
-        let mut workload = dice.workload(alone);
-        workload.keys.prefix = format!("w{number}:");
-        let action = Action::StartWorkload { name: format!("load-{number}"), workload: Box::new(workload) };
-        deeds.push(Deed { at_us: begin_us, action });
-    }
-    let mut at_us = begin_us + dice.below(FAULT_EVERY_US);
-    while at_us < until_us {
-        // Faults come in bursts and leave each other time: some are only seen in company, some only alone.
-        for _ in 0..1 + dice.below(3) {
-            deeds.extend(dice.action(honest).map(|action| Deed { at_us, action }));
-        }
-        at_us += dice.below(4 * FAULT_EVERY_US);
-    }
-    let checks = Checks {
-        digest_period_us: 2 * SECOND_US,
-        reload_period_us: 10 * SECOND_US,
-        // The end of the run waits for that by itself, with the processes started.
-        whole_within_us: 0,
-        ..Checks::default()
-    };
+    let (deeds, checks) = (dice.deeds(alone, honest, begin_us..until_us), checks());
     let ordered = alone && always && honest;
     let node_timeout_ms = u64::from(node_timeout_ms);
     let mut case = Case { setup, deeds, until_us, checks, honest, ordered, node_timeout_ms };

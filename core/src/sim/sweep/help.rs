@@ -2,6 +2,7 @@
 
 use crate::cluster::Cluster;
 use crate::node::Node;
+use crate::sim::named_masters::{self, Belief};
 use crate::sim::scenario::expand;
 use crate::sim::trace::Channel;
 use crate::sim::{Action, Link, Target, World};
@@ -58,12 +59,44 @@ pub enum Help {
     /// just moved as no longer claimed. In 7.0.15 the mark outlives a failover, so the old master takes the slot back in spite of its lower epoch,
     /// and then becomes a replica (`owner_not_claiming_slot`; in 7.2.5 `clusterDelSlot` clears it). Read in cluster.c, not seen on a real server.
     OwnSlotForgotten,
+    /// SENTINEL FAILOVER where Sentinels name different masters under one config epoch, as after two leaders of that epoch. A Sentinel adopts
+    /// only a higher one (`sentinelProcessHelloMessage`, sentinel.c 7.0.15). Read there, not seen on a real server.
+    SameConfigEpoch,
+    /// REPLICAOF NO ONE for the server that the Sentinels name, which has become a replica while they know no other server that may be
+    /// promoted. They never tell their master to be one (`sentinelRefreshInstanceInfo`, sentinel.c 7.0.15).
+    NoGoodReplica,
+}
+
+/// What to type where Sentinels stand still.
+fn for_sentinels(world: &World) -> Vec<(Help, String, String)> {
+    let beliefs = named_masters::beliefs(&world.procs);
+    let name = |index: u32| world.name_of_host(index).to_owned();
+    let direction = |latest: &Belief| {
+        let peers = || beliefs.iter().filter(|other| other.view.name == latest.view.name);
+        if peers()
+            .any(|other| other.view.config_epoch == latest.view.config_epoch && other.master != latest.master)
+        {
+            return Some((
+                Help::SameConfigEpoch,
+                name(latest.sentinel),
+                format!("SENTINEL FAILOVER {}", latest.view.name),
+            ));
+        }
+        let master = latest.master.filter(|&master| world.node_at(master).is_some_and(Node::is_replica))?;
+        let mut views =
+            peers().filter_map(|peer| world.sentinel_belief(peer.sentinel, Some(&latest.view.name)));
+        let has_none = views.all(|view| view.replicas.iter().all(|replica| replica.unfit.is_some()));
+        has_none.then(|| (Help::NoGoodReplica, name(master), "REPLICAOF NO ONE".into()))
+    };
+    named_masters::latest(&beliefs).filter_map(direction).collect()
 }
 
 /// Does what an operator has to do where a cluster that has had its time stands still; see [`Help`].
 pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
-    for (help, node, line) in
-        (0..world.procs.len()).flat_map(|index| directions(world, index)).collect::<Vec<_>>()
+    for (help, node, line) in (0..world.procs.len())
+        .flat_map(|index| directions(world, index))
+        .chain(for_sentinels(world))
+        .collect::<Vec<_>>()
     {
         if let (Ok(terminal), Ok(line)) = (world.terminal(Target::Node(node)), expand(world, &line))
             && world.act(Action::TypeLine { terminal, line }).is_ok()

@@ -35,7 +35,9 @@ pub(super) fn add(case: &mut Case, seed: u64) {
             case.deeds.extend(drawn.map(|fault| Deed { at_us, action: fault.lasting(dice.duration_us()) }));
         }
     }
-    super::by_hand::add(case, seed, begin_us);
+    if seed < super::FIRST_SENTINEL_SEED {
+        super::by_hand::add(case, seed, begin_us);
+    }
     // Those of one instant stay in the order in which they were drawn.
     case.deeds.sort_by_key(|deed| deed.at_us);
 }

@@ -17,8 +17,10 @@ mod help;
 mod later;
 mod operator_actions;
 pub mod shrink;
+mod with_sentinels;
 
 pub use help::Help;
+pub use with_sentinels::FIRST_SEED as FIRST_SENTINEL_SEED;
 
 use crate::rng::Rng;
 use crate::sim::check::linear::Staleness;
@@ -277,7 +279,7 @@ impl Case {
         if matches!(rule, Rule::ReplicaData | Rule::Reload) && self.types("SETSLOT") {
             return false;
         }
-        self.honest || matches!(rule, Rule::ReplicaData | Rule::Acks | Rule::Offsets)
+        self.honest || matches!(rule, Rule::ReplicaData | Rule::Acks | Rule::Offsets | Rule::Promotion)
     }
 
     /// Whether somebody types a line with this word.
@@ -380,8 +382,7 @@ impl Case {
         let says = |conf: &str, wanted: &str| conf.lines().any(|line| line == wanted);
         let switches_off = |deed: &Deed| matches!(&deed.action, Action::Restart { conf: Some(conf), .. } if says(conf, "appendonly no"));
         self.setup
-            .nodes
-            .iter()
+            .data_nodes()
             .all(|node| says(&node.conf, "appendfsync always") && !says(&node.conf, "appendonly no"))
             && !self.deeds.iter().any(switches_off)
     }
