@@ -37,7 +37,11 @@ impl World {
                 process.name
             ));
         }
-        match self.net.resolve(ip).filter(|&host| host != index) {
+        let has_sentinels = self.sentinels().next().is_some();
+        let may_share = |host: u32| {
+            has_sentinels && self.procs.get(host as usize).is_some_and(|other| other.port != process.port)
+        };
+        match self.net.reach(ip, process.port).filter(|&host| host != index && !may_share(host)) {
             Some(host) => {
                 Err(format!("{} has the address {ip}; choose another", self.net.hosts[host as usize].name))
             }
@@ -58,5 +62,49 @@ impl World {
                 terminal.node_moved(&old, &new);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::sim::Scenario;
+
+    /// A server and a Sentinel on one machine, and a second server on another.
+    const HEAD: &str = "vitrine 1\nnode one ip 192.168.1.1 port 6379\nnode two ip 192.168.1.2 port 6379\n\
+        node S ip 192.168.1.1\nconf two add \"replicaof 192.168.1.1 6379\"\n\
+        conf S <<END\n#!redis-sentinel\nsentinel monitor m 192.168.1.1 6379 1\nsentinel down-after-milliseconds m 2000\nEND\n";
+
+    fn play(text: &str) {
+        let scenario = Scenario::parse(text).unwrap();
+        assert_eq!(Scenario::parse(&scenario.to_text()).unwrap().setup, scenario.setup);
+        let (_, outcome) = scenario.run(u64::MAX).unwrap();
+        assert!(outcome.is_ok(), "{outcome:#?}");
+    }
+
+    #[test]
+    fn a_sentinel_and_a_server_with_one_address_fail_one_by_one() {
+        play(&format!(
+            "{HEAD}run for 25s\ncrash one\nexpect sentinels say two within 10s\nS> SENTINEL MYID\nexpect ok\n\
+             start one\ncrash S\nrun for 1s\none> SET k v\nexpect ok\n"
+        ));
+    }
+
+    #[test]
+    fn the_address_stays_with_the_node_that_does_not_move() {
+        play(&format!(
+            "{HEAD}run for 1s\nkill one\nreaddress one 192.168.1.9\nS> SENTINEL MYID\nexpect ok\nreaddress one 192.168.1.1\n\
+             start one\nrun for 1s\none> SET k v\nexpect ok\n"
+        ));
+    }
+
+    #[test]
+    fn a_loopback_address_is_the_machine_of_the_sentinel() {
+        play(&format!("{}expect sentinel S ok for 10s\n", HEAD.replace("m 192.168.1.1", "m 127.0.0.1")));
+    }
+
+    #[test]
+    fn two_nodes_cannot_have_the_same_address_and_port() {
+        let error = Scenario::parse(&format!("{HEAD}conf S add \"port 6379\"\n")).unwrap_err();
+        assert!(error.to_string().contains("same name or address"), "{error}");
     }
 }

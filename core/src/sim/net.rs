@@ -81,6 +81,8 @@ pub(crate) struct Mail {
 pub(crate) struct Host {
     pub name: String,
     pub ip: String,
+    /// Whether another host has had its address too, and that is no loopback address. They are one machine to those who connect.
+    pub shares_ip: bool,
     /// Whether it has power.
     pub powered: bool,
     /// Whether its process is stopped: the kernel goes on receiving, up to its buffers.
@@ -142,11 +144,12 @@ impl Net {
     /// Adds a host and gives its number.
     pub fn add_host(&mut self, name: String, ip: String) -> u32 {
         let number = self.hosts.len() as u32;
-        self.directory.entry(ip.clone()).or_insert(number);
+        let shares_ip = self.take_address(number, &ip);
         self.directory.insert(name.to_ascii_lowercase(), number);
         self.hosts.push(Host {
             name,
             ip,
+            shares_ip,
             powered: true,
             stopped: false,
             ports: Vec::new(),
@@ -162,8 +165,21 @@ impl Net {
     /// Gives a host another address.
     pub fn readdress(&mut self, host: u32, ip: &str) {
         let old = std::mem::replace(&mut self.hosts[host as usize].ip, ip.to_owned());
-        self.directory.remove(&old);
-        self.directory.insert(ip.to_owned(), host);
+        match self.hosts.iter().position(|other| other.ip == old && other.shares_ip) {
+            Some(other) => self.directory.insert(old, other as u32),
+            None => self.directory.remove(&old),
+        };
+        self.hosts[host as usize].shares_ip = self.take_address(host, ip);
+    }
+
+    /// Enters an address into the directory, which keeps its first host. Returns whether the host shares it.
+    fn take_address(&mut self, host: u32, ip: &str) -> bool {
+        let first = *self.directory.entry(ip.to_owned()).or_insert(host);
+        let shares = first != host && !is_shared(ip);
+        if shares {
+            self.hosts[first as usize].shares_ip = true;
+        }
+        shares
     }
 
     /// The host that has a name or an address.
@@ -175,11 +191,19 @@ impl Net {
     /// The host that is reached at a port of an address, which several hosts can share.
     pub fn reach(&self, host: &str, port: u16) -> Option<u32> {
         let first = self.resolve(host)?;
-        if !is_shared(host) {
+        let named = &self.hosts[first as usize];
+        if !is_shared(host) && !named.shares_ip {
             return Some(first);
         }
-        let serves = |at: &Host| at.ip == host && at.own_ports.contains(&port);
+        let serves = |at: &Host| at.ip == named.ip && at.own_ports.contains(&port);
         self.hosts.iter().position(serves).map(|at| at as u32).or(Some(first))
+    }
+
+    /// The same for a connection of `from`. On a machine with several nodes, a loopback address that no node has means that machine.
+    pub fn reach_from(&self, from: u32, host: &str, port: u16) -> Option<u32> {
+        let own = &self.hosts[from as usize];
+        let is_own = own.shares_ip && is_shared(host);
+        self.reach(host, port).or_else(|| self.reach(&own.ip, port).filter(|_| is_own))
     }
 
     pub(crate) fn ephemeral_port(&mut self, host: u32) -> u16 {

@@ -74,7 +74,8 @@ pub fn shard_name(index: usize) -> String {
 }
 
 /// Whether several nodes can have this address, each with another port: the loopback addresses, as when all servers run on one machine.
-/// Their hosts are apart even so, and fail one by one.
+/// Their hosts are apart even so, and fail one by one. A world with Sentinels can share every address in this way, because a Sentinel usually
+/// runs on the machine of a server.
 pub(crate) fn is_shared(ip: &str) -> bool {
     ip.starts_with("127.") || ip == "::1"
 }
@@ -142,6 +143,7 @@ impl Setup {
             return Err(format!("a world has 1 to {NODES_MAX} nodes, not {}", self.nodes.len()));
         }
         let mut seen = std::collections::BTreeSet::new();
+        let has_sentinels = self.sentinels().next().is_some();
         for node in &self.nodes {
             if node.name.is_empty() || node.name.len() > NAME_LEN_MAX {
                 return Err(format!("a node's name has 1 to {NAME_LEN_MAX} bytes"));
@@ -149,7 +151,7 @@ impl Setup {
             if node.ip.parse::<core::net::IpAddr>().is_err() {
                 return Err(format!("{}: `{}` is no IP address", node.name, node.ip));
             }
-            let address = match is_shared(&node.ip) {
+            let address = match has_sentinels || is_shared(&node.ip) {
                 // A node that will not start has no port. Its log says what is wrong with its redis.conf.
                 true => node.port().map(|port| format!("{}:{port}", node.ip)),
                 false => Some(node.ip.clone()),

@@ -255,7 +255,7 @@ impl Net {
 
     /// Begins to connect. The answer comes as [`Notice::Connected`] or [`Notice::Closed`].
     pub fn connect(&mut self, s: &mut Sched, from: u32, owner: Owner, host: &str, port: u16) -> ConnRef {
-        let to = self.reach(host, port);
+        let to = self.reach_from(from, host, port);
         let local_port = self.ephemeral_port(from);
         let end = |host, port, owner, open| End { host, port, owner, open, forgotten: false };
         let conn = self.insert(Conn {

@@ -391,6 +391,8 @@ pub(crate) struct Building {
     /// The nodes' names as they are written, and what no further node may have: those in small letters, and addresses.
     names: BTreeSet<String>,
     taken: BTreeSet<String>,
+    /// The first node that has the address of another, and its line. Later lines decide whether it may: they can add Sentinels.
+    sharing: Option<(u32, String)>,
 }
 
 impl Default for Building {
@@ -404,6 +406,7 @@ impl Default for Building {
             formed: None,
             names: BTreeSet::new(),
             taken: BTreeSet::new(),
+            sharing: None,
         }
     }
 }
@@ -442,6 +445,9 @@ impl Building {
     /// A line, and why it cannot be so.
     pub fn finish(&mut self) -> Result<(), (u32, String)> {
         self.need_nodes();
+        if let Some((line, name)) = self.sharing.take().filter(|_| self.setup.sentinels().next().is_none()) {
+            return Err((line, same_as(&name)));
+        }
         let mut members = BTreeSet::new();
         let shards = self.setup.formation.iter().flat_map(|f| &f.shards);
         for (shard, line) in shards.zip(&self.shard_lines) {
@@ -504,15 +510,15 @@ impl Building {
             }
             Head::Nodes { names } => {
                 for name in names {
-                    self.add_node(name, None, None)?;
+                    self.add_node(name, None, None, line)?;
                 }
             }
-            Head::Node { name, ip, port } => self.add_node(name, ip, port)?,
+            Head::Node { name, ip, port } => self.add_node(name, ip, port, line)?,
             Head::Sentinels { names, of, on, quorum, down_after_ms, failover_timeout_ms } => {
                 let mut monitor = Monitor { name: of, ..Monitor::new(&on.unwrap_or_default(), quorum) };
                 monitor.down_after_ms = down_after_ms.unwrap_or(monitor.down_after_ms);
                 monitor.failover_timeout_ms = failover_timeout_ms.unwrap_or(monitor.failover_timeout_ms);
-                self.add_sentinels(names, monitor)?;
+                self.add_sentinels(names, monitor, line)?;
             }
             Head::Conf { node, add, text } => self.conf(node.as_deref(), add, &text)?,
             Head::Shard { nodes, slots } => {
@@ -597,7 +603,7 @@ impl Building {
     }
 
     /// An empty name of the master's node means the first server.
-    fn add_sentinels(&mut self, names: Vec<String>, mut monitor: Monitor) -> Result<(), String> {
+    fn add_sentinels(&mut self, names: Vec<String>, mut monitor: Monitor, line: u32) -> Result<(), String> {
         if monitor.quorum == 0 || names.len() > SENTINELS_MAX {
             return Err(format!(
                 "a quorum is 1 or more, and a line has no more than {SENTINELS_MAX} Sentinels"
@@ -611,13 +617,19 @@ impl Building {
         }
         // They are added as plain nodes first, which checks their names and addresses.
         let first = self.setup.nodes.len();
-        names.into_iter().try_for_each(|name| self.add_node(name, None, None))?;
+        names.into_iter().try_for_each(|name| self.add_node(name, None, None, line))?;
         let sentinels: Vec<_> =
             self.setup.nodes.drain(first..).map(|node| (node.name, (node.ip, SENTINEL_PORT))).collect();
         self.setup.add_sentinels(&monitor, &sentinels)
     }
 
-    fn add_node(&mut self, name: String, ip: Option<String>, port: Option<u16>) -> Result<(), String> {
+    fn add_node(
+        &mut self,
+        name: String,
+        ip: Option<String>,
+        port: Option<u16>,
+        line: u32,
+    ) -> Result<(), String> {
         let index = self.setup.nodes.len();
         if index >= NODES_MAX {
             return Err(format!("a world has no more than {NODES_MAX} nodes"));
@@ -630,15 +642,20 @@ impl Building {
         if ip.parse::<core::net::IpAddr>().is_err() {
             return Err(format!("`{}` is not an IP address", shown(&ip)));
         }
-        if !self.taken.insert(name.to_ascii_lowercase())
-            || (!is_shared(&ip) && !self.taken.insert(ip.clone()))
-        {
-            return Err(format!("another node has the same name or address as `{name}`"));
+        if !self.taken.insert(name.to_ascii_lowercase()) {
+            return Err(same_as(&name));
+        }
+        if !is_shared(&ip) && !self.taken.insert(ip.clone()) {
+            self.sharing.get_or_insert_with(|| (line, name.clone()));
         }
         self.names.insert(name.clone());
         self.setup.nodes.push(NodeSetup { name, ip, conf });
         Ok(())
     }
+}
+
+fn same_as(name: &str) -> String {
+    format!("another node has the same name or address as `{name}`")
 }
 
 fn set(field: &mut u64, value: Option<u64>) {
