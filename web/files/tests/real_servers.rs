@@ -16,6 +16,7 @@ mod live {
     /// Ports that no other test uses.
     const PORTS: std::ops::Range<u16> = 18_300..18_350;
     const MORE_PORTS: std::ops::Range<u16> = 18_350..18_400;
+    const SENTINEL_PORTS: std::ops::Range<u16> = 18_450..18_500;
     const TO_BUS: u16 = 10_000;
     const NAMES: [&str; 6] = ["A1", "B1", "C1", "A2", "B2", "C2"];
 
@@ -29,10 +30,9 @@ mod live {
     impl Drop for Servers {
         fn drop(&mut self) {
             let _ = self.start_sh(&["stop"]);
-            for name in NAMES {
+            for entry in std::fs::read_dir(&self.folder).into_iter().flatten().flatten() {
                 // One that was not ready to be told is ended by its process id.
-                let pid =
-                    std::fs::read_to_string(self.folder.join(name).join("redis.pid")).unwrap_or_default();
+                let pid = std::fs::read_to_string(entry.path().join("redis.pid")).unwrap_or_default();
                 let is_server = |name: &str| name.trim_end() == "redis-server";
                 let program = std::fs::read_to_string(format!("/proc/{}/comm", pid.trim()));
                 if program.is_ok_and(|name| is_server(&name)) {
@@ -219,5 +219,50 @@ mod live {
             let dump = std::fs::read(servers.folder.join(name).join("dump.rdb")).unwrap();
             assert_eq!(digest_of_dump(dump, wall_us), simulated[index], "{name}");
         }
+    }
+
+    #[test]
+    fn real_sentinels_go_on_and_replace_the_master() {
+        let text = "vitrine 1\nsentinels S1 S2 S3 of shop quorum 2 down-after 2s failover-timeout 5s\n\
+            conf replica1 add \"replica-priority 1\"\nconf replica2 add \"replica-priority 2\"\nexpect whole within 20s\n\
+            kill master\nexpect sentinels say replica1 within 1m\nstart master\nexpect role master replica within 30s\n\
+            expect whole within 30s\nreplica1> SET color blue\nexpect ok\nrun for 5s\n";
+        let (world, outcome) = Scenario::parse(text).unwrap().run(u64::MAX).unwrap();
+        assert!(outcome.is_ok(), "{outcome:?}");
+        let first_port = free_ports(SENTINEL_PORTS);
+        let place = Place::typed("127.0.0.1", &first_port.to_string(), PASSWORD).unwrap();
+        let saved = real_servers(&world, &place, world.setup().wall_us).unwrap();
+        assert!(
+            matches!(&saved.remarks[..], [only] if only.contains("without quotes")),
+            "{:?}",
+            saved.remarks
+        );
+        let folder = std::env::temp_dir().join(format!("vitrine sentinels {}", std::process::id()));
+        let servers = Servers { folder, address: "127.0.0.1", first_port };
+        zip::ZipArchive::new(Cursor::new(saved.zip)).unwrap().extract(&servers.folder).unwrap();
+        let said = servers.start_sh(&[]);
+        assert!(said.stdout.starts_with(b"Ready: 3 servers and 3 Sentinels"), "{said:?}");
+
+        let all_say = |node: u16| {
+            let address = format!("127.0.0.1\n{}", first_port + node);
+            (3..6).all(|sentinel| {
+                servers.ask(sentinel, &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop"]) == address
+            })
+        };
+        let soon = |holds: &dyn Fn() -> bool| {
+            (0..600).any(|_| {
+                std::thread::sleep(std::time::Duration::from_millis(100));
+                holds()
+            })
+        };
+        assert!(all_say(1));
+        assert_eq!(servers.ask(3, &["SENTINEL", "MYID"]), world.sentinel_view(3).unwrap().id);
+        assert!(soon(&|| servers.ask(3, &["SENTINEL", "CKQUORUM", "shop"]).starts_with("OK 3 usable")));
+        servers.ask(1, &["SHUTDOWN", "NOSAVE"]);
+        assert!(soon(&|| all_say(2)), "{:?}", std::fs::read_to_string(servers.folder.join("S1/redis.log")));
+        assert_eq!(servers.ask(2, &["SET", "color", "red", "GET"]), "blue");
+
+        let said = servers.start_sh(&["stop"]);
+        assert!(said.status.success() && said.stdout == b"replica1 does not run.\n", "{said:?}");
     }
 }

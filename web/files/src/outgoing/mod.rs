@@ -4,12 +4,15 @@
 //! starts all of them ([`texts`]). The servers are the same cluster: same keys, roles, slots, epochs and node ids. Only what the simulation
 //! alone has changes: addresses ([`nodes_conf`], [`redis_conf`]), paths, and the date from which keys expire.
 //!
+//! A Sentinel's folder has its `sentinel.conf` ([`sentinel_conf`]).
+//!
 //! [`trace`] gives what happened in a run as JSON Lines.
 
 mod archive;
 mod nodes_conf;
 mod place;
 mod redis_conf;
+mod sentinel_conf;
 mod server;
 mod texts;
 pub mod trace;
@@ -49,6 +52,7 @@ pub fn real_servers(world: &World, place: &Place, wall_us: u64) -> Result<RealSe
     if !is_whole {
         remarks.push("Some slots have no node, so the cluster does not serve everything.".to_owned());
     }
+    remarks.extend(Server::sentinel_remarks(&servers, place));
     let mut archive = Archive::new(wall_us);
     for (path, text, executable) in texts::all(place, &servers, &versions, is_whole, &remarks) {
         archive.text(path, &text, executable)?;

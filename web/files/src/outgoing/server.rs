@@ -3,17 +3,17 @@
 use super::archive::Archive;
 use super::place::Place;
 use super::redis_conf::{Changes, changed};
-use super::{nodes_conf, texts};
+use super::{nodes_conf, sentinel_conf, texts};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use vitrine_core::config::Config;
 use vitrine_core::config::text::quote;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::persist::file::Source;
-use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::World;
 use vitrine_core::sim::handover::Handover;
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::{Life, ProgramKind};
 
 /// The names that a server gives its files by itself.
 const DUMP: &str = "dump.rdb";
@@ -37,9 +37,11 @@ pub struct Server {
     pub slots_assigned: Option<u32>,
     /// What is not as in the simulation.
     pub remarks: Vec<String>,
+    /// Whether it is a Sentinel.
+    pub is_sentinel: bool,
     conf: String,
     files: Vec<(String, Vec<u8>)>,
-    /// None for a node that would not start: it has the files of its disk.
+    /// None for a Sentinel, and for a node that would not start: that has the files of its disk.
     state: Option<Handover>,
 }
 
@@ -49,7 +51,8 @@ impl Server {
     /// # Errors
     /// They cannot be at this place.
     pub fn all(world: &World, place: &Place, wall_us: u64) -> Result<Vec<Server>, String> {
-        if let Some(other) = world.setup().nodes.iter().find(|node| node.program() != ProgramKind::Redis) {
+        let is_real = |program| matches!(program, ProgramKind::Redis | ProgramKind::Sentinel);
+        if let Some(other) = world.setup().nodes.iter().find(|node| !is_real(node.program())) {
             let (name, program) = (&other.name, other.program().name());
             return Err(format!(
                 "{name} runs {program}, and only Redis servers can be saved. Save the scenario instead."
@@ -59,6 +62,9 @@ impl Server {
         let mut taken = BTreeSet::new();
         let servers = names.iter().enumerate().map(|(index, name)| {
             let folder = folder_for(name, &mut taken);
+            if world.setup().nodes[index].program() == ProgramKind::Sentinel {
+                return Server::of_sentinel(world, place, index, folder);
+            }
             match world.hand_over(name, wall_us) {
                 Ok(state) => Server::of_state(world, place, index, folder, state),
                 Err(why) => Server::of_files(world, place, index, folder, name, &why),
@@ -122,6 +128,7 @@ impl Server {
             password,
             slots_assigned,
             remarks,
+            is_sentinel: false,
             conf,
             files,
             state: Some(state),
@@ -162,11 +169,58 @@ impl Server {
                 "{folder} does not start, here as in the simulation: {}.",
                 why.trim_end_matches('.')
             )],
+            is_sentinel: false,
             conf: changed(&text, &Changes { first, keep_files: true, without }),
             files: files.collect(),
             state: None,
             folder,
         }
+    }
+
+    fn of_sentinel(world: &World, place: &Place, index: usize, folder: String) -> Server {
+        let mut first = first_lines(place, index);
+        if first.extract_if(.., |line| line.contains("-announce-ip ")).count() > 0 {
+            first.push(format!("sentinel announce-ip {}", place.address));
+        }
+        let mut conf = sentinel_conf::of(world, place, index, first);
+        if let Life::Refused { reason } = world.node_entries().swap_remove(index).process {
+            let why = reason.trim().lines().last().unwrap_or_default().trim_end_matches('.');
+            conf.remarks.push(format!("does not start in the simulation: {why}"));
+        }
+        Server {
+            port: place.port(index),
+            password: conf.password,
+            slots_assigned: None,
+            remarks: conf.remarks.iter().map(|remark| format!("{folder} {remark}.")).collect(),
+            is_sentinel: true,
+            conf: conf.text,
+            files: Vec::new(),
+            state: None,
+            folder,
+        }
+    }
+
+    /// What to know about the passwords of Sentinels.
+    pub fn sentinel_remarks(servers: &[Server], place: &Place) -> Vec<String> {
+        let sentinels = || servers.iter().filter(|server| server.is_sentinel);
+        let mut remarks = Vec::new();
+        if !place.address.is_loopback() && sentinels().any(|sentinel| sentinel.password.is_empty()) {
+            let address = place.address;
+            remarks.push(format!(
+                "Everybody who reaches {address} can command the Sentinels. Choose a password."
+            ));
+        }
+        let needs_quotes = |server: &Server| server.password.contains([' ', '"', '\'']);
+        if sentinels().next().is_some() && servers.iter().any(needs_quotes) {
+            let text = "A Sentinel of Redis 7.0 writes a password without quotes, and cannot start again if it has a blank or a quote.";
+            remarks.push(text.to_owned());
+        }
+        remarks
+    }
+
+    /// The name of its configuration file.
+    pub fn conf_name(&self) -> &'static str {
+        if self.is_sentinel { "sentinel.conf" } else { "redis.conf" }
     }
 
     /// The first bytes of its dump, which say which version it has.
@@ -179,7 +233,7 @@ impl Server {
     /// Adds its folder to an archive.
     pub fn write(&self, archive: &mut Archive) -> Result<(), String> {
         let path = |name: &str| format!("{}/{name}", self.folder);
-        archive.text(&path("redis.conf"), &self.conf, false)?;
+        archive.text(&path(self.conf_name()), &self.conf, false)?;
         for (name, bytes) in &self.files {
             archive.file(&path(name), bytes)?;
         }

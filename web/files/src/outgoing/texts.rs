@@ -27,21 +27,20 @@ pub fn all(
     let (first, last) = (place.port(0), place.port(servers.len().saturating_sub(1)));
     let ports = if first == last { format!("port {first}") } else { format!("ports {first} to {last}") };
     let clustered = servers.iter().any(|server| server.slots_assigned.is_some());
+    let program = if versions.redis.is_some() { "redis" } else { "valkey" };
     let words = [
         ("@ADDRESS@", place.address.to_string()),
-        ("@PORT@", first.to_string()),
+        ("@PORT@", servers.iter().find(|server| !server.is_sentinel).map_or(first, |it| it.port).to_string()),
         ("@PORTS@", ports),
-        (
-            "@COUNT@",
-            if servers.len() == 1 { "1 server".into() } else { format!("{} servers", servers.len()) },
-        ),
+        ("@COUNT@", count(servers)),
+        ("@SENTINELS@", about_sentinels(place, servers)),
         ("@CLUSTER@", if clustered { " -c" } else { "" }.to_owned()),
         ("@STATE@", if is_whole { "ok" } else { "" }.to_owned()),
         ("@VERSIONS@", versions.to_string()),
         ("@REDIS@", number(versions.redis)),
         ("@VALKEY@", number(versions.valkey)),
         ("@IMAGE@", versions.image()),
-        ("@PROGRAM@", if versions.redis.is_some() { "redis" } else { "valkey" }.to_owned()),
+        ("@PROGRAM@", program.to_owned()),
         ("@PUBLISHED@", published(place, first, last, clustered)),
         (
             "@FOLDERS@",
@@ -56,19 +55,11 @@ pub fn all(
             "@POWERSHELL_SERVERS@",
             lines(|s| {
                 let password = powershell_quoted(&s.password);
-                format!("  @{{ Folder = '{}'; Port = {}; Password = {password} }}", s.folder, s.port)
+                let (folder, port, conf) = (&s.folder, s.port, s.conf_name());
+                format!("  @{{ Folder = '{folder}'; Port = {port}; Password = {password}; Conf = '{conf}' }}")
             }),
         ),
-        (
-            "@SERVICES@",
-            lines(|s| {
-                format!(
-                    "  {}:\n    <<: *server\n    volumes: [\"./{}:/data\"]",
-                    s.folder.to_ascii_lowercase(),
-                    s.folder
-                )
-            }),
-        ),
+        ("@SERVICES@", servers.iter().map(|server| service(server, program)).collect::<Vec<_>>().join("\n")),
     ];
     let fill = |template: &str| filled(template, &words);
     // PowerShell on Windows reads a file without a byte-order mark in the encoding of the country.
@@ -79,6 +70,37 @@ pub fn all(
         ("start.ps1", powershell, false),
         ("docker-compose.yml", fill(COMPOSE), false),
     ]
+}
+
+/// `3 servers`, `1 server and 3 Sentinels`.
+fn count(all: &[Server]) -> String {
+    let sentinels = all.iter().filter(|server| server.is_sentinel).count();
+    let counted = |n: usize, word: &str| format!("{n} {word}{}", if n == 1 { "" } else { "s" });
+    let servers = counted(all.len() - sentinels, "server");
+    if sentinels == 0 { servers } else { format!("{servers} and {}", counted(sentinels, "Sentinel")) }
+}
+
+/// The README's lines about Sentinels, if there are any.
+fn about_sentinels(place: &Place, servers: &[Server]) -> String {
+    let Some(first) = servers.iter().find(|server| server.is_sentinel) else { return String::new() };
+    format!(
+        "Ask a Sentinel for the master: `redis-cli -h {} -p {} sentinel masters`. Its password, if it has one, is in sentinel.conf.\n\
+         Sentinels write paths and addresses into all configuration files. To change between Docker and the scripts, unpack the archive again.\n",
+        place.address, first.port
+    )
+}
+
+/// A server's entry in docker-compose.yml.
+fn service(server: &Server, program: &str) -> String {
+    let folder = &server.folder;
+    let mut text =
+        format!("  {}:\n    <<: *server\n    volumes: [\"./{folder}:/data\"]", folder.to_ascii_lowercase());
+    if server.is_sentinel {
+        text += &format!(
+            "\n    command: [\"{program}-server\", \"sentinel.conf\", \"--sentinel\", \"--bind\", \"*\", \"--protected-mode\", \"no\"]"
+        );
+    }
+    text
 }
 
 /// A template with its words in their places. What is put in is not looked at again: a password may look like such a word.

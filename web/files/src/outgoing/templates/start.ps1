@@ -70,11 +70,12 @@ function Ask($of, [string[]]$words) {
 
 # Whether the server of this folder answers. Another one may have its port.
 function Test-Running($one) {
-  (Ask $one 'info', 'server') -match "config_file:.*[\\/]$($one.Folder)[\\/]redis\.conf"
+  (Ask $one 'info', 'server') -match "config_file:.*[\\/]$($one.Folder)[\\/]$($one.Conf)"
 }
 
 if ($Action -eq 'stop') {
-  $running = foreach ($one in $servers) {
+  # Sentinels stop first. Otherwise they would replace the master that has stopped.
+  $running = foreach ($one in $servers | Sort-Object { $_.Conf } -Descending) {
     if (Test-Running $one) { $one }
     else { Write-Host "$($one.Folder) does not run, or has another password: start.ps1 stop -Password secret [-User name]" }
   }
@@ -95,7 +96,8 @@ if ($Action -eq 'stop') {
 $hidden = if ($env:OS -eq 'Windows_NT') { @{ WindowStyle = 'Hidden' } } else { @{} }
 foreach ($one in $servers) {
   $folder = Join-Path $PSScriptRoot $one.Folder
-  $one.Process = Start-Process $server 'redis.conf' -WorkingDirectory $folder -PassThru @hidden `
+  $arguments = if ($one.Conf -eq 'sentinel.conf') { 'sentinel.conf --sentinel' } else { 'redis.conf' }
+  $one.Process = Start-Process $server $arguments -WorkingDirectory $folder -PassThru @hidden `
     -RedirectStandardOutput (Join-Path $folder 'redis.log')
 }
 $until = (Get-Date).AddSeconds($secondsMax)
@@ -103,6 +105,7 @@ do {
   Start-Sleep 1
   $ended = $servers | Where-Object { $_.Process.HasExited }
   $waiting = $servers | Where-Object { -not $_.Process.HasExited } | Where-Object {
+    if ($_.Conf -eq 'sentinel.conf') { return (Ask $_ 'ping') -notmatch 'PONG|NOAUTH|NOPERM|WRONGPASS' }
     (Ask $_ 'cluster', 'info') -notmatch 'cluster_state:@STATE@|cluster support disabled|NOAUTH|NOPERM|WRONGPASS' -or
     (Ask $_ 'info', 'replication') -match 'master_link_status:down'
   }

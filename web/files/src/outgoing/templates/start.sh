@@ -52,6 +52,7 @@ check_port() {
 start() {
   (
     cd "$1" || exit 1
+    if [ -f sentinel.conf ]; then exec nohup "$server" sentinel.conf --sentinel; fi
     exec nohup "$server" redis.conf
   ) >>"$1/redis.log" 2>&1 </dev/null &
   echo $! >"$1/redis.pid"
@@ -61,6 +62,13 @@ start() {
 look() {
   if ! kill -0 "$(cat "$1/redis.pid")" 2>/dev/null; then
     ended="$ended $1"
+    return
+  fi
+  if [ -f "$1/sentinel.conf" ]; then
+    case $(ask "$2" "$3" ping) in
+      *PONG* | *NOAUTH* | *NOPERM* | *WRONGPASS*) ;;
+      *) waiting="$waiting $1" ;;
+    esac
     return
   fi
   case $(ask "$2" "$3" cluster info) in

@@ -1,0 +1,101 @@
+//! sentinel.conf for a real Sentinel: it keeps its id, its epochs and whom it knows, at the addresses that these have now.
+
+use super::place::Place;
+use super::redis_conf::{Changes, changed};
+use vitrine_core::config::Config;
+use vitrine_core::config::text::{quote, split_args};
+use vitrine_core::sim::World;
+use vitrine_core::sim::sentinels::CONF_MARK;
+use vitrine_core::sim::setup::CONF_PATH;
+
+/// The file of a Sentinel.
+pub struct SentinelConf {
+    pub text: String,
+    /// What its default user logs in with; empty without a password.
+    pub password: String,
+    /// What is not as in the simulation, as clauses about the Sentinel.
+    pub remarks: Vec<String>,
+}
+
+/// The file of the node with this number. A Sentinel writes every change into its file at once, so the file is its state.
+pub fn of(world: &World, place: &Place, index: usize, first: Vec<String>) -> SentinelConf {
+    let name = &world.setup().nodes[index].name;
+    let read =
+        |path: &str| String::from_utf8_lossy(&world.read_file(name, path).unwrap_or_default()).into_owned();
+    let mut text = read(CONF_PATH).replacen(CONF_MARK, "", 1);
+    let config = Config::parse_sentinel(&text).unwrap_or_default();
+    // In one file, a new password can take the place of the default user.
+    if !config.aclfile.is_empty() {
+        text = format!("{text}\n{}", read(&config.aclfile));
+    }
+    let lines: Vec<(&str, Vec<String>)> = text.lines().map(|line| (line, words(line))).collect();
+    let has_user = |start: &[&str]| {
+        lines
+            .iter()
+            .any(|(_, words)| begins(words, start) && words.last().is_some_and(|user| user != "default"))
+    };
+    let (mut out, mut remarks) = (String::new(), Vec::new());
+    for (line, words) in &lines {
+        let is = |option: &str| begins(words, &["sentinel", option]);
+        let name = words.get(2).map_or("", String::as_str);
+        let is_old_password = begins(words, &["requirepass"])
+            || begins(words, &["user", "default"])
+            || is("auth-pass") && !has_user(&["sentinel", "auth-user", name])
+            || is("sentinel-pass") && !has_user(&["sentinel", "sentinel-user"]);
+        if is("announce-ip") || is("announce-port") || is_old_password && place.password.is_some() {
+            continue;
+        }
+        if is("notification-script") || is("client-reconfig-script") {
+            out += &format!("# Without its files: {line}\n");
+        } else if ["monitor", "known-replica", "known-slave", "known-sentinel"].into_iter().any(is)
+            && words.len() > 4
+        {
+            match moved(world, place, index, words) {
+                Some(line) => out += &line,
+                None if is("monitor") => {
+                    remarks.push(format!("watches {}:{}, which is no node here", words[3], words[4]));
+                    out += &format!("{line}\n");
+                }
+                None => remarks.push(format!("forgets {}:{}, which is no node here", words[3], words[4])),
+            }
+        } else {
+            out += &format!("{line}\n");
+        }
+        if let Some(password) =
+            place.password.as_ref().filter(|_| is("monitor") && !has_user(&["sentinel", "auth-user", name]))
+        {
+            out += &format!("sentinel auth-pass {} {}\n", quote(name.as_bytes()), quote(password.as_bytes()));
+        }
+    }
+    let own = config.requirepass.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+    let password = place.password.clone().or(own).unwrap_or_default();
+    out.extend(place.password.iter().map(|password| format!("requirepass {}\n", quote(password.as_bytes()))));
+    let text = changed(&out, &Changes { first, keep_files: false, without: &[] });
+    SentinelConf { text, password, remarks }
+}
+
+/// A line with an address as its fourth and fifth word, with the place of that node.
+fn moved(world: &World, place: &Place, index: usize, words: &[String]) -> Option<String> {
+    let port = words[4].parse().ok()?;
+    let is_own =
+        words[3] == "localhost" || words[3].parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
+    let own =
+        || world.node_at_place(&(world.setup_now().nodes.swap_remove(index).ip, port)).filter(|_| is_own);
+    let node = world.node_at_place(&(words[3].clone(), port)).or_else(own)?;
+    let word = |word: &String| {
+        let is_plain = word.bytes().all(|b| b.is_ascii_graphic() && !b"\"'".contains(&b));
+        if is_plain { word.clone() } else { quote(word.as_bytes()) }
+    };
+    let mut words: Vec<String> = words.iter().map(word).collect();
+    (words[3], words[4]) = (place.address.to_string(), place.port(node as usize).to_string());
+    Some(words.join(" ") + "\n")
+}
+
+fn words(line: &str) -> Vec<String> {
+    let args = split_args(line.trim().as_bytes()).into_iter().flatten();
+    args.map(|arg| String::from_utf8_lossy(&arg).into_owned()).collect()
+}
+
+fn begins(words: &[String], start: &[&str]) -> bool {
+    words.len() >= start.len() && words.iter().zip(start).all(|(a, b)| a.eq_ignore_ascii_case(b))
+}
