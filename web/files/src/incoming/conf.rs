@@ -1,4 +1,4 @@
-//! A brought redis.conf as one that a node here starts with.
+//! A brought redis.conf or sentinel.conf as one that a node here starts with.
 //!
 //! Every line stays where it is. What cannot be used becomes a comment in its place, so that the configuration still reads as its author wrote it, and
 //! a note says why. Included files take the place of their `include` line.
@@ -6,19 +6,22 @@
 use super::brought::Brought;
 use super::newer;
 use super::note::Note;
-use super::recognise::{Found, read_text};
+use super::recognise::{Found, Kind, read_text};
 use super::text::Encoding;
 use super::words;
 use std::collections::BTreeMap;
 use vitrine_core::command_table::{self, Resolved};
 use vitrine_core::config::text::{glob_matches, quote, split_args};
-use vitrine_core::config::{Config, lookup};
+use vitrine_core::config::{Config, ConfigError, SENTINEL_PORT, lookup};
 use vitrine_core::host::Now;
 use vitrine_core::node::{Node, NodeOptions};
+use vitrine_core::sim::sentinels::CONF_MARK;
 
 /// How deep files may include one another, and how long they may get together.
 const DEPTH_MAX: u32 = 8;
 const LEN_MAX: usize = 1 << 20;
+/// What stands before a line that is left out.
+pub(super) const LEFT_OUT: &str = "# not here: ";
 
 /// Whether a word, in small letters, begins a line of some redis.conf.
 pub(super) fn is_directive(word: &str) -> bool {
@@ -40,8 +43,22 @@ pub(super) struct Conf {
 impl Conf {
     /// What it says.
     pub fn config(&self) -> Config {
-        Config::parse(&self.text).unwrap_or_default()
+        config_of(&self.text)
     }
+
+    /// Whether it is a Sentinel's.
+    pub fn is_sentinel(&self) -> bool {
+        self.text.starts_with(CONF_MARK)
+    }
+}
+
+fn parse(text: &str) -> Result<Config, ConfigError> {
+    if text.starts_with(CONF_MARK) { Config::parse_sentinel(text) } else { Config::parse(text) }
+}
+
+/// What the text of a [`Conf`] says.
+pub(super) fn config_of(text: &str) -> Config {
+    parse(text).unwrap_or_default()
 }
 
 /// The file that a path in another file means. People bring a part of their machine, so folders are compared from the end: `/etc/redis/users.acl` is
@@ -68,8 +85,17 @@ pub(super) fn find<'a>(found: &'a [Found], from: &str, path: &str) -> Option<&'a
 
 /// Reads a brought redis.conf.
 pub(super) fn read(text: &str, path: &str, found: &[Found]) -> Conf {
-    let mut reader =
-        ConfReader { conf: Conf::default(), found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
+    read_into(Conf::default(), text, path, found)
+}
+
+/// Reads a brought sentinel.conf.
+pub(super) fn read_sentinel(text: &str, path: &str, found: &[Found]) -> Conf {
+    let conf = Conf { text: CONF_MARK.to_owned(), ..Conf::default() };
+    read_into(conf, text.strip_prefix(CONF_MARK).unwrap_or(text), path, found)
+}
+
+fn read_into(conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
+    let mut reader = ConfReader { conf, found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
     reader.lines(text, path, 0);
     reader.ports();
     let ConfReader { mut conf, newer, .. } = reader;
@@ -82,7 +108,8 @@ pub(super) fn read(text: &str, path: &str, found: &[Found]) -> Conf {
 /// The same for a file.
 pub(super) fn read_file(file: &Brought, found: &[Found]) -> Result<Conf, super::note::Problem> {
     let (text, encoding) = read_text(file)?;
-    let mut conf = read(&text, file.path(), found);
+    let is_sentinel = found.iter().any(|it| it.file.path() == file.path() && it.kind == Kind::SentinelConf);
+    let mut conf = if is_sentinel { read_sentinel } else { read }(&text, file.path(), found);
     // In a comment it does not matter.
     let counts = |line: &str| !line.is_ascii() && !line.trim_start().starts_with('#');
     if encoding == Encoding::Windows1252 && conf.text.lines().any(counts) {
@@ -136,17 +163,17 @@ impl ConfReader<'_> {
                 args.iter().map(|arg| String::from_utf8_lossy(arg).into_owned()).collect();
             let Some((name, values)) = args.split_first() else { continue };
             let name = name.to_ascii_lowercase();
+            if name == "sentinel" && self.conf.is_sentinel() {
+                self.sentinel_line(line, values);
+                continue;
+            }
             match self.line(&name, values, path, depth) {
                 LineVerdict::Keep => match (refused(line, &name), line.split_once(" #")) {
                     (None, _) => self.push(&raw),
                     // Notes have comments behind directives, which Redis takes for further arguments.
                     (_, Some((before, _))) if refused(before, &name).is_none() => {
                         self.push(before);
-                        let text = "Comments behind a directive are left out: redis-server would not start with them.";
-                        let note = Note::Say(text.into());
-                        if !self.conf.notes.contains(&note) {
-                            self.conf.notes.push(note);
-                        }
+                        self.note_comments();
                     }
                     (Some(why), _) => self.drop_line(number, line, Some(why)),
                 },
@@ -157,6 +184,35 @@ impl ConfReader<'_> {
         }
     }
 
+    fn note_comments(&mut self) {
+        let text = "Comments behind a directive are left out: redis-server would not start with them.";
+        let note = Note::Say(text.into());
+        if !self.conf.notes.contains(&note) {
+            self.conf.notes.push(note);
+        }
+    }
+
+    /// A `sentinel` line stays even if it is wrong: without it, the Sentinel would do something else than the real one.
+    fn sentinel_line(&mut self, line: &str, values: &[String]) {
+        let option = values.first().map(|option| option.to_ascii_lowercase()).unwrap_or_default();
+        // A password may begin with `#`.
+        let words = if option == "auth-pass" { 3 } else { 2 };
+        let mut line = line.to_owned();
+        if values.iter().skip(words).any(|word| word.starts_with('#')) {
+            line = line
+                .rsplit_once(" #")
+                .or(line.rsplit_once("\t#"))
+                .map_or(line.as_str(), |it| it.0)
+                .to_owned();
+            self.note_comments();
+        }
+        // Valkey's word for it.
+        if option == "primary-reboot-down-after-period" {
+            line = line.replacen(&values[0], "master-reboot-down-after-period", 1);
+        }
+        self.push(&line);
+    }
+
     fn push(&mut self, line: &str) {
         if !self.conf.text.is_empty() || !line.trim().is_empty() {
             self.conf.text.push_str(line.trim_end());
@@ -165,7 +221,7 @@ impl ConfReader<'_> {
     }
 
     fn drop_line(&mut self, number: u32, line: &str, why: Option<String>) {
-        self.push(&format!("# not here: {line}"));
+        self.push(&format!("{LEFT_OUT}{line}"));
         if let Some(why) = why {
             self.conf.notes.push(Note::LineLeftOut { line: number, text: words::key(line.as_bytes()), why });
         }
@@ -196,7 +252,7 @@ impl ConfReader<'_> {
                 let module = words::file_name(value);
                 format!("modules do not run here, so the commands of {module} are missing")
             }
-            "sentinel" => "there is no Sentinel here".into(),
+            "sentinel" => "only a Sentinel takes it, and this server is started without `--sentinel`".into(),
             "rename-command" => {
                 let known = |name: &String| {
                     !matches!(command_table::resolve(name.as_bytes(), None), Resolved::Unknown)
@@ -286,7 +342,8 @@ impl ConfReader<'_> {
     fn ports(&mut self) {
         let tls = self.tls_port.take();
         if self.plain_port.as_deref() == Some("0") {
-            self.push(&format!("port {}", tls.as_deref().unwrap_or("6379")));
+            let usual = if self.conf.is_sentinel() { SENTINEL_PORT } else { 6379 };
+            self.push(&format!("port {}", tls.clone().unwrap_or(usual.to_string())));
         }
         if tls.is_some() {
             let text = "TLS is left out: the nodes here speak plain text, and nobody listens in.";
@@ -311,7 +368,7 @@ fn accept(conf: &mut Conf) {
         let lines = conf.text.lines().zip(1..).filter(|(line, _)| names.contains(&word(line).as_str()));
         lines.map(|(_, number)| (number, why.to_owned())).collect()
     };
-    let out = match Config::parse(&conf.text) {
+    let out = match parse(&conf.text) {
         Ok(config) => {
             config.missing.iter().map(|missing| (missing.line.number, missing.why.to_owned())).collect()
         }
@@ -322,7 +379,7 @@ fn accept(conf: &mut Conf) {
     };
     comment_out(conf, &out);
     let renames = numbered_renames(conf);
-    if !renames.is_empty() && !starts(&conf.text) {
+    if !renames.is_empty() && !conf.is_sentinel() && !starts(&conf.text) {
         comment_out(conf, &renames);
     }
 }
@@ -355,7 +412,7 @@ fn comment_out(conf: &mut Conf, lines: &BTreeMap<u32, String>) {
     let mut text = String::with_capacity(conf.text.len());
     for (line, number) in conf.text.lines().zip(1..) {
         if let Some(why) = lines.get(&number) {
-            text.push_str("# not here: ");
+            text.push_str(LEFT_OUT);
             let left_out = words::key(line.trim().as_bytes());
             conf.notes.push(Note::LineLeftOut { line: number, text: left_out, why: why.clone() });
         }

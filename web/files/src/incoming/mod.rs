@@ -1,4 +1,4 @@
-//! What people bring: dumps, append-only files, redis.conf, nodes.conf, docker-compose.yml, scenarios, lessons, and folders and archives of them.
+//! What people bring: dumps, append-only files, redis.conf, sentinel.conf, nodes.conf, docker-compose.yml, scenarios, lessons, and folders and archives of them.
 //!
 //! The way of a file, from the drop to a cluster:
 //!
@@ -33,6 +33,7 @@ mod nodes_conf;
 mod note;
 mod offer;
 mod recognise;
+mod sentinels;
 mod servers;
 mod shard_file;
 mod survey;

@@ -123,8 +123,8 @@ impl fmt::Display for Problem {
             }
             Problem::Foreign { what, advice } => write!(f, "This is {what}. {advice}"),
             Problem::Unknown => f.write_str(
-                "This is none of the files that open here: a dump.rdb, an append-only file, redis.conf, nodes.conf, docker-compose.yml, a \
-                 scenario, or a zip of them.",
+                "This is none of the files that open here: a dump.rdb, an append-only file, redis.conf, sentinel.conf, nodes.conf, \
+                 docker-compose.yml, a scenario, or a zip of them.",
             ),
             Problem::TextTooLong { len } => {
                 write!(f, "This text has {}, more than any configuration. Is it a log?", words::bytes(*len))

@@ -85,9 +85,6 @@ impl Incoming {
         if self.of_kind(&Kind::Env).next().is_some() && self.of_kind(&Kind::Compose).next().is_none() {
             notes.push(Note::Say("The .env file belongs to a docker-compose.yml: drop that too.".into()));
         }
-        if self.of_kind(&Kind::SentinelConf).next().is_some() {
-            notes.push(Note::Say("There is no Sentinel here: its configuration is left out.".into()));
-        }
         notes
     }
 }

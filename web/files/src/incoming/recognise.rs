@@ -69,9 +69,7 @@ impl fmt::Display for Found {
             Kind::Aof { .. } => f.write_str("an append-only file")?,
             Kind::AofManifest => f.write_str("the list of the parts of an append-only file")?,
             Kind::RedisConf => f.write_str("the configuration of a server")?,
-            Kind::SentinelConf => {
-                f.write_str("the configuration of a Sentinel, which there is none of here")?
-            }
+            Kind::SentinelConf => f.write_str("the configuration of a Sentinel")?,
             Kind::NodesConf => f.write_str("what a node knows of its cluster")?,
             Kind::Compose => f.write_str("services for Docker")?,
             Kind::Env => f.write_str("variables for Docker")?,
@@ -300,7 +298,12 @@ fn kind_of_text(text: &str, name: &str, whole: bool) -> Kind {
         variables += usize::from(line.split_once('=').is_some_and(|(name, _)| is_variable(name)));
     }
     match () {
-        _ if sentinel > 0 => Kind::SentinelConf,
+        // A script that writes a configuration is none.
+        _ if start.starts_with("#!/") => Kind::Unusable(Problem::Unknown),
+        // Prose has lines that begin with "Sentinel" too.
+        _ if sentinel > 0 && (known * 2 > all || name.contains(".conf")) => Kind::SentinelConf,
+        // A Sentinel can be told its masters while it runs.
+        _ if known > 0 && name == "sentinel.conf" => Kind::SentinelConf,
         _ if all > 0 && users == all => Kind::Acl,
         _ if variables * 2 > all && (name.contains("env") || known == 0) => Kind::Env,
         _ if known > 0 && (known * 2 > all || name.ends_with(".conf")) => Kind::RedisConf,

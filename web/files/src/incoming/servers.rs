@@ -1,16 +1,18 @@
-//! Servers that were described: by redis.conf files, a docker-compose.yml, or the nodes.conf files of a cluster.
+//! Servers that were described: by redis.conf and sentinel.conf files, a docker-compose.yml, or the nodes.conf files of a cluster.
 
 use super::build::Build;
 use super::conf::{self, Conf};
 use super::keys::{KeySet, folder_of};
 use super::note::{Note, Problem};
 use super::recognise::{Incoming, Kind};
+use super::sentinels::{self, Source, machines};
 use super::{backup, compose, words};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use vitrine_core::config::Config;
 use vitrine_core::config::text::quote;
 use vitrine_core::sim::form::{Formation, Shard};
+use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup};
 
 /// What a server is to the others.
@@ -27,6 +29,8 @@ pub enum Role {
     ClusterMaster,
     /// It is a replica in the cluster.
     ClusterReplicaOf(String),
+    /// It is a Sentinel: the names of its masters, as a sentence lists them.
+    SentinelOf(String),
 }
 
 impl fmt::Display for Role {
@@ -37,6 +41,8 @@ impl fmt::Display for Role {
             Role::ReplicaOf(master) => write!(f, "a replica of {master}"),
             Role::ClusterMaster => f.write_str("a master of the cluster"),
             Role::ClusterReplicaOf(master) => write!(f, "a replica of {master} in the cluster"),
+            Role::SentinelOf(names) if names.is_empty() => f.write_str("a Sentinel"),
+            Role::SentinelOf(names) => write!(f, "a Sentinel of {names}"),
         }
     }
 }
@@ -50,7 +56,7 @@ pub struct Server {
     pub role: Role,
     /// Its port.
     pub port: u16,
-    /// Its redis.conf.
+    /// Its redis.conf or sentinel.conf.
     pub conf: String,
     /// The data that it starts with.
     pub keys: Option<KeySet>,
@@ -60,6 +66,19 @@ pub struct Server {
     pub(super) files: BTreeMap<String, Vec<u8>>,
     /// Other names and addresses that others have for it.
     pub(super) aliases: Vec<String>,
+    /// Nodes that have the same text here run on one machine.
+    pub(super) machine: String,
+    /// The ports of Docker's machine that lead to it.
+    pub(super) published: Vec<u16>,
+    /// Its address, if its number does not give it.
+    pub(super) ip: Option<String>,
+}
+
+impl Server {
+    /// Whether it is a Sentinel.
+    pub fn is_sentinel(&self) -> bool {
+        self.conf.starts_with(CONF_MARK)
+    }
 }
 
 /// A file that is named and was not brought. Its `Display` says what is done without it.
@@ -101,8 +120,13 @@ pub struct Servers {
 
 impl fmt::Display for Servers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let nodes: Vec<String> =
-            self.nodes.iter().map(|node| format!("{} ({})", node.name, node.role)).collect();
+        let (sentinels, servers): (Vec<&Server>, Vec<_>) =
+            self.nodes.iter().partition(|node| node.is_sentinel());
+        let mut nodes: Vec<String> =
+            servers.iter().map(|node| format!("{} ({})", node.name, node.role)).collect();
+        if !sentinels.is_empty() {
+            nodes.push(words::count(sentinels.len() as u64, "Sentinel", "Sentinels"));
+        }
         write!(f, "{}: {}", self.from, words::list(&nodes))
     }
 }
@@ -127,7 +151,7 @@ impl Servers {
         let replicas = self.nodes.iter().filter(follows).count();
         // A replica that has data of its own is in the report already.
         let without = self.nodes.iter().filter(follows).filter(|node| node.keys.is_none()).count();
-        let masters = (self.nodes.len() - replicas).max(1);
+        let masters = (self.nodes.iter().filter(|node| !node.is_sentinel()).count() - replicas).max(1);
         let replicas = without.div_ceil(masters) as u32;
         super::Fit::of(report, super::Layout::Cluster { shards: masters as u32, replicas })
     }
@@ -136,7 +160,7 @@ impl Servers {
     pub(super) fn setup(&self, seed: u64) -> Setup {
         let node = |(index, server): (usize, &Server)| NodeSetup {
             name: server.name.clone(),
-            ip: ip_of(index),
+            ip: server.ip.clone().unwrap_or_else(|| ip_of(index)),
             conf: server.conf.clone(),
         };
         let nodes = self.nodes.iter().enumerate().map(node).collect();
@@ -169,8 +193,8 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
         // The files of a cluster that has run say more than what once started it.
         all.insert(0, backup::cluster(&views, incoming, &mut used)?);
     }
-    let confs: Vec<_> =
-        incoming.of_kind(&Kind::RedisConf).filter(|file| !used.contains(file.path())).collect();
+    let confs = incoming.of_kind(&Kind::RedisConf).chain(incoming.of_kind(&Kind::SentinelConf));
+    let confs: Vec<_> = confs.filter(|file| !used.contains(file.path())).collect();
     if !confs.is_empty() {
         all.push(configured(&confs, incoming)?);
     }
@@ -198,7 +222,7 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
     Ok(all)
 }
 
-/// The servers of redis.conf files: one each, with the data that lies beside it.
+/// The servers of redis.conf and sentinel.conf files: one each, with the data that lies beside it.
 fn configured(files: &[&super::Brought], incoming: &Incoming) -> Result<Servers, Problem> {
     // What another file includes is no server of its own.
     let confs: Vec<(String, Conf)> = files
@@ -211,11 +235,18 @@ fn configured(files: &[&super::Brought], incoming: &Incoming) -> Result<Servers,
         from: words::list(&own.iter().map(|(path, _)| path).collect::<Vec<_>>()),
         ..Servers::default()
     };
-    for (path, conf) in &own {
+    let with_data = own.iter().filter(|(_, conf)| !conf.is_sentinel()).count();
+    let machines = if with_data < own.len() { machines::of(&own) } else { Vec::new() };
+    for (at, (path, conf)) in own.iter().enumerate() {
         let folder = folder_of(path);
         let config = conf.config();
-        let near = |set: &&KeySet| own.len() == 1 || set.folder() == folder;
+        let near = |set: &&KeySet| !conf.is_sentinel() && (with_data == 1 || set.folder() == folder);
         let keys = pick(incoming.keys.iter().filter(near), &config).cloned();
+        if let Some((name, machine)) = machines.get(at) {
+            servers.add(name.clone(), path, conf, keys);
+            servers.nodes[at].machine.clone_from(machine);
+            continue;
+        }
         let name = match (own.len(), folder) {
             (1, _) => "A1".to_owned(),
             (_, "") => words::file_name(path).trim_end_matches(".conf").to_owned(),
@@ -226,7 +257,7 @@ fn configured(files: &[&super::Brought], incoming: &Incoming) -> Result<Servers,
         };
         servers.add(name, path, conf, keys);
     }
-    servers.connect();
+    servers.connect(Source::Files);
     Ok(servers)
 }
 
@@ -275,12 +306,27 @@ impl Servers {
             keys,
             from: from.to_owned(),
             files: conf.files.clone(),
-            aliases: Vec::new(),
+            ..Server::default()
         });
     }
 
     /// Lets replicas find their masters here, says who is what, and puts the nodes of a cluster into shards.
-    pub(super) fn connect(&mut self) {
+    pub(super) fn connect(&mut self, source: Source) {
+        match self.nodes.iter().any(Server::is_sentinel) {
+            true => sentinels::connect(self, source),
+            false => self.connect_replicas(),
+        }
+        if self.shards.is_empty() {
+            let clustered =
+                |server: &&Server| Config::parse(&server.conf).is_ok_and(|config| config.cluster_enabled);
+            let names: Vec<String> =
+                self.nodes.iter().filter(clustered).map(|server| server.name.clone()).collect();
+            // As in `redis-cli --cluster create`, with one replica for each master if there are enough nodes for it.
+            self.form(&names, if names.len() >= 6 { 1 } else { 0 });
+        }
+    }
+
+    fn connect_replicas(&mut self) {
         let hosts: Vec<(String, u16, Vec<String>)> =
             self.nodes.iter().map(|node| (node.name.clone(), node.port, node.aliases.clone())).collect();
         let mut masters = BTreeSet::new();
@@ -337,14 +383,6 @@ impl Servers {
             if server.role == Role::Alone {
                 server.role = Role::Master;
             }
-        }
-        if self.shards.is_empty() {
-            let clustered =
-                |server: &&Server| Config::parse(&server.conf).is_ok_and(|config| config.cluster_enabled);
-            let names: Vec<String> =
-                self.nodes.iter().filter(clustered).map(|server| server.name.clone()).collect();
-            // As in `redis-cli --cluster create`, with one replica for each master if there are enough nodes for it.
-            self.form(&names, if names.len() >= 6 { 1 } else { 0 });
         }
     }
 

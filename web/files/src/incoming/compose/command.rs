@@ -1,6 +1,7 @@
 //! What a container runs: a server with its configuration and options, or `redis-cli` that forms a cluster.
 
 use super::super::words;
+use super::shell::Shell;
 use super::yaml::Yaml;
 use vitrine_core::config::text::quote;
 
@@ -9,6 +10,8 @@ use vitrine_core::config::text::quote;
 pub(super) struct Command {
     /// Whether it names a program that is no server.
     pub other: bool,
+    /// Whether the server is a Sentinel.
+    pub sentinel: bool,
     /// The configuration file, as the container sees it.
     pub conf: Option<String>,
     /// `--option value …` as lines of a redis.conf.
@@ -76,17 +79,35 @@ fn words_of(command: &Yaml) -> Vec<String> {
 /// Whether a program is a server.
 fn is_server(program: &str) -> bool {
     ["redis-server", "valkey-server", "keydb-server"].contains(&words::file_name(program))
+        || is_sentinel(program)
+}
+
+fn is_sentinel(program: &str) -> bool {
+    ["redis-sentinel", "valkey-sentinel", "keydb-sentinel"].contains(&words::file_name(program))
+}
+
+/// Where the server's name stands in a command. Elsewhere than at its beginning, `redis-sentinel` is a host or a folder.
+fn server_in(command: &[String]) -> Option<usize> {
+    let runs_next = |word: &String| {
+        word.ends_with(".sh")
+            || word.contains('=')
+            || ["gosu", "su-exec", "tini", "--", "redis", "valkey", "env"].contains(&words::file_name(word))
+    };
+    let is_it = |at: &usize| {
+        is_server(&command[*at]) && (!is_sentinel(&command[*at]) || command[..*at].iter().all(runs_next))
+    };
+    (0..command.len()).find(is_it)
 }
 
 impl Command {
-    /// The command of a service.
-    pub fn of(service: &Yaml) -> Command {
+    /// The command of a service. What a script writes before it starts the server stays in `container`.
+    pub fn of(service: &Yaml, container: &mut Shell<'_>) -> Command {
         let mut words = words_of(service.get("entrypoint"));
         words.extend(words_of(service.get("command")));
-        Command::parse(&words, 0)
+        Command::parse(&words, container, 0)
     }
 
-    fn parse(words: &[String], depth: u32) -> Command {
+    fn parse(words: &[String], container: &mut Shell<'_>, depth: u32) -> Command {
         let shell = words.iter().position(|word| ["sh", "bash", "ash"].contains(&words::file_name(word)));
         let script = shell.and_then(|at| {
             let script =
@@ -94,15 +115,26 @@ impl Command {
             words.get(at + 1 + script + 1)
         });
         if let Some(script) = script.filter(|_| depth < 4) {
-            return Command::parse(&split(script), depth + 1);
+            return Command::parse(&container.run(script), container, depth + 1);
+        }
+        // A mounted script counts if it starts a Sentinel.
+        let file =
+            words.iter().take(2).find(|word| word.ends_with(".sh")).and_then(|path| container.read(path));
+        if let Some(script) = file.filter(|_| depth < 4) {
+            let command = Command::parse(&container.run(&script), container, depth + 1);
+            if command.sentinel {
+                return command;
+            }
         }
         if let Some(create) = create(words) {
             return Command { other: true, create: Some(create), ..Command::default() };
         }
         // Of several commands, the server's counts; what stands before its name does not.
-        let part = words.split(|word| word == ";").find(|part| part.iter().any(|word| is_server(word)));
+        let part = words.split(|word| word == ";").find(|part| server_in(part).is_some());
         let part = part.unwrap_or(words.split(|word| word == ";").next().unwrap_or_default());
-        let args = match part.iter().position(|word| is_server(word)) {
+        let sentinel = server_in(part).is_some_and(|at| is_sentinel(&part[at]))
+            || part.iter().any(|word| word == "--sentinel");
+        let args = match server_in(part) {
             Some(at) => &part[at + 1..],
             // The images put the server's name before options, and have scripts that run it.
             None if part.first().is_none_or(|word| word.starts_with('-') || word.ends_with(".conf")) => part,
@@ -110,7 +142,9 @@ impl Command {
             None => return Command { other: true, ..Command::default() },
         };
         let conf = args.first().filter(|word| !word.starts_with('-')).cloned();
-        Command { conf, options: options(args), ..Command::default() }
+        let options =
+            options(args).lines().filter(|line| *line != "sentinel").flat_map(|line| [line, "\n"]).collect();
+        Command { sentinel, conf, options, ..Command::default() }
     }
 }
 
@@ -167,7 +201,7 @@ mod tests {
     use super::*;
 
     fn command(yaml: &str) -> Command {
-        Command::of(&Yaml::parse(yaml).unwrap())
+        Command::of(&Yaml::parse(yaml).unwrap(), &mut Shell::default())
     }
 
     #[test]

@@ -4,7 +4,9 @@
 //! what the image makes of variables. Files that are mounted and were not brought are named, and the server starts without them.
 
 mod command;
+mod sentinel;
 mod service;
+mod shell;
 #[cfg(test)]
 mod tests;
 mod variables;
@@ -15,10 +17,13 @@ use super::conf::{self, Conf, find};
 use super::keys::KeySet;
 use super::note::{Note, Problem};
 use super::recognise::{Incoming, Kind, read_text};
+use super::sentinels::Source;
 use super::servers::{Missing, Servers, directive, pick};
 use super::words;
 use command::Command;
 use service::{Image, Mount, Service, sounds_like_replica, source_of};
+use shell::Shell;
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use variables::{Variables, parse_env};
 use yaml::Yaml;
@@ -54,28 +59,24 @@ pub(super) fn servers(
     let mut servers = Servers { from: file.path().to_owned(), ..Servers::default() };
     let (chosen, others): (Vec<_>, Vec<_>) = services.into_iter().partition(Service::is_server);
     let creator = others.iter().find_map(|service| service.command.create.clone());
-    let names = |keep: &dyn Fn(&&Service) -> bool| -> Vec<String> {
-        others.iter().filter(keep).map(|service| service.name.clone()).collect()
-    };
-    let strangers = names(&|service| service.image != Image::Sentinel && service.command.create.is_none());
+    let strangers = others.iter().filter(|service| service.command.create.is_none());
+    let strangers: Vec<String> = strangers.map(|service| service.name.clone()).collect();
     if !strangers.is_empty() {
         servers.notes.push(Note::OtherServices { names: strangers });
     }
-    let sentinels = names(&|service| service.image == Image::Sentinel);
-    if !sentinels.is_empty() {
-        servers.notes.push(Note::Say(format!(
-            "There is no Sentinel here, so {} is left out.",
-            words::list(&sentinels)
-        )));
-    }
+    let with_data = chosen.iter().filter(|service| !service.is_sentinel()).count();
     let mut replicas = None;
     for service in &chosen {
         if service.image == Image::WholeCluster {
             replicas = Some(whole_cluster(service, &mut servers));
             continue;
         }
-        let made = reader.conf(service, &chosen, used);
-        let keys = reader.data(service, &made.0, chosen.len());
+        used.extend(service.read.iter().cloned());
+        let made = match service.is_sentinel() {
+            true => reader.sentinel_conf(service, &chosen, used),
+            false => reader.conf(service, &chosen, used),
+        };
+        let keys = reader.data(service, &made.0, with_data).filter(|_| !service.is_sentinel());
         for _ in 0..service.scale() {
             servers.add(
                 service.name.clone(),
@@ -85,6 +86,8 @@ pub(super) fn servers(
             );
             let Some(node) = servers.nodes.last_mut() else { continue };
             node.aliases = service.aliases();
+            node.machine = service.machine().unwrap_or(&node.name).to_owned();
+            node.published = service.published(node.port);
             servers.missing.extend(
                 made.1.iter().map(|missing| Missing { server: node.name.clone(), ..missing.clone() }),
             );
@@ -101,7 +104,7 @@ pub(super) fn servers(
         let order = reader.order(creator.map(|create| create.0).unwrap_or_default(), &servers);
         servers.form(&order, replicas);
     }
-    servers.connect();
+    servers.connect(Source::Compose);
     if !reader.variables.unset.is_empty() {
         let unset: Vec<&String> = reader.variables.unset.iter().collect();
         let text = format!(
@@ -178,12 +181,7 @@ impl<'a> ComposeReader<'a> {
                 let shell = || self.variables.get(name).unwrap_or_default();
                 variables.insert(name.to_owned(), if value.is_empty() { shell() } else { value }.to_owned());
             }
-            let image = match Service::runs_sentinel(&yaml) {
-                true => Image::Sentinel,
-                false => Image::of(yaml.get("image").text()),
-            };
-            let command = Command::of(&yaml);
-            services.push(Service { name, yaml, image, command, variables });
+            services.push(self.service(name, yaml, variables));
         }
         let profiles = self.variables.get("COMPOSE_PROFILES").unwrap_or_default().to_owned();
         let starts = |service: &Service| {
@@ -195,6 +193,46 @@ impl<'a> ComposeReader<'a> {
             services.retain(starts);
         }
         services
+    }
+
+    /// A service, with what its command does before the server starts.
+    fn service(&self, name: String, yaml: Yaml, variables: BTreeMap<String, String>) -> Service {
+        let image = Image::of(yaml.get("image").text());
+        let (command, written, read) = Default::default();
+        let service = Service { name, yaml, image, command, variables, written, read, has_looked_up: false };
+        let read = RefCell::new(BTreeSet::new());
+        let mounted = |path: &str| Some(self.file_of(&service, path, &mut read.borrow_mut())?.0);
+        let mut shell =
+            Shell { variables: service.variables.clone(), mounted: Some(&mounted), ..Shell::default() };
+        let command = Command::of(&service.yaml, &mut shell);
+        let Shell { files: written, has_looked_up, .. } = shell;
+        Service { command, written, read: read.into_inner().into_iter().collect(), has_looked_up, ..service }
+    }
+
+    /// The text of a file that a container's command has written or that is mounted, and where it is from. A brought file is added to `used`.
+    fn file_of(
+        &self,
+        service: &Service,
+        path: &str,
+        used: &mut BTreeSet<String>,
+    ) -> Option<(String, String)> {
+        if let Some(text) = service.written.get(path) {
+            return Some((text.clone(), self.path.to_owned()));
+        }
+        let folder =
+            Some(service.yaml.get("working_dir").text()).filter(|it| !it.is_empty()).unwrap_or(DATA[0]);
+        let path = match path.starts_with('/') {
+            true => path.to_owned(),
+            false => format!("{folder}/{}", path.trim_start_matches("./")),
+        };
+        let file = match source_of(&service.mounts(&self.root), &path)? {
+            Mount::Text(text) => return Some((text, self.path.to_owned())),
+            Mount::Path(host) => find(&self.incoming.found, self.path, &host)?,
+            Mount::Volume(_) => return None,
+        };
+        let (text, _) = read_text(file).ok()?;
+        used.insert(file.path().to_owned());
+        Some((text, file.path().to_owned()))
     }
 
     fn extended(&self, service: Yaml, depth: u32) -> Yaml {
@@ -227,30 +265,21 @@ impl<'a> ComposeReader<'a> {
                 .find(|path| mounts.iter().any(|(target, _)| target == *path))
                 .map(|path| (*path).to_owned())
         };
-        let path = named.or_else(usual).filter(|_| service.image != Image::Sentinel);
-        let source = path.as_ref().and_then(|path| source_of(&mounts, path));
         let (mut text, mut missing, mut from) = (String::new(), None, self.path.to_owned());
-        match (&source, path) {
-            (Some(Mount::Text(content)), _) => text.clone_from(content),
-            (Some(Mount::Path(host)), _) => {
-                match find(found, self.path, host).and_then(|file| Some((file, read_text(file).ok()?))) {
-                    Some((file, (content, _))) => {
-                        used.insert(file.path().to_owned());
-                        (text, from) = (content, file.path().to_owned());
+        if let Some(path) = named.or_else(usual) {
+            match (self.file_of(service, &path, used), source_of(&mounts, &path)) {
+                (Some(file), _) => (text, from) = file,
+                (None, Some(Mount::Path(host))) => missing = Some(host.trim_start_matches("./").to_owned()),
+                (None, _) => {
+                    match find(found, self.path, &path).and_then(|file| Some((file, read_text(file).ok()?))) {
+                        Some((file, (content, _))) => {
+                            used.insert(file.path().to_owned());
+                            (text, from) = (content, file.path().to_owned());
+                        }
+                        None => missing = Some(path),
                     }
-                    None => missing = Some(host.trim_start_matches("./").to_owned()),
                 }
             }
-            (_, Some(path)) => {
-                match find(found, self.path, &path).and_then(|file| Some((file, read_text(file).ok()?))) {
-                    Some((file, (content, _))) => {
-                        used.insert(file.path().to_owned());
-                        (text, from) = (content, file.path().to_owned());
-                    }
-                    None => missing = Some(path),
-                }
-            }
-            (_, None) => {}
         }
         let mut notes = Vec::new();
         text.push('\n');
@@ -417,7 +446,9 @@ fn master_of<'a>(service: &Service, all: &'a [Service], conf_path: &str) -> Opti
         return None;
     }
     let depends = service.yaml.get("depends_on").names();
-    let mut masters = all.iter().filter(|other| other.name != service.name && !is_replica(other, ""));
+    let mut masters = all
+        .iter()
+        .filter(|other| other.name != service.name && !other.is_sentinel() && !is_replica(other, ""));
     let first = masters.clone().next();
     masters.find(|master| depends.contains(&master.name.as_str())).or(first)
 }
@@ -446,7 +477,7 @@ fn whole_cluster(service: &Service, servers: &mut Servers) -> usize {
 /// Two servers on one volume overwrite each other's files, which nobody means to happen.
 fn shared_volumes(services: &[Service], root: &Yaml, servers: &mut Servers) {
     let mut users: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-    for service in services {
+    for service in services.iter().filter(|service| !service.is_sentinel()) {
         let mounts = service.mounts(root);
         if let Some(Mount::Volume(name) | Mount::Path(name)) =
             DATA.iter().find_map(|data| source_of(&mounts, data)).filter(|_| !mounts.is_empty())

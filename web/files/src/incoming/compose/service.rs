@@ -16,6 +16,7 @@ pub(super) enum Image {
     Stack,
     /// Six nodes and the cluster of them in one container (`grokzen/redis-cluster`).
     WholeCluster,
+    /// Bitnami's Sentinel, which is configured by variables.
     Sentinel,
     /// Something else.
     Other,
@@ -49,6 +50,12 @@ pub(super) struct Service {
     pub command: Command,
     /// Its variables, those of its env_file included.
     pub variables: BTreeMap<String, String>,
+    /// The files that its command writes, by path.
+    pub written: BTreeMap<String, String>,
+    /// The brought files that its command reads.
+    pub read: Vec<String>,
+    /// Whether its command looks up the address of a host.
+    pub has_looked_up: bool,
 }
 
 /// Where a file or folder of a container is from.
@@ -63,20 +70,51 @@ pub(super) enum Mount {
 }
 
 impl Service {
-    /// Whether its command runs a Sentinel.
-    pub fn runs_sentinel(yaml: &Yaml) -> bool {
-        let parts = [yaml.get("entrypoint"), yaml.get("command")];
-        parts
-            .iter()
-            .flat_map(|part| part.items())
-            .any(|item| item.text().contains("-sentinel") && !item.text().contains("-server "))
-            || parts.iter().flat_map(|part| part.items()).any(|item| item.text().contains("--sentinel"))
+    /// Whether it runs a Sentinel. Of an image that is built, only the name may tell.
+    pub fn is_sentinel(&self) -> bool {
+        let is_named = |name: &str| name.to_ascii_lowercase().contains("sentinel");
+        let is_built = self.command == Command::default()
+            && self.build_context().is_some_and(|context| is_named(context) || is_named(&self.name));
+        self.command.sentinel || is_built || self.image == Image::Sentinel && !self.command.other
     }
 
-    /// Whether it runs a server.
+    /// The folder that its image is built from.
+    pub fn build_context(&self) -> Option<&str> {
+        let build = self.yaml.get("build");
+        (build != &Yaml::Null)
+            .then(|| if build.text().is_empty() { build.get("context").text() } else { build.text() })
+    }
+
+    /// The value of an option of its command, as a line of a redis.conf has it.
+    pub fn option(&self, names: &[&str]) -> Option<&str> {
+        let mut options = self.command.options.lines().filter_map(|line| line.split_once(' '));
+        options.find(|(name, _)| names.contains(name)).map(|(_, value)| value)
+    }
+
+    /// The machine whose address it has, if it has none of its own.
+    pub fn machine(&self) -> Option<&str> {
+        let mode = self.yaml.get("network_mode").text();
+        if mode == "host" { Some("/host") } else { mode.strip_prefix("service:") }
+    }
+
+    /// The ports of Docker's machine that lead to a port of the container.
+    pub fn published(&self, port: u16) -> Vec<u16> {
+        let outer = |mapping: &Yaml| {
+            let mut short = mapping.text().trim_end_matches("/tcp").rsplit(':');
+            let (inner, outer) = match mapping {
+                Yaml::Text(_) => (short.next()?, short.next()?),
+                long => (long.get("target").text(), long.get("published").text()),
+            };
+            outer.parse().ok().filter(|_| inner.parse() == Ok(port))
+        };
+        self.yaml.get("ports").items().into_iter().filter_map(outer).collect()
+    }
+
+    /// Whether it runs a server or a Sentinel.
     pub fn is_server(&self) -> bool {
         let built = self.yaml.get("build") != &Yaml::Null && self.yaml.get("image").text().is_empty();
         match self.image {
+            _ if self.is_sentinel() => true,
             Image::Other => {
                 !self.command.other
                     && (self.command.conf.is_some() || !self.command.options.is_empty())

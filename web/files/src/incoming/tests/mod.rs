@@ -4,6 +4,7 @@ mod archives;
 mod cluster;
 mod data;
 mod live;
+mod sentinels;
 mod wrong;
 
 use super::*;

@@ -61,10 +61,9 @@ fn nothing_that_was_recognised_is_passed_over_without_a_word() {
             .contains("a.1.base.rdb, which is missing")
     );
     assert!(said(".env", b"PASSWORD=1\n").1.contains("docker-compose.yml"));
-    assert!(
-        said("sentinel.conf", b"port 26379\nsentinel monitor mymaster 10.0.0.1 6379 2\n")
-            .1
-            .contains("no Sentinel")
+    assert_eq!(
+        said("sentinel.conf", b"port 26379\nsentinel monitor mymaster 10.0.0.1 6379 2\n"),
+        (1, String::new())
     );
 }
 

@@ -1,0 +1,319 @@
+//! Which node an address means, and which address each node gets.
+//!
+//! A node is known by its `bind`, by what it announces, by its id, and by the name of its folder or service. Many files say none of that: then an
+//! address goes to the node that is left and fits it.
+
+use super::super::conf::{self, LEFT_OUT};
+use super::super::note::Note;
+use super::super::servers::{Server, Servers, ip_of};
+use super::Source;
+use super::lines::{self, ANNOUNCE_HOST, ANNOUNCE_PORT, Means, Reference, is_ip, is_loopback};
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+const LOOPBACK: &str = "127.0.0.1";
+
+/// What the files say about where a node is.
+struct Whereabouts {
+    machine: String,
+    is_sentinel: bool,
+    is_replica: bool,
+    id: Option<String>,
+    /// Its names and IP addresses.
+    hosts: Vec<String>,
+    /// Its port, and that for TLS.
+    ports: Vec<u16>,
+    /// The host and the port that it tells others, if it names a host.
+    announced: Option<(String, u16)>,
+    /// Where it is reached through a forwarded port.
+    outer_hosts: Vec<String>,
+    outer_ports: Vec<u16>,
+    /// How many addresses went to it because it was left.
+    guesses: usize,
+    references: Vec<Reference>,
+}
+
+impl Whereabouts {
+    fn of(server: &Server) -> Whereabouts {
+        let (text, config) = (&server.conf, conf::config_of(&server.conf));
+        let number =
+            |start: &[&str]| lines::value(text, start)?.parse::<u16>().ok().filter(|&port| port != 0);
+        let bound = lines::all_after(text, &["bind"]).into_iter().flatten();
+        let bound = bound.map(|host| host.trim_start_matches('-').to_owned());
+        let is_own = |host: &String| {
+            !is_loopback(host)
+                && !host.contains('*')
+                && !host.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified())
+        };
+        // What a shell would have put in is not known.
+        let host = ANNOUNCE_HOST.iter().find_map(|it| lines::value(text, it)).filter(|it| !it.contains('$'));
+        let port = ANNOUNCE_PORT.iter().find_map(|start| number(start));
+        let outer_ports = port.map_or_else(|| server.published.clone(), |port| vec![port]);
+        let is_replica = config.replicaof.is_some();
+        Whereabouts {
+            machine: server.machine.clone(),
+            is_sentinel: server.is_sentinel(),
+            is_replica,
+            id: lines::value(text, &["sentinel", "myid"]),
+            hosts: [server.name.clone()]
+                .into_iter()
+                .chain(server.aliases.clone())
+                .chain(bound)
+                .filter(is_own)
+                .collect(),
+            ports: [config.port].into_iter().chain(number(&["tls-port"])).collect(),
+            announced: host.clone().map(|host| (host, port.unwrap_or(config.port))),
+            outer_hosts: host.into_iter().filter(is_own).collect(),
+            outer_ports: if outer_ports.is_empty() { vec![config.port] } else { outer_ports },
+            guesses: 0,
+            references: lines::references(text, is_replica),
+        }
+    }
+
+    fn ip(&self) -> Option<&String> {
+        self.hosts.iter().find(|host| is_ip(host))
+    }
+}
+
+/// The whereabouts of all nodes, by their numbers.
+pub(super) struct Map {
+    nodes: Vec<Whereabouts>,
+    source: Source,
+}
+
+impl Map {
+    pub fn of(servers: &Servers, source: Source) -> Map {
+        let mut map = Map { nodes: servers.nodes.iter().map(Whereabouts::of).collect(), source };
+        let ports: BTreeSet<u16> = map.nodes.iter().map(|node| node.ports[0]).collect();
+        // Tutorials have a folder for each port.
+        if source == Source::Files
+            && ports.len() == map.nodes.len()
+            && map.all().any(|it| is_loopback(&it.1.host))
+        {
+            map.nodes.iter_mut().for_each(|node| node.machine.clear());
+        }
+        for at in 0..map.nodes.len() {
+            let node = &map.nodes[at];
+            let is_alone = |host: &&String| {
+                map.nodes
+                    .iter()
+                    .all(|other| other.machine == node.machine || !other.outer_hosts.contains(host))
+            };
+            let own = node.outer_hosts.first().filter(is_alone).cloned();
+            map.nodes[at].hosts.extend(own);
+        }
+        let mut all: Vec<(usize, Reference)> = map.all().map(|(from, named)| (from, named.clone())).collect();
+        all.sort_by_key(|(_, named)| named.means);
+        for (from, named) in &all {
+            map.learn(*from, named);
+        }
+        map
+    }
+
+    /// Every address, with the node that names it.
+    pub fn all(&self) -> impl Iterator<Item = (usize, &Reference)> {
+        self.nodes
+            .iter()
+            .enumerate()
+            .flat_map(|(at, node)| node.references.iter().map(move |named| (at, named)))
+    }
+
+    pub fn references(&self, node: usize) -> &[Reference] {
+        &self.nodes[node].references
+    }
+
+    pub fn is_one_machine(&self) -> bool {
+        self.nodes.iter().all(|node| node.machine == self.nodes[0].machine)
+    }
+
+    /// The address that a node tells others, if they cannot find it there: it is a loopback address, or another node's too.
+    pub fn wrong_announcement(&self, at: usize) -> Option<&(String, u16)> {
+        let own = self.nodes[at].announced.as_ref()?;
+        let twice = self.nodes.iter().filter(|other| other.announced.as_ref() == Some(own)).count() > 1;
+        (twice || is_loopback(&own.0) && !self.is_one_machine()).then_some(own)
+    }
+
+    fn mates(&self, at: usize) -> impl Iterator<Item = &Whereabouts> {
+        self.nodes.iter().filter(move |other| other.machine == self.nodes[at].machine)
+    }
+
+    /// Whether the machine of a node has this name or address. `redis-1.example.com` is the folder `redis-1`.
+    fn is_at(&self, at: usize, host: &str) -> bool {
+        let short = host.split('.').next().filter(|_| !is_ip(host) && self.source == Source::Files);
+        let fits = |own: &String| {
+            own.eq_ignore_ascii_case(host) || short.is_some_and(|it| own.eq_ignore_ascii_case(it))
+        };
+        self.mates(at).any(|mate| mate.hosts.iter().any(fits))
+    }
+
+    /// The node that `from` reaches at an address.
+    pub fn find(&self, from: usize, named: &Reference) -> Option<usize> {
+        let all = || self.nodes.iter().enumerate();
+        let mut listening = all().filter(|(_, node)| node.ports.contains(&named.port));
+        if is_loopback(&named.host) {
+            return listening.find(|(_, node)| node.machine == self.nodes[from].machine).map(|it| it.0);
+        }
+        let has = |hosts: &[String]| hosts.iter().any(|host| host.eq_ignore_ascii_case(&named.host));
+        let own = listening.clone().find(|(_, node)| has(&node.hosts));
+        let outer =
+            || all().find(|(_, node)| has(&node.outer_hosts) && node.outer_ports.contains(&named.port));
+        own.or_else(outer).or_else(|| listening.find(|(at, _)| self.is_at(*at, &named.host))).map(|it| it.0)
+    }
+
+    /// Gives an address that leads nowhere to a node that can have it.
+    fn learn(&mut self, from: usize, named: &Reference) {
+        if is_loopback(&named.host) || self.find(from, named).is_some() {
+            return;
+        }
+        let fitting = self.fitting(from, named);
+        let least = |fits: &dyn Fn(usize) -> bool| {
+            fitting
+                .iter()
+                .copied()
+                .filter(|&at| fits(at))
+                .min_by_key(|&at| (self.nodes[at].is_replica, self.nodes[at].guesses))
+        };
+        let inner = least(&|at| self.nodes[at].ports.contains(&named.port) && self.can_have(at, &named.host));
+        let is_outer = self.source == Source::Compose && (is_ip(&named.host) || named.host.contains('.'));
+        let outer = least(&|at| {
+            is_outer
+                && self.nodes[at].outer_ports.contains(&named.port)
+                && self.nodes[at].outer_ports != self.nodes[at].ports[..1]
+        });
+        let Some(at) = outer.or(inner) else { return };
+        let node = &mut self.nodes[at];
+        node.guesses += 1;
+        if outer.is_some() { &mut node.outer_hosts } else { &mut node.hosts }.push(named.host.clone());
+    }
+
+    /// The nodes that are what a line names, and that no other line of its file means.
+    fn fitting(&self, from: usize, named: &Reference) -> Vec<usize> {
+        let own = self.references(from);
+        let taken: Vec<usize> = own.iter().filter_map(|other| self.find(from, other)).chain([from]).collect();
+        // After a failover a Sentinel's file names a master whose redis.conf may be older.
+        let has_run = own.iter().any(|other| other.means == Means::Replica);
+        let id_is_known = self.nodes.iter().any(|node| node.id.is_some() && node.id == named.last);
+        let fits = |node: &Whereabouts| match named.means {
+            Means::Sentinel if id_is_known => node.id == named.last,
+            Means::Sentinel => node.is_sentinel && node.id.is_none(),
+            Means::Master | Means::Monitored => !node.is_sentinel && (!node.is_replica || has_run),
+            Means::Replica => !node.is_sentinel,
+        };
+        (0..self.nodes.len()).filter(|at| !taken.contains(at) && fits(&self.nodes[*at])).collect()
+    }
+
+    /// Whether nothing in the files contradicts that a node is at a host.
+    fn can_have(&self, at: usize, host: &str) -> bool {
+        let node = &self.nodes[at];
+        // If a server is known to be there, the port is wrong.
+        let mut alike =
+            (0..self.nodes.len()).filter(|&other| self.nodes[other].is_sentinel == node.is_sentinel);
+        if alike.any(|other| self.is_at(other, host)) {
+            return false;
+        }
+        if is_ip(host) {
+            // Files without folders may be of several machines.
+            return node.ip().is_none()
+                && (node.machine.is_empty() || self.mates(at).all(|it| it.ip().is_none()));
+        }
+        // Docker knows a container as `project-service-1` too.
+        let is_container =
+            |name: &String| ["-", "_"].iter().any(|s| host.ends_with(&format!("{s}{name}{s}1")));
+        self.source == Source::Files || host.contains('.') || node.hosts.iter().any(is_container)
+    }
+
+    /// The IP address of each node.
+    fn ips(&self) -> Vec<String> {
+        if self.is_one_machine() && self.all().all(|(_, named)| is_loopback(&named.host)) {
+            let ports: BTreeSet<u16> = self.nodes.iter().map(|node| node.ports[0]).collect();
+            if ports.len() == self.nodes.len() {
+                return vec![LOOPBACK.to_owned(); self.nodes.len()];
+            }
+        }
+        let named = self.all().map(|(_, named)| &named.host);
+        let named: BTreeSet<&String> = named.chain(self.nodes.iter().flat_map(|node| &node.hosts)).collect();
+        let mut free = (0..).map(ip_of).filter(|ip| !named.contains(ip));
+        let mut next = || free.next().unwrap_or_default();
+        let (mut of_machine, mut taken) = (BTreeMap::new(), BTreeSet::new());
+        let ip = |(at, node): (usize, &Whereabouts)| {
+            let own = node.ip().or_else(|| self.mates(at).find_map(Whereabouts::ip));
+            let own = own.and_then(|ip| ip.parse::<IpAddr>().ok()).map(|ip| ip.to_string());
+            let ip = own
+                .unwrap_or_else(|| of_machine.entry(node.machine.clone()).or_insert_with(&mut next).clone());
+            if taken.insert((ip.clone(), node.ports[0])) { ip } else { next() }
+        };
+        self.nodes.iter().enumerate().map(ip).collect()
+    }
+
+    /// Gives the nodes their addresses, and changes the lines that would not lead to them.
+    pub fn settle(&self, servers: &mut Servers) {
+        for (server, ip) in servers.nodes.iter_mut().zip(self.ips()) {
+            server.ip = Some(ip);
+        }
+        let is_announcement = |text: &str| {
+            ANNOUNCE_HOST.iter().chain(&ANNOUNCE_PORT).any(|it| lines::after(text, it).is_some())
+        };
+        servers.notes.retain(|note| !matches!(note, Note::LineLeftOut { text, .. } if is_announcement(text)));
+        for at in 0..self.nodes.len() {
+            let server = &servers.nodes[at];
+            let mut text: Vec<String> =
+                server.conf.lines().map(|line| self.own_line(at, server, line)).collect();
+            for named in self.references(at) {
+                let Some((host, port)) = self.address_here(servers, at, named) else { continue };
+                text[named.line] = format!("{LEFT_OUT}{}\n{}", text[named.line], named.with(&host, port));
+                let (from, to) = (named.address(), format!("{host}:{port}"));
+                let note = Note::LineChanged { from, to, why: "that node has this address" };
+                if !servers.notes.contains(&note) {
+                    servers.notes.push(note);
+                }
+            }
+            servers.nodes[at].conf = text.join("\n") + "\n";
+        }
+    }
+
+    /// What takes the place of an address, if it has to change. A name stays a name, because a Sentinel may refuse names.
+    fn address_here(&self, servers: &Servers, from: usize, named: &Reference) -> Option<(String, u16)> {
+        let to = self.find(from, named)?;
+        let (server, port) = (&servers.nodes[to], self.nodes[to].ports[0]);
+        let host = match named.host.as_str() {
+            host if is_loopback(host) && !is_ip(host) && named.means != Means::Master => host,
+            host if is_loopback(host) => LOOPBACK,
+            host if is_ip(host) => server.ip.as_deref()?,
+            _ => &server.name,
+        };
+        (!host.eq_ignore_ascii_case(&named.host) || port != named.port).then(|| (host.to_owned(), port))
+    }
+
+    /// A line about the node itself. Without Sentinels these are left out; with them, they decide whether a failover works.
+    fn own_line(&self, at: usize, server: &Server, line: &str) -> String {
+        let written = line.strip_prefix(LEFT_OUT).unwrap_or(line);
+        let start_of = |starts: [&'static [&'static str]; 3]| {
+            starts.into_iter().find(|it| lines::after(line, it).is_some())
+        };
+        let (of_host, of_port) = (start_of(ANNOUNCE_HOST), start_of(ANNOUNCE_PORT));
+        if of_host.or(of_port).is_none() {
+            let shuts_out =
+                lines::after(line, &["protected-mode", "yes"]).is_some() && self.is_protected(server);
+            return if shuts_out { written } else { line }.to_owned();
+        }
+        if self.wrong_announcement(at).is_some() {
+            return written.to_owned();
+        }
+        match (of_host, &self.nodes[at].announced) {
+            (Some(start), Some((host, _))) => {
+                let here = if is_ip(host) { server.ip.as_ref().unwrap_or(host) } else { &server.name };
+                format!("{} {here}", start.join(" "))
+            }
+            _ => format!("{LEFT_OUT}{written}"),
+        }
+    }
+
+    /// Whether a node refuses the others because of `protected-mode yes`.
+    pub fn is_protected(&self, server: &Server) -> bool {
+        let config = conf::config_of(&server.conf);
+        let is_open = config.requirepass.is_none() && config.users.is_empty() && config.aclfile.is_empty();
+        let says =
+            lines::value(&server.conf, &["protected-mode"]).is_some_and(|it| it.eq_ignore_ascii_case("yes"));
+        says && is_open && !self.is_one_machine()
+    }
+}

@@ -1,0 +1,192 @@
+//! What is certain to keep the real servers from failing over, or from being whole afterwards.
+
+use super::super::conf;
+use super::super::servers::{Role, Server, Servers};
+use super::super::words;
+use super::addresses::Map;
+use super::lines::{self, Means, Reference, is_loopback};
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::config::Config;
+use vitrine_core::sim::{Life, World};
+
+/// The commands that a Sentinel sends to servers.
+const COMMANDS: [&str; 9] =
+    ["PING", "INFO", "SUBSCRIBE", "PUBLISH", "MULTI", "SLAVEOF", "CONFIG", "CLIENT", "EXEC"];
+
+/// What is wrong, with the nodes that it is wrong with.
+#[derive(Default)]
+struct Mistakes(Vec<(String, Vec<String>)>);
+
+impl Mistakes {
+    fn add(&mut self, node: &Server, text: String) {
+        match self.0.iter_mut().find(|(known, _)| *known == text) {
+            Some((_, nodes)) if nodes.contains(&node.name) => {}
+            Some((_, nodes)) => nodes.push(node.name.clone()),
+            None => self.0.push((text, vec![node.name.clone()])),
+        }
+    }
+}
+
+/// A sentence or two for each mistake.
+pub(super) fn find(servers: &Servers, map: &Map) -> Vec<String> {
+    let mut found = Mistakes::default();
+    refusals(servers, &mut found);
+    for at in 0..servers.nodes.len() {
+        of_node(servers, map, at, &mut found);
+    }
+    let mut groups: BTreeMap<&str, Vec<(usize, &Reference)>> = BTreeMap::new();
+    for (at, monitor) in map.all().filter(|(_, named)| named.means == Means::Monitored) {
+        groups.entry(&monitor.name).or_default().push((at, monitor));
+    }
+    for group in groups.values() {
+        for &(at, monitor) in group {
+            votes(servers, map, group, (at, monitor), &mut found);
+            of_master(servers, map, (at, monitor), &mut found);
+        }
+    }
+    found.0.into_iter().map(|(text, nodes)| format!("{}: {text}", words::list(&nodes))).collect()
+}
+
+/// Sentinels that do not start. The engine says why.
+fn refusals(servers: &Servers, found: &mut Mistakes) {
+    let mut setup = servers.setup(0);
+    setup.formation = None;
+    let Ok(world) = World::new(setup) else { return };
+    for (server, entry) in servers.nodes.iter().zip(world.node_entries()).filter(|it| it.0.is_sentinel()) {
+        let Life::Refused { reason } = entry.process else { continue };
+        let line = reason.lines().find_map(|line| line.strip_prefix(">>> "));
+        let line =
+            line.map(|line| format!(" with the line `{}`", line.trim_matches('\''))).unwrap_or_default();
+        let why = reason.trim().lines().last().unwrap_or_default().trim_end_matches('.');
+        let advice = if why.contains("resolve") {
+            " Add `sentinel resolve-hostnames yes`, or use an IP address."
+        } else {
+            ""
+        };
+        found.add(server, format!("Sentinel does not start{line}. {why}.{advice}"));
+    }
+}
+
+fn of_node(servers: &Servers, map: &Map, at: usize, found: &mut Mistakes) {
+    let node = &servers.nodes[at];
+    let config = conf::config_of(&node.conf);
+    let id = |node: &Server| lines::value(&node.conf, &["sentinel", "myid"]);
+    if id(node)
+        .is_some_and(|own| servers.nodes.iter().filter(|other| id(other).as_ref() == Some(&own)).count() > 1)
+    {
+        found.add(
+            node,
+            "with the same `sentinel myid`, each ignores the others. Delete that line from the copied files."
+                .into(),
+        );
+    }
+    if let Some((host, port)) = map.wrong_announcement(at) {
+        found.add(node, format!("the announced address, {host}:{port}, does not lead the others to each node. Give each its own."));
+    }
+    if map.is_protected(node) {
+        found.add(
+            node,
+            "`protected-mode yes` without a password refuses all other machines. Set a password.".into(),
+        );
+    }
+    let is_local = |host: &String| is_loopback(host.trim_start_matches('-'));
+    let binds = lines::value(&node.conf, &["bind"]).is_some() && config.bind.iter().all(is_local);
+    if binds && !map.is_one_machine() {
+        found.add(
+            node,
+            format!(
+                "with `bind {}`, other real machines cannot connect. Here they can.",
+                config.bind.join(" ")
+            ),
+        );
+    }
+    for named in map.references(at).iter().filter(|it| matches!(it.means, Means::Master | Means::Monitored)) {
+        let address = named.address();
+        if is_loopback(&named.host) && !map.is_one_machine() {
+            found.add(node, format!("the master is given as {address}, which means another server on every machine. Use its own address."));
+        } else if map.find(at, named).is_none() {
+            found.add(node, format!("the master is given as {address}, and none of these servers is there."));
+        }
+    }
+}
+
+/// Whether a Sentinel can get its quorum and a majority.
+fn votes(
+    servers: &Servers,
+    map: &Map,
+    group: &[(usize, &Reference)],
+    (at, monitor): (usize, &Reference),
+    found: &mut Mistakes,
+) {
+    let (node, name, count) = (&servers.nodes[at], &monitor.name, group.len());
+    let there = words::count(count as u64, "Sentinel watches", "Sentinels watch");
+    let quorum = monitor.last.as_ref().and_then(|quorum| quorum.parse::<usize>().ok()).unwrap_or(1);
+    if quorum > count {
+        found.add(node, format!("the quorum is {quorum}, and only {there} a master of the name {name}, so it is never replaced."));
+    }
+    let known = map.references(at).iter().filter(|it| it.means == Means::Sentinel && it.name == *name);
+    let gone = known.filter(|named| map.find(at, named).is_none()).count();
+    if gone >= count {
+        let text = format!(
+            "the file knows {gone} more Sentinels than the {count} here, so these are no majority. Drop the others' files too. If they are gone, run SENTINEL RESET {name}."
+        );
+        found.add(node, text);
+    }
+    let own = conf::config_of(&node.conf).requirepass;
+    let sent = lines::value(&node.conf, &["sentinel", "sentinel-pass"]).map(String::into_bytes).or(own);
+    let others = group.iter().filter(|(other, _)| *other != at);
+    if others
+        .into_iter()
+        .any(|(other, _)| refuses(&conf::config_of(&servers.nodes[*other].conf), sent.as_deref()))
+    {
+        found.add(node, "another Sentinel wants a different password, so its vote is missing. Give all the same `requirepass`.".into());
+    }
+}
+
+/// Whether a node is sure to refuse a password of the default user, or the lack of one. Users are not looked into.
+fn refuses(config: &Config, password: Option<&[u8]>) -> bool {
+    config.users.is_empty()
+        && config.aclfile.is_empty()
+        && config.requirepass.as_deref().is_some_and(|own| Some(own) != password)
+}
+
+/// Whether a Sentinel can work with its master and with the replicas of that.
+fn of_master(servers: &Servers, map: &Map, (at, monitor): (usize, &Reference), found: &mut Mistakes) {
+    let (sentinel, name) = (&servers.nodes[at], monitor.name.as_str());
+    let Some(master) = map.find(at, monitor).map(|master| &servers.nodes[master]) else { return };
+    if let Role::ReplicaOf(other) = &master.role {
+        let text = format!(
+            "the master is given as {}, which starts as a replica of {other}. Are all files from the same time?",
+            master.name
+        );
+        return found.add(sentinel, text);
+    }
+    let follows = |node: &&Server| matches!(&node.role, Role::ReplicaOf(of) if *of == master.name);
+    let members = [master].into_iter().chain(servers.nodes.iter().filter(follows));
+    let members: Vec<(&Server, Config)> = members.map(|node| (node, conf::config_of(&node.conf))).collect();
+    if members.len() == 1 {
+        found.add(master, "no replica is among these servers, so nobody can take over.".into());
+    } else if members[1..].iter().all(|(_, config)| config.replica_priority == 0) {
+        found.add(master, "every replica has `replica-priority 0`, so none may take over.".into());
+    }
+    let password = lines::value(&sentinel.conf, &["sentinel", "auth-pass", name]);
+    let renamed = lines::all_after(&sentinel.conf, &["sentinel", "rename-command", name]);
+    let renamed: BTreeSet<String> =
+        renamed.iter().filter_map(|it| Some(it.first()?.to_ascii_uppercase())).collect();
+    for (node, config) in &members {
+        if refuses(config, password.as_ref().map(String::as_bytes)) {
+            found.add(sentinel, format!("`sentinel auth-pass {name}` is missing or is not the password of every server, so such a server seems to be down."));
+        }
+        let mut others = members.iter().filter(|(other, _)| other.name != node.name);
+        if others.any(|(_, other)| refuses(other, config.masterauth.as_deref())) {
+            found.add(node, "`masterauth` is missing or is not the password of every other server, so replication fails before or after a failover.".into());
+        }
+        let gone =
+            config.rename_commands.iter().map(|it| String::from_utf8_lossy(&it.from).to_ascii_uppercase());
+        for command in
+            gone.filter(|command| COMMANDS.contains(&command.as_str()) && !renamed.contains(command))
+        {
+            found.add(node, format!("{command} is renamed or disabled, and Sentinels need it. Give them its name with `sentinel rename-command`."));
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Servers with Sentinels.
+//!
+//! Sentinels tell each other addresses and compare them, so a node keeps the address that its files give it, and the files stay as they are where
+//! they can. [`addresses`] finds out which node each address means, [`stand_ins`] adds what is named and was not brought, and [`mistakes`] says what
+//! would keep the real servers from failing over. No mistake is mended: people bring their files to watch what these do.
+
+mod addresses;
+mod lines;
+pub(super) mod machines;
+mod mistakes;
+mod stand_ins;
+
+use super::conf;
+use super::note::Note;
+use super::servers::{Role, Servers};
+use super::words;
+use addresses::Map;
+use lines::Means;
+
+/// How much the files say.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Source {
+    /// Configuration files, maybe of some machines only.
+    Files,
+    /// A docker-compose.yml, which has all services and their names.
+    Compose,
+}
+
+/// Gives the nodes their addresses, and says who is what.
+pub(super) fn connect(servers: &mut Servers, source: Source) {
+    let brought = Map::of(servers, source);
+    stand_ins::add(servers, &brought, source);
+    let map = Map::of(servers, source);
+    map.settle(servers);
+    roles(servers, &map);
+    let mistakes = mistakes::find(servers, &map);
+    servers.notes.splice(0..0, mistakes.into_iter().map(Note::Say));
+}
+
+fn roles(servers: &mut Servers, map: &Map) {
+    let mut roles = vec![Role::Alone; servers.nodes.len()];
+    for (at, server) in servers.nodes.iter().enumerate() {
+        let named = |means: Means| map.references(at).iter().filter(move |named| named.means == means);
+        for master in named(Means::Master).chain(named(Means::Monitored)).filter_map(|it| map.find(at, it)) {
+            if roles[master] == Role::Alone {
+                roles[master] = Role::Master;
+            }
+        }
+        if server.is_sentinel() {
+            let names: Vec<&String> = named(Means::Monitored).map(|named| &named.name).collect();
+            roles[at] = Role::SentinelOf(words::list(&names));
+        } else if let Some(master) = named(Means::Master).next() {
+            let name = map.find(at, master).map(|master| servers.nodes[master].name.clone());
+            roles[at] = Role::ReplicaOf(name.unwrap_or_else(|| master.address()));
+        }
+    }
+    for (server, role) in servers.nodes.iter_mut().zip(roles) {
+        server.role = role;
+        server.port = conf::config_of(&server.conf).port;
+    }
+}

@@ -1,0 +1,171 @@
+//! Nodes that the files name or need, and whose own files were not brought.
+
+use super::super::conf::{self, Conf};
+use super::super::note::Note;
+use super::super::servers::{Server, Servers, directive};
+use super::super::words;
+use super::Source;
+use super::addresses::Map;
+use super::lines::{self, ANNOUNCE_HOST, ANNOUNCE_PORT, Means, Reference, is_loopback};
+use std::collections::BTreeSet;
+use vitrine_core::sim::sentinels::CONF_MARK;
+
+/// How many replicas a master gets of which the files know none, and how many Sentinels there are at least where one needs others.
+const REPLICAS: usize = 2;
+const SENTINELS: usize = 3;
+/// How many nodes are added at the most.
+const ADDED_MAX: usize = 100;
+
+/// Adds them. `map` is that of the nodes that were brought.
+pub(super) fn add(servers: &mut Servers, map: &Map, source: Source) {
+    let brought = servers.nodes.len();
+    if source == Source::Files || servers.nodes.iter().all(Server::is_sentinel) {
+        let mut seen = BTreeSet::new();
+        for (from, named) in map.all().filter(|(_, named)| named.means == Means::Monitored) {
+            if seen.insert(&named.name) && servers.nodes.len() < brought + ADDED_MAX {
+                group(servers, map, brought, from, named);
+            }
+        }
+    }
+    let sentinels: Vec<usize> = (0..brought).filter(|&at| servers.nodes[at].is_sentinel()).collect();
+    if let ([only], Source::Files) = (sentinels.as_slice(), source) {
+        peers(servers, map, *only);
+    }
+    for (are_sentinels, what) in [
+        (false, "redis.conf was brought, so Redis's defaults are used"),
+        (true, "sentinel.conf was brought, so a copy of the other is used"),
+    ] {
+        let added = servers.nodes[brought..].iter().filter(|node| node.is_sentinel() == are_sentinels);
+        let names: Vec<&String> = added.map(|node| &node.name).collect();
+        if !names.is_empty() {
+            let text = format!(
+                "For {}, no {what}. Drop the files of all machines to use yours.",
+                words::list(&names)
+            );
+            servers.notes.push(Note::Say(text));
+        }
+    }
+}
+
+/// The master that a Sentinel monitors, and its replicas.
+fn group(servers: &mut Servers, map: &Map, brought: usize, from: usize, monitor: &Reference) {
+    let is_data = |at: &usize| !servers.nodes[*at].is_sentinel();
+    let follows = |at: &usize| map.references(*at).iter().any(|named| named.means == Means::Master);
+    let is_named = |at: &usize| {
+        map.all().any(|(by, named)| named.means != Means::Master && map.find(by, named) == Some(*at))
+    };
+    let master = map.find(from, monitor);
+    // With a master that nobody watches, the address is a mistake.
+    if master.is_none() && (0..brought).any(|at| is_data(&at) && !follows(&at) && !is_named(&at)) {
+        return;
+    }
+    let has_replica = (0..brought).any(|at| follows(&at));
+    let several = map.all().any(|(_, named)| named.means == Means::Monitored && named.name != monitor.name);
+    let name = |role: String| if several { format!("{}-{role}", monitor.name) } else { role };
+    let common = login(&servers.nodes[from].conf, &monitor.name);
+    if master.is_none() {
+        let text = format!("port {}\n{common}", monitor.port);
+        place(servers, name("master".into()), from, Some(&monitor.host), &text);
+    }
+    let known =
+        map.references(from).iter().filter(|it| it.means == Means::Replica && it.name == monitor.name);
+    let missing = known.clone().filter(|named| map.find(from, named).is_none());
+    let mut places: Vec<(Option<&str>, u16)> = missing.map(|it| (Some(it.host.as_str()), it.port)).collect();
+    if master.is_some()
+        && has_replica
+        && servers.nodes[..brought].iter().filter(|it| it.is_sentinel()).count() > 1
+    {
+        // The files of several machines are there, so the Sentinel remembers a replica that is gone.
+        places.clear();
+    } else if master.is_none() && !has_replica && known.count() == 0 {
+        places = vec![(is_loopback(&monitor.host).then_some(monitor.host.as_str()), 0); REPLICAS];
+    }
+    for (number, (host, port)) in (1..).zip(places).take(ADDED_MAX) {
+        let port = match (port, host) {
+            (0, Some(_)) => free_port(servers, map, monitor.port),
+            (0, None) => monitor.port,
+            (port, _) => port,
+        };
+        let text =
+            format!("port {port}\n{common}replicaof {} {}\n", lines::word(&monitor.host), monitor.port);
+        place(servers, name(format!("replica{number}")), from, host, &text);
+    }
+}
+
+/// The lines that let a Sentinel work with a server: its password, and its names for commands.
+fn login(sentinel: &str, name: &str) -> String {
+    let option = |option: &str| lines::value(sentinel, &["sentinel", option, name]);
+    let mut text = match (option("auth-user").filter(|user| user != "default"), option("auth-pass")) {
+        (Some(user), Some(password)) => {
+            format!("user {} on {} ~* &* +@all\n", lines::word(&user), lines::word(&format!(">{password}")))
+        }
+        (None, Some(password)) => directive("requirepass", &password) + &directive("masterauth", &password),
+        (_, None) => String::new(),
+    };
+    for names in lines::all_after(sentinel, &["sentinel", "rename-command", name]) {
+        let names: Vec<String> = names.iter().map(|name| lines::word(name)).collect();
+        text += &format!("rename-command {}\n", names.join(" "));
+    }
+    text
+}
+
+/// The other Sentinels of the only one that was brought: those that it knows, or as many as its quorum needs.
+fn peers(servers: &mut Servers, map: &Map, only: usize) {
+    let own = map.references(only);
+    let Server { name, port, conf, .. } = servers.nodes[only].clone();
+    let personal: [&[&str]; 4] =
+        [&["sentinel", "myid"], &["sentinel", "known-sentinel"], &["bind"], &["tls-port"]];
+    let is_personal = |line: &&str| {
+        personal
+            .iter()
+            .chain(&ANNOUNCE_HOST)
+            .chain(&ANNOUNCE_PORT)
+            .any(|start| lines::after(line, start).is_some())
+    };
+    let common: String =
+        conf.lines().filter(|line| !is_personal(line)).flat_map(|line| [line, "\n"]).collect();
+    let mut seen = BTreeSet::new();
+    let known = own.iter().filter(|named| named.means == Means::Sentinel && seen.insert(named.address()));
+    let known: Vec<&Reference> = known.take(ADDED_MAX).collect();
+    for named in &known {
+        let id = named.last.as_ref().map(|id| directive("sentinel myid", id)).unwrap_or_default();
+        place(servers, name.clone(), only, Some(&named.host), &format!("{common}port {}\n{id}", named.port));
+    }
+    let monitors = || own.iter().filter(|named| named.means == Means::Monitored);
+    let quorum = monitors().filter_map(|named| named.last.as_ref()?.parse::<usize>().ok()).max().unwrap_or(1);
+    if known.is_empty() && quorum > 1 {
+        let host = monitors().map(|named| named.host.as_str()).find(|host| is_loopback(host));
+        for _ in 1..quorum.clamp(SENTINELS, ADDED_MAX) {
+            let port = if host.is_some() { free_port(servers, map, port) } else { port };
+            place(servers, name.clone(), only, host, &format!("{common}port {port}\n"));
+        }
+    }
+    let files = servers.nodes[only].files.clone();
+    servers.nodes.iter_mut().filter(|node| node.is_sentinel()).for_each(|node| node.files.clone_from(&files));
+}
+
+/// The next port that no node has and no file names.
+fn free_port(servers: &Servers, map: &Map, after: u16) -> u16 {
+    let is_free = |port: &u16| {
+        servers.nodes.iter().all(|node| node.port != *port) && map.all().all(|(_, named)| named.port != *port)
+    };
+    (after..=u16::MAX).chain(1024..after).find(is_free).unwrap_or(after)
+}
+
+/// Adds a node at a host that the node `from` names, or on a machine of its own.
+fn place(servers: &mut Servers, name: String, from: usize, host: Option<&str>, text: &str) {
+    let (path, beside) = (servers.nodes[from].from.clone(), servers.nodes[from].machine.clone());
+    let conf = match text.starts_with(CONF_MARK) {
+        // A copy has been read already.
+        true => Conf { text: text.to_owned(), ..Conf::default() },
+        false => conf::read(text, &path, &[]),
+    };
+    servers.add(name, &path, &conf, None);
+    let Some(node) = servers.nodes.last_mut() else { return };
+    node.aliases.extend(host.map(str::to_owned));
+    node.machine = match host {
+        Some(host) if is_loopback(host) => beside,
+        // Folders have no `/` in their names, so these are machines of their own.
+        _ => format!("/{}", host.unwrap_or(&node.name)),
+    };
+}
