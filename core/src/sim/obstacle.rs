@@ -2,6 +2,8 @@
 //!
 //! Directives and commands stand between backticks.
 
+pub mod sentinel;
+
 use crate::cluster::waits::TakeoverWait;
 use crate::event::Event;
 use crate::node::Node;

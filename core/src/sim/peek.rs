@@ -22,8 +22,13 @@ impl World {
     pub fn peek<A: AsRef<[u8]>>(&self, name: &str, lines: &[Vec<A>]) -> Result<Vec<Value>, String> {
         let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
         let process = &self.procs[index];
-        process.must_hold_data()?;
-        let shared = process.node().ok_or_else(|| format!("{name} is off. Start it first."))?;
+        if process.kind != crate::sim::ProgramKind::Sentinel {
+            process.must_hold_data()?;
+        }
+        let shared = process
+            .node()
+            .or_else(|| self.sentinel_node(index as u32))
+            .ok_or_else(|| format!("{name} is off. Start it first."))?;
         if shared.is_stalled() {
             return Err(format!("{name} is waiting for its disk."));
         }

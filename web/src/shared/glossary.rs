@@ -2,12 +2,32 @@
 //! in the help.
 
 /// A word, in lower case unless it is a name of Redis's, and what it means. Of words that begin alike the longer one comes first.
-pub static TERMS: [(&str, &str); 45] = [
+pub static TERMS: [(&str, &str); 50] = [
     (
         "PFAIL",
         "One node got no answer from another within the node timeout. It suspects a failure, but nothing changes yet.",
     ),
     ("FAIL", "Most masters suspect the node, so it counts as failed and a replica may take its place."),
+    (
+        "sdown",
+        "Subjectively down: one Sentinel got no good answer for down-after-milliseconds. Nothing changes yet.",
+    ),
+    (
+        "odown",
+        "Objectively down: a quorum of Sentinels finds the master down, so one of them may try a failover.",
+    ),
+    (
+        "quorum",
+        "How many Sentinels must agree that a master is down. The leader also needs the votes of a majority of all.",
+    ),
+    (
+        "TILT",
+        "A Sentinel's timer stood still or its clock jumped. For 30 seconds it watches, but does not act.",
+    ),
+    (
+        "sentinel",
+        "A process that watches a master, elects a leader with others to replace it, and tells clients the address.",
+    ),
     ("PING", "Asks another node whether it is alive. It also carries news about a few other nodes."),
     ("PONG", "The answer to a PING. It carries the same kind of news."),
     ("MEET", "The first message to an unknown node. It asks to join that node to the cluster."),
@@ -26,7 +46,7 @@ pub static TERMS: [(&str, &str); 45] = [
     ("cur", "The current epoch: the highest epoch that this node knows of."),
     (
         "epoch",
-        "The cluster's logical clock. Each election raises it by one, and a later epoch overrules an earlier one.",
+        "The logical clock of a cluster or of Sentinels. Each election raises it by one, and a later epoch overrules an earlier one.",
     ),
     (
         "slots",
@@ -35,7 +55,7 @@ pub static TERMS: [(&str, &str); 45] = [
     ("slot", "One of the 16,384 parts into which keys are divided by a checksum of their names."),
     ("shard", "A master and its replicas: the nodes that hold the same slots."),
     ("masters", "The nodes that own slots: they take the writes, and they vote."),
-    ("master", "The node that owns slots: it takes the writes, and its replicas follow it."),
+    ("master", "The node that takes the writes; its replicas follow it. In a cluster it owns slots."),
     ("replica", "A node that follows a master, and can take its place."),
     ("candidate", "A replica that stands for election in its failed master's place."),
     ("gossip", "How nodes share what they know about each other: a little with every PING and PONG."),
@@ -62,7 +82,7 @@ pub static TERMS: [(&str, &str); 45] = [
     ("seed", "The start of the random numbers: the same seed and the same actions give the same run."),
     (
         "majority",
-        "More than half of the masters. It takes that many to mark a node as failed or to elect one.",
+        "More than half of the masters, or of all Sentinels. It takes that many to elect, and in a cluster to mark a node as failed.",
     ),
     ("ttl", "How long until the key expires and is deleted."),
     ("tape", "The history of the run: a line for each node, and a head that you can move back in time."),

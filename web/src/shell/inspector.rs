@@ -8,6 +8,9 @@ use crate::shared::words;
 use crate::shell::ui::{Act, MenuTarget, icon, shard_class};
 use yew::prelude::*;
 
+/// A Sentinel has no keys, and none of the panes about them.
+const SENTINEL_PANES: &[Pane] = &[Pane::Beliefs, Pane::Config, Pane::Log, Pane::Clients];
+
 /// The node that is inspected, and what its panes know of the page.
 pub struct Inspected<'a> {
     /// Its place in the cluster. A pane's component has it as its key, so that what was typed about one node is not said of the next.
@@ -61,6 +64,12 @@ fn what(c: &Cluster, i: usize, n: &Node) -> String {
         Process::Loading => return "Loading its files".into(),
         Process::Up => {}
     }
+    if n.is_sentinel() {
+        return n
+            .watch
+            .as_ref()
+            .map_or("Sentinel without a master".into(), |watch| format!("Sentinel of {}", watch.name));
+    }
     if !n.program.holds_data() {
         return format!("Runs {}", n.program.name());
     }
@@ -77,7 +86,7 @@ fn what(c: &Cluster, i: usize, n: &Node) -> String {
     match (mine(true), mine(false)) {
         (own, _) if !own.is_empty() => format!("Master of slots {}", words::ranges(&own)),
         (_, rival) if !rival.is_empty() => "Believes it is master".into(),
-        _ if c.is_outside() => "Master".into(),
+        _ if c.is_outside() || c.is_with_sentinels(n) => "Master".into(),
         _ => "Master without slots".into(),
     }
 }
@@ -90,13 +99,15 @@ pub fn Inspector(props: &Props) -> Html {
     else {
         return html! { <aside class="insp" id="inspector" tabindex="-1" aria-label="Inspector">{ overview::view(&props.cluster, !props.slots, props.playing, props.beat, act) }</aside> };
     };
+    let panes = if n.is_sentinel() { SENTINEL_PANES } else { Pane::ALL };
+    let pane = if panes.contains(&props.pane) { props.pane } else { panes[0] };
     html! {
         <aside class="insp" id="inspector" tabindex="-1" aria-label="Inspector">
             { head(props, i, n) }
-            { tabs(props, &n.name) }
-            <div class={classes!("pane", format!("pane--{}", props.pane.name().to_lowercase()))} role="tabpanel" id="pane" tabindex="0"
-                aria-labelledby={format!("pane-tab-{}", place(props.pane))}>
-                { props.pane.view(&Inspected {
+            { tabs(act, &n.name, panes, pane) }
+            <div class={classes!("pane", format!("pane--{}", pane.name().to_lowercase()))} role="tabpanel" id="pane" tabindex="0"
+                aria-labelledby={format!("pane-tab-{}", place(pane))}>
+                { pane.view(&Inspected {
                     index: i,
                     node: n,
                     cluster: &props.cluster,
@@ -118,7 +129,7 @@ fn place(pane: Pane) -> usize {
 fn head(props: &Props, i: usize, n: &Node) -> Html {
     let (act, index) = (&props.act, i as NodeIndex);
     // The name is in the glyph, as far as it has room; there are no epochs outside of a cluster.
-    let about = if props.cluster.is_outside() {
+    let about = if props.cluster.is_outside() || props.cluster.is_with_sentinels(n) {
         [n.name.clone(), n.addr.clone(), String::new()]
     } else {
         [n.addr.clone(), words::short_id(&n.id), format!("e{}", n.epoch_config)]
@@ -133,7 +144,7 @@ fn head(props: &Props, i: usize, n: &Node) -> Html {
     };
     let down = (!n.process.is_up() && n.process != Process::Paused).then_some("glyph--down");
     html! {
-        <div class="insp__h"><span class={classes!("glyph", n.is_replica().then_some("glyph--r"), down, shard_class(n.shard))}>{ &crate::shared::short_names::of_nodes(&props.cluster, 4)[i] }</span>
+        <div class="insp__h"><span class={classes!("glyph", (n.is_replica() || n.is_sentinel()).then_some("glyph--r"), down, shard_class(n.hue()))}>{ &crate::shared::short_names::of_nodes(&props.cluster, 4)[i] }</span>
             <div><h2>{ what(&props.cluster, i, n) }</h2>
                 <p title={n.id.clone()}>{ about.join(" · ") }</p></div>
             <div class="insp__b"><button class="ib ib--sm" aria-label={format!("Why is {} in this state?", n.name)} title="Why?" onclick={why}>{ icon("i-help") }</button>
@@ -143,22 +154,22 @@ fn head(props: &Props, i: usize, n: &Node) -> Html {
     }
 }
 
-/// The tabs of all panes.
-fn tabs(props: &Props, node: &str) -> Html {
-    let (act, at) = (&props.act, place(props.pane));
+/// The tabs of a node's panes.
+fn tabs(act: &Callback<Act>, node: &str, panes: &'static [Pane], shown: Pane) -> Html {
+    let at = panes.iter().position(|&pane| pane == shown).unwrap_or(0);
     let keys = {
         let act = act.clone();
         Callback::from(move |e: KeyboardEvent| {
-            if let Some(to) = super::ui::tab_key(&e, at, Pane::ALL.len()) {
-                act.emit(Act::Pane(Pane::ALL[to]));
-                super::ui::focus(&format!("pane-tab-{to}"));
+            if let Some(to) = super::ui::tab_key(&e, at, panes.len()) {
+                act.emit(Act::Pane(panes[to]));
+                super::ui::focus(&format!("pane-tab-{}", place(panes[to])));
             }
         })
     };
     html! {
         <div class="tabs" role="tablist" aria-label={format!("Inspect {node}")} onkeydown={keys}>
-            { for Pane::ALL.iter().enumerate().map(|(k, &pane)| html! {
-                <button role="tab" id={format!("pane-tab-{k}")} aria-selected={(k == at).to_string()}
+            { for panes.iter().enumerate().map(|(k, &pane)| html! {
+                <button role="tab" id={format!("pane-tab-{}", place(pane))} aria-selected={(k == at).to_string()}
                     tabindex={if k == at { "0" } else { "-1" }} aria-controls="pane"
                     onclick={act.reform(move |_| Act::Pane(pane))}>{ pane.name() }</button>
             }) }

@@ -170,7 +170,7 @@ pub fn icon(id: &str) -> Html {
 
 /// The class that carries a shard's hue.
 pub fn shard_class(shard: u16) -> String {
-    format!("sh{}", shard % 7)
+    if shard == crate::protocol::model::GREY { "sh-grey".into() } else { format!("sh{}", shard % 7) }
 }
 
 /// What a field or a list has as its value when it says that it changed.

@@ -80,6 +80,11 @@ impl Gatherer {
         self.ids.get(id).copied()
     }
 
+    /// Whether a node has ever said that it has a cluster id.
+    pub fn has_id(&self, node: u32) -> bool {
+        self.ids.values().any(|&known| u32::from(known) == node)
+    }
+
     fn note_id(&mut self, id: &str, node: NodeIndex) {
         if self.by_id(id) != Some(node) {
             Rc::make_mut(&mut self.ids).insert(id.to_owned(), node);
@@ -115,6 +120,7 @@ impl Gatherer {
         let groups = groups(world);
         let cuts = cuts(world);
         let mut nodes = self.nodes(world, &entries, &said);
+        super::watches::add(world, &mut nodes);
         let group_of = group_of(nodes.len(), &groups);
         for (node, isolated) in nodes.iter_mut().zip(isolated(&group_of, &cuts)) {
             node.isolated = isolated;
@@ -335,6 +341,7 @@ fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
         epoch_voted: 0,
         voted_for: None,
         isolated: false,
+        watch: None,
     }
 }
 

@@ -4,7 +4,7 @@
 
 use crate::panels::charts::samples::Samples;
 use crate::panels::stage::key_places;
-use crate::panels::stage::scene::notes::Notes;
+use crate::panels::stage::scene::notes::{Notes, parties};
 use crate::panels::tape::lanes::Lanes;
 use crate::panels::why::answer::{Subject, takeover};
 use crate::panels::why::manual::ManualFailovers;
@@ -46,6 +46,8 @@ impl Memory {
     pub fn attach(world: &mut World, gatherer: Gatherer) {
         let names: Vec<String> = world.setup().nodes.iter().map(|n| n.name.clone()).collect();
         let scenes = Notes::new(world);
+        let mut lanes = Lanes::new(names.clone());
+        lanes.set_parties(parties(world).into_iter());
         world.record_with(Rc::new(Memory {
             gatherer,
             samples: Samples::default(),
@@ -54,7 +56,7 @@ impl Memory {
             scenes,
             followed: vec![None; names.len()],
             ended_with: vec![None; names.len()],
-            lanes: Lanes::new(names),
+            lanes,
             items: Chunks::default(),
             dropped: 0,
         }));
@@ -102,6 +104,9 @@ impl Memory {
         }
         let by_id = |id: &str| self.gatherer.by_id(id).or_else(|| Some(world.node_of_id(id)? as NodeIndex));
         self.lanes.follow(change, by_id, out);
+        if let (TapeKind::Node { event: Event::Sentinel(event) }, Some(by)) = (&change.what, change.node) {
+            self.lanes.follow_sentinel(world, by as usize, event, at_us, out);
+        }
         self.scenes.follow(world, change);
         self.news.follow(world, change, |id| by_id(id).map(u32::from));
         // No event tells the role that a process starts with.

@@ -12,6 +12,7 @@ mod host;
 pub mod memory;
 pub mod news;
 pub mod scripts;
+pub mod watches;
 
 use crate::protocol::wire;
 use crate::protocol::{FromWorker, ToWorker};

@@ -90,6 +90,16 @@ impl News {
                 self.down = !ok;
                 Some(format!("{who} says that the cluster is {}", if *ok { "up again" } else { "down" }))
             }
+            Event::Sentinel(event) => {
+                let about = world.name_at_place(event.about.as_ref()?);
+                match (event.kind.as_str(), event.text.starts_with("master ")) {
+                    ("+sdown", true) => Some(format!("{who} suspects {about}: sdown")),
+                    ("-sdown", true) => Some(format!("{who} reaches {about} again")),
+                    ("+selected-slave", _) => Some(format!("{who} chooses {about}")),
+                    ("+switch-master", _) => Some(format!("{who} announces {about} as the master")),
+                    _ => None,
+                }
+            }
             Event::MasterLink { up: true } => Some(format!("{who} is in sync with its master")),
             Event::Slots { owner: Some(owner), .. }
                 if self.receiver != Some(node) && by_id(owner) == Some(node) =>

@@ -45,7 +45,8 @@ impl Testbed {
         (summary.lost, summary.losses.iter().map(sentence).collect())
     }
 
-    /// What is wrong now, in sentences: lost writes, servers that are down, replicas that do not take over, clients that wait.
+    /// What is wrong now, in sentences: lost writes, servers that are down, replicas that do not take over, Sentinels that do not fail over, and
+    /// clients that wait.
     pub fn findings(&self) -> Vec<String> {
         let world = &self.world;
         let nodes = || 0..world.procs.len() as u32;
@@ -57,7 +58,15 @@ impl Testbed {
                 world.takeover_obstacle(node)?
             ))
         });
-        let kinds = [self.losses().1, down.collect(), stuck.collect(), self.waiting_clients()];
+        let idle = world.sentinels().filter_map(|sentinel| {
+            Some(format!(
+                "{} does not fail over: {}.",
+                world.name_of_host(sentinel),
+                world.failover_obstacle(sentinel)?
+            ))
+        });
+        let kinds =
+            [self.losses().1, down.collect(), stuck.collect(), idle.collect(), self.waiting_clients()];
         kinds.into_iter().flat_map(|sentences| sentences.into_iter().take(SAID_MAX)).collect()
     }
 
@@ -91,4 +100,22 @@ fn title(Failure { test, place, message }: &Failure) -> String {
     };
     let lines = [format!("{FAILED_TEST}{}", line(test)), line(place), line(message)];
     lines.into_iter().filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::sim::Scenario;
+    use crate::sim::testbed::Testbed;
+    use crate::sim::testbed::options::{Options, Shape};
+
+    #[test]
+    fn a_sentinel_that_does_not_fail_over_is_a_finding() {
+        let text =
+            "vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2\nat 3s blackout master S2 S3\nrun for 9s\n";
+        let (world, _) = Scenario::parse(text).unwrap().run(1_000_000).unwrap();
+        let findings = Testbed { world, ..Testbed::new(&Options::new(Shape::of(3, 0))).unwrap() }.findings();
+        let said =
+            "S1 does not fail over: it knows of 1 of 3 Sentinels that find master down, and the quorum is 2.";
+        assert_eq!(findings.last().unwrap(), said, "{findings:?}");
+    }
 }

@@ -91,6 +91,16 @@ const STATES: &[(&str, &[Do])] = &[
             Run(3),
         ],
     ),
+    (
+        "sentinels",
+        &[
+            Open("vitrine 1\nseed 7\nsentinels S1 S2 S3 of mymaster quorum 2\n"),
+            Line("workload app clients 2 rate 20 keys 20"),
+            Run(3),
+        ],
+    ),
+    ("sentinels-split", &[Line("partition master S1 app | replica1 replica2 S2 S3"), Run(12)]),
+    ("sentinels-refuse", &[Line("heal"), Run(30), Line("blackout replica1 replica2 S2 S3"), Run(8)]),
     ("lesson", &[Lesson("One key, one failure")]),
     ("incident", &[Lesson("Two of three masters are gone")]),
     ("incident-later", &[Foot("Answer"), Foot("Run(1)"), Run(12)]),

@@ -49,3 +49,48 @@ async fn a_server_shows_its_files_and_a_replica_its_place_in_the_backlog() {
     page.until("the master has the focus", "document.activeElement.id === 'node-A1'").await;
     browser.close().await;
 }
+
+#[tokio::test]
+async fn sentinels_replace_a_master_and_know_that_after_a_reload() {
+    let axe = crate::access::axe_source();
+    let bench = Bench::new().await;
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    page.click("#picker").await;
+    page.click("#new-cluster").await;
+    let preset = "[...document.querySelectorAll('.topo__p button')].find(b => b.textContent.includes('and Sentinels'))";
+    page.until("the preset is there", &format!("!!{preset} || null")).await;
+    page.js(&format!("{preset}.click()")).await;
+    page.until(
+        "its line is written",
+        "document.getElementById('scenario-text').value.includes('quorum') || null",
+    )
+    .await;
+    page.click("#scenario-begin").await;
+    says(page, "#scene-picture", "S1 trusts master").await;
+    page.js("vitrine.pause()").await;
+    page.line("replica2> CONFIG SET replica-priority 10").await;
+    page.line("workload app clients 2 rate 20 keys 20").await;
+    page.js("vitrine.run({ forUs: 11e6 })").await;
+    says(page, "#client-app", "says master").await;
+
+    page.line("blackout master S2 S3").await;
+    page.js("vitrine.run({ forUs: 8e6 })").await;
+    says(page, "#scene-sentence", "the quorum is 2").await;
+    page.key_on("#node-S1", " ").await;
+    says(page, "#sentinel-beliefs", "sdown").await;
+    page.click("#inspector [title='Why?']").await;
+    says(page, "#why-answer", "S1 does not fail over").await;
+    page.client().execute(&axe, Vec::new()).await.expect("axe-core runs");
+    assert_eq!(looked_over(page).await, Vec::<String>::new());
+
+    page.line("start S2").await;
+    page.js("vitrine.run({ forUs: 15e6 })").await;
+    says(page, "#scene-sentence", "has made replica2 the master").await;
+    says(page, "#client-app", "says replica2").await;
+    page.kept().await;
+    page.reload().await;
+    says(page, "#scene-picture", "S1 trusts replica2").await;
+    browser.close().await;
+}

@@ -1,1 +1,2 @@
+mod sentinel;
 pub mod view;

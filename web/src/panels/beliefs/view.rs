@@ -16,7 +16,7 @@ const ROWS_MAX: usize = 12;
 
 /// What rows and columns stand for: a name, and the nodes.
 fn groups(c: &Cluster) -> Vec<(String, Vec<usize>)> {
-    let all = by_shard(&c.nodes).into_iter();
+    let all = by_shard(&c.nodes).into_iter().filter(|&i| !c.is_with_sentinels(&c.nodes[i]));
     if c.nodes.len() < BY_SHARD_FROM {
         return all.map(|i| (c.nodes[i].name.clone(), vec![i])).collect();
     }
@@ -62,6 +62,9 @@ fn worst(c: &Cluster, row: &[usize], column: &[usize]) -> (Option<Belief>, usize
 
 pub fn pane(of: &Inspected<'_>) -> Html {
     let c = &**of.cluster;
+    if c.is_with_sentinels(of.node) {
+        return super::sentinel::pane(c, of.index);
+    }
     if c.is_outside() {
         return html! { <p class="empty">{ "These nodes are not in a cluster, so they do not gossip about each other." }</p> };
     }

@@ -24,6 +24,8 @@ pub struct Configuration {
     pub users: Vec<UserView>,
     /// The text of redis.conf on the disk.
     pub file: String,
+    /// A Sentinel has no CONFIG command, and its file is sentinel.conf.
+    pub is_sentinel: bool,
 }
 
 /// A directive of redis.conf.
@@ -71,6 +73,7 @@ impl Question for Config {
         }
         Ok(Configuration {
             in_force,
+            is_sentinel: world.sentinels().any(|index| world.name_of_host(index) == self.node),
             users: world.users(&self.node).unwrap_or_default(),
             file: String::from_utf8_lossy(&file).into_owned(),
         })

@@ -28,6 +28,15 @@ fn Config(props: &NodeProps) -> Html {
         Ok(config) => config,
         Err(instead) => return instead,
     };
+    let file = html! { <File node={props.node.clone()} written={config.file.clone()} act={props.act.clone()}
+        name={if config.is_sentinel { "sentinel.conf" } else { "redis.conf" }} /> };
+    if config.is_sentinel {
+        return html! { <>
+            <p class="note">{ "A Sentinel rewrites this file whenever it learns something. SENTINEL SET changes a running one." }</p>
+            { file }
+            if !config.users.is_empty() { <Users of={props.clone()} users={config.users.clone()} /> }
+        </> };
+    }
     let typed = {
         let find = find.clone();
         Callback::from(move |e: InputEvent| find.set(value_of(&e)))
@@ -48,7 +57,7 @@ fn Config(props: &NodeProps) -> Html {
             if found.len() > SHOWN { <p class="empty">{ format!("and {} more. Type part of a name to find them.", found.len() - SHOWN) }</p> }
         }
         if !config.users.is_empty() { <Users of={props.clone()} users={config.users.clone()} /> }
-        <File node={props.node.clone()} written={config.file.clone()} act={props.act.clone()} />
+        { file }
         <RunLine line={format!("{}> CONFIG REWRITE", props.node)} label="Save active configuration" held={!props.playing} act={props.act.clone()} />
         </>
     }
@@ -85,6 +94,7 @@ fn directive(props: &NodeProps, d: &Directive, edit: &UseStateHandle<Option<(Str
 #[derive(PartialEq, Properties)]
 struct FileProps {
     node: String,
+    name: &'static str,
     /// The text on the disk.
     written: String,
     act: Callback<Act>,
@@ -108,8 +118,8 @@ fn File(props: &FileProps) -> Html {
     });
     html! {
         <>
-        <div class="h3">{ "redis.conf" }<span>{ "on disk, used at the next start" }</span></div>
-        <textarea class="conf" aria-label="redis.conf" spellcheck="false" rows="12"
+        <div class="h3">{ props.name }<span>{ "on disk, used at the next start" }</span></div>
+        <textarea class="conf" aria-label={props.name} spellcheck="false" rows="12"
             value={text.as_ref().unwrap_or(&props.written).clone()} oninput={typed} />
         if let Some(put) = put { <div class="row"><button class="btn" onclick={put}>{ format!("Save to {}'s disk", props.node) }</button></div> }
         </>

@@ -200,6 +200,9 @@ fn of_change(world: &World, change: &TapeChange) -> Option<Happening> {
             let whose = node.map_or("A fault".to_owned(), |node| format!("The fault of {}", node.name));
             Some(Happening::Repair(TapeMark::Heal, format!("{whose} ends")))
         }
+        TapeKind::Node { event: Event::Sentinel(event) } if event.kind == "+promoted-slave" => {
+            Some(Happening::Takeover(world.name_at_place(event.about.as_ref()?)))
+        }
         TapeKind::Node { event: Event::Promoted { .. } } => {
             Some(Happening::Takeover(world.setup().nodes.get(change.node? as usize)?.name.clone()))
         }

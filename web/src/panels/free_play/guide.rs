@@ -3,7 +3,7 @@
 
 use crate::panels::faults::name_in_line;
 use crate::panels::lesson::view::ticked;
-use crate::protocol::model::{Cluster, LinkState, Node, Phase, Process, SLOTS};
+use crate::protocol::model::{Watchers, Cluster, LinkState, Node, Phase, Process, SLOTS};
 use crate::shared::snapshot::Shared;
 use crate::shell::card::{Card, NEXT, large_button};
 use crate::shell::ui::{Act, Panel, Sheet, icon};
@@ -62,13 +62,17 @@ fn next_move(props: &Props, made: &[Move]) -> Move {
     }
     let wrote = made.contains(&Move::Write) || (props.typed && c.nodes.iter().any(|node| node.keys > 0));
     let unread = made.contains(&Move::Write) && !made.contains(&Move::Read);
-    let serves = !c.is_outside() && c.ok && c.slots_served() == SLOTS;
+    let named = Watchers::of(c).and_then(|all| all.first.1.master).map(|master| &c.nodes[usize::from(master)]);
+    let serves = match named.filter(|_| c.is_outside()) {
+        Some(master) => master.process == Process::Up,
+        None => !c.is_outside() && c.ok && c.slots_served() == SLOTS,
+    };
     if let Some((index, down)) = (0..).zip(&c.nodes).find(|(_, node)| !node.process.is_up()) {
         let verb = if down.process == Process::Paused { "resume" } else { "start" };
         let line = format!("{verb} {}", name_in_line(&down.name));
         let has_replica = c.nodes.iter().any(|node| node.replica_of == Some(index) && node.process.is_up());
         return match () {
-            () if has_replica && !serves && !c.is_outside() => Move::Watch(line),
+            () if has_replica && !serves && (!c.is_outside() || named.is_some()) => Move::Watch(line),
             () if serves && unread => Move::Read,
             () => Move::Mend(line),
         };
@@ -144,8 +148,9 @@ pub fn Guide(props: &Props) -> Html {
     </> };
     html! { <>
         <Card label="Guide" class="guide" meaning={format!("{next:?}")} {head} {foot}>
-            <h2>{ "A cluster in a glass case" }</h2>
-            <p>{ "Each disc is a Redis server that runs in this tab. Write a key, cut a master's power, and watch its replica take over." }</p>
+            <h2>{ if c.has_sentinels() { "Sentinels in a glass case" } else { "A cluster in a glass case" } }</h2>
+            <p>{ "Each disc is a Redis server that runs in this tab" }{ if c.has_sentinels() { ", and each eye a Sentinel" } else { "" } }
+                { ". Write a key, cut a master's power, and watch its replica take over." }</p>
             <ul class="checks">
                 if c.is_outside() {
                     { check(c.nodes.iter().all(|n| !n.is_replica() || n.link == LinkState::Online), "Every replica is linked to its master") }

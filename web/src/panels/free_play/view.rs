@@ -19,7 +19,7 @@ use yew::prelude::*;
 /// What can be begun with: a name, what it is for, and the lines after the seed.
 type Preset = (&'static str, &'static str, &'static str);
 
-const PRESETS: [Preset; 13] = [
+const PRESETS: [Preset; 14] = [
     ("Six nodes", "3 masters, 1 replica each: the usual setup", SIX_NODES),
     (
         "Three masters",
@@ -49,6 +49,11 @@ const PRESETS: [Preset; 13] = [
         "nodes redismaster redisslave1\n\
          conf redismaster <<END\nport 6379\nappendonly yes\nrequirepass abc123\nmasterauth abc123\nEND\n\
          conf redisslave1 <<END\nport 6379\nappendonly yes\nrequirepass abc123\nreplicaof 10.0.0.1 6379\nmasterauth abc123\nEND\n",
+    ),
+    (
+        "Master, replicas and Sentinels",
+        "No cluster; 3 Sentinels replace a failed master",
+        "sentinels S1 S2 S3 of mymaster quorum 2 down-after 5s failover-timeout 60s\nconf all add <<END\nappendonly yes\nEND\n",
     ),
     ("A single node", "No cluster, no replica", "nodes A1\nconf A1 <<END\nport 6379\nappendonly yes\nEND\n"),
     (

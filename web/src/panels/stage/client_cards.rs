@@ -15,6 +15,8 @@ pub struct Client {
     pub seeds: Vec<(String, bool)>,
     /// Their names in three letters.
     pub short_seeds: Vec<String>,
+    /// Which Sentinel gave them which master: `S1 says replica2`.
+    pub advice: Option<String>,
     /// The lines to nodes.
     pub lines: Vec<(NodeIndex, LineStyle)>,
 }
@@ -44,6 +46,7 @@ impl Client {
             Did::Answer if alone(c, node) => LineStyle::Risk,
             did => LineStyle::Did(did),
         };
+        let is_server = |(node, _): &&(NodeIndex, Did)| !c.nodes.get(usize::from(*node)).is_some_and(Node::is_sentinel);
         let names = short_names::of_nodes(c, 3);
         let short = |name: &String| {
             let node = c.nodes.iter().position(|n| n.name == *name);
@@ -52,7 +55,11 @@ impl Client {
         Client {
             short_seeds: told.seeds.iter().map(short).collect(),
             seeds: told.seeds.iter().map(|name| (name.clone(), answers(name))).collect(),
-            lines: told.talks.iter().map(|&(node, did)| (node, line(node, did))).collect(),
+            lines: told.talks.iter().filter(is_server).map(|&(node, did)| (node, line(node, did))).collect(),
+            advice: told.given.as_ref().and_then(|given| {
+                let sentinel = short_names::of_nodes(c, 6).into_iter().nth(given.sentinel.into())?;
+                Some(format!("{sentinel} says {}", given.master))
+            }),
             told: told.clone(),
         }
     }
@@ -120,6 +127,7 @@ mod tests {
             per_second: 1204,
             errors: 0,
             seeds: vec!["A2".into(), "B1".into()],
+            given: None,
             running: true,
             with: Some(1),
             newest: None,

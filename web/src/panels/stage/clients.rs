@@ -82,9 +82,12 @@ fn card(act: &Callback<Act>, client: &Client, card: &Card) -> Html {
     let (command_class, fate_class) = if failed { ("t t--alert", "t t--alert") } else { ("t", "t t--dim") };
     // What is left of the last line beside the fate.
     let room = ((card.width - 34.0) / 6.8) as usize - fate.chars().count().min(12);
-    let more = client.seeds.len().saturating_sub(SEEDS_MAX);
+    // What a Sentinel has said takes the whole line of the seeds.
+    let advice = client.advice.as_ref().map(|advice| words::shortened(advice, ((card.width - 22.0) / 6.8) as usize));
+    let seeds_max = if advice.is_some() { 0 } else { SEEDS_MAX };
+    let more = if advice.is_some() { 0 } else { client.seeds.len().saturating_sub(SEEDS_MAX) };
     // The errors take the place of "every node". Two seeds leave them no room.
-    let errors = errors(client).filter(|_| client.seeds.len() < 2 && card.width >= 150.0);
+    let errors = errors(client).filter(|_| client.seeds.len() < 2 && card.width >= 150.0 && advice.is_none());
     let seeds = match (client.seeds.is_empty(), &errors) {
         (false, _) => "seeds",
         (true, None) => "seeds: every node",
@@ -101,9 +104,9 @@ fn card(act: &Callback<Act>, client: &Client, card: &Card) -> Html {
             </g>
             <text class="t t--strong" x="12" y="17">{ name }</text>
             <text class="t" x={right.clone()} y="17" text-anchor="end">{ rate }</text>
-            <text class="t t--dim" x="12" y="35">{ seeds }</text>
+            <text class={if advice.is_some() { "t" } else { "t t--dim" }} x="12" y="35">{ advice.as_deref().unwrap_or(seeds) }</text>
             if let Some(errors) = errors { <text class="t t--alert" x={right.clone()} y="35" text-anchor="end">{ errors }</text> }
-            { for client.short_seeds.iter().zip(&client.seeds).take(SEEDS_MAX).enumerate().map(|(i, (seed, (_, answers)))| html! {
+            { for client.short_seeds.iter().zip(&client.seeds).take(seeds_max).enumerate().map(|(i, (seed, (_, answers)))| html! {
                 <g class={if *answers { "seed" } else { "seed seed--down" }} transform={format!("translate({} 24.5)", 52 + i * 26)}>
                     <rect width="23" height="14" rx="2" /><text x="11.5" y="11" text-anchor="middle">{ seed }</text></g>
             }) }
@@ -160,5 +163,6 @@ fn spoken(client: &Client) -> String {
     let seeds = if names.is_empty() { "every node".to_owned() } else { names.join(", ") };
     let title = title(&client.name, client.count as usize, usize::MAX);
     let errors = errors(client).map(|errors| format!(", {errors}")).unwrap_or_default();
-    format!("Clients {title}: {}, seeds {seeds}, last {command}, {fate}{errors}", rate(client))
+    let seeds = client.advice.clone().unwrap_or(format!("seeds {seeds}"));
+    format!("Clients {title}: {}, {seeds}, last {command}, {fate}{errors}", rate(client))
 }

@@ -1,7 +1,7 @@
 //! The stage in words: its headline, and what a screen reader says of it.
 
 use super::Props;
-use crate::protocol::model::{Cluster, NodeIndex, Phase, Process, SLOTS};
+use crate::protocol::model::{Cluster, NodeIndex, Phase, Process, SLOTS, Watchers};
 use crate::shared::join_names::spell;
 use crate::shared::words;
 use std::collections::BTreeSet;
@@ -32,7 +32,13 @@ pub fn headline(props: &Props) -> (String, String, bool) {
         let sizes: Vec<String> = c.groups.iter().map(|g| words::count(g.len(), "node", "nodes")).collect();
         return ("Split".into(), sizes.join(" and "), true);
     }
-    if down == 0 && paused == 0 && !c.is_outside() {
+    if c.has_sentinels() {
+        let watched = super::sentinel::words::headline(c);
+        if c.is_outside() {
+            return watched;
+        }
+        aside = vec![watched.0];
+    } else if down == 0 && paused == 0 && !c.is_outside() {
         let shards = c.claims.iter().filter(|k| k.accepted).map(|k| k.node).collect::<BTreeSet<_>>();
         aside.push(words::count(shards.len(), "shard", "shards"));
     }
@@ -67,6 +73,10 @@ pub fn news(c: &Cluster) -> Option<(String, bool)> {
     };
     let heir = |&node: &NodeIndex| {
         let old = c.nodes.get(usize::from(node)).filter(|old| old.master)?;
+        if c.is_with_sentinels(old) {
+            let all = Watchers::of(c).filter(|all| all.first.1.config_epoch > 0)?;
+            return all.first.1.master.filter(|&new| new != node).map(|new| &c.nodes[usize::from(new)]);
+        }
         let others = c.claims.iter().filter(|claim| claim.accepted && claim.served && claim.node != node);
         others.map(|claim| &c.nodes[usize::from(claim.node)]).find(|new| new.shard == old.shard)
     };
@@ -90,6 +100,9 @@ pub fn remark(c: &Cluster) -> Option<String> {
         return c.remark.clone();
     }
     let names: Vec<String> = c.rival_masters.iter().map(|&n| c.nodes[usize::from(n)].name.clone()).collect();
+    if c.has_sentinels() {
+        return Some(format!("{} each take writes. Neither gets the writes of the other.", spell(&names)));
+    }
     Some(format!(
         "{} each take writes, and outside of a cluster nothing stops that. `REPLICAOF` ends it, and drops \
          what only the new replica has.",

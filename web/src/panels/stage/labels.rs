@@ -116,7 +116,7 @@ pub fn lines(x: &Context, jury: &Jury) -> Vec<LabelLine> {
 }
 
 fn with_epoch(what: &str, epoch: u64, x: &Context) -> String {
-    if x.shown.has(Detail::Epochs) && !x.cluster.is_outside() {
+    if x.shown.has(Detail::Epochs) && !x.cluster.is_outside() && !x.cluster.is_with_sentinels(&x.cluster.nodes[x.index]) {
         format!("{what} · e{epoch}")
     } else {
         what.to_owned()
@@ -131,6 +131,7 @@ fn role(x: &Context) -> Option<LabelLine> {
         _ if n.master => ("t--strong", with_epoch("master", n.epoch_config, x)),
         Some(master) if x.shown == Shown::ALL => ("t--strong", format!("replica of {master}")),
         Some(master) => ("", format!("copy of {master}")),
+        None if n.watch.is_some() => ("t--strong", format!("Sentinel of {}", n.watch.as_ref()?.master_name)),
         None => ("t--strong", n.role().to_owned()),
     };
     Some(LabelLine { text, class })
@@ -181,10 +182,12 @@ fn keys(n: u64) -> String {
 /// A node in one sentence.
 pub fn spoken(index: usize, c: &Cluster, jury: &Jury, shown: Shown) -> String {
     let n = &c.nodes[index];
-    let role = if !n.program.holds_data() {
+    let role = if let Some(watch) = &n.watch {
+        format!("Sentinel, {}", super::sentinel::words::doing(watch))
+    } else if !n.program.holds_data() {
         n.role().to_owned()
     } else if n.master {
-        let epoch = if c.is_outside() || !shown.has(Detail::Epochs) {
+        let epoch = if c.is_outside() || c.is_with_sentinels(n) || !shown.has(Detail::Epochs) {
             String::new()
         } else {
             format!(", epoch {}", n.epoch_config)

@@ -108,19 +108,39 @@ fn cut(c: &Cluster, course: Course, (a, b): (NodeIndex, NodeIndex), both: bool, 
 /// A replication link, from master `m` to replica `i`. As a `button` it opens its menu.
 pub fn replication(
     c: &Cluster,
+    nodes: (usize, usize),
+    ends: (Point, Point),
+    button: bool,
+    act: &Callback<Act>,
+) -> Html {
+    bowed_replication(c, nodes, (ends, 0.0), button, act)
+}
+
+/// A path whose middle is so much above the straight one, and the point at a share of it.
+pub fn bowed((from, to): (Point, Point), bow: f64, share: f64) -> (String, Point) {
+    let (mid, at) = (from.toward(to, 0.5), from.toward(to, share));
+    let d = format!("M{:.1} {:.1}Q{:.1} {:.1} {:.1} {:.1}", from.x, from.y, mid.x, mid.y - 2.0 * bow, to.x, to.y);
+    (d, Point { y: at.y - 4.0 * bow * share * (1.0 - share), ..at })
+}
+
+/// A replication link that is [`bowed`].
+pub fn bowed_replication(
+    c: &Cluster,
     (m, i): (usize, usize),
-    (from, to): (Point, Point),
+    ((from, to), bow): ((Point, Point), f64),
     button: bool,
     act: &Callback<Act>,
 ) -> Html {
     let node = &c.nodes[i];
-    let mid = from.toward(to, 0.5);
+    let (arc, mid) = bowed((from, to), bow, 0.5);
     let (state, word) = match node.link {
         LinkState::Online => ("repl--online", "online"),
         LinkState::Syncing => ("repl--sync", "synchronising"),
         LinkState::Down | LinkState::None => ("repl--down", "down"),
     };
-    let d = if state == "repl--down" {
+    let d = if bow > 0.0 {
+        arc
+    } else if state == "repl--down" {
         let gap = (7.0 / from.distance(to).max(15.0)).min(0.45);
         let (p, q) = (from.toward(to, 0.5 - gap), from.toward(to, 0.5 + gap));
         format!(

@@ -30,6 +30,7 @@ pub mod ring;
 pub mod route_view;
 pub mod routes;
 pub mod scene;
+pub mod sentinel;
 pub mod server;
 pub mod shown;
 pub mod surroundings;
@@ -121,7 +122,7 @@ pub fn Stage(props: &Props) -> Html {
     let view = looking.view;
     let metric = use_state(|| Metric::Doubts);
     let around = use_surroundings(props, &layout, !heat, layers.clients && !compact);
-    let drawn = scene::use_drawn(props, room, shown, around.clients.len());
+    let drawn = scene::use_drawn(props, room, shown, &around);
     let seats = drawn.as_ref().map_or(&layout, |drawn| &drawn.layout);
     let press = press::use_press(&props.act, view, move_across_wall(props, seats, room.is_some()));
     let form = room.map_or(form_class(layout.form), |room| room.class());
@@ -201,6 +202,7 @@ fn header(props: &Props, shown: Shown, heat: bool, layers: Option<&UseStateHandl
     let (sign, drawing) = match props.cluster.scene {
         Scene::Ring => ("i-ring", "Ring"),
         Scene::Server | Scene::Replicas => ("i-dot", "Servers"),
+        Scene::Sentinel => ("i-eye", "Sentinels"),
     };
     let (act, crowd, open) = (&props.act, crowd(props.cluster.nodes.len()), props.armed.is_some());
     html! {

@@ -2,6 +2,7 @@
 
 use super::key_places::KeyPlaces;
 use super::shown::{Detail, Shown};
+use super::sentinel::eye;
 use super::{glyph, labels, large};
 use crate::panels::faults::menu;
 use crate::protocol::model::{Candidate, Cluster, NodeIndex, Process};
@@ -23,6 +24,8 @@ pub struct Context<'a> {
     pub armed: Option<&'a Armed>,
     /// How many clients have a card on the stage.
     pub cards: usize,
+    /// Whether it is a Sentinel in a scene. On the ring, a Sentinel is a disc.
+    pub is_eye: bool,
     pub shown: Shown,
     pub last_key: Option<&'a KeyPlaces>,
     /// The names of all nodes as they fit into a disc, and into a label.
@@ -77,6 +80,7 @@ pub fn Nodes(props: &Props) -> Html {
         lit: props.lit.contains(&(i as NodeIndex)),
         armed: props.armed.as_ref(),
         cards: props.cards,
+        is_eye: !props.labelled && props.cluster.nodes[i].is_sentinel(),
         shown: props.shown,
         last_key: props.last_key.as_ref(),
         disc_names: &disc_names,
@@ -113,7 +117,7 @@ fn node(x: Context, labelled: bool) -> Html {
         glyph::state_class(n),
         (x.layout.size != Size::L).then_some("node--m"),
         off.then_some("node--off"),
-        shard_class(n.shard)
+        shard_class(n.hue())
     );
     let index = x.index as NodeIndex;
     let click = x.act.reform(move |_: MouseEvent| Act::Node(index));
@@ -135,7 +139,9 @@ fn node(x: Context, labelled: bool) -> Html {
                 aria-haspopup={has_menu(&x).then_some("menu")} aria-pressed={(x.selected || is_picked(&x)).to_string()} id={format!("node-{}", n.name)}>
                 { disc(&x, &jury, fault.map(|f| f.icon.as_str())) }
             </g>
-            if x.layout.size != Size::S {
+            if x.is_eye {
+                { eye::name(x.cluster, x.index, seat, x.disc_names) }
+            } else if x.layout.size != Size::S {
                 <text class={classes!("name", (name.chars().count() > 3).then_some("name--long"))} x={format!("{:.1}", seat.at.x)}
                     y={format!("{:.1}", seat.at.y + if seat.on_ring { 5.0 } else { 4.5 })}>{ name }</text>
             }
@@ -159,9 +165,9 @@ fn has_menu(x: &Context) -> bool {
 fn disc(x: &Context, jury: &glyph::Jury, fault: Option<&str>) -> Html {
     let (n, seat) = (&x.cluster.nodes[x.index], &x.layout.seats[x.index]);
     let asked = jury.suspects + jury.agrees > 0;
-    let disks = x.shown.has(Detail::Disks) && x.layout.form != Form::Row;
+    let disks = x.shown.has(Detail::Disks) && x.layout.form != Form::Row && !n.is_sentinel();
     // Without the ring of the disk, the other rings close in.
-    let rim = Seat { r: seat.r - if disks { 0.0 } else { 6.0 }, ..*seat };
+    let rim = Seat { r: seat.r - if disks || x.is_eye { 0.0 } else { 6.0 }, ..*seat };
     let circle = |class: &'static str, r: f64| {
         html! { <circle {class} cx={format!("{:.1}", seat.at.x)} cy={format!("{:.1}", seat.at.y)} r={format!("{r:.1}")} /> }
     };
@@ -175,7 +181,7 @@ fn disc(x: &Context, jury: &glyph::Jury, fault: Option<&str>) -> Html {
             { circle("disk-track", seat.r + 6.0) }
             if n.process.is_up() || n.process == Process::Paused { { glyph::disk_ring(n, seat) } }
         }
-        { circle("body", seat.r) }
+        if x.is_eye { { eye::view(x.cluster, x.index, seat) } } else { { circle("body", seat.r) } }
         if let Some(percent) = n.progress_percent.filter(|_| n.process.is_up()) {
             <path class="prog" d={glyph::pie(seat.at, seat.r - 2.0, f64::from(percent.clamp(1, 99)) / 100.0)} />
         }

@@ -43,6 +43,8 @@ pub struct Clients {
     pub errors: u64,
     /// The nodes that they know at first, in order; empty for all.
     pub seeds: Vec<String>,
+    /// The address that a Sentinel gave them last.
+    pub given: Option<Given>,
     /// Whether it goes on.
     pub running: bool,
     /// A node on its side of a wall; none if it reaches both sides.
@@ -51,6 +53,14 @@ pub struct Clients {
     pub newest: Option<Operation>,
     /// The nodes that it had to do with in the last second, and what each did.
     pub talks: Vec<(NodeIndex, Did)>,
+}
+
+/// What a Sentinel answered a client that asked for the master.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Given {
+    pub sentinel: NodeIndex,
+    /// The name of the node at that address, or else the address.
+    pub master: String,
 }
 
 /// An operation that ended.
@@ -113,6 +123,7 @@ fn clients(world: &World, traffic: Traffic) -> Clients {
         per_second: traffic.per_second,
         errors: world.workload_stats(&traffic.name).map_or(0, |stats| stats.errors.values().sum()),
         seeds: traffic.seeds,
+        given: world.workload_master(&traffic.name).map(|given| Given { sentinel: given.sentinel as NodeIndex, master: world.name_at_place(&given.address) }),
         running: traffic.running,
         with: side.and_then(|side| side.iter().find_map(index)),
         newest: traffic.newest.map(|newest| Operation {

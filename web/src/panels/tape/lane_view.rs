@@ -81,7 +81,8 @@ pub fn symbol(mark: TapeMark) -> (&'static str, bool) {
         TapeMark::Heal => ("i-check", false),
         TapeMark::Fail => ("i-x", true),
         TapeMark::Ballot => ("i-ballot", false),
-        TapeMark::Vote => ("i-voted", false),
+        TapeMark::Vote | TapeMark::Elected => ("i-voted", false),
+        TapeMark::GaveUp => ("i-x", true),
         TapeMark::Up => ("i-up", false),
         TapeMark::DownRole => ("i-down", false),
         TapeMark::Other(row) => {

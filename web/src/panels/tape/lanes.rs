@@ -1,7 +1,10 @@
 //! The tape, from the changes that a world keeps: how each node's lane is drawn from when on, and marks.
 
+pub mod sentinel;
+
 use crate::panels::faults;
 use crate::protocol::model::{LaneState, NodeIndex, TapeItem, TapeMark};
+use sentinel::Party;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use vitrine_core::event::{Event, Opinion};
@@ -22,6 +25,11 @@ struct LaneFacts {
     starts: u32,
     /// The nodes that doubt it, and what each thinks. Checkpoints share it.
     opinions: Rc<BTreeMap<usize, Opinion>>,
+    party: Party,
+    /// Of a Sentinel: the masters that it doubts by their names, each with its node.
+    doubts: Rc<BTreeMap<String, (Option<usize>, Opinion)>>,
+    /// The epoch in which a Sentinel has told it to become a master, until its role changes.
+    chosen_in: Option<u64>,
     shown: Option<LaneState>,
 }
 
@@ -49,11 +57,16 @@ impl LaneFacts {
                 () => LaneState::Down,
             };
         }
+        let doubts = |opinion: Opinion| self.doubts.values().any(|doubt| doubt.1 == opinion);
         match () {
             () if self.loading => LaneState::Loading,
+            () if doubts(Opinion::Failed) => LaneState::Fail,
+            () if doubts(Opinion::Suspected) => LaneState::Pfail,
+            () if self.party == Party::Sentinel && !self.cut_off => LaneState::Replica,
             () if self.candidate => LaneState::Election,
             () if !self.replica && self.cut_off => LaneState::CutOff,
             () if any(Opinion::Failed) => LaneState::Fail,
+            () if self.party == Party::Watched && any(Opinion::Suspected) => LaneState::Pfail,
             () if self.replica && self.syncing => LaneState::Syncing,
             () if self.replica => LaneState::Replica,
             () => LaneState::Master,
@@ -96,16 +109,18 @@ impl Lanes {
         self.walls = walls;
     }
 
-    /// Marks the masters that reach no majority of the masters.
+    /// Marks the masters that reach no majority of the masters. For Sentinels and their masters, the Sentinels count.
     pub fn find_cut_off(&mut self, at_us: u64, out: &mut Vec<TapeItem>) {
-        let mut masters = vec![0; self.walls.len()];
+        let (mut masters, mut sentinels) = (vec![0; self.walls.len()], vec![0; self.walls.len()]);
         for (facts, &(side, _)) in self.facts.iter().zip(&self.walls) {
-            masters[side] += usize::from(!facts.replica);
+            masters[side] += usize::from(!facts.replica && facts.party == Party::Masters);
+            sentinels[side] += usize::from(facts.party == Party::Sentinel);
         }
-        let all: usize = masters.iter().sum();
+        let [masters, sentinels] = [masters, sentinels].map(|voters| (voters.iter().sum::<usize>(), voters));
         for i in 0..self.walls.len() {
             let (side, isolated) = self.walls[i];
-            let cut = !self.facts[i].replica && (isolated || masters[side] * 2 <= all);
+            let (all, voters) = if self.facts[i].party == Party::Masters { &masters } else { &sentinels };
+            let cut = !self.facts[i].replica && (isolated || voters[side] * 2 <= *all);
             if std::mem::replace(&mut self.facts[i].cut_off, cut) != cut {
                 self.show(i, at_us, out);
             }
@@ -192,6 +207,7 @@ impl Lanes {
             Life::Killed | Life::PowerLost | Life::Exited { .. } | Life::Refused { .. } => {
                 (f.down, f.paused, f.loading, f.candidate) = (true, false, false, false);
                 // A process that is gone thinks nothing.
+                (f.doubts, f.chosen_in) = (Rc::default(), None);
                 for other in 0..self.facts.len() {
                     if self.facts[other].opinions.contains_key(&i) {
                         self.facts[other].set_opinion(i, Opinion::Ok);
@@ -224,7 +240,9 @@ impl Lanes {
                 f.replica = *replica;
                 f.candidate = false;
                 f.syncing = *replica;
-                if *replica && was_master && self.formed_us.is_some_and(|us| at_us >= us) && !f.loading {
+                if let Some(epoch) = f.chosen_in.take().filter(|_| !replica) {
+                    mark(out, i, TapeMark::Up, format!("{name} became master, epoch {epoch}"));
+                } else if *replica && was_master && self.formed_us.is_some_and(|us| at_us >= us) && !f.loading {
                     let of = master.as_deref().and_then(&by_id).and_then(|m| self.names.get(usize::from(m)));
                     let of = of.map_or(String::new(), |m| format!(" of {m}"));
                     mark(out, i, TapeMark::DownRole, format!("{name} became a replica{of}"));

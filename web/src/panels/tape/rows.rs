@@ -38,9 +38,12 @@ pub fn rows<'a>(nodes: &[Node], tape: &'a Tape, future: Option<&'a Tape>) -> Vec
         lane: Cow::Borrowed(lane_of(tape, i)),
         future: future.map(|f| Cow::Borrowed(lane_of(f, i))),
     };
-    let mut rows: Vec<TapeRow> = order.into_iter().map(row).collect();
+    let mut rows: Vec<TapeRow> = order.iter().copied().map(row).collect();
     if nodes.len() >= CROWD_FROM {
         name_shards(&mut rows);
+    }
+    for (row, &i) in rows.iter_mut().zip(&order) {
+        row.shard = nodes[i].hue();
     }
     rows
 }

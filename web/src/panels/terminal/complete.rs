@@ -3,7 +3,7 @@
 //! give now, asked of a copy of the node.
 
 use crate::protocol::{Candidate, Completion, Syntax};
-use vitrine_core::command_table::{Arg, ArgType, keys_of, lookup, parse_args};
+use vitrine_core::command_table::{Arg, ArgType, CommandId, keys_of, lookup, parse_args};
 use vitrine_core::config::table::directives;
 use vitrine_core::config::text::split_args;
 use vitrine_core::resp::Value;
@@ -100,7 +100,7 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
     let mut hint = String::new();
     match first.as_deref() {
         None => {
-            for id in help::commands().into_iter().filter(|id| id.parent().is_none()) {
+            for id in commands(world, node).into_iter().filter(|id| id.parent().is_none()) {
                 found.add(help::name(id), help::params(id), format!("{}.", id.spec().summary));
             }
             found.add_all(&OWN);
@@ -124,6 +124,21 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
         }
     }
     Completion { start, candidates: found.list, hint, syntax }
+}
+
+/// The commands that the node of a tab has. A Sentinel has few, and only it has SENTINEL.
+fn commands(world: &World, node: Option<&str>) -> Vec<CommandId> {
+    let is_sentinel = world.sentinels().any(|index| Some(world.name_of_host(index)) == node);
+    if is_sentinel { help::sentinel_commands() } else { help::commands() }
+}
+
+/// The names of the masters that a Sentinel watches.
+fn master_names(world: &World, node: Option<&str>, found: &mut Matches) {
+    let view = node.and_then(|name| world.sentinel_view(world.node_index(name)?));
+    for master in view.map(|view| view.masters).unwrap_or_default() {
+        let help = format!("Its master is {}.", world.name_at_place(&master.address));
+        found.add(master.name, "", help);
+    }
 }
 
 /// Where the word begins that the line ends in: behind the last blank that no quote holds.
@@ -189,7 +204,7 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
     let (id, words) = help::command_of(args)?;
     let typed = args.len() - words;
     if id.is_container() && typed == 0 {
-        for sub in help::commands().into_iter().filter(|sub| sub.parent() == Some(id)) {
+        for sub in commands(world, node).into_iter().filter(|sub| sub.parent() == Some(id)) {
             let name = help::name(sub);
             let name = name.split_once(' ').map_or(name.as_str(), |(_, sub)| sub).to_string();
             found.add(name, help::params(sub), format!("{}.", sub.spec().summary));
@@ -217,6 +232,7 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
         "ip" | "host" => addresses(world, found, |ip, _, _| ip.to_string()),
         "port" => addresses(world, found, |_, port, _| port.to_string()),
         "node-id" => addresses(world, found, |_, _, id| id.to_string()),
+        "master-name" => master_names(world, node, found),
         "username" => users(world, node, found),
         _ => {}
     }

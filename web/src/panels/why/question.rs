@@ -1,7 +1,7 @@
 //! Why something is so, or became so: what led to it, as the trace has it. Where nobody listened, that part of the run is played
 //! again beside the one that is shown.
 
-use super::answer::{Subject, answer, role};
+use super::answer::{Subject, answer, role, sentinel};
 use crate::panels::question::Question;
 use crate::worker::engine::Engine;
 use serde::{Deserialize, Serialize};
@@ -41,6 +41,8 @@ pub enum Fact {
     Process,
     /// That it voted or asked for votes; only with an instant.
     Vote,
+    /// That a Sentinel fails over or does not.
+    Failover,
 }
 
 /// Something that led to something else.
@@ -102,7 +104,7 @@ impl Why {
             Fact::State => trace::Question::State { node },
             Fact::Link => trace::Question::Link { node },
             Fact::Process => trace::Question::Process { node },
-            Fact::Role | Fact::Vote => trace::Question::Role { node },
+            Fact::Role | Fact::Vote | Fact::Failover => trace::Question::Role { node },
         }
     }
 
@@ -114,6 +116,15 @@ impl Why {
             Some(_) => in_world(it.world, question),
         };
         let process = trace::Question::Process { node: self.node.clone() };
+        let runs_sentinel = it.world.sentinel_node(it.index).is_some() && self.fact != Fact::Process;
+        if runs_sentinel || (self.fact == Fact::Failing && it.is_watched()) {
+            let said = sentinel::key_event(it)?;
+            let is_it = |what: &TraceKind| {
+                matches!(what, TraceKind::Node { node, event: Event::Sentinel(event) } if *node == said.by.index && **event == *said.event)
+            };
+            let then = played_to(time, said.at_us)?;
+            return then.why(then.trace().records_after(0).rfind(|record| is_it(&record.what))?.id);
+        }
         match (self.fact, it.world.node_at(it.index)) {
             (Fact::Failing, _) => it.is_doubted().then(|| ask(&self.of_trace()))?,
             (_, None) => ask(&process),

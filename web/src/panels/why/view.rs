@@ -1,7 +1,7 @@
 //! Why something is so: the answer, then what led to it as a nested list, beside the stage. Every instant in it can be gone to, and the list stays.
 
 use super::question::{Because, Cause, Fact, Why};
-use crate::protocol::model::{Cluster, NodeIndex, Process, TapeMark};
+use crate::protocol::model::{Cluster, NodeIndex, Process, TapeMark, Watchers};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::use_answer;
@@ -19,13 +19,22 @@ pub struct About {
 }
 
 /// What can be asked of a node now: the value of its choice, and its name.
-const FACTS: [(Fact, &str, &str); 5] = [
+const FACTS: [(Fact, &str, &str); 6] = [
+    (Fact::Failover, "failover", "its failover"),
     (Fact::Role, "role", "its role"),
     (Fact::Failing, "failing", "that it is suspected"),
     (Fact::State, "state", "its cluster state"),
     (Fact::Link, "link", "its replication link"),
     (Fact::Process, "process", "its process"),
 ];
+
+/// Whether something can be asked of a node.
+fn fits(fact: Fact, cluster: &Cluster, index: NodeIndex) -> bool {
+    match cluster.nodes.get(usize::from(index)) {
+        Some(node) if node.is_sentinel() => matches!(fact, Fact::Failover | Fact::Process),
+        _ => fact != Fact::Failover,
+    }
+}
 
 impl About {
     /// What is most worth asking of a node now.
@@ -34,8 +43,11 @@ impl About {
         let at = usize::from(index);
         let suspected =
             cluster.beliefs.of(at).any(|(_, belief)| matches!(belief, Belief::Pfail | Belief::Fail));
+        let is_missed = |all: Watchers| all.all.iter().any(|(_, watch)| watch.master == Some(index) && watch.silent_tenths > 0);
         let fact = match cluster.nodes.get(at) {
+            _ if Watchers::of(cluster).is_some_and(is_missed) => Fact::Failing,
             Some(n) if !matches!(n.process, Process::Up | Process::Loading) => Fact::Process,
+            Some(n) if n.is_sentinel() => Fact::Failover,
             _ if suspected => Fact::Failing,
             Some(n) if !n.cluster_ok && !n.id.is_empty() => Fact::State,
             _ => Fact::Role,
@@ -49,6 +61,7 @@ impl About {
             TapeMark::Fail => Fact::Failing,
             TapeMark::Up | TapeMark::DownRole => Fact::Role,
             TapeMark::Ballot | TapeMark::Vote => Fact::Vote,
+            TapeMark::Elected | TapeMark::GaveUp => Fact::Failover,
             TapeMark::Restart => Fact::Process,
             _ => return None,
         };
@@ -86,7 +99,7 @@ pub fn WhyView(props: &Props) -> Html {
                 } else {
                     <span>{ name }</span>
                     <select aria-label="Topic" onchange={choose}>
-                        { for FACTS.iter().map(|(fact, value, text)| html! {
+                        { for FACTS.iter().filter(|(fact, ..)| fits(*fact, &props.cluster, props.about.node)).map(|(fact, value, text)| html! {
                             <option value={*value} selected={*fact == props.about.fact}>{ *text }</option> }) }
                     </select>
                 }

@@ -48,9 +48,25 @@ pub enum Scene {
     Server,
     /// Servers that follow each other outside of a cluster, or did so.
     Replicas,
+    /// Sentinels above their servers, and beside them a small cluster if there is one.
+    Sentinel,
 }
 
 impl Cluster {
+    /// The nodes that are Sentinels, running or not.
+    pub fn sentinels(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| node.is_sentinel())
+    }
+
+    pub fn has_sentinels(&self) -> bool {
+        self.sentinels().next().is_some()
+    }
+
+    /// Whether a node is a Sentinel, or a server beside Sentinels that is in no cluster.
+    pub fn is_with_sentinels(&self, node: &Node) -> bool {
+        node.id.is_empty() && self.has_sentinels()
+    }
+
     /// How many slots somebody serves at this instant, as the ring shows it. `slots_ok` is what nodes say: they count the slots of a master that
     /// has just gone, and not those of one that they only suspect.
     pub fn slots_served(&self) -> u16 {

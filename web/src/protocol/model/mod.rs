@@ -9,12 +9,14 @@ mod cluster;
 mod node;
 mod packets;
 mod tape;
+mod watch;
 
 pub use cluster::{ActiveFault, Claim, Cluster, Scene, by_shard};
-pub use node::{Belief, Candidate, Disk, Hold, LinkState, Node, Process};
+pub use node::{Belief, Candidate, Disk, GREY, Hold, LinkState, Node, Process};
 pub use packets::{Kind, Message, Traffic};
 pub use tape::{LaneState, TapeItem, TapeMark};
 pub use vitrine_core::store::slot::SLOTS;
+pub use watch::{Attempt, Contender, Decider, Step, Verdict, Watch, Watchers};
 
 use crate::protocol::cover::Cover;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,11 @@
 //! One node: its process, its role, and how it fares.
 
-use super::NodeIndex;
+use super::{NodeIndex, Watch};
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::ProgramKind;
+
+/// The [`Node::hue`] of what belongs to no shard.
+pub const GREY: u16 = u16::MAX;
 
 /// A command that the whole node waited for, as SAVE is one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -70,9 +73,20 @@ pub struct Node {
     pub voted_for: Option<NodeIndex>,
     /// Whether no other node can reach it.
     pub isolated: bool,
+    /// What it believes, if it is a Sentinel whose process is there and has a master.
+    pub watch: Option<Box<Watch>>,
 }
 
 impl Node {
+    pub fn is_sentinel(&self) -> bool {
+        self.program == ProgramKind::Sentinel
+    }
+
+    /// The shard whose colour it is drawn in.
+    pub fn hue(&self) -> u16 {
+        if self.is_sentinel() { GREY } else { self.shard }
+    }
+
     /// Whether it is a replica in its own view (the last one it had, when it is down).
     pub fn is_replica(&self) -> bool {
         self.program.holds_data() && !self.master
@@ -83,6 +97,7 @@ impl Node {
         match (self.master, self.is_replica()) {
             (true, _) => "master",
             (_, true) => "replica",
+            _ if self.is_sentinel() => "Sentinel",
             _ => self.program.name(),
         }
     }
@@ -118,6 +133,7 @@ impl Node {
             epoch_voted: 0,
             voted_for: None,
             isolated: false,
+            watch: None,
         }
     }
 }

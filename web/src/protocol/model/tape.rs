@@ -76,6 +76,10 @@ pub enum TapeMark {
     Ballot,
     /// A master gave its vote.
     Vote,
+    /// A Sentinel won its election.
+    Elected,
+    /// A Sentinel gave up a failover.
+    GaveUp,
     /// Became master.
     Up,
     /// Became replica.

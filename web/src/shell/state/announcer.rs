@@ -22,7 +22,7 @@ pub enum Topic {
     Fault,
     /// A fault ended, or a process runs again.
     Repair,
-    /// The masters agree that a node has failed.
+    /// The masters or the Sentinels agree that a node has failed.
     Failure,
     Election,
     Takeover,
@@ -86,7 +86,7 @@ impl Announcer {
             let name = node.and_then(|node| cluster.nodes.get(usize::from(node))).map(|node| &node.name);
             match (topic_of(*mark), name) {
                 (Some(Topic::Takeover), Some(name)) => self.took_over(name),
-                (Some(Topic::Election), Some(name)) => {
+                (Some(Topic::Election), Some(name)) if *mark == TapeMark::Ballot => {
                     self.say(Topic::Election, format!("{name} asks for votes."))
                 }
                 (Some(topic), _) => self.say(topic, format!("{text}.")),
@@ -157,7 +157,7 @@ fn topic_of(mark: TapeMark) -> Option<Topic> {
         M::Crash | M::Kill | M::Shutdown | M::Pause | M::Wall | M::Other(_) => Topic::Fault,
         M::Resume | M::Restart | M::Heal => Topic::Repair,
         M::Fail => Topic::Failure,
-        M::Ballot => Topic::Election,
+        M::Ballot | M::Elected | M::GaveUp => Topic::Election,
         M::Up => Topic::Takeover,
         M::DownRole => Topic::Demotion,
     })

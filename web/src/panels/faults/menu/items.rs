@@ -294,6 +294,19 @@ fn typed(node: &Node, command: &str) -> String {
     if name.starts_with('"') { format!("say {name} {command}") } else { format!("{name}> {command}") }
 }
 
+/// What an operator asks of a Sentinel; nothing of any other node.
+fn sentinel_operations(n: &Node) -> Vec<MenuItem> {
+    let Some(watch) = &n.watch else { return Vec::new() };
+    let name = words::cli_word(&watch.name, false);
+    let all = [
+        ("i-eye", "Ask for the master", "GET-MASTER-ADDR-BY-NAME"),
+        ("i-check", "Check the quorum", "CKQUORUM"),
+        ("i-up", "Fail over without a vote", "FAILOVER"),
+        ("i-x", "Forget replicas and Sentinels", "RESET"),
+    ];
+    all.map(|(symbol, text, command)| line(symbol, text, &typed(n, &format!("SENTINEL {command} {name}")))).into()
+}
+
 /// What an operator does with a node, each as the command for it.
 fn operations(i: NodeIndex, c: &Cluster) -> Vec<MenuItem> {
     let at = usize::from(i);
@@ -302,10 +315,10 @@ fn operations(i: NodeIndex, c: &Cluster) -> Vec<MenuItem> {
     let mut does =
         |symbol, text: String, line: String| out.push(MenuItem::Do(symbol, text, Todo::Line(line)));
     if !n.program.holds_data() {
-        return Vec::new();
+        return sentinel_operations(n);
     }
     let master = n.replica_of.and_then(|master| c.nodes.get(usize::from(master)));
-    if c.is_outside() {
+    if c.is_outside() || c.is_with_sentinels(n) {
         if n.is_replica() && n.process.is_up() {
             does("i-up", "Make this the master".into(), typed(n, "REPLICAOF NO ONE"));
         }
@@ -316,7 +329,7 @@ fn operations(i: NodeIndex, c: &Cluster) -> Vec<MenuItem> {
         let force = if master.is_some_and(|master| master.process.is_up()) { "" } else { " FORCE" };
         does("i-up", "Make this the master".into(), typed(n, &format!("CLUSTER FAILOVER{force}")));
     }
-    let others = || c.nodes.iter().enumerate().filter(|(other, node)| *other != at && node.process.is_up());
+    let others = || c.nodes.iter().enumerate().filter(|(other, node)| *other != at && node.process.is_up() && !c.is_with_sentinels(node));
     // A replica cannot forget its master.
     let forgetful = others().filter(|(_, node)| node.replica_of != Some(i));
     let forget: Vec<String> =

@@ -1,5 +1,5 @@
 //! What the scenes for servers outside of a cluster have in common: the choice of one, its room, and the servers, clients and
-//! commands on it. A scene ([`server`], [`replicas`]) says where these stand, and draws what lies between them.
+//! commands on it. A scene ([`server`], [`replicas`], [`sentinel`]) says where these stand, and draws what lies between them.
 
 pub mod draw;
 pub mod notes;
@@ -12,7 +12,7 @@ use super::press::Pressing;
 use super::shown::{Detail, Shown, Topics};
 use super::surroundings::Surroundings;
 use super::viewport::View;
-use super::{Props, fit, headline, labels, large, nodes, partition, replicas, route_view, server, zoom};
+use super::{Props, fit, headline, labels, large, nodes, partition, replicas, route_view, sentinel, server, zoom};
 use crate::panels::lesson::text::Task;
 use crate::protocol::model::{Cluster, Process, Scene};
 use crate::shared::geometry::{Form, Layout, Point, Seat, Size};
@@ -66,7 +66,7 @@ fn least_height(scene: Scene, cluster: &Cluster) -> Option<f64> {
     match scene {
         Scene::Ring => None,
         Scene::Server => Some(56.0 * cluster.nodes.len() as f64 + 12.0),
-        Scene::Replicas => Some(170.0),
+        Scene::Replicas | Scene::Sentinel => Some(170.0),
     }
 }
 
@@ -75,6 +75,7 @@ fn least_size(scene: Scene, servers: usize, files: bool, large: bool) -> (f64, f
     match (scene, servers) {
         // One server needs this width to show the commands on their way to the disk.
         (_, ..=4) if large => (570.0, 400.0),
+        (Scene::Sentinel, ..=8) if large => (640.0, 400.0),
         (Scene::Server, 1) if !files => (680.0, 340.0),
         (Scene::Replicas, 2) => (760.0, 410.0),
         _ => (880.0, 490.0),
@@ -127,7 +128,7 @@ impl Room {
 
     /// Whether the foot has the stage's remark.
     pub fn has_remark(&self) -> bool {
-        self.scene == Scene::Replicas && self.foot != Foot::None
+        matches!(self.scene, Scene::Replicas | Scene::Sentinel) && self.foot != Foot::None
     }
 
     /// The classes of the stage.
@@ -193,7 +194,8 @@ pub struct Drawn {
 
 /// Asks the engine for what the scene shows, and draws it.
 #[hook]
-pub fn use_drawn(props: &Props, room: Option<Room>, shown: Shown, clients: usize) -> Option<Drawn> {
+pub fn use_drawn(props: &Props, room: Option<Room>, shown: Shown, around: &Surroundings) -> Option<Drawn> {
+    let clients = around.clients.len();
     let is = |scene| room.is_some_and(|room| room.scene == scene);
     let preview = server::buttons::use_preview(&props.cluster);
     let asked = is(Scene::Server).then_some(server::question::Servers { preview: preview.stop });
@@ -206,6 +208,7 @@ pub fn use_drawn(props: &Props, room: Option<Room>, shown: Shown, clients: usize
     let streams = known(&streams).filter(|all| all.streams.len() == count);
     room.map(|room| match room.scene {
         Scene::Replicas => replicas::view::drawn(props, &room, shown, clients, streams),
+        Scene::Sentinel => sentinel::view::drawn(props, &room, shown, around.clients.iter().map(|(client, _)| client).collect()),
         _ => server::view::drawn(props, &room, clients, servers, preview.buttons),
     })
 }
@@ -244,13 +247,15 @@ pub fn view(
         (!props.playing).then_some("scene--still")
     );
     let mut clients: Vec<_> = around.clients.iter().map(|(client, _)| client.clone()).collect();
-    if clients.len() > drawn.cards.len() {
+    let cards_max = if room.scene == Scene::Sentinel { sentinel::layout::CARDS_MAX } else { drawn.cards.len() };
+    if clients.len() > cards_max {
         clients.sort_by_key(|client| !client.running);
     }
     let placed: PlacedClients = Rc::new(clients.into_iter().zip(drawn.cards.iter().copied()).collect());
     let route = props.route.as_ref().filter(|_| drawn.command);
     let (name, last_key) = match room.scene {
         Scene::Replicas => ("Replication", around.last_key.clone()),
+        Scene::Sentinel => ("Sentinels and servers", around.last_key.clone()),
         _ => ("Memory and disk", None),
     };
     let foot = foot(props, room, &drawn);
@@ -280,7 +285,9 @@ fn foot(props: &Props, room: &Room, drawn: &Drawn) -> Html {
         Foot::High => "scene-foot--high",
     };
     let ends = partition::ends(&props.cluster);
-    let remark = headline::remark(&props.cluster).filter(|_| room.has_remark());
+    // The scene "sentinel" has its own words for two masters.
+    let remark = if room.scene == Scene::Sentinel { props.cluster.remark.clone() } else { headline::remark(&props.cluster) };
+    let remark = remark.filter(|_| room.has_remark());
     let (sentence, harm) =
         remark.as_ref().map_or((&drawn.sentence.0, drawn.sentence.1), |remark| (remark, true));
     let hint = sentence.is_empty() && room.scene == Scene::Server;

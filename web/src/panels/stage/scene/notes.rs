@@ -2,11 +2,12 @@
 
 use crate::panels::stage::replicas::question::History;
 use crate::panels::stage::server::question::{DataFile, Start};
+use crate::panels::tape::lanes::sentinel::Party;
 use crate::protocol::model::{Cluster, Scene};
 use std::rc::Rc;
 use vitrine_core::config::Config;
 use vitrine_core::event::Event;
-use vitrine_core::sim::Life;
+use vitrine_core::sim::{Life, NodeSetup, ProgramKind};
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
@@ -14,6 +15,9 @@ use vitrine_core::sim::world::World;
 /// The most servers that the scene "replicas" has room for, and the most that the scene "server" has.
 const REPLICAS_MAX: usize = 9;
 const SERVERS_MAX: usize = 3;
+/// The most Sentinels that the scene "sentinel" has room for, and the most servers.
+const SENTINELS_MAX: usize = 9;
+const BESIDE_SENTINELS_MAX: usize = 10;
 
 #[derive(Clone, Default)]
 pub struct Notes {
@@ -44,6 +48,16 @@ pub fn conf_on_disk(world: &World, name: &str) -> Option<Config> {
     Config::parse(&String::from_utf8_lossy(&world.read_file(name, CONF_PATH)?)).ok()
 }
 
+/// For each node, whose majority it depends on; empty in a world without Sentinels.
+pub fn parties(world: &World) -> Vec<Party> {
+    let party = |node: &NodeSetup| match node.program() {
+        ProgramKind::Sentinel => Party::Sentinel,
+        _ if conf_on_disk(world, &node.name).is_some_and(|conf| conf.cluster_enabled) => Party::Masters,
+        _ => Party::Watched,
+    };
+    world.sentinels().next().map_or_else(Vec::new, |_| world.setup().nodes.iter().map(party).collect())
+}
+
 impl Notes {
     pub fn new(world: &World) -> Notes {
         let nodes = &world.setup().nodes;
@@ -62,7 +76,9 @@ impl Notes {
 
     /// The scene for this world. It does not change when a server is off or is promoted.
     pub fn scene(&self, cluster: &Cluster) -> Scene {
+        let sentinels = cluster.sentinels().count();
         match self.nodes.len() {
+            _ if (1..=SENTINELS_MAX).contains(&sentinels) && cluster.nodes.len() - sentinels <= BESIDE_SENTINELS_MAX => Scene::Sentinel,
             _ if !cluster.is_outside() => Scene::Ring,
             2.. if self.replicated => Scene::Replicas,
             1..=SERVERS_MAX => Scene::Server,

@@ -7,6 +7,7 @@ mod failing;
 mod link;
 mod process;
 pub mod role;
+pub mod sentinel;
 mod state;
 pub mod takeover;
 
@@ -43,9 +44,15 @@ impl std::fmt::Display for Subject<'_> {
 
 /// The answer to a question about a node.
 pub fn answer(it: Subject<'_>, fact: Fact) -> String {
+    let runs_sentinel = it.is_sentinel() && it.world.trouble_of(it.index).is_none();
     match (fact, it.node().filter(|node| !node.status().loading)) {
-        (Fact::Failing, _) => failing::answer(it),
-        (Fact::Process, _) | (_, None) => process::answer(it),
+        (Fact::Process, _) => process::answer(it),
+        (Fact::Vote, _) if runs_sentinel => sentinel::vote(it),
+        _ if runs_sentinel => sentinel::failover(it),
+        _ if it.is_sentinel() => process::answer(it),
+        (Fact::Failing | Fact::Failover, _) if it.is_watched() => sentinel::failing(it),
+        (Fact::Failing | Fact::Failover, _) => failing::answer(it),
+        (_, None) => process::answer(it),
         (Fact::State, Some(node)) => state::answer(it, node),
         (Fact::Role, Some(node)) => role::answer(it, node),
         (Fact::Link, Some(node)) => link::answer(it, node),
@@ -70,6 +77,10 @@ impl<'a> Subject<'a> {
     fn with_id(self, id: &str) -> Option<Subject<'a>> {
         let known = self.world.recorder::<Memory>().and_then(|memory| memory.gatherer.by_id(id));
         known.map(u32::from).or_else(|| self.world.node_of_id(id)).map(|index| self.other(index))
+    }
+
+    fn has_had_id(self) -> bool {
+        self.world.recorder::<Memory>().is_some_and(|memory| memory.gatherer.has_id(self.index))
     }
 
     fn name_of(self, id: &str) -> String {

@@ -1,6 +1,6 @@
 //! Why a node is a master or a replica. Only its present process counts: a new one takes its role from its files.
 
-use super::{Subject, takeover};
+use super::{Subject, sentinel, takeover};
 use crate::shared::words::clock_short;
 use crate::worker::memory::Memory;
 use vitrine_core::event::Event;
@@ -14,7 +14,8 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
     let cause = match (changed_at(it), start_us.map(clock_short)) {
         (Some(at_us), _) if !in_cluster => {
             let command = if replica { "REPLICAOF" } else { "REPLICAOF NO ONE" };
-            format!(" because `{command}` or `FAILOVER` made it one at {}", clock_short(at_us))
+            let by_hand = || format!("`{command}` or `FAILOVER` made it one at {}", clock_short(at_us));
+            format!(" because {}", sentinel::ordered(it, replica, at_us).unwrap_or_else(by_hand))
         }
         (Some(at_us), _) if replica => format!(" because {}", why_replica(it, &said, at_us)),
         (Some(at_us), _) => format!(" because {}", why_master(it, &said, at_us)),
@@ -36,6 +37,7 @@ pub fn answer(it: Subject<'_>, node: &Node) -> String {
         (false, true) => "it gets `REPLICAOF NO ONE`: outside of a cluster nobody is elected",
         (false, false) => "it gets `REPLICAOF`, even if another master takes writes too",
     };
+    let until = sentinel::role_ends(it, replica).filter(|_| !in_cluster).unwrap_or(until);
     let since_us = changed_at(it).or(start_us).unwrap_or(0);
     let more = takeover::wait(it).or_else(|| Memory::of(it.world).failovers.outcome(it.index, since_us));
     let more = more.map_or_else(String::new, |more| format!(" {more}"));

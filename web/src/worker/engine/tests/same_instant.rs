@@ -36,6 +36,18 @@ at 10s B2> REPLICAOF NO ONE
 at 13s start C1
 ";
 
+const SENTINELS: &str = "vitrine 1
+nodes A1 B1 B2
+conf all add \"repl-diskless-sync-delay 0\"
+conf B1 add \"replicaof 10.0.0.1 7001\"
+conf B2 add \"replicaof 10.0.0.1 7001\"
+sentinels C1 C2 C3 of mymaster quorum 2 down-after 1s
+at 3s workload app clients 2 rate 20 keys 20
+at 4s partition A1 C3 | B1 B2 C1 C2 for 4s
+at 9s crash C1
+at 13s start C1
+";
+
 const INSTANTS_US: [u64; 3] = [5_500_000, 11_250_000, 15_000_000];
 
 /// An engine, and what the page keeps of its frames.
@@ -148,6 +160,7 @@ fn questions(at_us: u64) -> Vec<AnyQuestion> {
         [Fact::Role, Fact::Failing, Fact::Link]
             .map(|fact| Why { fact, node: "A1".into(), at_us: None }.into()),
     );
+    all.push(Why { fact: Fact::Failover, node: "C1".into(), at_us: None }.into());
     all
 }
 
@@ -187,6 +200,27 @@ fn a_cluster_looks_the_same_every_way() {
 #[test]
 fn servers_outside_of_a_cluster_look_the_same_every_way() {
     is_the_same_every_way(PAIR);
+}
+
+#[test]
+fn sentinels_look_the_same_every_way() {
+    is_the_same_every_way(SENTINELS);
+}
+
+#[test]
+fn sentinels_from_the_browsers_storage_know_the_new_master() {
+    let mut first = Page::of(Engine::open(SENTINELS, true).unwrap());
+    first.run(40_000_000, 40_000_000);
+    let masters = |page: &Page| -> Vec<String> {
+        page.world.cluster.sentinels().map(|node| node.watch.as_ref().unwrap().master_name.clone()).collect()
+    };
+    let world = first.engine.world();
+    let engine =
+        Engine::restore_as(world.setup().clone(), 1, &world.durable_images(), first.engine.wall_us(), 0);
+    let mut page = Page::of(engine.unwrap());
+    page.run(1_000_000, 130_000);
+    assert!(!page.engine.starting() && masters(&first).iter().all(|master| master != "A1"));
+    assert_eq!(masters(&page), masters(&first));
 }
 
 #[test]

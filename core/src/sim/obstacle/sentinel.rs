@@ -1,0 +1,193 @@
+//! Why a Sentinel does not fail over, in words.
+
+use super::seconds;
+use crate::sentinel::view::{MasterView, Place, ReplicaView};
+use crate::sentinel::{FailoverState, Unfit};
+use crate::sim::world::World;
+use serde::{Deserialize, Serialize};
+
+/// A PING that has waited no longer than this is usual, in milliseconds.
+const USUAL_SILENCE_MS: i64 = 1000;
+
+/// What keeps a Sentinel from replacing a master.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FailoverWait {
+    /// It is in TILT.
+    Tilt,
+    /// `down-after-milliseconds` is not over.
+    DownAfter,
+    /// Too few Sentinels find the master down.
+    Quorum,
+    /// It reaches too few Sentinels to be elected.
+    Majority,
+    /// It reaches enough of them, and lacks their votes.
+    Votes,
+    /// No replica may be promoted.
+    NoReplica,
+    /// It has tried a failover or voted for one, less than twice `failover-timeout` ago.
+    Retry,
+    /// It does not reach the replica that it has chosen.
+    Promotion,
+}
+
+/// Why a replica may not be promoted, to follow its name.
+pub fn unfit_words(unfit: Unfit) -> &'static str {
+    match unfit {
+        Unfit::Down => "is down",
+        Unfit::Disconnected => "has no connection to the Sentinel",
+        Unfit::Silent => "has not answered a PING for 5\u{a0}s",
+        Unfit::PriorityZero => "has `replica-priority 0`",
+        Unfit::OldInfo => "has not answered INFO lately",
+        Unfit::OldData => "lost its master more than ten times `down-after-milliseconds` too early",
+    }
+}
+
+/// How many Sentinels one reaches, itself among them.
+fn reached(master: &MasterView) -> usize {
+    1 + master.sentinels.iter().filter(|other| !other.is_down).count()
+}
+
+impl World {
+    /// The name of the node at a place, or else the address.
+    pub fn name_at_place(&self, place: &Place) -> String {
+        let name = self.node_at_place(place).map(|node| self.name_of_host(node).to_owned());
+        name.unwrap_or_else(|| format!("{}:{}", place.0, place.1))
+    }
+
+    /// Why a Sentinel hears nothing from a place, in brackets; empty if nothing is in the way.
+    pub fn silence_at(&self, sentinel: u32, place: &Place) -> String {
+        let silence = self.node_at_place(place).map(|node| self.silence_of(sentinel, node));
+        silence.unwrap_or_else(|| " (no server is at that address)".into())
+    }
+
+    /// What keeps a Sentinel from replacing one of its masters, as a clause that names the rule. It is `None` if the Sentinel does not run,
+    /// has no reason to fail over, or is doing so.
+    pub fn failover_obstacle(&self, sentinel: u32) -> Option<String> {
+        let masters = self.sentinel_view(sentinel)?.masters;
+        masters.iter().find_map(|master| self.failover_wait(sentinel, master)).map(|(_, clause)| clause)
+    }
+
+    /// The same for one master, with the kind of the obstacle.
+    pub fn failover_wait(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
+        if self.trouble_of(sentinel).is_some() || !self.has_cause_to_fail_over(master) {
+            return None;
+        }
+        if let Some(left_ms) = self.sentinel_view(sentinel)?.tilt_left_ms {
+            let clause = format!(
+                "it is in TILT for another {}: its timer stood still or its clock jumped, so it only watches",
+                seconds(left_ms)
+            );
+            return Some((FailoverWait::Tilt, clause));
+        }
+        let Some(failover) = &master.failover else { return self.wait_to_begin(sentinel, master) };
+        let needed = master.votes_needed;
+        match (failover.state, &failover.promoted) {
+            (FailoverState::WaitStart, _) if failover.is_forced || failover.votes >= needed => None,
+            (FailoverState::WaitStart, _) if reached(master) < needed => {
+                Some((FailoverWait::Majority, no_majority(master)))
+            }
+            (FailoverState::WaitStart, _) => Some((
+                FailoverWait::Votes,
+                format!(
+                    "it has {} of the {needed} votes that it needs in epoch {}, and each Sentinel votes once in an epoch",
+                    failover.votes, failover.epoch
+                ),
+            )),
+            (FailoverState::SendReplicaofNoOne | FailoverState::WaitPromotion, Some(chosen)) => {
+                let silence = Some(self.silence_at(sentinel, chosen)).filter(|why| !why.is_empty())?;
+                let clause = format!(
+                    "it waits for {} to say that it is a master{silence}, and gives up after `failover-timeout {}`",
+                    self.name_at_place(chosen),
+                    master.failover_timeout_ms
+                );
+                Some((FailoverWait::Promotion, clause))
+            }
+            _ => None,
+        }
+    }
+
+    fn has_cause_to_fail_over(&self, master: &MasterView) -> bool {
+        let is_off = self.node_at_place(&master.watched).and_then(|node| self.trouble_of(node)).is_some();
+        is_off
+            || master.is_subjectively_down
+            || master.says_replica
+            || master.failover.is_some()
+            || master.silent_ms > USUAL_SILENCE_MS
+    }
+
+    /// What keeps a Sentinel from asking for votes.
+    fn wait_to_begin(&self, sentinel: u32, master: &MasterView) -> Option<(FailoverWait, String)> {
+        let (name, silence) =
+            (self.name_at_place(&master.watched), self.silence_at(sentinel, &master.watched));
+        let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
+        let next = match master.next_try_in_ms {
+            0 => String::new(),
+            left_ms => format!("; its next try is in {}", seconds(left_ms)),
+        };
+        Some(match () {
+            () if !master.is_subjectively_down && master.says_replica && silence.is_empty() => (
+                FailoverWait::DownAfter,
+                format!(
+                    "{name} says that it is a replica, and counts as down only 20\u{a0}s after {down_after}"
+                ),
+            ),
+            () if !master.is_subjectively_down => (
+                FailoverWait::DownAfter,
+                format!(
+                    "{name} has been silent for {}{silence}, and counts as down only after {down_after}",
+                    seconds(master.silent_ms)
+                ),
+            ),
+            () if !master.is_objectively_down => (
+                FailoverWait::Quorum,
+                format!(
+                    "it knows of {} of {} Sentinels that find {name} down, and the quorum is {}",
+                    master.agreeing,
+                    master.sentinels.len() + 1,
+                    master.quorum
+                ),
+            ),
+            () if reached(master) < master.votes_needed => {
+                (FailoverWait::Majority, no_majority(master) + &next)
+            }
+            () if !master.replicas.iter().any(|replica| replica.is_best) => {
+                (FailoverWait::NoReplica, self.no_good_replica(&master.replicas) + &next)
+            }
+            () if master.next_try_in_ms > 0 => (FailoverWait::Retry, self.must_wait(master) + &next),
+            () => return None,
+        })
+    }
+
+    fn no_good_replica(&self, replicas: &[ReplicaView]) -> String {
+        let why = |replica: &ReplicaView| {
+            Some(format!("{} {}", self.name_at_place(&replica.address), unfit_words(replica.unfit?)))
+        };
+        let reasons: Vec<String> = replicas.iter().filter_map(why).collect();
+        match reasons.is_empty() {
+            true => "it knows no replica that it could promote".into(),
+            false => format!("no replica may be promoted: {}", reasons.join(", ")),
+        }
+    }
+
+    fn must_wait(&self, master: &MasterView) -> String {
+        let other = master.sentinels.iter().find(|other| Some(&other.id) == master.voted_for.as_ref());
+        let did = other.map_or_else(
+            || "it has tried a failover".to_owned(),
+            |other| format!("it has voted for {}", self.name_at_place(&other.address)),
+        );
+        format!(
+            "{did}, and after that a Sentinel waits twice `failover-timeout {}`",
+            master.failover_timeout_ms
+        )
+    }
+}
+
+fn no_majority(master: &MasterView) -> String {
+    format!(
+        "the quorum of {} agrees, but a leader needs the votes of {} of all {} Sentinels, and it reaches only {}, itself included",
+        master.quorum,
+        master.votes_needed,
+        master.sentinels.len() + 1,
+        reached(master)
+    )
+}

@@ -1,0 +1,181 @@
+//! Where eyes, servers, walls and clients stand.
+
+use crate::panels::stage::client_cards::Card;
+use crate::panels::stage::scene::Room;
+use crate::protocol::model::{Cluster, NodeIndex, by_shard};
+use crate::shared::geometry::{CARD_HEIGHT, Point, Seat};
+
+const CARD_WIDTH: f64 = 168.0;
+/// How many clients get a card.
+pub const CARDS_MAX: usize = 2;
+/// The least width of a column beside a card.
+const COLUMN_MIN: f64 = 84.0;
+/// Half the width of an eye, in halves of its height.
+pub const EYE_SHAPE: f64 = 1.7;
+/// The height of a line of words.
+pub const LINE: f64 = 16.0;
+
+/// The nodes of one part of the drawing that are on the same side of all walls.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Bay {
+    pub is_cluster: bool,
+    /// Sentinels, or the first node of each shard of a cluster.
+    pub upper: Vec<usize>,
+    pub lower: Vec<usize>,
+    pub left: f64,
+    pub right: f64,
+}
+
+impl Bay {
+    fn columns(&self) -> usize {
+        self.upper.len().max(self.lower.len())
+    }
+}
+
+pub struct Plan {
+    pub seats: Vec<Seat>,
+    /// For each node, the width of its words.
+    pub slots: Vec<f64>,
+    pub bays: Vec<Bay>,
+    /// How many lines of words fit above the upper row, and under the lower one.
+    pub lines: (usize, usize),
+    /// The top of the words above the upper row, and the base line of the first line under the lower one.
+    pub top: f64,
+    pub words_y: f64,
+    /// Where the steps are, and whether they have words.
+    pub steps_y: f64,
+    pub has_step_words: bool,
+    pub cards: Vec<Card>,
+    pub command: Point,
+}
+
+/// The side of the walls that a node is on.
+fn side(cluster: &Cluster, node: usize) -> usize {
+    cluster.groups.iter().position(|group| group.contains(&(node as NodeIndex))).unwrap_or(0)
+}
+
+/// The bays from left to right, without their places. The side `first` is the leftmost.
+fn bays(cluster: &Cluster, first: usize) -> Vec<Bay> {
+    let mut order: Vec<usize> = (0..cluster.groups.len().max(1)).collect();
+    order.sort_by_key(|&at| at != first);
+    let (members, others): (Vec<usize>, Vec<usize>) =
+        by_shard(&cluster.nodes).into_iter().partition(|&at| !cluster.nodes[at].id.is_empty());
+    let begins_shard = |at: usize| {
+        members.iter().find(|&&other| cluster.nodes[other].shard == cluster.nodes[at].shard) == Some(&at)
+    };
+    let mut bays = Vec::new();
+    // A server keeps its place when it gets another master, and with it another shard.
+    let mut others = others;
+    others.sort_unstable();
+    for (is_cluster, nodes) in [(false, &others), (true, &members)] {
+        for &here in &order {
+            let nodes = nodes.iter().copied().filter(|&at| side(cluster, at) == here);
+            let (upper, lower) =
+                nodes.partition(|&at| if is_cluster { begins_shard(at) } else { cluster.nodes[at].is_sentinel() });
+            bays.push(Bay { is_cluster, upper, lower, ..Bay::default() });
+        }
+    }
+    bays.retain(|bay| bay.columns() > 0);
+    bays
+}
+
+impl Plan {
+    /// `clients` has for each card a node on its side of a wall.
+    pub fn of(room: &Room, cluster: &Cluster, clients: &[Option<NodeIndex>]) -> Plan {
+        let sides: Vec<usize> = clients.iter().map(|with| with.map_or(0, |at| side(cluster, at.into()))).collect();
+        let first = sides.first().copied().unwrap_or(0);
+        let mut bays = bays(cluster, first);
+        let columns = bays.iter().map(Bay::columns).sum::<usize>().max(1) as f64;
+        let margin = CARD_WIDTH + 28.0;
+        let fits = |margins: f64| !room.narrow && room.width - margins * margin >= columns * COLUMN_MIN;
+        let has_left = fits(1.0) && (!clients.is_empty() || room.width - margin >= columns * 170.0);
+        let is_across = |side: &usize| *side != first;
+        let has_right = sides.iter().any(is_across) && fits(2.0) && bays.iter().all(|bay| !bay.is_cluster);
+        // Without cards, the words of the first eye still leave room for Break.
+        let left = if has_left { margin } else if room.narrow { 6.0 } else { 104.0 };
+        let right = room.width - if has_right { margin } else if room.narrow { 6.0 } else { 16.0 };
+        let mut x = left;
+        for bay in &mut bays {
+            bay.left = x;
+            x += (right - left) * bay.columns() as f64 / columns;
+            bay.right = x;
+        }
+        let mut plan = Plan::rows(room, cluster, bays, (right - left) / columns);
+        // A card never stands on the wrong side of a wall.
+        let shown = sides.iter().take_while(|side| if is_across(side) { has_right } else { has_left });
+        let across: Vec<bool> = shown.map(is_across).collect();
+        plan.place_cards(room, &across);
+        plan
+    }
+
+    /// Seats the nodes of the bays in two rows.
+    fn rows(room: &Room, cluster: &Cluster, bays: Vec<Bay>, column: f64) -> Plan {
+        let free = (room.bottom - room.top).min(470.0);
+        let top = room.top + (room.bottom - room.top - free) / 2.0;
+        let r = ((column / 2.0 - 4.0) / EYE_SHAPE).clamp(11.0, if room.narrow || free < 280.0 { 20.0 } else { 25.0 });
+        let lines = match free {
+            250.0.. => (2, 4),
+            215.0.. => (2, 2),
+            180.0.. => (1, 2),
+            _ => (1, 1),
+        };
+        let has_step_words = !room.narrow && free >= 290.0;
+        let steps_y = top + free - if has_step_words { 22.0 } else { 3.0 };
+        let words_y = steps_y - LINE * lines.1 as f64 + 2.0;
+        let (upper_y, lower_y) = (top + LINE * lines.0 as f64 + 10.0 + r, words_y - 22.0 - r);
+        let count = cluster.nodes.len();
+        let nowhere = Seat { at: Point::default(), r, angle: 0.0, on_ring: false, in_bay: false };
+        let (mut seats, mut slots) = (vec![nowhere; count], vec![column; count]);
+        for bay in &bays {
+            for (row, y, on_ring) in [(&bay.upper, upper_y, true), (&bay.lower, lower_y, false)] {
+                let slot = (bay.right - bay.left) / row.len().max(1) as f64;
+                for (place, &at) in row.iter().enumerate() {
+                    let x = bay.left + slot * (place as f64 + 0.5);
+                    // A node of a cluster needs room for the ring of those that suspect it.
+ let r = if cluster.nodes[at].is_replica() || bay.is_cluster { (r - 4.0).max(r.min(17.0)) } else { r };
+                    // The arrow keys go by the angle within a row, and with Shift to the other row.
+                    seats[at] = Seat { at: Point { x, y }, r, angle: x / room.width * 300.0, on_ring, in_bay: false };
+                    slots[at] = slot - 8.0;
+                }
+            }
+        }
+        let command = Point { x: room.width / 2.0, y: (upper_y + lower_y) / 2.0 + 6.0 };
+        Plan { seats, slots, bays, lines, top, words_y, steps_y, has_step_words, cards: Vec::new(), command }
+    }
+
+    /// Stacks the cards between the rows: at the left edge, or at the right one for a client `across` a wall.
+    fn place_cards(&mut self, room: &Room, across: &[bool]) {
+        for (at, &is_across) in across.iter().enumerate() {
+            let alike = |cards: &[bool]| cards.iter().filter(|&&other| other == is_across).count() as f64;
+            let first_y = (self.command.y - alike(across) * (CARD_HEIGHT + 8.0) / 2.0).max(92.0);
+            let y = first_y + alike(&across[..at]) * (CARD_HEIGHT + 8.0);
+            let x = if is_across { room.width - CARD_WIDTH - 16.0 } else { 16.0 };
+            let port = Point { x: if is_across { x } else { x + CARD_WIDTH }, y: y + CARD_HEIGHT / 2.0 };
+            self.cards.push(Card { at: Point { x, y }, width: CARD_WIDTH, port });
+        }
+    }
+
+    /// Where walls stand.
+    pub fn walls(&self) -> impl Iterator<Item = f64> {
+        self.bays.windows(2).filter(|pair| pair[0].is_cluster == pair[1].is_cluster).map(|pair| pair[0].right)
+    }
+
+    /// From where to where the bays of the cluster reach, or those of the Sentinels.
+    pub fn span(&self, is_cluster: bool) -> Option<(f64, f64)> {
+        let mut bays = self.bays.iter().filter(|bay| bay.is_cluster == is_cluster);
+        let first = bays.next()?;
+        Some((first.left, bays.next_back().unwrap_or(first).right))
+    }
+
+    /// The ends of a line between two nodes, and how far it bows upwards to pass the nodes between them.
+    pub fn link(&self, from: usize, to: usize) -> ((Point, Point), f64) {
+        let (a, b) = (&self.seats[from], &self.seats[to]);
+        let is_between = |seat: &Seat| seat.at.y == a.at.y && (seat.at.x - a.at.x) * (seat.at.x - b.at.x) < 0.0;
+        let bow = if a.at.y == b.at.y && self.seats.iter().any(is_between) { a.r.max(b.r) + 12.0 } else { 0.0 };
+        let rim = |seat: &Seat, other: Point| {
+            let aim = if bow > 0.0 { Point { x: seat.at.x + (other.x - seat.at.x).signum() * 40.0, y: seat.at.y - 20.0 } } else { other };
+            seat.at.toward(aim, (seat.r + 7.0) / seat.at.distance(aim).max(1.0))
+        };
+        ((rim(a, b.at), rim(b, a.at)), if bow > 0.0 { bow - 10.0 } else { 0.0 })
+    }
+}

@@ -1,0 +1,229 @@
+//! What the Sentinels do, in words: beside each eye and server, in the headline, and in the bottom line.
+
+use crate::panels::stage::scene::draw::Line;
+use crate::protocol::model::{Cluster, Contender, Decider, LinkState, NodeIndex, Process, Step, Verdict, Watch, Watchers};
+use crate::shared::join_names::spell;
+use crate::shared::words::{amount, count, duration, thousands};
+use vitrine_core::sentinel::{FailoverState, Unfit};
+use vitrine_core::sim::obstacle::sentinel::FailoverWait;
+
+/// The wordings of a line, the longest first.
+pub type Wordings = (&'static str, Vec<String>);
+
+fn sentinels(n: usize) -> String {
+    count(n, "Sentinel", "Sentinels")
+}
+
+/// What a Sentinel does, to follow its name.
+pub fn doing(watch: &Watch) -> String {
+    let master = &watch.master_name;
+    match (watch.attempt.map(|attempt| attempt.state), watch.verdict) {
+        _ if watch.is_in_tilt => format!("is in TILT, and names {master}"),
+        (Some(FailoverState::WaitStart), _) => format!("asks for votes to replace {master}"),
+        (Some(FailoverState::ReconfReplicas | FailoverState::UpdateConfig), _) => format!("has made {master} the master"),
+        (Some(_), _) => format!("leads the failover of {master}"),
+        (None, Verdict::Agreed) => format!("finds {master} down (odown)"),
+        (None, Verdict::Suspects) => format!("suspects {master} (sdown)"),
+        (None, Verdict::Trusts) => format!("trusts {master}"),
+    }
+}
+
+/// The two lines above the eye of a running Sentinel.
+pub fn eye(all: &Watchers, name: &str, watch: &Watch) -> [Wordings; 2] {
+    let master = &watch.master_name;
+    let epoch = || vec![format!("epoch {}", watch.config_epoch)];
+    let silent = duration(watch.silent_tenths * 100_000);
+    let agree = format!("{} of {} agree", watch.agreeing, watch.peers.len() + 1);
+    let agreed = || vec![format!("odown: {agree}"), agree.clone(), "odown".into()];
+    let says = |words: &[&str]| words.iter().map(|words| format!("{name} {words}")).collect::<Vec<_>>();
+    let (mut head, note) = match (watch.attempt, watch.verdict) {
+        _ if watch.is_in_tilt => (says(&["is in TILT"]), vec!["TILT: it only watches".into(), "TILT".into()]),
+        (Some(attempt), _) if attempt.state >= FailoverState::ReconfReplicas => (says(&["tells the others", "tells"]), epoch()),
+        (Some(attempt), _) if attempt.is_forced => (says(&["leads"]), vec!["SENTINEL FAILOVER".into(), "forced".into()]),
+        (Some(_), _) if watch.leads() => (says(&["leads"]), agreed()),
+        (Some(_), _) => (says(&["asks for votes", "asks"]), agreed()),
+        _ if all.lags(watch) => (says(&["has not heard yet", "is behind"]), epoch()),
+        (None, Verdict::Agreed) => (says(&[&format!("finds {master} down"), "finds it down", "agrees"]), agreed()),
+        (None, Verdict::Suspects) => (
+            says(&[&format!("suspects {master}"), "suspects it"]),
+            vec![format!("sdown: no answer for {silent}"), format!("sdown: {silent}"), "sdown".into()],
+        ),
+        (None, Verdict::Trusts) if watch.silent_tenths > 0 => (
+            says(&[&format!("still trusts {master}"), "still trusts it", "waits"]),
+            vec![format!("no answer for {silent}"), format!("silent {silent}"), silent],
+        ),
+        (None, Verdict::Trusts) => (says(&[&format!("trusts {master}"), "trusts it"]), epoch()),
+    };
+    head.push(name.to_owned());
+    [("sc--head", head), ("", note)]
+}
+
+/// What a server is, for the Sentinels and in its own view.
+pub fn server(cluster: &Cluster, all: Option<&Watchers>, at: usize) -> Vec<Wordings> {
+    let node = &cluster.nodes[at];
+    if !node.program.holds_data() || !matches!(node.process, Process::Up | Process::Paused) {
+        return Vec::new();
+    }
+    let keys = ("sc--dim", vec![amount(node.keys, "key", "keys")]);
+    if !node.master {
+        let of = node.replica_of.map_or("nobody", |master| &cluster.nodes[usize::from(master)].name);
+        let link = match node.link {
+            LinkState::Online => keys,
+            LinkState::Syncing => ("", vec!["gets a full copy".into(), "full copy".into()]),
+            LinkState::Down | LinkState::None => ("sc--alert", vec!["link down".into()]),
+        };
+        let role = ("", vec![format!("replica of {of}"), "replica".into()]);
+        // Where only one line fits, it has the news.
+        return if node.link == LinkState::Online { vec![role, link] } else { vec![link, role] };
+    }
+    let all = all.filter(|_| node.id.is_empty()).map_or(&[][..], |all| &all.all);
+    let believers = all.iter().filter(|(_, watch)| watch.master == Some(at as NodeIndex));
+    let names: Vec<String> = believers.map(|(at, _)| cluster.nodes[*at].name.clone()).collect();
+    let mut role = match names.len() {
+        n if n == all.len() => Vec::new(),
+        0 => vec!["master for no Sentinel".to_owned()],
+        n => vec![format!("master for {}", spell(&names)), format!("master for {n} of {}", all.len())],
+    };
+    role.extend((node.name == "master").then(|| "is the master".into()));
+    role.push("master".into());
+    vec![(if cluster.rival_masters.contains(&(at as NodeIndex)) { "sc--alert" } else { "" }, role), keys]
+}
+
+/// Why a replica may not be promoted, in a few words.
+pub fn unfit(unfit: Unfit) -> &'static str {
+    match unfit {
+        Unfit::Down => "it is down",
+        Unfit::Disconnected => "no connection",
+        Unfit::Silent => "no answer",
+        Unfit::PriorityZero => "priority 0",
+        Unfit::OldInfo => "no fresh INFO",
+        Unfit::OldData => "data too old",
+    }
+}
+
+/// The rows of the table of a choice: what is compared, and its rule.
+pub const RULES: [(Decider, &str); 3] = [
+    (Decider::Priority, "1. the lowest priority"),
+    (Decider::Offset, "2. the most data"),
+    (Decider::RunId, "3. the smallest run id"),
+];
+
+/// A replica's column in that table. The rows after the one that decides are quiet.
+pub fn column(one: &Contender, decider: Option<Decider>) -> Vec<Wordings> {
+    if let Some(why) = one.unfit {
+        return vec![("sc--alert", vec!["not fit:".into()]), ("sc--alert", vec![unfit(why).into()])];
+    }
+    let values = [one.priority.to_string(), thousands(one.offset), one.run_id.chars().take(6).collect()];
+    let cell = |(((row, _), what), value): (((Decider, &str), &str), String)| {
+        (if Some(row) <= decider { "sc--strong" } else { "sc--dim" }, vec![format!("{what} {value}"), value])
+    };
+    RULES.into_iter().zip(["priority", "offset", "run id"]).zip(values).map(cell).collect()
+}
+
+/// The first wording of each line.
+pub fn in_full(lines: &[Wordings]) -> Vec<Line> {
+    lines.iter().filter_map(|(class, wordings)| Some((*class, wordings.first()?.clone()))).collect()
+}
+
+/// The names of the steps of a failover, in full and short.
+pub fn steps(watch: Option<&Watch>) -> [[String; 2]; 5] {
+    let agree = watch.map_or("Enough agree".into(), |watch| format!("{} of {} agree", watch.quorum, watch.peers.len() + 1));
+    [
+        ["All see the master", "Watch"],
+        ["One suspects it", "Suspect"],
+        [&agree, "Agree"],
+        ["One of them leads", "Lead"],
+        ["A new master", "Switch"],
+    ]
+    .map(|names| names.map(str::to_owned))
+}
+
+/// How many Sentinels run on one side of a wall, and whether they can elect a leader.
+pub fn side(cluster: &Cluster, here: &[usize], needed: Option<usize>) -> [String; 3] {
+    let running = here.iter().filter(|&&at| cluster.nodes[at].process == Process::Up).count();
+    let all = cluster.sentinels().count();
+    let some = format!("{running} of {}", sentinels(all));
+    let verdict = needed.map_or("", |needed| if running >= needed { ": enough" } else { ": too few" });
+    let short = format!("{running} of {all}");
+    [format!("{some}{verdict}"), format!("{short}{verdict}"), short]
+}
+
+/// The headline, a remark, and whether it is bad news.
+pub fn headline(cluster: &Cluster) -> (String, String, bool) {
+    let Some(all) = Watchers::of(cluster) else {
+        return ("No Sentinel watches".into(), String::new(), true);
+    };
+    let (name, first) = (&cluster.nodes[all.first.0].name, all.first.1);
+    let master = &first.master_name;
+    let is_off = first.master.is_some_and(|at| cluster.nodes[usize::from(at)].process != Process::Up);
+    let watching = format!("{} of {} running", all.all.len(), sentinels(cluster.sentinels().count()));
+    match (all.step(), all.lagging()) {
+        (Step::Led, _) if first.verdict == Verdict::Trusts => (format!("{name} replaces {master}"), String::new(), false),
+        (Step::Led, _) => (format!("{master} is down"), format!("{name} leads the failover"), true),
+        (Step::Agreed, _) => (format!("{master} is down"), "no Sentinel leads".into(), true),
+        (Step::Suspected, _) => (format!("{master} is suspected"), "no quorum agrees".into(), true),
+        _ if is_off || first.silent_tenths > 0 => (format!("{master} does not answer"), "not suspected yet".into(), true),
+        (_, 0) => (format!("Sentinels trust {master}"), watching, false),
+        (_, late) => (format!("Sentinels trust {master}"), format!("news to {}", sentinels(late)), false),
+    }
+}
+
+/// What happened and what it means, and whether that is harm. Unless it `foretells`, it names no rule that says what comes next.
+pub fn sentence(cluster: &Cluster, foretells: bool) -> (String, bool) {
+    let Some(all) = Watchers::of(cluster) else {
+        return ("No Sentinel watches a master, so nobody promotes a replica.".into(), false);
+    };
+    let (name, first) = (&cluster.nodes[all.first.0].name, all.first.1);
+    let (master, step) = (&first.master_name, all.step());
+    let is_rival = |one: &&Contender| one.node.is_some_and(|at| cluster.rival_masters.contains(&at));
+    let text = match (step, &first.obstacle) {
+        (_, Some(_)) if !foretells => format!("{name} {}.", doing(first)),
+        (_, Some((FailoverWait::DownAfter, _))) if first.silent_tenths > 0 => format!(
+            "{master} does not answer {name}. A Sentinel suspects it after {}: `down-after-milliseconds`.",
+            duration(first.down_after_ms * 1000)
+        ),
+        (_, Some((FailoverWait::Votes, why))) => format!("{name} asks for votes: {why}."),
+        (_, Some((_, why))) => format!("{name} does not fail over: {why}."),
+        (Step::Led, _) => match all.table().and_then(Decider::of) {
+            Some((best, why)) => format!("{name} leads, and has chosen {}: {}.", best.name, why.words()),
+            None => format!("{name} leads. It chooses the replica to promote."),
+        },
+        (Step::Suspected | Step::Agreed, _) => format!("{name} {}.", doing(first)),
+        (Step::Replaced, _) => match all.deposed().filter(is_rival) {
+            Some(old) => return (two_masters(&old.name, master, foretells), true),
+            None => replaced(&all, foretells),
+        },
+        (Step::Watching, _) => match all.deposed().filter(is_rival) {
+            Some(other) => return (two_masters(&other.name, master, foretells), true),
+            None if foretells => format!(
+                "A pupil shows the master that its Sentinel believes in. To replace {master}, {} must find it down, and a leader needs {}.",
+                first.quorum,
+                count(first.votes_needed, "vote", "votes")
+            ),
+            None => "A pupil shows the master that its Sentinel believes in.".into(),
+        },
+    };
+    (text, false)
+}
+
+fn two_masters(other: &str, master: &str, foretells: bool) -> String {
+    let end = format!(" The Sentinels make {other} a replica when they reach it, and its own writes are dropped.");
+    format!("{other} and {master} both take writes.{}", if foretells { &end } else { "" })
+}
+
+fn replaced(all: &Watchers, foretells: bool) -> String {
+    let master = &all.first.1.master_name;
+    let chosen = all.last_choice().and_then(|(leader, replicas)| Some((leader, Decider::of(replicas)?.1)));
+    let what = chosen.map_or_else(
+        || format!("The Sentinels have made {master} the master."),
+        |(leader, why)| format!("{} has made {master} the master: {}.", all.cluster.nodes[leader].name, why.words()),
+    );
+    let late = all.all.iter().find(|(_, watch)| all.lags(watch));
+    match (late, all.deposed()) {
+        (Some((at, watch)), _) => {
+            format!("{what} {} still sends clients to {}.", all.cluster.nodes[*at].name, watch.master_name)
+        }
+        (None, Some(old)) if foretells => format!("{what} When {} is back, it becomes a replica.", old.name),
+        _ => what,
+    }
+}

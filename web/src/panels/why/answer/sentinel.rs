@@ -1,0 +1,253 @@
+//! Why Sentinels fail over or do not, and what they have made of a server.
+
+use super::Subject;
+use crate::protocol::model::{Decider, Watch};
+use crate::shared::join_names::spell;
+use crate::shared::words::{clock_short, count};
+use crate::worker::watches::watch;
+use vitrine_core::event::{Event, SentinelEvent};
+use vitrine_core::sentinel::FailoverState;
+use vitrine_core::sentinel::view::MasterView;
+use vitrine_core::sim::obstacle::sentinel::{FailoverWait, unfit_words};
+use vitrine_core::sim::view::TapeKind;
+
+/// The events with which a Sentinel says that it has sent a server `REPLICAOF`.
+const ORDERS: [&str; 5] = [
+    "+failover-state-wait-promotion",
+    "+slave-reconf-sent",
+    "+slave-reconf-sent-be",
+    "+convert-to-slave",
+    "+fix-slave-config",
+];
+
+/// An event of a Sentinel.
+#[derive(Clone, Copy)]
+pub struct Said<'a> {
+    pub at_us: u64,
+    pub by: Subject<'a>,
+    pub event: &'a SentinelEvent,
+}
+
+impl<'a> Subject<'a> {
+    pub fn is_sentinel(self) -> bool {
+        self.world.sentinels().any(|index| index == self.index)
+    }
+
+    /// Whether it is a server outside of a cluster, in a world that has Sentinels.
+    pub fn is_watched(self) -> bool {
+        let in_cluster = self.node().map_or_else(|| self.has_had_id(), |node| node.cluster().is_some());
+        self.world.sentinels().next().is_some() && !self.is_sentinel() && !in_cluster
+    }
+
+    /// What it believes of each of its masters, if it is a Sentinel whose process is there.
+    fn beliefs(self) -> Vec<(MasterView, Watch)> {
+        let Some(view) = self.world.sentinel_view(self.index) else { return Vec::new() };
+        view.masters.iter().map(|master| (master.clone(), watch(self.world, self.index, &view, master))).collect()
+    }
+
+    /// The last event of any Sentinel that fits.
+    fn last_said(self, fits: impl Fn(&Said<'a>) -> bool) -> Option<Said<'a>> {
+        let said = self.world.tape_after(0).filter_map(|change| match &change.what {
+            TapeKind::Node { event: Event::Sentinel(event) } => {
+                Some(Said { at_us: change.at_us, by: self.other(change.node?), event })
+            }
+            _ => None,
+        });
+        said.filter(fits).last()
+    }
+
+    fn is_named_in(self, said: &Said<'_>) -> bool {
+        said.event.about.as_ref().and_then(|place| self.world.node_at_place(place)) == Some(self.index)
+    }
+}
+
+/// The event that tells best why a Sentinel is as it is, or why Sentinels doubt a server.
+pub fn key_event(it: Subject<'_>) -> Option<Said<'_>> {
+    const OWN: [&str; 9] = [
+        "+tilt",
+        "+sdown master",
+        "+odown",
+        "+try-failover",
+        "+vote-for-leader",
+        "+elected-leader",
+        "+promoted-slave",
+        "-failover-abort",
+        "+switch-master",
+    ];
+    if it.is_sentinel() {
+        let is_own = |said: &Said| {
+            let line = format!("{} {}", said.event.kind, said.event.text);
+            said.by.index == it.index && OWN.iter().any(|start| line.starts_with(start))
+        };
+        return it.last_said(is_own);
+    }
+    it.last_said(|said| said.event.kind.ends_with("down") && it.is_named_in(said))
+        .filter(|said| said.event.kind.starts_with('+'))
+}
+
+/// What a Sentinel does about its master, and why.
+pub fn failover(it: Subject<'_>) -> String {
+    let beliefs = it.beliefs();
+    let is_busy = |(_, watch): &&(MasterView, Watch)| watch.obstacle.is_some() || watch.attempt.is_some();
+    let Some((master, watch)) = beliefs.iter().find(is_busy).or(beliefs.first()) else {
+        return format!("{it} watches no master until it gets `SENTINEL MONITOR`.");
+    };
+    match (&watch.obstacle, watch.attempt) {
+        (Some((FailoverWait::Votes, why)), _) => format!("{it} asks for votes, because {}: {why}.", agreed(it, master)),
+        (Some((_, why)), _) => format!("{it} does not fail over: {why}.{}", outlook(it, master)),
+        (None, Some(attempt)) => {
+            let right = match attempt.is_forced {
+                true => "`SENTINEL FAILOVER` needs no agreement and no votes".to_owned(),
+                false => format!("{}, and it got the {} that a leader needs", agreed(it, master), votes(master)),
+            };
+            let next = match attempt.state {
+                FailoverState::WaitStart | FailoverState::SelectReplica => "Next it chooses a replica.",
+                FailoverState::SendReplicaofNoOne | FailoverState::WaitPromotion => {
+                    "It sends that replica `REPLICAOF NO ONE`, and waits until its INFO says master."
+                }
+                FailoverState::ReconfReplicas | FailoverState::UpdateConfig => {
+                    "Clients get the new address now, and the other replicas follow, `parallel-syncs` at a time."
+                }
+            };
+            format!("{it} leads the failover of epoch {}: {right}.{} {next}", attempt.epoch, choice(watch, attempt.epoch))
+        }
+        (None, None) => at_rest(it, master, watch),
+    }
+}
+
+fn votes(master: &MasterView) -> String {
+    count(master.votes_needed, "vote", "votes")
+}
+
+fn agreed(it: Subject<'_>, master: &MasterView) -> String {
+    format!("the quorum of {} found {} down", master.quorum, it.world.name_at_place(&master.watched))
+}
+
+/// Which replica a Sentinel chose in an epoch and why, after a space; empty if it chose none then.
+fn choice(watch: &Watch, epoch: u64) -> String {
+    let Some((_, replicas)) = watch.choice.as_ref().filter(|choice| choice.0 == epoch) else { return String::new() };
+    let Some((best, why)) = Decider::of(replicas) else { return String::new() };
+    let unfit = replicas.iter().filter_map(|one| Some(format!("{} {}", one.name, unfit_words(one.unfit?))));
+    let unfit = unfit.collect::<Vec<_>>().join(", ");
+    let unfit = if unfit.is_empty() { unfit } else { format!(" ({unfit})") };
+    format!(" It chose {} because {}{unfit}.", best.name, why.words())
+}
+
+/// When a Sentinel will name another master, after a space; empty if not soon.
+fn outlook(it: Subject<'_>, master: &MasterView) -> String {
+    let other = |later: Subject<'_>| {
+        let belief = later.world.sentinel_belief(it.index, Some(&master.name))?;
+        (belief.address != master.address).then(|| later.world.name_at_place(&belief.address))
+    };
+    let found = it.ahead(|later| other(later).is_some());
+    let told = found.and_then(|(when, world)| Some((when, other(Subject { world: &world, ..it })?)));
+    told.map_or_else(String::new, |(when, new)| format!(" It will name {new} as the master {when}."))
+}
+
+fn at_rest(it: Subject<'_>, master: &MasterView, watch: &Watch) -> String {
+    let (name, epoch) = (&watch.master_name, master.config_epoch);
+    let chosen = choice(watch, epoch);
+    let cause = match epoch {
+        0 => "its configuration says so".to_owned(),
+        _ if !chosen.is_empty() => format!("it led the failover of epoch {epoch}"),
+        _ => format!("the failover of epoch {epoch} made it so, and the highest epoch wins"),
+    };
+    format!(
+        "{it} names {name} as the master of {} because {cause}.{chosen} A failover begins when {name} is silent for \
+         `down-after-milliseconds {}` and the quorum of {} agrees; its leader needs {} of {}.",
+        master.name,
+        master.down_after_ms,
+        master.quorum,
+        votes(master),
+        count(master.sentinels.len() + 1, "Sentinel", "Sentinels")
+    )
+}
+
+/// Why a Sentinel has given its last vote to another; of a candidate, what it does.
+pub fn vote(it: Subject<'_>) -> String {
+    let given = it.beliefs().into_iter().find_map(|(master, watch)| {
+        let (whom, epoch) = watch.vote.filter(|(whom, _)| u32::from(*whom) != it.index && watch.attempt.is_none())?;
+        Some(format!(
+            "{it} votes for {} because a Sentinel gives its one vote of epoch {epoch} to the first that asks. For twice \
+             `failover-timeout {}` it then begins no failover of its own.",
+            it.other(whom.into()),
+            master.failover_timeout_ms
+        ))
+    });
+    given.unwrap_or_else(|| failover(it))
+}
+
+/// What the Sentinels think of a server, and why they replace it or do not.
+pub fn failing(it: Subject<'_>) -> String {
+    let running = it.all().filter(|other| it.world.trouble_of(other.index).is_none());
+    let all: Vec<_> = running.flat_map(|by| by.beliefs().into_iter().map(move |(master, watch)| (by, master, watch))).collect();
+    let is_it = |place| it.world.node_at_place(place) == Some(it.index);
+    let own: Vec<_> = all.iter().filter(|(_, master, _)| is_it(&master.watched)).collect();
+    let furthest = own.iter().rev().max_by_key(|(_, master, watch)| {
+        (watch.attempt.map(|attempt| attempt.state), master.is_objectively_down, master.is_subjectively_down, master.silent_ms)
+    });
+    let Some((by, master, watch)) = furthest else {
+        let of = all.iter().find(|(_, master, _)| master.replicas.iter().any(|replica| is_it(&replica.address)));
+        return match of {
+            Some((_, _, watch)) => format!(
+                "For the Sentinels {it} is a replica of {}. They replace only a master, and never promote a replica that is down.",
+                watch.master_name
+            ),
+            None => format!("No running Sentinel watches {it}, so nobody suspects or replaces it."),
+        };
+    };
+    let doubters = own.iter().filter(|(_, master, _)| master.is_subjectively_down);
+    let names: Vec<String> = doubters.map(|(by, ..)| by.to_string()).collect();
+    let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
+    match (&names[..], watch.obstacle.is_some() || watch.attempt.is_some()) {
+        ([], false) => format!("No Sentinel suspects {it}, and none will until it leaves a PING unanswered for longer than {down_after} allows."),
+        ([], true) => format!("No Sentinel suspects {it} yet. {}", failover(*by)),
+        _ => format!(
+            "{} got no good answer from {it} within {down_after}{}, so it is {}. {}",
+            spell(&names),
+            by.silence_of(it),
+            if master.is_objectively_down { "down for the quorum (odown)" } else { "suspected (sdown)" },
+            failover(*by)
+        ),
+    }
+}
+
+/// Why a Sentinel gave a server the role that it got at an instant, after "because"; `None` if none did.
+pub fn ordered(it: Subject<'_>, replica: bool, at_us: u64) -> Option<String> {
+    let (start_us, said) = it.since_start();
+    let roles = said.iter().filter(|(then_us, event)| *then_us < at_us && matches!(event, Event::Role { .. }));
+    // An order from before the change before this one was not the cause.
+    let after_us = roles.map(|(then_us, _)| *then_us).max().or(start_us).unwrap_or(0);
+    let Said { by, event, .. } = it.last_said(|said| {
+        (after_us..=at_us).contains(&said.at_us) && ORDERS.contains(&said.event.kind.as_str()) && it.is_named_in(said)
+    })?;
+    let (at, epoch) = (clock_short(at_us), event.epoch);
+    Some(match (event.kind.as_str(), replica) {
+        ("+failover-state-wait-promotion", false) => {
+            let choices = by.beliefs().into_iter().filter_map(|(_, watch)| watch.choice).find(|choice| choice.0 == epoch);
+            let why = choices.and_then(|(_, replicas)| Some(format!(" ({})", Decider::of(&replicas)?.1.words())));
+            format!("{by} promoted it at {at}, as the leader of the failover of epoch {epoch}{}", why.unwrap_or_default())
+        }
+        ("+failover-state-wait-promotion", true) | (_, false) => return None,
+        ("+convert-to-slave", _) => format!("{by} converted it at {at}: it said that it was a master, and the Sentinels have another"),
+        ("+fix-slave-config", _) => format!("{by} corrected it at {at}: it followed another master than the Sentinels have"),
+        _ => format!("{by} told it to follow the new master at {at}, in the failover of epoch {epoch}"),
+    })
+}
+
+/// What ends the role of a server that a running Sentinel knows, after "until".
+pub fn role_ends(it: Subject<'_>, replica: bool) -> Option<&'static str> {
+    let is_it = |place| it.world.node_at_place(place) == Some(it.index);
+    let beliefs: Vec<_> = it.all().flat_map(Subject::beliefs).map(|(master, _)| master).collect();
+    let knows = |master: &&MasterView| {
+        let mut places = master.replicas.iter().map(|replica| &replica.address).chain([&master.watched]);
+        places.any(|place| it.world.node_at_place(place) == Some(it.index))
+    };
+    let newest = beliefs.iter().filter(knows).max_by_key(|master| master.config_epoch)?;
+    let is_chosen = beliefs.iter().any(|master| master.failover.as_ref().and_then(|failover| failover.promoted.as_ref()).is_some_and(is_it));
+    Some(match (replica, is_chosen || is_it(&newest.address)) {
+        (true, _) => "a Sentinel promotes it in a failover, or it gets `REPLICAOF NO ONE`",
+        (false, true) => "the Sentinels replace it and then reach it, or it gets `REPLICAOF`",
+        (false, false) => "a Sentinel that has another master reaches it for 8\u{a0}s, and makes it a replica",
+    })
+}
