@@ -59,6 +59,15 @@ test("it serves, fails over, and says what was lost", LIMIT, async (t) => {
   assert.deepEqual([code, said.join("").trim()], [0, losses[0]]);
 });
 
+test("it starts Sentinels", LIMIT, async (t) => {
+  const { ready: { nodes }, line } = await start(t, ["--sentinels", "3"]);
+  await line("kill master");
+  assert.ok((await line("until sentinels replaced master")).ok);
+  const { result: name } = await line("owner color");
+  const { port } = nodes.find((node) => node.name === name);
+  assert.match(await ask(nodes.at(-1).port, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"), new RegExp(`${port}$`));
+});
+
 test("every line gets one answer", LIMIT, async (t) => {
   const { line } = await start(t, ["--shards", "0", "--replicas", "0", "--time", "manual", "--conf", "maxmemory 3mb"]);
   assert.match((await line("crahs redis")).error, /crash/);

@@ -1,6 +1,6 @@
 // Only compiled: the lines of docs/TESTING.md in strict TypeScript.
 import { Cluster, Redis } from "ioredis";
-import { createClient, createCluster } from "redis";
+import { createClient, createCluster, createSentinel } from "redis";
 import { Vitrine } from "vitrine";
 
 export const body = Vitrine.test({ shards: 3, time: "manual" }, async (cluster) => {
@@ -10,6 +10,7 @@ export const body = Vitrine.test({ shards: 3, time: "manual" }, async (cluster) 
   await createClient(cluster.nodeRedis("A1")).connect();
   await cluster.kill(cluster.replicaOf(cluster.owner("color")));
   await using server = await Vitrine.server();
+  await createSentinel((await Vitrine.sentinel({ replicas: 2, sentinels: 3 })).nodeRedis()).connect();
   // @ts-expect-error: there is no such option.
   await Vitrine.cluster({ shard: 3 });
   return [color, server.losses().lost];

@@ -10,6 +10,8 @@ use sha1::{Digest, Sha1};
 
 /// The first line of a Sentinel's configuration in a world: see [`ProgramKind::of_conf`].
 pub const CONF_MARK: &str = "#!redis-sentinel\n";
+/// How many Sentinels a group has at the most. Each has all the others in its file.
+pub const SENTINELS_MAX: usize = 100;
 /// The name of the master where none is given.
 pub const MASTER_NAME: &str = "mymaster";
 
@@ -81,9 +83,8 @@ impl Setup {
         let Monitor { name, master, quorum, down_after_ms, failover_timeout_ms } = monitor;
         let node = self.data_nodes().find(|node| node.name == *master);
         let node = node.ok_or_else(|| format!("there is no Redis server `{master}` to watch"))?;
-        let port = Config::parse(&node.conf)
-            .map_err(|error| format!("{master} will not start: {}", error.reason))?
-            .port;
+        let port =
+            Config::parse(&node.conf).map_err(|error| format!("{master} does not start: {error}"))?.port;
         let name =
             if name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b)) && !name.is_empty() {
                 name

@@ -7,13 +7,14 @@ use vitrine_core::sim::testbed::{Listen, Options, Shape, Time};
 
 /// Which servers are asked for; `None` if it is help.
 pub fn parse() -> Result<Option<(Options, Listen)>, lexopt::Error> {
-    let (mut shards, mut replicas) = (3, 1);
+    let (mut shards, mut replicas, mut sentinels) = (None, None, None);
     let (mut options, mut listen) = (Options::new(Shape::Single), Listen::default());
     let mut parser = Parser::from_env();
     while let Some(arg) = parser.next()? {
         match arg {
-            Long("shards") => shards = number(&mut parser, "shards")?,
-            Long("replicas") => replicas = number(&mut parser, "replicas")?,
+            Long("shards") => shards = Some(number(&mut parser, "shards")?),
+            Long("replicas") => replicas = Some(number(&mut parser, "replicas")?),
+            Long("sentinels") => sentinels = Some(number(&mut parser, "sentinels")?),
             Long("port") => listen.port = Some(number(&mut parser, "port")?),
             Long("seed") => options.seed = number(&mut parser, "seed")?,
             Long("conf") => options.conf += &(parser.value()?.string()? + "\n"),
@@ -28,7 +29,14 @@ pub fn parse() -> Result<Option<(Options, Listen)>, lexopt::Error> {
             other => return Err(other.unexpected()),
         }
     }
-    Ok(Some((Options { shape: Shape::of(shards, replicas), ..options }, listen)))
+    let shape = match (shards, sentinels) {
+        (Some(1..), Some(_)) => {
+            return Err("a cluster needs no Sentinels: leave out --shards or --sentinels".into());
+        }
+        (_, Some(sentinels)) => Shape::sentinel(replicas.unwrap_or(2), sentinels),
+        (_, None) => Shape::of(shards.unwrap_or(3), replicas.unwrap_or(1)),
+    };
+    Ok(Some((Options { shape, ..options }, listen)))
 }
 
 fn number<T: FromStr>(parser: &mut Parser, option: &str) -> Result<T, lexopt::Error> {

@@ -107,7 +107,9 @@ pub fn wait_until_ready(
         match ended {
             Some(_) if said.contains("Address already in use") => return Err(NotReady::PortTaken),
             Some(status) => return Err(NotReady::Ended(status)),
-            None if said.contains("Ready to accept connections") => return Ok(()),
+            None if said.contains("Ready to accept connections") || said.contains("Sentinel ID is") => {
+                return Ok(());
+            }
             None if begun.elapsed() > patience => return Err(NotReady::Late),
             None => std::thread::sleep(LOOK_EVERY),
         }

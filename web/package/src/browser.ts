@@ -3,7 +3,7 @@
 
 import { decompress } from "brotli/decompress";
 import init, { Testbed } from "./vitrine-engine.js";
-import { type Options, engineOptions } from "./options.js";
+import { type SentinelOptions, engineOptions } from "./options.js";
 import { Servers, type Source } from "./servers.js";
 
 export type * from "./servers.js";
@@ -48,7 +48,7 @@ export class Vitrine extends Servers {
   }
 
   /** What `cluster`, `replicated` and `server` call. */
-  static async start(shards: number, replicas: number, options: Options): Promise<Vitrine> {
+  static async start(shards: number, replicas: number, options: SentinelOptions): Promise<Vitrine> {
     await Vitrine.load();
     return new Vitrine(new Testbed(engineOptions(shards, replicas, options, options.port ?? 7001)), options.time);
   }

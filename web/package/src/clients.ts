@@ -7,13 +7,17 @@ import { ServerStream } from "./sockets.js";
 /** More options of a client library. */
 export type More = Record<string, unknown>;
 
-/** Options for node-redis' `createCluster` and `createClient`. */
+/** Options for node-redis' `createCluster`, `createSentinel` and `createClient`. */
 export interface NodeRedisOptions {
   rootNodes: { url: string }[];
   url: string;
   socket: NodeRedisSocket;
   defaults: { socket: NodeRedisSocket };
   topologyRefreshOnReconnectionAttemptStrategy: number;
+  name: string;
+  sentinelRootNodes: { host: string; port: number }[];
+  nodeClientOptions: { socket: NodeRedisSocket };
+  sentinelClientOptions: { socket: NodeRedisSocket };
 }
 
 /** node-redis' options for a socket. */
@@ -23,6 +27,11 @@ export interface NodeRedisSocket {
 
 /** After so many milliseconds without a node, node-redis asks the others who has its slots. Without this it needs over five seconds. */
 const REFRESH_AFTER_MS = 50;
+
+/** What Sentinels call the master. */
+const MASTER_NAME = "mymaster";
+
+const sentinelsOf = (servers: Servers) => servers.sentinels.map(({ host, port }) => ({ host, port }));
 
 /** The way to servers in this process. */
 class Route {
@@ -92,6 +101,18 @@ export function ioredis(servers: Servers, at: Address, isCluster: boolean, hasPo
   return { clusterRetryStrategy, ...options, redisOptions: one };
 }
 
+/** Options with which ioredis asks the Sentinels for the master. It then opens its sockets itself. */
+export function ioredisBySentinels(servers: Servers, hasPorts: boolean, more: More): More {
+  if (!hasPorts) {
+    const route = new Route(servers);
+    routed(route);
+    for (const { port } of servers.nodes) byPort.set(port, route);
+  }
+  // The default of ioredis, until the servers are closed.
+  const sentinelRetryStrategy = (times: number) => (servers.closed ? null : Math.min(times * 10, 1000));
+  return { sentinels: sentinelsOf(servers), name: MASTER_NAME, sentinelRetryStrategy, ...more };
+}
+
 /** Options for node-redis. */
 export function nodeRedis(servers: Servers, at: Address, hasPorts: boolean, more: More): NodeRedisOptions {
   const url = ({ host, port }: Address) => `redis://${host}:${port}`;
@@ -100,11 +121,15 @@ export function nodeRedis(servers: Servers, at: Address, hasPorts: boolean, more
   const wanted = (more.reconnectStrategy ?? usual) as number | false | typeof usual;
   const reconnectStrategy = (retries: number, cause: Error) => !servers.closed && (typeof wanted === "function" ? wanted(retries, cause) : wanted);
   const socket = { ...(hasPorts ? {} : routed(new Route(servers))), ...more, reconnectStrategy };
+  const forSentinels = { name: MASTER_NAME, sentinelRootNodes: sentinelsOf(servers), nodeClientOptions: { socket }, sentinelClientOptions: { socket } };
+  // To `createClient` a `name` would be that of the connection.
+  const bySentinels = (servers.sentinels.length > 0 ? forSentinels : {}) as typeof forSentinels;
   return {
     rootNodes: servers.nodes.map((node) => ({ url: url(node) })),
     url: url(at),
     socket,
     defaults: { socket },
     topologyRefreshOnReconnectionAttemptStrategy: REFRESH_AFTER_MS,
+    ...bySentinels,
   };
 }

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Testbed } from "./vitrine-engine.js";
-import { type More, type NodeRedisOptions, ioredis, nodeRedis } from "./clients.js";
+import { type More, type NodeRedisOptions, ioredis, ioredisBySentinels, nodeRedis } from "./clients.js";
 import type { Place } from "./errors.js";
 import { Leftovers } from "./leftovers.js";
 import { load } from "./load.js";
-import { type Options, engineOptions } from "./options.js";
+import { type Options, type SentinelOptions, engineOptions } from "./options.js";
 import { type Address, type Client, type Connection, Servers, type Source } from "./servers.js";
 import { Port, claim, rows } from "./sockets.js";
 
@@ -41,9 +41,9 @@ export class Vitrine extends Servers {
   }
 
   /** What `cluster`, `replicated` and `server` call. */
-  static async start(shards: number, replicas: number, options: Options): Promise<Vitrine> {
+  static async start(shards: number, replicas: number, options: SentinelOptions): Promise<Vitrine> {
     load();
-    const count = Math.max(shards, 1) * (replicas + 1);
+    const count = Math.max(shards, 1) * (replicas + 1) + (options.sentinels ?? 0);
     const ports = options.listen === false ? [] : await Port.takeSome(count, options.port);
     try {
       const first = ports[0]?.number ?? options.port ?? (rows(count).next().value as number | undefined) ?? 7001;
@@ -59,16 +59,17 @@ export class Vitrine extends Servers {
    * Options for ioredis, with which it talks to the servers in this process.
    *
    * `new Redis.Cluster(cluster.nodes, cluster.ioredis())` for a cluster, else `new Redis(servers.ioredis())`, or with a server's name:
-   * `new Redis(servers.ioredis("replica1"))`. An object adds options for each connection: `cluster.ioredis({ socketTimeout: 200 })`.
+   * `new Redis(servers.ioredis("replica1"))`. Without a name, it asks the Sentinels where there are some. An object adds options for each connection: `cluster.ioredis({ socketTimeout: 200 })`.
    */
   // ioredis compares its Connector by name, so no type of ours would fit.
   ioredis(server?: string | More, more: More = {}): any {
+    if (this.sentinels.length > 0 && typeof server !== "string") return ioredisBySentinels(this, this.#ports.length > 0, server ?? more);
     const isCluster = this.#isCluster && typeof server !== "string";
     return ioredis(this, this.#address(server), isCluster, this.#ports.length > 0, typeof server === "object" ? server : more);
   }
 
   /**
-   * Options for node-redis: `createCluster(cluster.nodeRedis())` for a cluster, else `createClient(servers.nodeRedis())`, or with a server's
+   * Options for node-redis: `createCluster(cluster.nodeRedis())` for a cluster, `createSentinel(servers.nodeRedis())` for Sentinels, else `createClient(servers.nodeRedis())`, or with a server's
    * name. An object adds options for each socket: `cluster.nodeRedis({ socketTimeout: 200 })`.
    */
   nodeRedis(server?: string | More, more: More = {}): NodeRedisOptions {

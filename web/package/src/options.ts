@@ -41,8 +41,18 @@ export interface ReplicatedOptions extends Options {
   replicas?: number;
 }
 
-/** A test with a cluster. */
-export interface TestOptions extends ClusterOptions {
+/** A master with replicas and Sentinels. Lines of `conf` that begin with `sentinel` are for the Sentinels. */
+export interface SentinelOptions extends Options {
+  /** How many replicas: 2 if nothing is said. */
+  replicas?: number;
+  /** How many Sentinels: 3 if nothing is said. */
+  sentinels?: number;
+  /** How many of them must agree that the master is down: a majority if nothing is said. */
+  quorum?: number;
+}
+
+/** A test with a cluster, or with Sentinels if it names `sentinels`. */
+export interface TestOptions extends ClusterOptions, SentinelOptions {
   /** After so many milliseconds the test fails, and says what it waited for. node:test, Vitest, Jest and Mocha need none: their own limit does that. */
   timeout?: number;
 }
@@ -69,6 +79,8 @@ const RULES: Record<keyof TestOptions, Rule> = {
   listen: ["true or false", (value) => typeof value === "boolean"],
   shards: whole(0, 4096),
   replicas: whole(0, 4095),
+  sentinels: whole(1, 100),
+  quorum: whole(1, 100),
   timeout: ["milliseconds", (value) => typeof value === "number" && value > 0],
 };
 
@@ -83,6 +95,8 @@ export function check(call: string, options: unknown, more: (keyof TestOptions)[
     const [takes, fits] = RULES[name as keyof TestOptions];
     if (value != null && !fits(value)) throw new TypeError(`${call}: '${name}' is ${takes}, not ${JSON.stringify(value)}.`);
   }
+  const { shards, sentinels, quorum } = options as TestOptions;
+  if (shards && (sentinels || quorum)) throw new TypeError("A cluster needs no Sentinels: leave out 'shards', or 'sentinels' and 'quorum'.");
 }
 
 function confText(conf: Options["conf"]): string {
@@ -91,8 +105,10 @@ function confText(conf: Options["conf"]): string {
 }
 
 /** What the servers are made of, for the engine. */
-export function engineOptions(shards: number, replicas: number, options: Options, firstPort: number): object {
+export function engineOptions(shards: number, replicas: number, options: SentinelOptions, firstPort: number): object {
   const now = options.now ?? (options.time === "manual" ? 1_700_000_000_000 : Date.now());
   const conf = confText(options.conf);
-  return { shards, replicas, seed: options.seed ?? 1, firstPort, conf, wallMs: Number(now) };
+  const sentinels = options.sentinels ?? 0;
+  const quorum = options.quorum ?? Math.floor(sentinels / 2) + 1;
+  return { shards, replicas, sentinels, quorum, seed: options.seed ?? 1, firstPort, conf, wallMs: Number(now) };
 }

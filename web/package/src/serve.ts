@@ -11,7 +11,7 @@ import type { AddressInfo } from "node:net";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import HELP from "../../../core/test-servers/src/help.txt";
-import { type ClusterOptions, Vitrine } from "./node.js";
+import { type TestOptions, Vitrine } from "./node.js";
 
 /** The longest line, in bytes. */
 const LINE_LEN_MAX = 2 << 20;
@@ -21,9 +21,9 @@ const LOOK_EVERY_MS = 200;
 type Answer = { ok: boolean } & Record<string, unknown>;
 
 /** Which servers are asked for; nothing if it is help. */
-function optionsOf(args: string[]): ClusterOptions | undefined {
+function optionsOf(args: string[]): TestOptions | undefined {
   const text = { type: "string" } as const;
-  const options = { shards: text, replicas: text, port: text, seed: text, time: text } as const;
+  const options = { shards: text, replicas: text, sentinels: text, port: text, seed: text, time: text } as const;
   const more = { conf: { type: "string", multiple: true }, help: { type: "boolean", short: "h" } } as const;
   const { values } = parseArgs({ args, options: { ...options, ...more } });
   if (values.help) return undefined;
@@ -34,7 +34,7 @@ function optionsOf(args: string[]): ClusterOptions | undefined {
   };
   const { time = "real", conf = [] } = values;
   if (time !== "real" && time !== "manual") throw new Error(`--time: '${time}' is neither real nor manual`);
-  const numbers = (["shards", "replicas", "port", "seed"] as const).map((name) => [name, number(name)]);
+  const numbers = (["shards", "replicas", "sentinels", "port", "seed"] as const).map((name) => [name, number(name)]).filter(([, n]) => n !== undefined);
   return { ...Object.fromEntries(numbers), time, conf: conf.join("\n") };
 }
 
@@ -131,7 +131,9 @@ export async function serve(args: string[]): Promise<void> {
   const options = optionsOf(args);
   if (!options) return void process.stdout.write(`vitrine servers [OPTION …]\n\n${HELP}`);
   watchAncestors();
-  const servers = await Vitrine.cluster(options);
+  const { shards, ...rest } = options;
+  if (shards && options.sentinels !== undefined) throw new Error("a cluster needs no Sentinels: leave out --shards or --sentinels");
+  const servers = await (options.sentinels === undefined ? Vitrine.cluster(options) : Vitrine.sentinel(rest));
   // Whoever has stopped reading may still use HTTP.
   process.stdout.on("error", () => {});
   const print = (line: object) => new Promise((done) => process.stdout.write(`${JSON.stringify(line)}\n`, done));

@@ -5,7 +5,7 @@
 import type { Testbed } from "./vitrine-engine.js";
 import { Caller, addTo, placeOf } from "./errors.js";
 import { Lines, type Words } from "./lines.js";
-import { type ClusterOptions, type Options, type ReplicatedOptions, type TestOptions, type Time, check } from "./options.js";
+import { type ClusterOptions, type Options, type ReplicatedOptions, type SentinelOptions, type TestOptions, type Time, check } from "./options.js";
 import { type Runner, runnerOf, watchJest } from "./runners.js";
 import { clearTimeout, performance, setTimeout, soon } from "./timers.js";
 
@@ -74,11 +74,15 @@ export type Source = string | URL | ArrayBuffer | ArrayBufferView<ArrayBuffer>;
 
 /** What starts servers: the class of Node.js, or that of browsers. */
 interface Starter<S> {
-  start(shards: number, replicas: number, options: Options): Promise<S>;
+  start(shards: number, replicas: number, options: SentinelOptions): Promise<S>;
 }
 
 function startCluster<S>(starter: Starter<S>, options: ClusterOptions): Promise<S> {
   return starter.start(options.shards ?? 3, options.replicas ?? 1, options);
+}
+
+function startSentinels<S>(starter: Starter<S>, options: SentinelOptions): Promise<S> {
+  return starter.start(0, options.replicas ?? 2, { ...options, sentinels: options.sentinels ?? 3 });
 }
 
 /** Servers that run. */
@@ -117,6 +121,12 @@ export class Servers extends Lines {
     return await this.start(0, options.replicas ?? 1, options);
   }
 
+  /** `master`, `replica1`, `replica2`, and the Sentinels `S1`, `S2`, `S3` that watch it as `mymaster`, if nothing else is said. */
+  static async sentinel<S>(this: Starter<S>, options: SentinelOptions = {}): Promise<S> {
+    check("Vitrine.sentinel", options, ["replicas", "sentinels", "quorum"]);
+    return await startSentinels(this, options);
+  }
+
   /** One server, called `redis`. */
   static async server<S>(this: Starter<S>, options: Options = {}): Promise<S> {
     check("Vitrine.server", options, []);
@@ -134,14 +144,15 @@ export class Servers extends Lines {
     options: TestOptions,
     body: (cluster: S, context: any) => Promise<T> | T,
   ): () => Promise<T> {
-    check("Vitrine.test", options, ["shards", "replicas", "timeout"]);
+    check("Vitrine.test", options, ["shards", "replicas", "sentinels", "quorum", "timeout"]);
     const [starter, caller] = [this, new Caller()];
     watchJest();
     // No parameter is named, because Jest and Mocha would take it for a wish to get a callback.
     return async function (this: unknown) {
       const context: unknown = arguments[0];
       const runner = runnerOf(this, context, options.timeout);
-      const cluster = await startCluster(starter, options).catch((error: unknown) => {
+      const start = options.sentinels || options.quorum ? startSentinels : startCluster;
+      const cluster = await start(starter, options).catch((error: unknown) => {
         runner.cancel();
         throw error;
       });
@@ -176,6 +187,12 @@ export class Servers extends Lines {
     this.#beganMs = performance.now() - engine.nowMs();
     this.nodes = engine.addresses().map(({ name, host, port }: Address) => ({ name, host, port }));
     this.#tick();
+  }
+
+  /** The Sentinels among `nodes`. */
+  get sentinels(): Address[] {
+    // The 19th shard of a cluster has such names too.
+    return this.nodes[0]?.name === "master" ? this.nodes.filter(({ name }) => /^S\d+$/.test(name)) : [];
   }
 
   /** The address of a server, by its name. */
@@ -225,7 +242,7 @@ export class Servers extends Lines {
   }
 
   /**
-   * Runs a Redis command on a server, or on `"cluster"`, where it follows redirections. An error reply rejects.
+   * Runs a Redis command on a server, or on `"cluster"`, where it follows redirections or goes to the Sentinels' master. An error reply rejects.
    *
    * `await cluster.command("cluster", "SET color blue")`, or `["SET", "color", "light blue"]` for words with blanks.
    */
@@ -479,4 +496,4 @@ export class Servers extends Lines {
   }
 }
 
-export type { ClusterOptions, Options, ReplicatedOptions, TestOptions, Time, Words };
+export type { ClusterOptions, Options, ReplicatedOptions, SentinelOptions, TestOptions, Time, Words };

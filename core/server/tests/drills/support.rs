@@ -140,6 +140,8 @@ impl Server {
         self.log_from = log.metadata().map_or(0, |log| log.len());
         let mut command = Command::new(self.kind.program());
         command.arg(self.folder.join("redis.conf")).current_dir(self.folder.path()).stdin(Stdio::null());
+        let conf = fs::read_to_string(self.folder.join("redis.conf")).unwrap_or_default();
+        command.args(conf.contains("sentinel monitor").then_some("--sentinel"));
         self.child = Some(spawn(&mut command, &log).unwrap_or_else(|why| panic!("{why}")));
     }
 

@@ -12,7 +12,7 @@ use crate::cost::CpuCosts;
 use crate::sim::disk::DiskSetup;
 use crate::sim::form::{Formation, Shard};
 use crate::sim::net::NetSetup;
-use crate::sim::sentinels::{CONF_MARK, Monitor, default_ip};
+use crate::sim::sentinels::{CONF_MARK, Monitor, SENTINELS_MAX, default_ip};
 use crate::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup, is_shared};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -21,8 +21,6 @@ use Part::{Arg, Opt, Word};
 
 /// How many bytes the redis.conf files of a world have together, at the most.
 pub const CONF_LEN_MAX: usize = 16 << 20;
-/// How many Sentinels a line makes at the most. Each has all the others in its file.
-const SENTINELS_MAX: usize = 100;
 /// The node timeout of a cluster where none is given, in milliseconds.
 const NODE_TIMEOUT_MS: u32 = 5000;
 /// The wall clock at the beginning where nothing is said, in microseconds since the Unix epoch.

@@ -9,7 +9,7 @@ use crate::sim::trace::Life;
 const REDIRECTS_MAX: usize = 16;
 
 impl Testbed {
-    /// Runs a Redis command on a server, or without one on the cluster, where it follows redirections. Lets time pass until the reply is
+    /// Runs a Redis command on a server, or without one on the cluster, where it follows redirections, or on the Sentinels' master. Lets time pass until the reply is
     /// there. An error of the server is a value as well.
     ///
     /// # Errors
@@ -34,6 +34,10 @@ impl Testbed {
         }
         let running = self.world.data_procs().find(|process| process.life == Life::Running);
         let mut at = running.ok_or("no server is running")?.name.clone();
+        if self.world.sentinels().next().is_some() {
+            // Nobody redirects here.
+            at = self.owner("")?;
+        }
         let (mut replies, mut raw) = (Vec::new(), Vec::new());
         for (part, count) in parts(bytes) {
             let (more, more_raw) = self.follow(&mut at, part, count)?;

@@ -1,5 +1,6 @@
 //! What the servers of a test are made of.
 
+use crate::sim::sentinels::{Monitor, SENTINELS_MAX};
 use crate::sim::setup::{NODES_MAX, NodeSetup, Setup};
 
 /// Which servers there are.
@@ -19,6 +20,15 @@ pub enum Shape {
     },
     /// One server called `redis`.
     Single,
+    /// `master` and its replicas, and the Sentinels `S1`, `S2`, … that watch it as `mymaster`.
+    Sentinel {
+        /// How many replicas.
+        replicas: usize,
+        /// How many Sentinels.
+        sentinels: usize,
+        /// How many of them must agree that the master is down.
+        quorum: u32,
+    },
 }
 
 impl Shape {
@@ -28,7 +38,15 @@ impl Shape {
             Shape::Cluster { shards, replicas } => shards.saturating_mul(replicas.saturating_add(1)),
             Shape::Replicated { replicas } => replicas.saturating_add(1),
             Shape::Single => 1,
+            Shape::Sentinel { replicas, sentinels, .. } => {
+                replicas.saturating_add(sentinels).saturating_add(1)
+            }
         }
+    }
+
+    /// A master with replicas and Sentinels, of which a majority is the quorum.
+    pub fn sentinel(replicas: usize, sentinels: usize) -> Shape {
+        Shape::Sentinel { replicas, sentinels, quorum: u32::try_from(sentinels / 2 + 1).unwrap_or(u32::MAX) }
     }
 
     /// A cluster, or with 0 shards a master and its replicas. Without replicas that is one server.
@@ -50,7 +68,7 @@ pub struct Options {
     pub seed: u64,
     /// The port of the first server; each further one has the next.
     pub first_port: u16,
-    /// Lines of redis.conf for all servers.
+    /// Lines of redis.conf for all servers. If there are Sentinels, the lines that begin with `sentinel` are for these.
     pub conf: String,
     /// What the servers' clocks show at the beginning, in microseconds since the Unix epoch.
     pub wall_us: u64,
@@ -71,9 +89,12 @@ impl Options {
         if self.first_port == 0 || usize::from(self.first_port) + count > 65_536 {
             return Err(format!("{count} servers need {count} ports, beginning with {}", self.first_port));
         }
+        if let Shape::Sentinel { replicas, sentinels, quorum } = self.shape {
+            return self.with_sentinels(replicas, sentinels, quorum);
+        }
         let mut setup = match self.shape {
             Shape::Cluster { shards, replicas } => Setup::cluster(self.seed, shards, replicas, 5000).formed(),
-            Shape::Replicated { .. } | Shape::Single => {
+            _ => {
                 let node = |index: usize| {
                     let name = match (self.shape, index) {
                         (Shape::Single, _) => "redis".to_owned(),
@@ -113,6 +134,27 @@ impl Options {
         setup.wall_us = self.wall_us;
         // On one machine nothing is far away. A client that waits for each reply would feel it.
         (setup.net.latency_us, setup.net.jitter_us) = (5, 0);
+        Ok(setup)
+    }
+
+    fn with_sentinels(&self, replicas: usize, sentinels: usize, quorum: u32) -> Result<Setup, String> {
+        if !(1..=SENTINELS_MAX).contains(&sentinels) {
+            return Err(format!("there can be 1 to {SENTINELS_MAX} Sentinels, not {sentinels}"));
+        }
+        let is_for_sentinels = |line: &&str| {
+            line.split_whitespace().next().is_some_and(|word| word.eq_ignore_ascii_case("sentinel"))
+        };
+        let (theirs, of_servers): (Vec<&str>, Vec<&str>) = self.conf.lines().partition(is_for_sentinels);
+        let servers =
+            Options { shape: Shape::Replicated { replicas }, conf: of_servers.join("\n"), ..self.clone() };
+        let mut setup = servers.setup()?;
+        let port = |index: usize| self.first_port + (replicas + 1 + index) as u16;
+        let place = |index: usize| (format!("S{}", index + 1), ("127.0.0.1".to_owned(), port(index)));
+        setup
+            .add_sentinels(&Monitor::new("master", quorum), &(0..sentinels).map(place).collect::<Vec<_>>())?;
+        for node in &mut setup.nodes[replicas + 1..] {
+            node.conf.extend(theirs.iter().flat_map(|line| [line, "\n"]));
+        }
         Ok(setup)
     }
 }

@@ -49,6 +49,15 @@ impl Servers {
         Servers::new(&Options::new(Shape::Cluster { shards, replicas }))
     }
 
+    /// `master` with replicas, and Sentinels that watch it as `mymaster`.
+    ///
+    /// # Errors
+    /// See [`Testbed::new`].
+    #[track_caller]
+    pub fn sentinel(replicas: usize, sentinels: usize) -> Result<Servers, String> {
+        Servers::new(&Options::new(Shape::sentinel(replicas, sentinels)))
+    }
+
     /// See [`Testbed::owner`].
     ///
     /// # Errors
@@ -140,8 +149,8 @@ impl Servers {
 
 #[cfg(not(target_family = "wasm"))]
 impl Servers {
-    /// Listens on free ports of 127.0.0.1, for any client library, and gives the servers' addresses as `redis://127.0.0.1:7001`. From now on
-    /// the servers' time follows the real one.
+    /// Listens on free ports of 127.0.0.1, for any client library, and gives the servers' addresses as `redis://127.0.0.1:7001`. Where there
+    /// are Sentinels it gives only theirs, because a client asks them for the rest. From now on the servers' time follows the real one.
     ///
     /// # Errors
     /// They listen already, or there are not enough free ports.
@@ -158,7 +167,10 @@ impl Servers {
     pub fn listen_with(&self, how: super::Listen) -> Result<Vec<String>, String> {
         self.note_call();
         self.home.listen(how)?;
-        let addresses = self.with(|testbed| testbed.addresses());
+        let addresses = self.with(|testbed| {
+            let first_sentinel = testbed.world().sentinels().next().unwrap_or(0);
+            testbed.addresses().split_off(first_sentinel as usize)
+        });
         Ok(addresses.iter().map(|at| format!("redis://{}:{}", at.host, at.port)).collect())
     }
 }

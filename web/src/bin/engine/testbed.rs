@@ -13,6 +13,9 @@ struct JsOptions {
     /// 0 for servers without a cluster.
     shards: usize,
     replicas: usize,
+    /// 0 for none.
+    sentinels: usize,
+    quorum: u32,
     seed: u32,
     first_port: u16,
     conf: String,
@@ -45,9 +48,13 @@ impl JsTestbed {
     /// Starts servers.
     #[wasm_bindgen(constructor)]
     pub fn new(options: JsValue) -> Result<JsTestbed, JsError> {
-        let JsOptions { shards, replicas, seed, first_port, conf, wall_ms } =
+        let JsOptions { shards, replicas, sentinels, quorum, seed, first_port, conf, wall_ms } =
             serde_wasm_bindgen::from_value(options)?;
-        let shape = Shape::of(shards, replicas);
+        let shape = if sentinels > 0 {
+            Shape::Sentinel { replicas, sentinels, quorum }
+        } else {
+            Shape::of(shards, replicas)
+        };
         let wall_us = (wall_ms * 1000.0) as u64;
         let options = Options { shape, seed: seed.into(), first_port, conf, wall_us };
         Ok(JsTestbed { testbed: Testbed::new(&options).map_err(error)?, task: None })

@@ -8,4 +8,5 @@ mod persistence;
 mod redis_cli;
 mod replication;
 mod reshard;
+mod sentinel;
 mod users;

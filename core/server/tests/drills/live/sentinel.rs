@@ -1,0 +1,262 @@
+//! Our Sentinel beside the real one: the same replies, the same file, and failovers in mixed groups.
+
+use crate::support::{Kind, Server, text, wait_eq, wait_for};
+use std::time::{Duration, Instant};
+
+fn sentinel(kind: Kind, master: &Server, quorum: u32, more: &[&str]) -> Server {
+    let monitor = format!("sentinel monitor mymaster 127.0.0.1 {} {quorum}", master.port);
+    Server::start(kind, &[&[monitor.as_str()], more].concat())
+}
+
+/// Pairs of names and values, without the values that are times, ids or ports.
+fn steady(sentinel: &Server, line: &str) -> Vec<String> {
+    let args: Vec<&[u8]> = line.split(' ').map(str::as_bytes).collect();
+    let reply = sentinel.client().args(&args);
+    let first = reply.as_array().expect("a list");
+    let fields = first.first().and_then(|inner| inner.as_array()).unwrap_or(first);
+    let varies = |name: &str| {
+        ["last-", "-time", "refresh", "pending", "offset"].iter().any(|part| name.contains(part))
+    };
+    let pair = |pair: &[_]| (text(&pair[0]), text(&pair[1]));
+    fields
+        .chunks(2)
+        .map(pair)
+        .map(|(name, value)| if varies(&name) { name } else { format!("{name} {value}") })
+        .collect()
+}
+
+const LINES: &str = "
+    ROLE
+    GET a
+    CONFIG GET port
+    CONFIG nope
+    PUBLISH news hello
+    PUBLISH __sentinel__:hello nonsense
+    COMMAND COUNT
+    COMMAND INFO sentinel|masters
+    SENTINEL
+    SENTINEL nope
+    SENTINEL master
+    SENTINEL master other
+    SENTINEL get-master-addr-by-name mymaster
+    SENTINEL get-master-addr-by-name other
+    SENTINEL sentinels mymaster
+    SENTINEL ckquorum mymaster
+    SENTINEL pending-scripts
+    SENTINEL info-cache other
+    SENTINEL debug
+    SENTINEL debug ping-period 0
+    SENTINEL debug ping-period
+    SENTINEL simulate-failure help
+    SENTINEL simulate-failure nope
+    SENTINEL is-master-down-by-addr 127.0.0.1 x 1 *
+    SENTINEL is-master-down-by-addr 127.0.0.1 1 1 *
+    SENTINEL monitor other nowhere 1 1
+    SENTINEL monitor other 127.0.0.1 x 1
+    SENTINEL monitor other 127.0.0.1 70000 1
+    SENTINEL monitor other 127.0.0.1 1 0
+    SENTINEL monitor mymaster 127.0.0.1 1 1
+    SENTINEL monitor other 127.0.0.1 1 3
+    SENTINEL is-master-down-by-addr 127.0.0.1 1 7 abc
+    SENTINEL is-master-down-by-addr 127.0.0.1 1 7 def
+    SENTINEL is-master-down-by-addr 127.0.0.1 1 6 def
+    SENTINEL ckquorum other
+    SENTINEL failover other
+    SENTINEL set other quorum 0
+    SENTINEL set other quorum 2 nope 1
+    SENTINEL set other notification-script /bin/true
+    SENTINEL set other auth-pass secret parallel-syncs 3 rename-command CONFIG hidden
+    SENTINEL config get *
+    SENTINEL config set announce-port 70000
+    SENTINEL config set announce-ip 10.1.2.3
+    SENTINEL config set nope 1
+    SENTINEL config nope
+    SENTINEL reset o*
+    SENTINEL flushconfig
+    INFO sentinel nope memory";
+
+#[test]
+fn its_replies_and_its_file_are_those_of_the_real_one() {
+    let master = Server::start(Kind::Redis, &[]);
+    let _replica = Server::start(Kind::Redis, &[&format!("replicaof 127.0.0.1 {}", master.port)]);
+    wait_eq("the replica", 30, "1", || master.info("connected_slaves"));
+    let both = [Kind::Ours, Kind::Redis].map(|kind| {
+        // Neither can say hello, so the two do not find each other.
+        sentinel(kind, &master, 1, &["sentinel rename-command mymaster PUBLISH ECHO"])
+    });
+    for one in &both {
+        wait_for("the replica's INFO", 30, || knows_link(one));
+    }
+    for line in ["SENTINEL master mymaster", "SENTINEL masters", "SENTINEL replicas mymaster"] {
+        assert_eq!(steady(&both[0], line), steady(&both[1], line), "{line}");
+    }
+    for line in LINES.trim().lines().map(str::trim) {
+        // The real one lists its masters in the order of a hash table.
+        let reply = |one: &Server| {
+            if !["ROLE", "INFO"].iter().any(|lists| line.starts_with(lists)) {
+                return vec![one.run(line)];
+            }
+            let mut lines: Vec<String> = one
+                .run(line)
+                .split(['\n', ' '])
+                .map(|part| part.trim_matches(['[', ']']).replace("master1:", "master0:"))
+                .collect();
+            lines.sort();
+            lines
+        };
+        assert_eq!(reply(&both[0]), reply(&both[1]), "{line}");
+    }
+    let [ours, real] = both.each_ref().map(|one| {
+        let file = std::fs::read_to_string(one.folder.join("redis.conf")).unwrap();
+        let is_common = |line: &&str| {
+            !line.is_empty() && !["port", "dir", "sentinel myid"].iter().any(|own| line.starts_with(own))
+        };
+        let mut lines: Vec<String> = file.lines().filter(is_common).map(str::to_owned).collect();
+        lines.sort();
+        lines
+    });
+    assert_eq!(ours, real);
+}
+
+/// Whether a Sentinel has seen that its replica's link is up.
+fn knows_link(sentinel: &Server) -> bool {
+    steady(sentinel, "SENTINEL replicas mymaster")
+        .iter()
+        .any(|field| field.contains("master-link-status") && field.contains("ok"))
+}
+
+#[test]
+fn each_starts_on_the_file_of_the_other() {
+    let master = Server::start(Kind::Ours, &[]);
+    for kind in [Kind::Ours, Kind::Redis] {
+        let mut one = sentinel(kind, &master, 2, &[]);
+        one.run(&format!("SENTINEL is-master-down-by-addr 127.0.0.1 {} 5 abc", master.port));
+        let id = one.run("SENTINEL myid");
+        one.kill();
+        one.kind = kind.other();
+        one.restart();
+        assert_eq!(one.run("SENTINEL myid"), id);
+        let vote = one.run(&format!("SENTINEL is-master-down-by-addr 127.0.0.1 {} 5 def", master.port));
+        assert!(!vote.contains("def"), "it has voted twice in one epoch: {vote}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn scripts_get_the_events_and_are_tried_again() {
+    use std::os::unix::fs::PermissionsExt;
+
+    let folder = crate::support::Folder::new();
+    let (script, said) = (folder.join("tell"), folder.join("said"));
+    // It fails the first time.
+    let code =
+        format!("#!/bin/sh\n[ -f {0} ]; again=$?\necho \"$1|$2\" >> {0}\nexit $again\n", said.display());
+    std::fs::write(&script, code).unwrap();
+    std::fs::set_permissions(&script, std::fs::Permissions::from_mode(0o755)).unwrap();
+    let master = Server::start(Kind::Ours, &[]);
+    let one = sentinel(Kind::Ours, &master, 1, &["sentinel deny-scripts-reconfig no"]);
+    one.run("SENTINEL debug script-retry-delay 100");
+    assert!(one.run("SENTINEL set mymaster notification-script /no/such").contains("non existing"));
+    one.run(&format!("SENTINEL set mymaster notification-script {}", script.display()));
+    let line =
+        format!("+set|master mymaster 127.0.0.1 {} notification-script {}\n", master.port, script.display());
+    wait_eq("two calls", 30, &line.repeat(2), || std::fs::read_to_string(&said).unwrap_or_default());
+    wait_eq("an empty queue", 30, "0", || one.info("sentinel_scripts_queue_length"));
+}
+
+/// Three servers of both kinds with a password, and three Sentinels with one.
+struct Group {
+    servers: Vec<Server>,
+    sentinels: Vec<Server>,
+}
+
+impl Group {
+    fn new(kinds: [Kind; 3]) -> Group {
+        let logins = ["requirepass secret", "masterauth secret"];
+        let mut servers = vec![Server::start(kinds[0], &logins)];
+        let follow = format!("replicaof 127.0.0.1 {}", servers[0].port);
+        servers.extend(kinds[1..].iter().map(|&kind| Server::start(kind, &[logins[0], logins[1], &follow])));
+        wait_eq("the replicas", 30, "2", || servers[0].info("connected_slaves"));
+        let lines = [
+            "requirepass other",
+            "sentinel auth-pass mymaster secret",
+            "sentinel down-after-milliseconds mymaster 1000",
+            "sentinel failover-timeout mymaster 3000",
+        ];
+        let sentinels: Vec<Server> =
+            kinds.iter().map(|&kind| sentinel(kind, &servers[0], 2, &lines)).collect();
+        for one in &sentinels {
+            // The old master comes back sooner so, and a busy machine causes no TILT.
+            one.run("SENTINEL debug info-period 500 publish-period 300 tilt-trigger 20000");
+        }
+        Group { servers, sentinels }
+    }
+
+    /// The server that all Sentinels name, if they agree.
+    fn agreed(&self) -> Option<usize> {
+        let answers: Vec<String> = self.sentinels.iter().map(|one| one.info("master0")).collect();
+        let is_named = |server: &Server| {
+            answers.iter().all(|answer| {
+                answer.contains(&format!("status=ok,address=127.0.0.1:{},slaves=2,sentinels=3", server.port))
+            })
+        };
+        self.servers.iter().position(is_named)
+    }
+
+    /// Waits until all agree on a master that both replicas follow.
+    fn settled(&self) -> usize {
+        let mut master = None;
+        wait_for("one master with two replicas", 90, || {
+            master = self.agreed().filter(|&at| self.servers[at].info("connected_slaves") == "2");
+            master.is_some()
+                && self.servers.iter().filter(|server| server.info("role") == "master").count() == 1
+        });
+        master.expect("it was waited for")
+    }
+
+    /// Kills the master and starts it again once it is replaced. Gives how long it took until all Sentinels had switched.
+    fn fail_over(&mut self) -> Duration {
+        let old = self.settled();
+        let mut client = self.servers[old].client();
+        let count = client.run("INCR failovers");
+        assert!(client.run("WAIT 2 20000").ends_with('2'));
+        self.servers[old].kill();
+        let killed = Instant::now();
+        wait_for("a new master", 90, || self.agreed().is_some_and(|new| new != old));
+        let took = killed.elapsed();
+        self.servers[old].restart();
+        let new = self.settled();
+        assert_eq!(self.servers[new].run("INCRBY failovers 0"), count);
+        took
+    }
+}
+
+/// One failover in each group, or as many as `VITRINE_FAILOVERS` says. With `--nocapture` it prints how long they took.
+#[test]
+fn mixed_groups_agree() {
+    use Kind::{Ours, Redis};
+
+    let count: Option<usize> =
+        std::env::var("VITRINE_FAILOVERS").ok().map(|count| count.parse().expect("a number"));
+    let mut groups = vec![[Redis, Redis, Ours], [Ours, Ours, Redis]];
+    groups.extend(count.map(|_| [[Redis; 3], [Ours; 3]]).into_iter().flatten());
+    std::thread::scope(|scope| {
+        for kinds in groups {
+            scope.spawn(move || {
+                let mut group = Group::new(kinds);
+                let mut times: Vec<Duration> = (0..count.unwrap_or(1)).map(|_| group.fail_over()).collect();
+                let epochs: Vec<String> = group.sentinels.iter().map(config_epoch).collect();
+                assert!(epochs.iter().all(|epoch| *epoch == epochs[0]), "{kinds:?}: {epochs:?}");
+                times.sort();
+                println!("{kinds:?}: median {:.2?} of {times:.2?}", times[times.len() / 2]);
+            });
+        }
+    });
+}
+
+fn config_epoch(sentinel: &Server) -> String {
+    steady(sentinel, "SENTINEL master mymaster")
+        .into_iter()
+        .find(|field| field.contains("config-epoch"))
+        .expect("it has one")
+}
