@@ -80,6 +80,23 @@ fn a_real_client_reaches_servers_that_listen() {
     assert!(connect(&second[0]).is_ok());
 }
 
+#[cfg(not(target_arch = "wasm32"))]
+#[test]
+fn a_sentinel_client_finds_the_new_master() {
+    use redis::sentinel::{SentinelClient, SentinelServerType};
+
+    let servers = Servers::sentinel(2, 3).unwrap();
+    let sentinels = servers.listen().unwrap();
+    let mut client = SentinelClient::build(sentinels, "mymaster", None, SentinelServerType::Master).unwrap();
+    let _: () = client.get_connection().unwrap().set("color", "blue").unwrap();
+    servers.line("run 1s").unwrap();
+    servers.line("kill master").unwrap();
+    assert!(client.get_connection().is_err());
+    servers.until("sentinels replaced master").unwrap();
+    assert_eq!(client.get_connection().unwrap().append("color", "s"), Ok(5));
+    servers.until("lost 0").unwrap();
+}
+
 #[test]
 fn errors_are_those_of_the_server() {
     let cluster = Servers::cluster(3, 0).unwrap();

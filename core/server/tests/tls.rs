@@ -1,4 +1,4 @@
-//! TLS: clients, certificates, replication and the cluster bus.
+//! TLS: clients, certificates, replication, Sentinel and the cluster bus.
 
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use rustls::pki_types::pem::PemObject;
@@ -235,6 +235,34 @@ fn a_replica_follows_over_tls() {
     let known = ask(&dir, &master, "INFO replication");
     assert!(known.contains(&format!("slave0:ip=127.0.0.1,port={},", replica.port.number())), "{known}");
     drop((master, replica));
+    remove(&dir);
+}
+
+#[test]
+fn a_sentinel_fails_over_over_tls() {
+    let dir = folder("sentinel");
+    let master = start(&dir, &["--repl-diskless-sync-delay", "0"]);
+    let port = master.port.number().to_string();
+    let replica = start(&dir, &["--tls-replication", "yes", "--replicaof", "127.0.0.1", &port]);
+    wait_for("master_link_status:up", || ask(&dir, &replica, "INFO replication"));
+    let conf = format!(
+        "port 0\nbind 127.0.0.1\ntls-replication yes\ntls-ca-cert-file ca.crt\ntls-cert-file redis.crt\n\
+         tls-key-file redis.key\nsentinel monitor m 127.0.0.1 {port} 1\nsentinel down-after-milliseconds m 2000\n"
+    );
+    std::fs::write(dir.join("sentinel.conf"), conf).unwrap();
+    let sentinel = Server::start(&dir.with_extension("log"), PATIENCE, |port| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_vitrine-server"));
+        command.current_dir(&dir).args(["sentinel.conf", "--sentinel", "--tls-port", &port.to_string()]);
+        command
+    })
+    .unwrap();
+    ask(&dir, &sentinel, "SENTINEL debug tilt-trigger 60000");
+    wait_for("master-link-status\r\n$2\r\nok", || ask(&dir, &sentinel, "SENTINEL replicas m"));
+    drop(master);
+    let promoted = replica.port.number().to_string();
+    wait_for(&promoted, || ask(&dir, &sentinel, "SENTINEL get-master-addr-by-name m"));
+    assert_eq!(ask(&dir, &replica, "SET a b"), "+OK\r\n");
+    drop((sentinel, replica));
     remove(&dir);
 }
 

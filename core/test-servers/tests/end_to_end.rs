@@ -58,6 +58,8 @@ fn the_example_in_python_passes_only_with_a_failover() {
         example("python").replace("\"--shards\"", &format!("\"--conf\", \"{NO_FAILOVER}\", \"--shards\""));
     let (passed, printed) = pytest(&broken);
     assert!(!passed && printed.contains(WHY_NOT), "{printed}");
+    let (passed, printed) = pytest(include_str!("sentinel.py"));
+    assert!(passed, "{printed}");
 }
 
 #[test]
