@@ -116,3 +116,13 @@ for (const [module, resolution] of [["node16", "node16"], ["esnext", "bundler"]]
 test("the package has no script that npm would warn of", () => {
   assert.equal(JSON.parse(readFileSync("node_modules/vitrine/package.json", "utf8")).scripts, undefined);
 });
+
+test("arguments of every usual kind are taken, and others refused", Vitrine.test({}, async (cluster) => {
+  await cluster.command("cluster", "SET", "color", "light blue");
+  assert.equal(await cluster.command("a1", "SET color red", "NX"), null);
+  assert.equal(cluster.owner(42), cluster.owner("42"));
+  assert.equal(cluster.owner(Buffer.from("color")), "A1");
+  assert.throws(() => cluster.owner(), /takes a text/);
+  await assert.rejects(cluster.command("SET a b"), /Name a server and a command/);
+  await assert.rejects(cluster.until("cluster ok", { timeout: 1 }), /within 5s/);
+}));

@@ -63,10 +63,21 @@ function milliseconds(time: string | number): number {
   return Number(amount) * units[unit as keyof typeof units];
 }
 
+/** An argument of a Redis command. */
+export type Word = string | number | Uint8Array;
+
+/** A key or a name as text. The engine must get nothing else. */
+function textOf(word: Word, example: string): string {
+  if (word instanceof Uint8Array) return new TextDecoder().decode(word);
+  if (typeof word !== "string" && typeof word !== "number") throw new TypeError(`This takes a text, as in ${example}.`);
+  return String(word);
+}
+
 /** The words of a Redis command: `"SET a 1"` is cut at its blanks, an array is taken as it is. */
-function commandWords(command: string | readonly (string | number | Uint8Array)[]): Uint8Array[] {
-  const words = typeof command === "string" ? command.split(" ").filter((word) => word !== "") : command;
-  return words.map((word) => (word instanceof Uint8Array ? word : new TextEncoder().encode(String(word))));
+function commandWords(command: string | readonly Word[], more: Word[]): Uint8Array[] {
+  if (typeof command !== "string" && !Array.isArray(command)) throw new TypeError('Name a server and a command: command("cluster", "GET color").');
+  const words: readonly Word[] = typeof command === "string" ? command.split(" ").filter((word) => word !== "") : command;
+  return [...words, ...more].map((word) => (word instanceof Uint8Array ? word : new TextEncoder().encode(String(word))));
 }
 
 /** Where the engine's program is, or its bytes. */
@@ -197,19 +208,19 @@ export class Servers extends Lines {
 
   /** The address of a server, by its name. */
   node(name: string): Address {
-    const found = this.nodes.find((node) => node.name === name);
+    const found = this.nodes.find((node) => node.name.toLowerCase() === textOf(name, 'node("A1")').toLowerCase());
     if (!found) throw new Error(`There is no server '${name}'. There are ${this.nodes.map((node) => node.name).join(", ")}.`);
     return found;
   }
 
   /** The name of the master that serves a key now: `cluster.owner("color")` is `"A1"`. */
-  owner(key: string): string {
-    return this.#now((engine) => engine.owner(key));
+  owner(key: Word): string {
+    return this.#now((engine) => engine.owner(textOf(key, 'owner("color")')));
   }
 
   /** The name of a master's first replica that runs: `cluster.replicaOf("A1")` is `"A2"`. */
   replicaOf(master: string): string {
-    return this.#now((engine) => engine.replicaOf(master));
+    return this.#now((engine) => engine.replicaOf(textOf(master, 'replicaOf("A1")')));
   }
 
   /** How many acknowledged writes are lost now, and a sentence for each cause. */
@@ -233,6 +244,7 @@ export class Servers extends Lines {
 
   /** Lets time pass until a condition holds: `await cluster.until("role A2 master")`. After `expect` in docs/SCENARIO.md are all that there are. */
   async until(condition: string): Promise<void> {
+    if (arguments.length > 1) throw new TypeError('`until` takes one text. A time limit goes into it: until("cluster ok within 5s").');
     await this.#carryOut(condition, true);
   }
 
@@ -244,15 +256,15 @@ export class Servers extends Lines {
   /**
    * Runs a Redis command on a server, or on `"cluster"`, where it follows redirections or goes to the Sentinels' master. An error reply rejects.
    *
-   * `await cluster.command("cluster", "SET color blue")`, or `["SET", "color", "light blue"]` for words with blanks.
+   * `await cluster.command("cluster", "SET color blue")`, or `command("cluster", "SET", "color", "light blue")` for words with blanks.
    */
-  command(server: string, command: string | readonly (string | number | Uint8Array)[]): Promise<Reply> {
-    const words = commandWords(command);
+  command(server: string, command: string | readonly Word[], ...more: Word[]): Promise<Reply> {
     return this.#next(async () => {
+      const words = commandWords(command, more);
       await this.#letOthersRun(false);
       this.#answer();
       try {
-        return this.#running().command(server === "cluster" ? undefined : server, words) as Reply;
+        return this.#running().command(server === "cluster" ? undefined : this.node(server).name, words) as Reply;
       } finally {
         this.#beganMs = performance.now() - this.#engine.nowMs();
         this.changed();
@@ -402,7 +414,7 @@ export class Servers extends Lines {
     return this.#next(async () => {
       // What clients have sent comes before the line.
       this.#answer();
-      this.#running().begin(text, isCondition);
+      this.#running().begin(textOf(text, 'line("kill A1")'), isCondition);
       for (let sliceMs = SLICE_MS; ; sliceMs = this.#isActive ? SLICE_MS : Math.min(2 * sliceMs, LONG_SLICE_MS)) {
         this.#isActive = false;
         const engine = this.#running();

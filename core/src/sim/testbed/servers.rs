@@ -117,7 +117,7 @@ impl Servers {
         let failure = failure.clone();
         let (mut sentences, run) =
             self.with(move |testbed| (testbed.findings(), testbed.failed_run(&failure)));
-        let serve = "serve the page (`cargo xtask serve` in Vitrine's folder)";
+        let serve = "serve the page (`cargo xtask serve` in a clone of Vitrine's repository)";
         let way = run.and_then(|run| match run {
             FailedRun::Link(link) => Ok(format!("To see this run, {serve} and open {link}")),
             FailedRun::File(text) => {
