@@ -463,6 +463,8 @@ pub enum ScriptStart {
     },
     /// It could not be started.
     Failed,
+    /// The system has no room for another process now.
+    NoRoom,
     /// This host runs no programs, so the Sentinel only logs the call.
     NotHere,
 }

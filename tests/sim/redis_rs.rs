@@ -87,9 +87,10 @@ fn a_sentinel_client_finds_the_new_master() {
 
     let servers = Servers::sentinel(2, 3).unwrap();
     let sentinels = servers.listen().unwrap();
-    let mut client = SentinelClient::build(sentinels, "mymaster", None, SentinelServerType::Master).unwrap();
+    let mut client =
+        SentinelClient::build(sentinels, "mymaster".into(), None, SentinelServerType::Master).unwrap();
     let _: () = client.get_connection().unwrap().set("color", "blue").unwrap();
-    servers.line("run 1s").unwrap();
+    servers.line("run for 1s").unwrap();
     servers.line("kill master").unwrap();
     assert!(client.get_connection().is_err());
     servers.until("sentinels replaced master").unwrap();

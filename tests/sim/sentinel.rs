@@ -102,3 +102,15 @@ fn replies_of_a_transaction_keep_their_order_around_a_file() {
          expect value n 1 on replica1 within 1s",
     );
 }
+
+#[test]
+fn a_sentinel_that_may_not_subscribe_counts_as_disconnected() {
+    play(
+        USUAL,
+        "master> ACL SETUSER default -subscribe
+         master> CLIENT KILL TYPE pubsub
+         run for 3s
+         S1> SENTINEL MASTER mymaster
+         expect reply like *master,disconnected*",
+    );
+}

@@ -1,9 +1,10 @@
 //! What a Sentinel needs of a real machine: a file that it may write, the addresses of names, and its scripts.
 
-use crate::conf::{Settings, strerror};
+use crate::conf::{Settings, read_text, strerror};
 use crate::system;
 use std::cell::RefCell;
 use std::collections::HashMap;
+use std::io::ErrorKind;
 use std::net::ToSocketAddrs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
@@ -25,6 +26,13 @@ pub fn check(settings: &Settings) -> Result<(), ConfigError> {
     let path = settings.conf_path.as_ref();
     let path =
         path.ok_or_else(|| logged("Sentinel needs config file on disk to save state. Exiting...".into()))?;
+    // It rewrites the file unasked, and would spoil such a password or name for good.
+    let bytes = read_text(Path::new(path)).unwrap_or_default();
+    let is_spoilt = |line: &[u8]| !line.trim_ascii_start().starts_with(b"#") && str::from_utf8(line).is_err();
+    if let Some(at) = bytes.split(|byte| *byte == b'\n').position(is_spoilt) {
+        let advice = "Write such bytes in quotes, as in \"caf\\xe9\"";
+        return Err(logged(format!("Line {} of {path} is not UTF-8. {advice}. Exiting...", at + 1)));
+    }
     let opened = std::fs::OpenOptions::new().write(true).open(path);
     opened.map(drop).map_err(|error| {
         logged(format!("Sentinel config file {path} is not writable: {}. Exiting...", strerror(&error)))
@@ -55,8 +63,12 @@ impl SentinelHost for Machine {
 
     fn start_script(&self, args: &[String]) -> ScriptStart {
         let Some((path, args)) = args.split_first() else { return ScriptStart::Failed };
-        let Ok(child) = Command::new(self.dir.join(path)).args(args).current_dir(&self.dir).spawn() else {
-            return ScriptStart::Failed;
+        let child = match Command::new(self.dir.join(path)).args(args).current_dir(&self.dir).spawn() {
+            Ok(child) => child,
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::OutOfMemory) => {
+                return ScriptStart::NoRoom;
+            }
+            Err(_) => return ScriptStart::Failed,
         };
         let pid = child.id();
         self.scripts.borrow_mut().insert(pid, child);

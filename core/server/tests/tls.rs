@@ -256,11 +256,12 @@ fn a_sentinel_fails_over_over_tls() {
         command
     })
     .unwrap();
-    ask(&dir, &sentinel, "SENTINEL debug tilt-trigger 60000");
-    wait_for("master-link-status\r\n$2\r\nok", || ask(&dir, &sentinel, "SENTINEL replicas m"));
+    // A Sentinel has no QUIT.
+    let ask_it = |line: &str| ask(&dir, &sentinel, &format!("{line}\r\nCLIENT KILL TYPE normal SKIPME no"));
+    ask_it("SENTINEL debug tilt-trigger 60000");
+    wait_for("master-link-status\r\n$2\r\nok", || ask_it("SENTINEL replicas m"));
     drop(master);
-    let promoted = replica.port.number().to_string();
-    wait_for(&promoted, || ask(&dir, &sentinel, "SENTINEL get-master-addr-by-name m"));
+    wait_for(&replica.port.number().to_string(), || ask_it("SENTINEL get-master-addr-by-name m"));
     assert_eq!(ask(&dir, &replica, "SET a b"), "+OK\r\n");
     drop((sentinel, replica));
     remove(&dir);

@@ -155,12 +155,16 @@ impl User {
                 [b'!', hash @ ..] => self.remove_password(&checked_hash(hash)?)?,
                 [b'(', inner @ .., b')'] => {
                     let mut selector = Selector::new(config.allows_all_channels());
+                    selector.in_sentinel = config.sentinel.is_some();
                     for rule in split_args(inner).unwrap_or_default() {
                         selector.apply(&rule)?;
                     }
                     self.selectors.push(selector);
                 }
-                _ => self.root.apply(rule)?,
+                _ => {
+                    self.root.in_sentinel = config.sentinel.is_some();
+                    self.root.apply(rule)?
+                }
             },
         }
         Ok(())

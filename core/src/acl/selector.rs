@@ -44,6 +44,8 @@ pub(crate) struct Selector {
     future_commands: bool,
     /// Whether a rule has named SENTINEL or one of its subcommands.
     names_sentinel: bool,
+    /// Whether these are rules of a Sentinel, which has few commands and does not start on a file that names others.
+    pub in_sentinel: bool,
     /// First arguments with which a command is allowed that is denied otherwise.
     first_args: BTreeMap<usize, Vec<Vec<u8>>>,
     all_keys: bool,
@@ -60,6 +62,7 @@ impl Selector {
             all_commands: false,
             future_commands: false,
             names_sentinel: false,
+            in_sentinel: false,
             first_args: BTreeMap::new(),
             all_keys: false,
             keys: Vec::new(),
@@ -106,6 +109,9 @@ impl Selector {
 
     /// Applies a rule.
     pub fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        if self.in_sentinel && names_other_than_sentinels(rule) {
+            return Err(RuleError::Unknown);
+        }
         self.names_sentinel |= names_sentinel(rule);
         if let Some(name) = stored_later_name(rule) {
             return self.allow_command(&name);
@@ -292,7 +298,10 @@ impl Selector {
             let mut best: Option<(usize, usize, usize)> = None;
             for (at, (category, _)) in open.iter().enumerate() {
                 // Later commands do not count, so that the rules come out as in 7.0.15.
-                let commands = CommandId::all().filter(|command| command.is_usual());
+                let commands = CommandId::all().filter(|command| match self.in_sentinel {
+                    true => command.has(flags::SENTINEL),
+                    false => command.is_usual(),
+                });
                 let commands = commands.filter(|command| command.acl() & category != 0);
                 let (on, off): (Vec<_>, Vec<_>) = commands.partition(|command| rest.has(*command));
                 let (same, different) = if adds { (on.len(), off.len()) } else { (off.len(), on.len()) };
@@ -308,7 +317,7 @@ impl Selector {
             rest.set_category(category, !adds);
             rules.push(format!("{}@{name}", if adds { '+' } else { '-' }));
         }
-        rules.extend(self.rules_after(&made));
+        rules.extend(if self.in_sentinel { self.names_after(made) } else { self.rules_after(&made) });
         let mut text = rules.join(" ").into_bytes();
         for (index, first_args) in &self.first_args {
             let Some(command) = CommandId::all().find(|command| command.index() == *index) else { continue };
@@ -345,10 +354,12 @@ impl Selector {
     /// A rule for each command in which `made` differs.
     fn names_after(&self, mut made: Selector) -> Vec<String> {
         let mut rules = Vec::new();
-        // A server does not start on a file that names SENTINEL.
-        for command in
-            CommandId::all().filter(|command| self.names_sentinel || !command.is_only_in_sentinel())
-        {
+        let may_be_named = |command: &CommandId| match self.in_sentinel {
+            true => command.has(flags::SENTINEL),
+            // A server does not start on a file that names SENTINEL.
+            false => self.names_sentinel || !command.is_only_in_sentinel(),
+        };
+        for command in CommandId::all().filter(may_be_named) {
             let allowed = self.has(command);
             if allowed != made.has(command) {
                 rules.push(format!("{}{}", if allowed { '+' } else { '-' }, command.name()));
@@ -399,6 +410,13 @@ impl Selector {
 /// Whether a rule allows or denies SENTINEL, or one of its subcommands, by name.
 pub(crate) fn names_sentinel(rule: &[u8]) -> bool {
     matches!(rule, [b'+' | b'-', name @ ..] if lookup_full(name).is_some_and(CommandId::is_only_in_sentinel))
+}
+
+/// Whether a rule names a command that no Sentinel has.
+fn names_other_than_sentinels(rule: &[u8]) -> bool {
+    let [b'+' | b'-', name @ ..] = rule else { return false };
+    let command = lookup_full(name).or_else(|| lookup_full(name.split(|byte| *byte == b'|').next()?));
+    command.is_some_and(|command| !command.has(flags::SENTINEL))
 }
 
 /// The commands that came after Redis 7.0.

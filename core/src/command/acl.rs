@@ -206,6 +206,9 @@ fn dry_run(exec: &mut Exec<'_>) -> Done {
     let Resolved::Command(command) = exec.node.renames.resolve(args) else {
         return Err(Error::quoting("Command '", args[0], "' not found"));
     };
+    if exec.node.sentinel().is_some() && !command.has(crate::command_table::flags::SENTINEL) {
+        return Err(Error::quoting("Command '", args[0], "' not found"));
+    }
     if !command.takes(args.len()) {
         return Err(Error::arity(command.name()));
     }

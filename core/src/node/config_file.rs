@@ -147,13 +147,17 @@ impl Node {
         };
         self.log(level, logged);
         self.release_sentinel_actions();
-        let Some(client) = job.client else { return };
-        self.unblock(client);
-        self.reply_to(client, |reply| match &refusal {
-            None => reply.ok(),
-            Some(text) => reply.error(text),
-        });
-        self.go_on_after_file(client);
+        if let Some(client) = job.client {
+            self.unblock(client);
+            self.reply_to(client, |reply| match &refusal {
+                None => reply.ok(),
+                Some(text) => reply.error(text),
+            });
+            self.go_on_after_file(client);
+        }
+        if self.sentinel().is_some() && !self.out.exiting() {
+            self.shutdown_step();
+        }
     }
 
     /// Whether a command waits for redis.conf or the ACL file.

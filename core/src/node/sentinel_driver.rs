@@ -75,6 +75,14 @@ impl Node {
         }
     }
 
+    /// Before the end: whether a Sentinel has yet to write its file. The last replies leave at the end, and a vote may be among them.
+    pub(super) fn sentinel_saves_first(&mut self) -> bool {
+        if !self.waits_for_file() {
+            self.before_sleep_sentinel();
+        }
+        self.sentinel.is_some() && self.config_rewrite.is_some()
+    }
+
     pub(super) fn release_sentinel_actions(&mut self) {
         for action in self.sentinel.as_mut().map(|part| std::mem::take(&mut part.held)).unwrap_or_default() {
             self.carry_out_for_sentinel(action);

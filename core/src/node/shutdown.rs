@@ -168,6 +168,9 @@ impl Node {
     /// The disk has answered: goes on with the shutdown if it was waiting for that.
     pub(super) fn shutdown_step(&mut self) {
         let Some(shutdown) = self.shutdown else { return };
+        if shutdown.stage == ShutdownStage::Aof && self.sentinel_saves_first() {
+            return;
+        }
         match shutdown.stage {
             // Under `always` the process ends as soon as that is done, and saves nothing.
             ShutdownStage::Aof if self.aof.repairs() => {}

@@ -32,7 +32,7 @@ impl Master {
             ("promoted", self.promoted() == Some(who)),
             ("reconf_sent", matches!(instance.reconf, Reconf::Sent { .. })),
             ("reconf_inprog", instance.reconf == Reconf::InProgress),
-            ("reconf_done", instance.reconf == Reconf::Done),
+            ("reconf_done", instance.reconf == Reconf::Done || instance.is_reconf_late),
             ("force_failover", failover.is_some_and(|failover| failover.is_forced)),
             ("script_kill_sent", instance.has_got_script_kill),
         ];

@@ -262,15 +262,11 @@ impl Master {
                 return;
             }
             match self[who].reconf {
+                _ if self[who].is_reconf_late => {}
                 Reconf::Sent { at_ms } if shared.since(at_ms) > shared.periods.replica_reconf_timeout => {
                     self.event(shared, LogLevel::Notice, "-slave-reconf-sent-timeout", who, "");
-                    self[who].reconf = Reconf::Done;
-                    // It gets the command once more, and is not waited for.
-                    if !shared.links[self[who].link].is_disconnected
-                        && self.send_replicaof(shared, who, Some(promoted))
-                    {
-                        self.event(shared, LogLevel::Notice, "+slave-reconf-sent", who, "");
-                    }
+                    (self[who].reconf, self[who].is_reconf_late) = (Reconf::Done, true);
+                    busy += i64::from(self.reconf(shared, who, promoted, "+slave-reconf-sent"));
                 }
                 Reconf::NotYet => busy += i64::from(self.reconf(shared, who, promoted, "+slave-reconf-sent")),
                 _ => {}
@@ -290,7 +286,8 @@ impl Master {
 
     fn end_if_done(&mut self, shared: &mut Shared, promoted: Who, is_late: bool) {
         let others = self.each_replica().filter(move |&who| who != promoted);
-        let open: Vec<Who> = others.filter(|&who| self[who].reconf != Reconf::Done).collect();
+        let open: Vec<Who> =
+            others.filter(|&who| self[who].reconf != Reconf::Done && !self[who].is_reconf_late).collect();
         if self[promoted].is_down || (!is_late && open.iter().any(|&who| !self[who].is_down)) {
             return;
         }

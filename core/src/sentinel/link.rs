@@ -256,11 +256,11 @@ impl Sentinel {
             };
             match open.waiting.pop_front() {
                 Some((purpose, asker)) => self.take_reply(purpose, &asker, &reply),
-                None if line == Line::Hello => {
+                None if line == Line::Hello && reply.as_error().is_none() => {
                     let opener = open.opener.clone();
                     self.take_reply(Purpose::Message, &opener, &reply);
                 }
-                // An error that nobody asked for, such as that the server has too many clients.
+                // SUBSCRIBE was refused, or the server says unasked that it has too many clients.
                 None => return self.shared.close(id, line),
             }
         }

@@ -82,6 +82,8 @@ pub(super) struct Instance {
     /// `replica-announced`: whether clients are told of it.
     pub announced: i64,
     pub reconf: Reconf,
+    /// It has not begun to follow the new master in time, and the failover does not wait for it.
+    pub is_reconf_late: bool,
 
     /// The rest is of a Sentinel.
     pub last_hello_ms: i64,
@@ -185,6 +187,7 @@ impl Instance {
             offset: 0,
             announced: 1,
             reconf: Reconf::NotYet,
+            is_reconf_late: false,
             last_hello_ms: now_ms,
             says_master_is_down: false,
             last_opinion_ms: now_ms,

@@ -48,7 +48,8 @@ impl Shared {
     pub(super) fn run_scripts(&mut self) {
         let (mut running, mut jobs) = (self.scripts.running(), std::mem::take(&mut self.scripts.0));
         jobs.retain_mut(|job| match job.pid {
-            None if running < RUNNING_MAX && job.start_ms <= self.now_ms => {
+            // A script may read the configuration file, so that comes first.
+            None if running < RUNNING_MAX && job.start_ms <= self.now_ms && !self.must_save => {
                 let stays = self.start_script(job);
                 running += usize::from(job.pid.is_some());
                 stays
@@ -73,6 +74,10 @@ impl Shared {
                     job.args.iter().map(|arg| super::conf::word(arg.as_bytes())).collect();
                 self.log(LogLevel::Notice, format!("A real Sentinel would run now: {}", args.join(" ")));
                 false
+            }
+            ScriptStart::NoRoom => {
+                self.announce(LogLevel::Warning, "-script-error", format!("{} 99 0", job.args[0]));
+                true
             }
             // The child of a real Sentinel exits with 2 when it cannot become the script.
             ScriptStart::Failed => self.script_has_ended(job, ScriptEnd { code: 2, signal: 0 }),

@@ -17,7 +17,7 @@ def test_the_client_finds_the_new_master():
         sentinels = Sentinel([(node["host"], node["port"]) for node in nodes if node["name"].startswith("S")])
         redis, first = sentinels.master_for("mymaster"), sentinels.discover_master("mymaster")
         redis.set("color", "blue")
-        line("run 1s")
+        line("run for 1s")
         line("kill master")
         line("until sentinels replaced master")
         assert sentinels.discover_master("mymaster") != first

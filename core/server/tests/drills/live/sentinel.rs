@@ -72,6 +72,11 @@ const LINES: &str = "
     SENTINEL config set nope 1
     SENTINEL config nope
     SENTINEL reset o*
+    ACL SETUSER app on nopass +@all -@dangerous +info
+    ACL SETUSER client on nopass -@all +auth +sentinel|masters +@pubsub
+    ACL SETUSER app +get
+    ACL DRYRUN app get a
+    ACL LIST
     SENTINEL flushconfig
     INFO sentinel nope memory";
 
@@ -139,6 +144,22 @@ fn each_starts_on_the_file_of_the_other() {
         let vote = one.run(&format!("SENTINEL is-master-down-by-addr 127.0.0.1 {} 5 def", master.port));
         assert!(!vote.contains("def"), "it has voted twice in one epoch: {vote}");
     }
+}
+
+#[test]
+fn a_vote_just_before_the_end_is_kept() {
+    use std::io::{Read, Write};
+
+    let master = Server::start(Kind::Ours, &[]);
+    let mut one = sentinel(Kind::Ours, &master, 2, &[]);
+    let ask = |id: &str| format!("SENTINEL is-master-down-by-addr 127.0.0.1 {} 7 {id}", master.port);
+    let mut stream = std::net::TcpStream::connect(format!("127.0.0.1:{}", one.port)).unwrap();
+    stream.write_all(format!("{}\r\nSHUTDOWN\r\n", ask("abc")).as_bytes()).unwrap();
+    // It ends either way, and Windows says so with an error.
+    let _ = stream.read_to_end(&mut Vec::new());
+    one.kill();
+    one.restart();
+    assert!(!one.run(&ask("def")).contains("def"), "it has voted twice in one epoch");
 }
 
 #[cfg(unix)]
