@@ -19,7 +19,7 @@ const LIST: &str = "README.md";
 const EVERYDAY: [&str; 10] =
     ["request", "reply", "written", "buffered", "lost", "safe", "off", "cur", "cfg", "tape"];
 /// Words that the glossary explains as a cluster means them. With Sentinels a master has no slots and no vote.
-const OF_A_CLUSTER: [&str; 6] = ["master", "masters", "majority", "candidate", "epoch", "config epoch"];
+const OF_A_CLUSTER: [&str; 3] = ["masters", "candidate", "config epoch"];
 
 /// Words for a button: nothing in them can be pressed by itself.
 pub fn label(words: &[Inline]) -> Html {
@@ -150,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_majority_of_sentinels_is_not_explained_as_one_of_masters() {
+    fn masters_under_sentinels_are_not_said_to_own_slots() {
         let act = Callback::noop();
         let marks = |world: Setup, text: &str| {
             let writer = Writer::new(None, &act).about(&world);
@@ -158,7 +158,7 @@ mod tests {
             drop(writer.text(text));
             writer.marked.borrow().len() - before
         };
-        assert_eq!(marks(Setup::six_nodes(1), "A majority promotes a replica."), 2);
-        assert_eq!(marks(Setup::with_sentinels(1, 2, 3), "A majority promotes a replica."), 1);
+        assert_eq!(marks(Setup::six_nodes(1), "Two masters and a replica."), 2);
+        assert_eq!(marks(Setup::with_sentinels(1, 2, 3), "Two masters and a replica."), 1);
     }
 }
