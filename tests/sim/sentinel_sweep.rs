@@ -4,8 +4,8 @@
 use wasm_bindgen_test::{console_log as println, wasm_bindgen_test as test};
 
 use std::collections::BTreeMap;
-use vitrine_core::sim::sweep::FIRST_SENTINEL_SEED;
 use vitrine_core::sim::sweep::draw::draw;
+use vitrine_core::sim::sweep::{FIRST_SENTINEL_SEED, Help};
 
 #[test]
 fn worlds_with_sentinels_break_no_rule() {
@@ -35,6 +35,14 @@ fn worlds_with_sentinels_break_no_rule() {
     }
     assert!(failed.is_empty(), "{failed:?}");
     assert!(replaced > 0 && searched > 0, "such a sweep shows nothing");
+}
+
+/// A leader gets SENTINEL RESET after the promotion. It knows no replica then, so the operator has to turn to another Sentinel.
+#[test]
+fn seed_20002228() {
+    let verdict = draw(20_002_228, 1).run().unwrap().1;
+    assert!(verdict.findings.is_empty(), "{:?}", verdict.findings);
+    assert!(verdict.helped.contains_key(&Help::SameConfigEpoch), "{:?}", verdict.helped);
 }
 
 #[cfg(feature = "planted")]

@@ -59,8 +59,9 @@ pub enum Help {
     /// just moved as no longer claimed. In 7.0.15 the mark outlives a failover, so the old master takes the slot back in spite of its lower epoch,
     /// and then becomes a replica (`owner_not_claiming_slot`; in 7.2.5 `clusterDelSlot` clears it). Read in cluster.c, not seen on a real server.
     OwnSlotForgotten,
-    /// SENTINEL FAILOVER where Sentinels name different masters under one config epoch, as after two leaders of that epoch. A Sentinel adopts
-    /// only a higher one (`sentinelProcessHelloMessage`, sentinel.c 7.0.15). Read there, not seen on a real server.
+    /// SENTINEL FAILOVER where Sentinels name different masters under one config epoch, as after two leaders of that epoch. A leader that gets
+    /// SENTINEL RESET after the promotion keeps the new epoch with the old address, too (`sentinelResetMaster`). A Sentinel adopts only a higher
+    /// epoch (`sentinelProcessHelloMessage`, sentinel.c 7.0.15). Read there, not seen on a real server.
     SameConfigEpoch,
     /// REPLICAOF NO ONE for the server that the Sentinels name, which has become a replica while they know no other server that may be
     /// promoted. They never tell their master to be one (`sentinelRefreshInstanceInfo`, sentinel.c 7.0.15).
@@ -76,9 +77,10 @@ fn for_sentinels(world: &World) -> Vec<(Help, String, String)> {
         if peers()
             .any(|other| other.view.config_epoch == latest.view.config_epoch && other.master != latest.master)
         {
+            let able = peers().max_by_key(|peer| peer.view.replicas.len())?;
             return Some((
                 Help::SameConfigEpoch,
-                name(latest.sentinel),
+                name(able.sentinel),
                 format!("SENTINEL FAILOVER {}", latest.view.name),
             ));
         }
