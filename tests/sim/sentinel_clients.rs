@@ -49,7 +49,7 @@ fn given(world: &World) -> (&str, &str) {
 }
 
 fn keys(world: &World, node: &str) -> u64 {
-    world.node(node).unwrap().status().keys as u64
+    world.node(node).unwrap().status().keys
 }
 
 /// Whether a server gets new keys in the next second.

@@ -133,7 +133,8 @@ mod planted {
 
     #[test]
     fn a_replica_that_may_not_be_promoted_is_found() {
-        let stories: [(&str, fn(&mut World)); 3] = [
+        type Story = fn(&mut World);
+        let stories: [(&str, Story); 3] = [
             ("replica-priority 0\n", |_| {}),
             ("", |world| act(world, Fault::Pause { node: "replica1".into() }.now())),
             // Its data is older than ten times `down-after-milliseconds`.

@@ -7,7 +7,8 @@ use vitrine_core::sim::{Setup, World};
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     let (conf, commands) = input.split_at(input.iter().position(|&byte| byte == 0).unwrap_or(input.len()));
     let mut setup = Setup::with_sentinels(1, 1, 1);
-    setup.nodes[2].conf = format!("{CONF_MARK}sentinel monitor m 10.0.0.1 6379 1\n{}", String::from_utf8_lossy(conf));
+    setup.nodes[2].conf =
+        format!("{CONF_MARK}sentinel monitor m 10.0.0.1 6379 1\n{}", String::from_utf8_lossy(conf));
     let Ok(mut world) = World::new(setup) else { return };
     let Ok(client) = world.client("client") else { return };
     let _ = world.connect(client, "S1");

@@ -34,7 +34,7 @@ fn row(node: &Node) -> Html {
         },
     };
     html! { <tr><td>{ &node.name }</td><td>{ watch.map_or("", |watch| &watch.master_name) }</td><td>{ state }</td>
-        <td>{ watch.map(|watch| watch.config_epoch.to_string()) }</td></tr> }
+    <td>{ watch.map(|watch| watch.config_epoch.to_string()) }</td></tr> }
 }
 
 fn details(name: &str, watch: &Watch) -> Html {

@@ -29,7 +29,7 @@ fn Config(props: &NodeProps) -> Html {
         Err(instead) => return instead,
     };
     let file = html! { <File node={props.node.clone()} written={config.file.clone()} act={props.act.clone()}
-        name={if config.is_sentinel { "sentinel.conf" } else { "redis.conf" }} /> };
+    name={if config.is_sentinel { "sentinel.conf" } else { "redis.conf" }} /> };
     if config.is_sentinel {
         return html! { <>
             <p class="note">{ "A Sentinel rewrites this file whenever it learns something. SENTINEL SET changes a running one." }</p>

@@ -3,7 +3,7 @@
 
 use crate::panels::faults::name_in_line;
 use crate::panels::lesson::view::ticked;
-use crate::protocol::model::{Watchers, Cluster, LinkState, Node, Phase, Process, SLOTS};
+use crate::protocol::model::{Cluster, LinkState, Node, Phase, Process, SLOTS, Watchers};
 use crate::shared::snapshot::Shared;
 use crate::shell::card::{Card, NEXT, large_button};
 use crate::shell::ui::{Act, Panel, Sheet, icon};
@@ -62,7 +62,8 @@ fn next_move(props: &Props, made: &[Move]) -> Move {
     }
     let wrote = made.contains(&Move::Write) || (props.typed && c.nodes.iter().any(|node| node.keys > 0));
     let unread = made.contains(&Move::Write) && !made.contains(&Move::Read);
-    let named = Watchers::of(c).and_then(|all| all.first.1.master).map(|master| &c.nodes[usize::from(master)]);
+    let named =
+        Watchers::of(c).and_then(|all| all.first.1.master).map(|master| &c.nodes[usize::from(master)]);
     let serves = match named.filter(|_| c.is_outside()) {
         Some(master) => master.process == Process::Up,
         None => !c.is_outside() && c.ok && c.slots_served() == SLOTS,

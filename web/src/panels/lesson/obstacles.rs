@@ -65,8 +65,9 @@ impl OwnLines {
 
     /// `name` is written as in a line, where a name such as `master` has quotes.
     fn black_out(&self, name: &str) -> bool {
-        let names_it =
-            |line: &String| line.starts_with("blackout ") && format!("{line} ").contains(&format!(" {name} "));
+        let names_it = |line: &String| {
+            line.starts_with("blackout ") && format!("{line} ").contains(&format!(" {name} "))
+        };
         self.have("blackout") || self.begin_with("expect blackout") || self.0.iter().any(names_it)
     }
 }
@@ -102,9 +103,14 @@ mod tests {
     #[test]
     fn a_lesson_stops_a_node_whose_name_has_small_letters() {
         let world = "vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2";
-        let text = format!("# T\n\n```vitrine\n{world}\n```\n\n## One\n\n```vitrine\nblackout master S1\nkill replica1\n```\n");
+        let text = format!(
+            "# T\n\n```vitrine\n{world}\n```\n\n## One\n\n```vitrine\nblackout master S1\nkill replica1\n```\n"
+        );
         let lines = OwnLines::of(&Lesson::parse(&text).unwrap(), 0);
-        assert_eq!(["master", "replica1", "S1", "S2"].map(|node| lines.stop(node)), [true, true, true, false]);
+        assert_eq!(
+            ["master", "replica1", "S1", "S2"].map(|node| lines.stop(node)),
+            [true, true, true, false]
+        );
     }
 
     #[test]

@@ -46,7 +46,8 @@ impl Client {
             Did::Answer if alone(c, node) => LineStyle::Risk,
             did => LineStyle::Did(did),
         };
-        let is_server = |(node, _): &&(NodeIndex, Did)| !c.nodes.get(usize::from(*node)).is_some_and(Node::is_sentinel);
+        let is_server =
+            |(node, _): &&(NodeIndex, Did)| !c.nodes.get(usize::from(*node)).is_some_and(Node::is_sentinel);
         let names = short_names::of_nodes(c, 3);
         let short = |name: &String| {
             let node = c.nodes.iter().position(|n| n.name == *name);

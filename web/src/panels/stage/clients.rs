@@ -83,7 +83,8 @@ fn card(act: &Callback<Act>, client: &Client, card: &Card) -> Html {
     // What is left of the last line beside the fate.
     let room = ((card.width - 34.0) / 6.8) as usize - fate.chars().count().min(12);
     // What a Sentinel has said takes the whole line of the seeds.
-    let advice = client.advice.as_ref().map(|advice| words::shortened(advice, ((card.width - 22.0) / 6.8) as usize));
+    let advice =
+        client.advice.as_ref().map(|advice| words::shortened(advice, ((card.width - 22.0) / 6.8) as usize));
     let seeds_max = if advice.is_some() { 0 } else { SEEDS_MAX };
     let more = if advice.is_some() { 0 } else { client.seeds.len().saturating_sub(SEEDS_MAX) };
     // The errors take the place of "every node". Two seeds leave them no room.

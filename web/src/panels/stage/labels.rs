@@ -116,7 +116,10 @@ pub fn lines(x: &Context, jury: &Jury) -> Vec<LabelLine> {
 }
 
 fn with_epoch(what: &str, epoch: u64, x: &Context) -> String {
-    if x.shown.has(Detail::Epochs) && !x.cluster.is_outside() && !x.cluster.is_with_sentinels(&x.cluster.nodes[x.index]) {
+    if x.shown.has(Detail::Epochs)
+        && !x.cluster.is_outside()
+        && !x.cluster.is_with_sentinels(&x.cluster.nodes[x.index])
+    {
         format!("{what} · e{epoch}")
     } else {
         what.to_owned()

@@ -119,7 +119,8 @@ pub fn replication(
 /// A path whose middle is so much above the straight one, and the point at a share of it.
 pub fn bowed((from, to): (Point, Point), bow: f64, share: f64) -> (String, Point) {
     let (mid, at) = (from.toward(to, 0.5), from.toward(to, share));
-    let d = format!("M{:.1} {:.1}Q{:.1} {:.1} {:.1} {:.1}", from.x, from.y, mid.x, mid.y - 2.0 * bow, to.x, to.y);
+    let d =
+        format!("M{:.1} {:.1}Q{:.1} {:.1} {:.1} {:.1}", from.x, from.y, mid.x, mid.y - 2.0 * bow, to.x, to.y);
     (d, Point { y: at.y - 4.0 * bow * share * (1.0 - share), ..at })
 }
 

@@ -1,8 +1,8 @@
 //! The nodes of the ring as buttons: what a click and keys do, and the way from one to the next.
 
 use super::key_places::KeyPlaces;
-use super::shown::{Detail, Shown};
 use super::sentinel::eye;
+use super::shown::{Detail, Shown};
 use super::{glyph, labels, large};
 use crate::panels::faults::menu;
 use crate::protocol::model::{Candidate, Cluster, NodeIndex, Process};

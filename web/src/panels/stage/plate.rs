@@ -37,7 +37,10 @@ pub fn facts(c: &Cluster, node: NodeIndex) -> Option<(String, String)> {
         Process::Paused => "It is paused.".to_owned(),
         Process::Loading => "It is loading its files.".to_owned(),
         Process::Up if n.is_sentinel() => {
-            format!("It {}.", n.watch.as_deref().map_or("watches no master".into(), super::sentinel::words::doing))
+            format!(
+                "It {}.",
+                n.watch.as_deref().map_or("watches no master".into(), super::sentinel::words::doing)
+            )
         }
         Process::Up => format!("{}, {}.", words::amount(n.keys, "key", "keys"), health(c, node)),
     };

@@ -123,7 +123,10 @@ fn clients(world: &World, traffic: Traffic) -> Clients {
         per_second: traffic.per_second,
         errors: world.workload_stats(&traffic.name).map_or(0, |stats| stats.errors.values().sum()),
         seeds: traffic.seeds,
-        given: world.workload_master(&traffic.name).map(|given| Given { sentinel: given.sentinel as NodeIndex, master: world.name_at_place(&given.address) }),
+        given: world.workload_master(&traffic.name).map(|given| Given {
+            sentinel: given.sentinel as NodeIndex,
+            master: world.name_at_place(&given.address),
+        }),
         running: traffic.running,
         with: side.and_then(|side| side.iter().find_map(index)),
         newest: traffic.newest.map(|newest| Operation {

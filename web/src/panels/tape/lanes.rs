@@ -242,7 +242,8 @@ impl Lanes {
                 f.syncing = *replica;
                 if let Some(epoch) = f.chosen_in.take().filter(|_| !replica) {
                     mark(out, i, TapeMark::Up, format!("{name} became master, epoch {epoch}"));
-                } else if *replica && was_master && self.formed_us.is_some_and(|us| at_us >= us) && !f.loading {
+                } else if *replica && was_master && self.formed_us.is_some_and(|us| at_us >= us) && !f.loading
+                {
                     let of = master.as_deref().and_then(&by_id).and_then(|m| self.names.get(usize::from(m)));
                     let of = of.map_or(String::new(), |m| format!(" of {m}"));
                     mark(out, i, TapeMark::DownRole, format!("{name} became a replica{of}"));

@@ -119,9 +119,7 @@ impl Why {
         let runs_sentinel = it.world.sentinel_node(it.index).is_some() && self.fact != Fact::Process;
         if runs_sentinel || (self.fact == Fact::Failing && it.is_watched()) {
             let said = sentinel::key_event(it)?;
-            let is_it = |what: &TraceKind| {
-                matches!(what, TraceKind::Node { node, event: Event::Sentinel(event) } if *node == said.by.index && **event == *said.event)
-            };
+            let is_it = |what: &TraceKind| matches!(what, TraceKind::Node { node, event: Event::Sentinel(event) } if *node == said.by.index && **event == *said.event);
             let then = played_to(time, said.at_us)?;
             return then.why(then.trace().records_after(0).rfind(|record| is_it(&record.what))?.id);
         }

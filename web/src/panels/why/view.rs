@@ -43,7 +43,9 @@ impl About {
         let at = usize::from(index);
         let suspected =
             cluster.beliefs.of(at).any(|(_, belief)| matches!(belief, Belief::Pfail | Belief::Fail));
-        let is_missed = |all: Watchers| all.all.iter().any(|(_, watch)| watch.master == Some(index) && watch.silent_tenths > 0);
+        let is_missed = |all: Watchers| {
+            all.all.iter().any(|(_, watch)| watch.master == Some(index) && watch.silent_tenths > 0)
+        };
         let fact = match cluster.nodes.get(at) {
             _ if Watchers::of(cluster).is_some_and(is_missed) => Fact::Failing,
             Some(n) if !matches!(n.process, Process::Up | Process::Loading) => Fact::Process,

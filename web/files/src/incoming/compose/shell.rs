@@ -48,14 +48,16 @@ impl Iterator for Text {
     }
 }
 
+/// Gives the text of a file that is mounted.
+type Mounted<'a> = &'a dyn Fn(&str) -> Option<String>;
+
 /// The variables and files of a container.
 #[derive(Default)]
 pub(super) struct Shell<'a> {
     pub variables: BTreeMap<String, String>,
     /// What commands have written, by path.
     pub files: BTreeMap<String, String>,
-    /// Gives the text of a file that is mounted.
-    pub mounted: Option<&'a dyn Fn(&str) -> Option<String>>,
+    pub mounted: Option<Mounted<'a>>,
     /// Whether a command looked up the address of a host. Its name stands in the place of the address.
     pub has_looked_up: bool,
 }

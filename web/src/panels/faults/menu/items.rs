@@ -304,7 +304,8 @@ fn sentinel_operations(n: &Node) -> Vec<MenuItem> {
         ("i-up", "Fail over without a vote", "FAILOVER"),
         ("i-x", "Forget replicas and Sentinels", "RESET"),
     ];
-    all.map(|(symbol, text, command)| line(symbol, text, &typed(n, &format!("SENTINEL {command} {name}")))).into()
+    all.map(|(symbol, text, command)| line(symbol, text, &typed(n, &format!("SENTINEL {command} {name}"))))
+        .into()
 }
 
 /// What an operator does with a node, each as the command for it.
@@ -329,7 +330,12 @@ fn operations(i: NodeIndex, c: &Cluster) -> Vec<MenuItem> {
         let force = if master.is_some_and(|master| master.process.is_up()) { "" } else { " FORCE" };
         does("i-up", "Make this the master".into(), typed(n, &format!("CLUSTER FAILOVER{force}")));
     }
-    let others = || c.nodes.iter().enumerate().filter(|(other, node)| *other != at && node.process.is_up() && !c.is_with_sentinels(node));
+    let others = || {
+        c.nodes
+            .iter()
+            .enumerate()
+            .filter(|(other, node)| *other != at && node.process.is_up() && !c.is_with_sentinels(node))
+    };
     // A replica cannot forget its master.
     let forgetful = others().filter(|(_, node)| node.replica_of != Some(i));
     let forget: Vec<String> =

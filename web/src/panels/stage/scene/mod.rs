@@ -12,7 +12,9 @@ use super::press::Pressing;
 use super::shown::{Detail, Shown, Topics};
 use super::surroundings::Surroundings;
 use super::viewport::View;
-use super::{Props, fit, headline, labels, large, nodes, partition, replicas, route_view, sentinel, server, zoom};
+use super::{
+    Props, fit, headline, labels, large, nodes, partition, replicas, route_view, sentinel, server, zoom,
+};
 use crate::panels::lesson::text::Task;
 use crate::protocol::model::{Cluster, Process, Scene};
 use crate::shared::geometry::{Form, Layout, Point, Seat, Size};
@@ -208,7 +210,12 @@ pub fn use_drawn(props: &Props, room: Option<Room>, shown: Shown, around: &Surro
     let streams = known(&streams).filter(|all| all.streams.len() == count);
     room.map(|room| match room.scene {
         Scene::Replicas => replicas::view::drawn(props, &room, shown, clients, streams),
-        Scene::Sentinel => sentinel::view::drawn(props, &room, shown, around.clients.iter().map(|(client, _)| client).collect()),
+        Scene::Sentinel => sentinel::view::drawn(
+            props,
+            &room,
+            shown,
+            around.clients.iter().map(|(client, _)| client).collect(),
+        ),
         _ => server::view::drawn(props, &room, clients, servers, preview.buttons),
     })
 }
@@ -247,7 +254,8 @@ pub fn view(
         (!props.playing).then_some("scene--still")
     );
     let mut clients: Vec<_> = around.clients.iter().map(|(client, _)| client.clone()).collect();
-    let cards_max = if room.scene == Scene::Sentinel { sentinel::layout::CARDS_MAX } else { drawn.cards.len() };
+    let cards_max =
+        if room.scene == Scene::Sentinel { sentinel::layout::CARDS_MAX } else { drawn.cards.len() };
     if clients.len() > cards_max {
         clients.sort_by_key(|client| !client.running);
     }
@@ -286,7 +294,11 @@ fn foot(props: &Props, room: &Room, drawn: &Drawn) -> Html {
     };
     let ends = partition::ends(&props.cluster);
     // The scene "sentinel" has its own words for two masters.
-    let remark = if room.scene == Scene::Sentinel { props.cluster.remark.clone() } else { headline::remark(&props.cluster) };
+    let remark = if room.scene == Scene::Sentinel {
+        props.cluster.remark.clone()
+    } else {
+        headline::remark(&props.cluster)
+    };
     let remark = remark.filter(|_| room.has_remark());
     let (sentence, harm) =
         remark.as_ref().map_or((&drawn.sentence.0, drawn.sentence.1), |remark| (remark, true));

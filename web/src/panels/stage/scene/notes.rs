@@ -7,10 +7,10 @@ use crate::protocol::model::{Cluster, Scene};
 use std::rc::Rc;
 use vitrine_core::config::Config;
 use vitrine_core::event::Event;
-use vitrine_core::sim::{Life, NodeSetup, ProgramKind};
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
+use vitrine_core::sim::{Life, NodeSetup, ProgramKind};
 
 /// The most servers that the scene "replicas" has room for, and the most that the scene "server" has.
 const REPLICAS_MAX: usize = 9;
@@ -78,7 +78,11 @@ impl Notes {
     pub fn scene(&self, cluster: &Cluster) -> Scene {
         let sentinels = cluster.sentinels().count();
         match self.nodes.len() {
-            _ if (1..=SENTINELS_MAX).contains(&sentinels) && cluster.nodes.len() - sentinels <= BESIDE_SENTINELS_MAX => Scene::Sentinel,
+            _ if (1..=SENTINELS_MAX).contains(&sentinels)
+                && cluster.nodes.len() - sentinels <= BESIDE_SENTINELS_MAX =>
+            {
+                Scene::Sentinel
+            }
             _ if !cluster.is_outside() => Scene::Ring,
             2.. if self.replicated => Scene::Replicas,
             1..=SERVERS_MAX => Scene::Server,

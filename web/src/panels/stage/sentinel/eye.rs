@@ -10,13 +10,19 @@ use yew::prelude::*;
 
 fn lid(Point { x, y }: Point, r: f64) -> String {
     let (left, right) = (x - r * EYE_SHAPE, x + r * EYE_SHAPE);
-    format!("M{left:.1} {y:.1}Q{x:.1} {:.1} {right:.1} {y:.1}Q{x:.1} {:.1} {left:.1} {y:.1}Z", y - 2.0 * r, y + 2.0 * r)
+    format!(
+        "M{left:.1} {y:.1}Q{x:.1} {:.1} {right:.1} {y:.1}Q{x:.1} {:.1} {left:.1} {y:.1}Z",
+        y - 2.0 * r,
+        y + 2.0 * r
+    )
 }
 
 /// The eye of a Sentinel. One whose process is gone believes nothing, and has no pupil.
 pub fn view(cluster: &Cluster, index: usize, seat: &Seat) -> Html {
     let watch = cluster.nodes[index].watch.as_deref();
-    let hue = watch.and_then(|watch| watch.master).map_or(cluster.nodes[index].hue(), |at| cluster.nodes[usize::from(at)].hue());
+    let hue = watch
+        .and_then(|watch| watch.master)
+        .map_or(cluster.nodes[index].hue(), |at| cluster.nodes[usize::from(at)].hue());
     let pupil = watch.map(|watch| match watch.verdict {
         Verdict::Trusts => "eye__pupil",
         Verdict::Suspects => "eye__pupil eye__pupil--sdown",
@@ -38,6 +44,10 @@ pub fn name(cluster: &Cluster, index: usize, seat: &Seat, names: &[String]) -> H
     let Some(watch) = cluster.nodes[index].watch.as_deref() else { return Html::default() };
     let master = watch.master.map(usize::from);
     let hue = cluster.nodes[master.unwrap_or(index)].hue();
-    let class = classes!("eye__name", (watch.verdict == Verdict::Trusts).then_some("eye__name--on"), shard_class(hue));
+    let class = classes!(
+        "eye__name",
+        (watch.verdict == Verdict::Trusts).then_some("eye__name--on"),
+        shard_class(hue)
+    );
     html! { <text {class} x={format!("{:.1}", seat.at.x)} y={format!("{:.1}", seat.at.y + 4.0)}>{ master.map_or("?", |at| &names[at]) }</text> }
 }

@@ -70,8 +70,8 @@ fn bays(cluster: &Cluster, first: usize) -> Vec<Bay> {
     for (is_cluster, nodes) in [(false, &others), (true, &members)] {
         for &here in &order {
             let nodes = nodes.iter().copied().filter(|&at| side(cluster, at) == here);
-            let (upper, lower) =
-                nodes.partition(|&at| if is_cluster { begins_shard(at) } else { cluster.nodes[at].is_sentinel() });
+            let (upper, lower) = nodes
+                .partition(|&at| if is_cluster { begins_shard(at) } else { cluster.nodes[at].is_sentinel() });
             bays.push(Bay { is_cluster, upper, lower, ..Bay::default() });
         }
     }
@@ -82,7 +82,8 @@ fn bays(cluster: &Cluster, first: usize) -> Vec<Bay> {
 impl Plan {
     /// `clients` has for each card a node on its side of a wall.
     pub fn of(room: &Room, cluster: &Cluster, clients: &[Option<NodeIndex>]) -> Plan {
-        let sides: Vec<usize> = clients.iter().map(|with| with.map_or(0, |at| side(cluster, at.into()))).collect();
+        let sides: Vec<usize> =
+            clients.iter().map(|with| with.map_or(0, |at| side(cluster, at.into()))).collect();
         let first = sides.first().copied().unwrap_or(0);
         let mut bays = bays(cluster, first);
         let columns = bays.iter().map(Bay::columns).sum::<usize>().max(1) as f64;
@@ -92,8 +93,21 @@ impl Plan {
         let is_across = |side: &usize| *side != first;
         let has_right = sides.iter().any(is_across) && fits(2.0) && bays.iter().all(|bay| !bay.is_cluster);
         // Without cards, the words of the first eye still leave room for Break.
-        let left = if has_left { margin } else if room.narrow { 6.0 } else { 104.0 };
-        let right = room.width - if has_right { margin } else if room.narrow { 6.0 } else { 16.0 };
+        let left = if has_left {
+            margin
+        } else if room.narrow {
+            6.0
+        } else {
+            104.0
+        };
+        let right = room.width
+            - if has_right {
+                margin
+            } else if room.narrow {
+                6.0
+            } else {
+                16.0
+            };
         let mut x = left;
         for bay in &mut bays {
             bay.left = x;
@@ -112,7 +126,8 @@ impl Plan {
     fn rows(room: &Room, cluster: &Cluster, bays: Vec<Bay>, column: f64) -> Plan {
         let free = (room.bottom - room.top).min(470.0);
         let top = room.top + (room.bottom - room.top - free) / 2.0;
-        let r = ((column / 2.0 - 4.0) / EYE_SHAPE).clamp(11.0, if room.narrow || free < 280.0 { 20.0 } else { 25.0 });
+        let r = ((column / 2.0 - 4.0) / EYE_SHAPE)
+            .clamp(11.0, if room.narrow || free < 280.0 { 20.0 } else { 25.0 });
         let lines = match free {
             250.0.. => (2, 4),
             215.0.. => (2, 2),
@@ -132,9 +147,14 @@ impl Plan {
                 for (place, &at) in row.iter().enumerate() {
                     let x = bay.left + slot * (place as f64 + 0.5);
                     // A node of a cluster needs room for the ring of those that suspect it.
- let r = if cluster.nodes[at].is_replica() || bay.is_cluster { (r - 4.0).max(r.min(17.0)) } else { r };
+                    let r = if cluster.nodes[at].is_replica() || bay.is_cluster {
+                        (r - 4.0).max(r.min(17.0))
+                    } else {
+                        r
+                    };
                     // The arrow keys go by the angle within a row, and with Shift to the other row.
-                    seats[at] = Seat { at: Point { x, y }, r, angle: x / room.width * 300.0, on_ring, in_bay: false };
+                    seats[at] =
+                        Seat { at: Point { x, y }, r, angle: x / room.width * 300.0, on_ring, in_bay: false };
                     slots[at] = slot - 8.0;
                 }
             }
@@ -170,10 +190,16 @@ impl Plan {
     /// The ends of a line between two nodes, and how far it bows upwards to pass the nodes between them.
     pub fn link(&self, from: usize, to: usize) -> ((Point, Point), f64) {
         let (a, b) = (&self.seats[from], &self.seats[to]);
-        let is_between = |seat: &Seat| seat.at.y == a.at.y && (seat.at.x - a.at.x) * (seat.at.x - b.at.x) < 0.0;
-        let bow = if a.at.y == b.at.y && self.seats.iter().any(is_between) { a.r.max(b.r) + 12.0 } else { 0.0 };
+        let is_between =
+            |seat: &Seat| seat.at.y == a.at.y && (seat.at.x - a.at.x) * (seat.at.x - b.at.x) < 0.0;
+        let bow =
+            if a.at.y == b.at.y && self.seats.iter().any(is_between) { a.r.max(b.r) + 12.0 } else { 0.0 };
         let rim = |seat: &Seat, other: Point| {
-            let aim = if bow > 0.0 { Point { x: seat.at.x + (other.x - seat.at.x).signum() * 40.0, y: seat.at.y - 20.0 } } else { other };
+            let aim = if bow > 0.0 {
+                Point { x: seat.at.x + (other.x - seat.at.x).signum() * 40.0, y: seat.at.y - 20.0 }
+            } else {
+                other
+            };
             seat.at.toward(aim, (seat.r + 7.0) / seat.at.distance(aim).max(1.0))
         };
         ((rim(a, b.at), rim(b, a.at)), if bow > 0.0 { bow - 10.0 } else { 0.0 })

@@ -56,11 +56,17 @@ fn a_failover_is_told_step_by_step() {
     has(&sentence(&engine), &["To replace master, 2 must find it down, and a leader needs 2 votes."]);
     has(&why(&mut engine, Fact::Role, "replica1"), &["until a Sentinel promotes it"]);
     assert_eq!(engine.world().failover_obstacle(3), None);
-    assert_eq!(plate::facts(&cluster(&engine), 3), Some(("S1 is a Sentinel.".into(), "It trusts master.".into())));
+    assert_eq!(
+        plate::facts(&cluster(&engine), 3),
+        Some(("S1 is a Sentinel.".into(), "It trusts master.".into()))
+    );
 
     run_to(&mut engine, 6000);
     assert_eq!(words::headline(&cluster(&engine)).0, "master does not answer");
-    has(&why(&mut engine, Fact::Failover, "S1"), &["(master lost power)", "`down-after-milliseconds 5000`", "will name replica2"]);
+    has(
+        &why(&mut engine, Fact::Failover, "S1"),
+        &["(master lost power)", "`down-after-milliseconds 5000`", "will name replica2"],
+    );
 
     run_to_step(&mut engine, Step::Led);
     let chosen_ms = engine.now_us() / 1000 + 110;
@@ -94,7 +100,12 @@ fn each_refusal_names_its_rule() {
         (FIVE, "at 3s blackout master S3 S4 S5", 25_000, &["votes of 3 of all 5", "reaches only 2"]),
         (FIVE, late, 33_000, &["twice `failover-timeout 60000`", "its next try is in"]),
         (THREE, unfit, 25_000, &["replica1 has `replica-priority 0`", "replica2 is down"]),
-        ("sentinels S1 of mymaster quorum 1", "at 3s pause S1 for 3s\nat 4s kill master", 15_000, &["in TILT"]),
+        (
+            "sentinels S1 of mymaster quorum 1",
+            "at 3s pause S1 for 3s\nat 4s kill master",
+            15_000,
+            &["in TILT"],
+        ),
     ] {
         let mut engine = world(&format!("{head}\n{lines}"), at_ms);
         has(&why(&mut engine, Fact::Failover, "S1"), &[&["S1 does not fail over"], parts].concat());
@@ -128,7 +139,10 @@ fn the_tape_has_the_doubts_of_each_sentinel_and_one_winner() {
     // The others switch first and then no longer agree, so the end may be hatched once more.
     assert_eq!(lane(leader)[..4], [S::Loading, S::Replica, S::Pfail, S::Fail]);
     assert_eq!(lane(0)[..5], [S::Loading, S::Master, S::Down, S::Pfail, S::Fail]);
-    assert_eq!([0, 3, 4, 5].map(|node| lane(node).pop()), [S::Down, S::Replica, S::Replica, S::Replica].map(Some));
+    assert_eq!(
+        [0, 3, 4, 5].map(|node| lane(node).pop()),
+        [S::Down, S::Replica, S::Replica, S::Replica].map(Some)
+    );
     assert_eq!(marked(TapeMark::Fail), [0]);
     assert_eq!(marked(TapeMark::Up), [Watchers::of(&cluster(&engine)).unwrap().first.1.master.unwrap()]);
     assert!(!marked(TapeMark::Vote).is_empty() && !marked(TapeMark::Vote).contains(&leader));
@@ -143,7 +157,8 @@ fn nodes_have_room_and_stand_on_their_side_of_a_wall() {
         for stage in STAGES {
             let room = Room::of(&now, Topics::FREE, stage, stage, false).unwrap();
             let plan = Plan::of(&room, &now, &[None]);
-            let half = |at: usize| plan.seats[at].r * if now.nodes[at].is_sentinel() { EYE_SHAPE } else { 1.0 };
+            let half =
+                |at: usize| plan.seats[at].r * if now.nodes[at].is_sentinel() { EYE_SHAPE } else { 1.0 };
             assert_eq!(plan.walls().count(), walls);
             for (a, seat) in plan.seats.iter().enumerate() {
                 let (left, right) = (seat.at.x - half(a), seat.at.x + half(a));

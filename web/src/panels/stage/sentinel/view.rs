@@ -96,7 +96,9 @@ impl Parts<'_> {
             Process::Paused => "paused",
             Process::Crashed | Process::Killed | Process::Stopped => "off",
         };
-        let trouble = scene::trouble(self.props, at).into_iter().map(|(class, words)| (class, vec![words, short.to_owned()]));
+        let trouble = scene::trouble(self.props, at)
+            .into_iter()
+            .map(|(class, words)| (class, vec![words, short.to_owned()]));
         let mut lines: Vec<Wordings> = vec![("sc--head", vec![name.clone()])];
         lines.extend(trouble);
         if let (Some(all), Some(watch), Process::Up) = (&self.all, node.watch.as_deref(), node.process) {
@@ -139,7 +141,8 @@ impl Parts<'_> {
         let room = if seat.on_ring { plan.lines.0 } else { plan.lines.1 };
         // A disc has room for four letters. Its name must not push out the news.
         let is_crowded = lines.len() > room && (room == 1 || node.name.chars().count() <= 4);
-        let is_named = !node.is_sentinel() && (is_crowded || len(&self.names[at], SANS) * HEAD_WIDER > plan.slots[at]);
+        let is_named =
+            !node.is_sentinel() && (is_crowded || len(&self.names[at], SANS) * HEAD_WIDER > plan.slots[at]);
         let lines: Vec<_> = lines.iter().skip(is_named.into()).take(room).collect();
         let y = if seat.on_ring { plan.top + 12.0 } else { plan.words_y };
         let line = |(row, (class, wordings)): (usize, &&Wordings)| {
@@ -184,7 +187,8 @@ impl Parts<'_> {
                 let needed = watch.votes_needed;
                 // A leader has had its votes, also when it has forgotten them since.
                 let votes = if watch.leads() { attempt.votes.max(needed) } else { attempt.votes };
-                let wordings = [format!("has {votes}, needs {needed}"), format!("{} of {needed}", votes.min(needed))];
+                let wordings =
+                    [format!("has {votes}, needs {needed}"), format!("{} of {needed}", votes.min(needed))];
                 (if needed <= BOXES_MAX { needed } else { 0 }, votes, wordings)
             }
             _ => return Html::default(),
@@ -222,7 +226,10 @@ impl Parts<'_> {
 
     fn walls(&self) -> Html {
         let (top, low) = (self.plan.top, self.plan.steps_y - 8.0);
-        let between = self.plan.span(true).map(|(x, _)| draw::path("sn-apart", format!("M{x:.1} {top:.1}V{:.1}", self.room.bottom)));
+        let between = self
+            .plan
+            .span(true)
+            .map(|(x, _)| draw::path("sn-apart", format!("M{x:.1} {top:.1}V{:.1}", self.room.bottom)));
         let wall = |x: f64| draw::rect("rp-wall", Rect { x: x - 4.0, y: top, w: 8.0, h: low - top });
         self.plan.walls().map(wall).chain(between).collect()
     }
@@ -275,7 +282,11 @@ impl Parts<'_> {
     /// The replication links, and the faults of any link.
     fn links(&self, menus: bool) -> Html {
         let (cluster, act) = (self.cluster, &self.props.act);
-        let pairs = cluster.nodes.iter().enumerate().filter_map(|(at, node)| Some((usize::from(node.replica_of?), at)));
+        let pairs = cluster
+            .nodes
+            .iter()
+            .enumerate()
+            .filter_map(|(at, node)| Some((usize::from(node.replica_of?), at)));
         let link = |(master, replica): (usize, usize)| {
             let (ends, bow) = self.plan.link(master, replica);
             links::bowed_replication(cluster, (master, replica), (ends, bow), menus, act)

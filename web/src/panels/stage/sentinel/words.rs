@@ -1,7 +1,9 @@
 //! What the Sentinels do, in words: beside each eye and server, in the headline, and in the bottom line.
 
 use crate::panels::stage::scene::draw::Line;
-use crate::protocol::model::{Cluster, Contender, Decider, LinkState, NodeIndex, Process, Step, Verdict, Watch, Watchers};
+use crate::protocol::model::{
+    Cluster, Contender, Decider, LinkState, NodeIndex, Process, Step, Verdict, Watch, Watchers,
+};
 use crate::shared::join_names::spell;
 use crate::shared::words::{amount, count, duration, thousands};
 use vitrine_core::sentinel::{FailoverState, Unfit};
@@ -20,7 +22,9 @@ pub fn doing(watch: &Watch) -> String {
     match (watch.attempt.map(|attempt| attempt.state), watch.verdict) {
         _ if watch.is_in_tilt => format!("is in TILT, and names {master}"),
         (Some(FailoverState::WaitStart), _) => format!("asks for votes to replace {master}"),
-        (Some(FailoverState::ReconfReplicas | FailoverState::UpdateConfig), _) => format!("has made {master} the master"),
+        (Some(FailoverState::ReconfReplicas | FailoverState::UpdateConfig), _) => {
+            format!("has made {master} the master")
+        }
         (Some(_), _) => format!("leads the failover of {master}"),
         (None, Verdict::Agreed) => format!("finds {master} down (odown)"),
         (None, Verdict::Suspects) => format!("suspects {master} (sdown)"),
@@ -38,12 +42,18 @@ pub fn eye(all: &Watchers, name: &str, watch: &Watch) -> [Wordings; 2] {
     let says = |words: &[&str]| words.iter().map(|words| format!("{name} {words}")).collect::<Vec<_>>();
     let (mut head, note) = match (watch.attempt, watch.verdict) {
         _ if watch.is_in_tilt => (says(&["is in TILT"]), vec!["TILT: it only watches".into(), "TILT".into()]),
-        (Some(attempt), _) if attempt.state >= FailoverState::ReconfReplicas => (says(&["tells the others", "tells"]), epoch()),
-        (Some(attempt), _) if attempt.is_forced => (says(&["leads"]), vec!["SENTINEL FAILOVER".into(), "forced".into()]),
+        (Some(attempt), _) if attempt.state >= FailoverState::ReconfReplicas => {
+            (says(&["tells the others", "tells"]), epoch())
+        }
+        (Some(attempt), _) if attempt.is_forced => {
+            (says(&["leads"]), vec!["SENTINEL FAILOVER".into(), "forced".into()])
+        }
         (Some(_), _) if watch.leads() => (says(&["leads"]), agreed()),
         (Some(_), _) => (says(&["asks for votes", "asks"]), agreed()),
         _ if all.lags(watch) => (says(&["has not heard yet", "is behind"]), epoch()),
-        (None, Verdict::Agreed) => (says(&[&format!("finds {master} down"), "finds it down", "agrees"]), agreed()),
+        (None, Verdict::Agreed) => {
+            (says(&[&format!("finds {master} down"), "finds it down", "agrees"]), agreed())
+        }
         (None, Verdict::Suspects) => (
             says(&[&format!("suspects {master}"), "suspects it"]),
             vec![format!("sdown: no answer for {silent}"), format!("sdown: {silent}"), "sdown".into()],
@@ -127,7 +137,9 @@ pub fn in_full(lines: &[Wordings]) -> Vec<Line> {
 
 /// The names of the steps of a failover, in full and short.
 pub fn steps(watch: Option<&Watch>) -> [[String; 2]; 5] {
-    let agree = watch.map_or("Enough agree".into(), |watch| format!("{} of {} agree", watch.quorum, watch.peers.len() + 1));
+    let agree = watch.map_or("Enough agree".into(), |watch| {
+        format!("{} of {} agree", watch.quorum, watch.peers.len() + 1)
+    });
     [
         ["All see the master", "Watch"],
         ["One suspects it", "Suspect"],
@@ -158,11 +170,15 @@ pub fn headline(cluster: &Cluster) -> (String, String, bool) {
     let is_off = first.master.is_some_and(|at| cluster.nodes[usize::from(at)].process != Process::Up);
     let watching = format!("{} of {} running", all.all.len(), sentinels(cluster.sentinels().count()));
     match (all.step(), all.lagging()) {
-        (Step::Led, _) if first.verdict == Verdict::Trusts => (format!("{name} replaces {master}"), String::new(), false),
+        (Step::Led, _) if first.verdict == Verdict::Trusts => {
+            (format!("{name} replaces {master}"), String::new(), false)
+        }
         (Step::Led, _) => (format!("{master} is down"), format!("{name} leads the failover"), true),
         (Step::Agreed, _) => (format!("{master} is down"), "no Sentinel leads".into(), true),
         (Step::Suspected, _) => (format!("{master} is suspected"), "no quorum agrees".into(), true),
-        _ if is_off || first.silent_tenths > 0 => (format!("{master} does not answer"), "not suspected yet".into(), true),
+        _ if is_off || first.silent_tenths > 0 => {
+            (format!("{master} does not answer"), "not suspected yet".into(), true)
+        }
         (_, 0) => (format!("Sentinels trust {master}"), watching, false),
         (_, late) => (format!("Sentinels trust {master}"), format!("news to {}", sentinels(late)), false),
     }
@@ -207,7 +223,8 @@ pub fn sentence(cluster: &Cluster, foretells: bool) -> (String, bool) {
 }
 
 fn two_masters(other: &str, master: &str, foretells: bool) -> String {
-    let end = format!(" The Sentinels make {other} a replica when they reach it, and its own writes are dropped.");
+    let end =
+        format!(" The Sentinels make {other} a replica when they reach it, and its own writes are dropped.");
     format!("{other} and {master} both take writes.{}", if foretells { &end } else { "" })
 }
 
@@ -216,7 +233,9 @@ fn replaced(all: &Watchers, foretells: bool) -> String {
     let chosen = all.last_choice().and_then(|(leader, replicas)| Some((leader, Decider::of(replicas)?.1)));
     let what = chosen.map_or_else(
         || format!("The Sentinels have made {master} the master."),
-        |(leader, why)| format!("{} has made {master} the master: {}.", all.cluster.nodes[leader].name, why.words()),
+        |(leader, why)| {
+            format!("{} has made {master} the master: {}.", all.cluster.nodes[leader].name, why.words())
+        },
     );
     let late = all.all.iter().find(|(_, watch)| all.lags(watch));
     match (late, all.deposed()) {

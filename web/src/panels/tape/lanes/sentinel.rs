@@ -25,10 +25,19 @@ impl Lanes {
     }
 
     /// Follows an event of the Sentinel `by`.
-    pub fn follow_sentinel(&mut self, world: &World, by: usize, event: &SentinelEvent, at_us: u64, out: &mut Vec<TapeItem>) {
-        let about = event.about.as_ref().and_then(|place| world.node_at_place(place)).map(|node| node as usize);
+    pub fn follow_sentinel(
+        &mut self,
+        world: &World,
+        by: usize,
+        event: &SentinelEvent,
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        let about =
+            event.about.as_ref().and_then(|place| world.node_at_place(place)).map(|node| node as usize);
         let other = event.about.as_ref().map(|place| world.name_at_place(place)).unwrap_or_default();
-        let (name, epoch, of_master) = (self.names[by].clone(), event.epoch, event.text.starts_with("master "));
+        let (name, epoch, of_master) =
+            (self.names[by].clone(), event.epoch, event.text.starts_with("master "));
         let is_agreed = about.is_some_and(|master| self.facts[master].is_thought(Opinion::Failed));
         let mut mark = |node: usize, mark: TapeMark, text: String| {
             out.push(TapeItem::Mark { node: Some(node as NodeIndex), at_us, mark, text });
@@ -39,7 +48,11 @@ impl Lanes {
             "-sdown" if of_master => Some(Opinion::Ok),
             "+odown" => {
                 if let Some(master) = about.filter(|_| !is_agreed) {
-                    mark(master, TapeMark::Fail, format!("{other} is down for a quorum of Sentinels (odown)"));
+                    mark(
+                        master,
+                        TapeMark::Fail,
+                        format!("{other} is down for a quorum of Sentinels (odown)"),
+                    );
                 }
                 Some(Opinion::Failed)
             }
@@ -47,15 +60,20 @@ impl Lanes {
             "-odown" => self.facts[by].doubts.contains_key(&event.master).then_some(Opinion::Suspected),
             "+switch-master" | "+reset-master" | "-monitor" => Some(Opinion::Ok),
             "+try-failover" => mark(by, TapeMark::Ballot, format!("{name} tries a failover, epoch {epoch}")),
-            "+elected-leader" => mark(by, TapeMark::Elected, format!("{name} leads the failover of {other}, epoch {epoch}")),
+            "+elected-leader" => {
+                mark(by, TapeMark::Elected, format!("{name} leads the failover of {other}, epoch {epoch}"))
+            }
             "+vote-for-leader" => voted_for(world, by, event)
                 .and_then(|whom| mark(by, TapeMark::Vote, format!("{name} votes for {whom}, epoch {epoch}"))),
             "+failover-state-wait-promotion" => {
                 about.into_iter().for_each(|chosen| self.facts[chosen].chosen_in = Some(epoch));
                 None
             }
-            "+tilt" => mark(by, TapeMark::Other(None), format!("{name} is in TILT: it watches, but does not act")),
-            kind => given_up(kind).and_then(|why| mark(by, TapeMark::GaveUp, format!("{name} gives up its failover: {why}"))),
+            "+tilt" => {
+                mark(by, TapeMark::Other(None), format!("{name} is in TILT: it watches, but does not act"))
+            }
+            kind => given_up(kind)
+                .and_then(|why| mark(by, TapeMark::GaveUp, format!("{name} gives up its failover: {why}"))),
         };
         if let Some(opinion) = opinion {
             self.set_doubt(by, &event.master, (about, opinion), at_us, out);
@@ -63,9 +81,17 @@ impl Lanes {
     }
 
     /// A Sentinel thinks this of the master of a name from now on, and nothing of the one that it doubted before.
-    fn set_doubt(&mut self, by: usize, name: &str, doubt: (Option<usize>, Opinion), at_us: u64, out: &mut Vec<TapeItem>) {
+    fn set_doubt(
+        &mut self,
+        by: usize,
+        name: &str,
+        doubt: (Option<usize>, Opinion),
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
         let doubts = Rc::make_mut(&mut self.facts[by].doubts);
-        let before = if doubt.1 == Opinion::Ok { doubts.remove(name) } else { doubts.insert(name.to_owned(), doubt) };
+        let before =
+            if doubt.1 == Opinion::Ok { doubts.remove(name) } else { doubts.insert(name.to_owned(), doubt) };
         let before = before.and_then(|(master, _)| master).filter(|master| Some(*master) != doubt.0);
         for (master, opinion) in [(before, Opinion::Ok), doubt] {
             if let Some(master) = master {
@@ -79,7 +105,8 @@ impl Lanes {
 
 /// The name of the other Sentinel that one has voted for.
 fn voted_for(world: &World, by: usize, event: &SentinelEvent) -> Option<String> {
-    let (id, master) = (event.text.split(' ').next()?, world.sentinel_belief(by as u32, Some(&event.master))?);
+    let (id, master) =
+        (event.text.split(' ').next()?, world.sentinel_belief(by as u32, Some(&event.master))?);
     Some(world.name_at_place(&master.sentinels.iter().find(|other| other.id == id)?.address))
 }
 

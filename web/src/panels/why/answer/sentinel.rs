@@ -42,7 +42,10 @@ impl<'a> Subject<'a> {
     /// What it believes of each of its masters, if it is a Sentinel whose process is there.
     fn beliefs(self) -> Vec<(MasterView, Watch)> {
         let Some(view) = self.world.sentinel_view(self.index) else { return Vec::new() };
-        view.masters.iter().map(|master| (master.clone(), watch(self.world, self.index, &view, master))).collect()
+        view.masters
+            .iter()
+            .map(|master| (master.clone(), watch(self.world, self.index, &view, master)))
+            .collect()
     }
 
     /// The last event of any Sentinel that fits.
@@ -93,12 +96,16 @@ pub fn failover(it: Subject<'_>) -> String {
         return format!("{it} watches no master until it gets `SENTINEL MONITOR`.");
     };
     match (&watch.obstacle, watch.attempt) {
-        (Some((FailoverWait::Votes, why)), _) => format!("{it} asks for votes, because {}: {why}.", agreed(it, master)),
+        (Some((FailoverWait::Votes, why)), _) => {
+            format!("{it} asks for votes, because {}: {why}.", agreed(it, master))
+        }
         (Some((_, why)), _) => format!("{it} does not fail over: {why}.{}", outlook(it, master)),
         (None, Some(attempt)) => {
             let right = match attempt.is_forced {
                 true => "`SENTINEL FAILOVER` needs no agreement and no votes".to_owned(),
-                false => format!("{}, and it got the {} that a leader needs", agreed(it, master), votes(master)),
+                false => {
+                    format!("{}, and it got the {} that a leader needs", agreed(it, master), votes(master))
+                }
             };
             let next = match attempt.state {
                 FailoverState::WaitStart | FailoverState::SelectReplica => "Next it chooses a replica.",
@@ -109,7 +116,11 @@ pub fn failover(it: Subject<'_>) -> String {
                     "Clients get the new address now, and the other replicas follow, `parallel-syncs` at a time."
                 }
             };
-            format!("{it} leads the failover of epoch {}: {right}.{} {next}", attempt.epoch, choice(watch, attempt.epoch))
+            format!(
+                "{it} leads the failover of epoch {}: {right}.{} {next}",
+                attempt.epoch,
+                choice(watch, attempt.epoch)
+            )
         }
         (None, None) => at_rest(it, master, watch),
     }
@@ -125,7 +136,9 @@ fn agreed(it: Subject<'_>, master: &MasterView) -> String {
 
 /// Which replica a Sentinel chose in an epoch and why, after a space; empty if it chose none then.
 fn choice(watch: &Watch, epoch: u64) -> String {
-    let Some((_, replicas)) = watch.choice.as_ref().filter(|choice| choice.0 == epoch) else { return String::new() };
+    let Some((_, replicas)) = watch.choice.as_ref().filter(|choice| choice.0 == epoch) else {
+        return String::new();
+    };
     let Some((best, why)) = Decider::of(replicas) else { return String::new() };
     let unfit = replicas.iter().filter_map(|one| Some(format!("{} {}", one.name, unfit_words(one.unfit?))));
     let unfit = unfit.collect::<Vec<_>>().join(", ");
@@ -180,14 +193,22 @@ pub fn vote(it: Subject<'_>) -> String {
 /// What the Sentinels think of a server, and why they replace it or do not.
 pub fn failing(it: Subject<'_>) -> String {
     let running = it.all().filter(|other| it.world.trouble_of(other.index).is_none());
-    let all: Vec<_> = running.flat_map(|by| by.beliefs().into_iter().map(move |(master, watch)| (by, master, watch))).collect();
+    let all: Vec<_> = running
+        .flat_map(|by| by.beliefs().into_iter().map(move |(master, watch)| (by, master, watch)))
+        .collect();
     let is_it = |place| it.world.node_at_place(place) == Some(it.index);
     let own: Vec<_> = all.iter().filter(|(_, master, _)| is_it(&master.watched)).collect();
     let furthest = own.iter().rev().max_by_key(|(_, master, watch)| {
-        (watch.attempt.map(|attempt| attempt.state), master.is_objectively_down, master.is_subjectively_down, master.silent_ms)
+        (
+            watch.attempt.map(|attempt| attempt.state),
+            master.is_objectively_down,
+            master.is_subjectively_down,
+            master.silent_ms,
+        )
     });
     let Some((by, master, watch)) = furthest else {
-        let of = all.iter().find(|(_, master, _)| master.replicas.iter().any(|replica| is_it(&replica.address)));
+        let of =
+            all.iter().find(|(_, master, _)| master.replicas.iter().any(|replica| is_it(&replica.address)));
         return match of {
             Some((_, _, watch)) => format!(
                 "For the Sentinels {it} is a replica of {}. They replace only a master, and never promote a replica that is down.",
@@ -200,7 +221,9 @@ pub fn failing(it: Subject<'_>) -> String {
     let names: Vec<String> = doubters.map(|(by, ..)| by.to_string()).collect();
     let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
     match (&names[..], watch.obstacle.is_some() || watch.attempt.is_some()) {
-        ([], false) => format!("No Sentinel suspects {it}, and none will until it leaves a PING unanswered for longer than {down_after} allows."),
+        ([], false) => format!(
+            "No Sentinel suspects {it}, and none will until it leaves a PING unanswered for longer than {down_after} allows."
+        ),
         ([], true) => format!("No Sentinel suspects {it} yet. {}", failover(*by)),
         _ => format!(
             "{} got no good answer from {it} within {down_after}{}, so it is {}. {}",
@@ -215,22 +238,37 @@ pub fn failing(it: Subject<'_>) -> String {
 /// Why a Sentinel gave a server the role that it got at an instant, after "because"; `None` if none did.
 pub fn ordered(it: Subject<'_>, replica: bool, at_us: u64) -> Option<String> {
     let (start_us, said) = it.since_start();
-    let roles = said.iter().filter(|(then_us, event)| *then_us < at_us && matches!(event, Event::Role { .. }));
+    let roles =
+        said.iter().filter(|(then_us, event)| *then_us < at_us && matches!(event, Event::Role { .. }));
     // An order from before the change before this one was not the cause.
     let after_us = roles.map(|(then_us, _)| *then_us).max().or(start_us).unwrap_or(0);
     let Said { by, event, .. } = it.last_said(|said| {
-        (after_us..=at_us).contains(&said.at_us) && ORDERS.contains(&said.event.kind.as_str()) && it.is_named_in(said)
+        (after_us..=at_us).contains(&said.at_us)
+            && ORDERS.contains(&said.event.kind.as_str())
+            && it.is_named_in(said)
     })?;
     let (at, epoch) = (clock_short(at_us), event.epoch);
     Some(match (event.kind.as_str(), replica) {
         ("+failover-state-wait-promotion", false) => {
-            let choices = by.beliefs().into_iter().filter_map(|(_, watch)| watch.choice).find(|choice| choice.0 == epoch);
-            let why = choices.and_then(|(_, replicas)| Some(format!(" ({})", Decider::of(&replicas)?.1.words())));
-            format!("{by} promoted it at {at}, as the leader of the failover of epoch {epoch}{}", why.unwrap_or_default())
+            let choices = by
+                .beliefs()
+                .into_iter()
+                .filter_map(|(_, watch)| watch.choice)
+                .find(|choice| choice.0 == epoch);
+            let why =
+                choices.and_then(|(_, replicas)| Some(format!(" ({})", Decider::of(&replicas)?.1.words())));
+            format!(
+                "{by} promoted it at {at}, as the leader of the failover of epoch {epoch}{}",
+                why.unwrap_or_default()
+            )
         }
         ("+failover-state-wait-promotion", true) | (_, false) => return None,
-        ("+convert-to-slave", _) => format!("{by} converted it at {at}: it said that it was a master, and the Sentinels have another"),
-        ("+fix-slave-config", _) => format!("{by} corrected it at {at}: it followed another master than the Sentinels have"),
+        ("+convert-to-slave", _) => {
+            format!("{by} converted it at {at}: it said that it was a master, and the Sentinels have another")
+        }
+        ("+fix-slave-config", _) => {
+            format!("{by} corrected it at {at}: it followed another master than the Sentinels have")
+        }
         _ => format!("{by} told it to follow the new master at {at}, in the failover of epoch {epoch}"),
     })
 }
@@ -244,10 +282,14 @@ pub fn role_ends(it: Subject<'_>, replica: bool) -> Option<&'static str> {
         places.any(|place| it.world.node_at_place(place) == Some(it.index))
     };
     let newest = beliefs.iter().filter(knows).max_by_key(|master| master.config_epoch)?;
-    let is_chosen = beliefs.iter().any(|master| master.failover.as_ref().and_then(|failover| failover.promoted.as_ref()).is_some_and(is_it));
+    let is_chosen = beliefs.iter().any(|master| {
+        master.failover.as_ref().and_then(|failover| failover.promoted.as_ref()).is_some_and(is_it)
+    });
     Some(match (replica, is_chosen || is_it(&newest.address)) {
         (true, _) => "a Sentinel promotes it in a failover, or it gets `REPLICAOF NO ONE`",
         (false, true) => "the Sentinels replace it and then reach it, or it gets `REPLICAOF`",
-        (false, false) => "a Sentinel that has another master reaches it for 8\u{a0}s, and makes it a replica",
+        (false, false) => {
+            "a Sentinel that has another master reaches it for 8\u{a0}s, and makes it a replica"
+        }
     })
 }
