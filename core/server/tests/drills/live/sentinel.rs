@@ -25,6 +25,7 @@ fn steady(sentinel: &Server, line: &str) -> Vec<String> {
         .collect()
 }
 
+/// No user has two rules for single commands, because the real one lists those in a random order.
 const LINES: &str = "
     ROLE
     GET a
@@ -73,7 +74,7 @@ const LINES: &str = "
     SENTINEL config nope
     SENTINEL reset o*
     ACL SETUSER app on nopass +@all -@dangerous +info
-    ACL SETUSER client on nopass -@all +auth +sentinel|masters +@pubsub
+    ACL SETUSER client on nopass -@all +sentinel|masters +@pubsub
     ACL SETUSER app +get
     ACL DRYRUN app get a
     ACL LIST
