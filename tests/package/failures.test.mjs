@@ -90,8 +90,21 @@ test("every call that fails has its caller in the stack", Vitrine.test({}, async
   for (const call of calls) await assert.rejects(call, (error) => /failures\.test\.mjs/.test(error.stack.split("\n    at ")[1]));
 }));
 
+test("a write on the disk of a replaced master is lost once that is a replica", Vitrine.test({ conf: "appendfsync always" }, async (cluster) => {
+  await cluster.partition("A1 | A2");
+  await cluster.command("cluster", "SET color blue");
+  await cluster.kill("A1");
+  await cluster.until("role A2 master");
+  await cluster.until("at-risk 1");
+  assert.equal(cluster.losses().lost, 0);
+  await cluster.heal();
+  await cluster.until("whole");
+  assert.equal(cluster.losses().lost, 1);
+}));
+
 test("a lost write comes with the reason that the page gives", async () => {
-  const loses = Vitrine.test({}, async (cluster) => {
+  // With a file, it would depend on real time whether A1's disk still has the write.
+  const loses = Vitrine.test({ conf: "appendonly no" }, async (cluster) => {
     await cluster.partition("A1 | A2");
     await cluster.command("cluster", "SET color blue");
     await cluster.crash("A1");

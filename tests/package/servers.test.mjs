@@ -38,7 +38,8 @@ async function post(address, body, headers = {}, method = "POST") {
 }
 
 test("it serves, fails over, and says what was lost", LIMIT, async (t) => {
-  const { child, ready, line } = await start(t, ["--shards", "3"]);
+  // With a file, it would depend on real time whether A1's disk still has the write.
+  const { child, ready, line } = await start(t, ["--shards", "3", "--conf", "appendonly no"]);
   assert.deepEqual([ready.ready, ...ready.nodes.map(({ name }) => name)], [true, "A1", "B1", "C1", "A2", "B2", "C2"]);
   const port = (name) => ready.nodes.find((node) => node.name === name).port;
   assert.deepEqual(await line("owner color"), { ok: true, result: "A1", lost: 0, losses: [] });
