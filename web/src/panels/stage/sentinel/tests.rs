@@ -53,7 +53,7 @@ fn a_failover_is_told_step_by_step() {
     let lines = "conf replica2 add \"replica-priority 10\"\nat 3s crash master\nat 20s start master";
     let mut engine = world(&format!("{THREE}\n{lines}"), 2900);
     assert_eq!(cluster(&engine).scene, Scene::Sentinel);
-    has(&sentence(&engine), &["To replace master, 2 must find it down, and a leader needs 2 votes."]);
+    has(&sentence(&engine), &["It takes 2 to find master down, and a leader needs 2 votes."]);
     has(&why(&mut engine, Fact::Role, "replica1"), &["until a Sentinel promotes it"]);
     assert_eq!(engine.world().failover_obstacle(3), None);
     assert_eq!(

@@ -212,7 +212,7 @@ pub fn sentence(cluster: &Cluster, foretells: bool) -> (String, bool) {
         (Step::Watching, _) => match all.deposed().filter(is_rival) {
             Some(other) => return (two_masters(&other.name, master, foretells), true),
             None if foretells => format!(
-                "A pupil shows the master that its Sentinel believes in. To replace {master}, {} must find it down, and a leader needs {}.",
+                "A pupil shows the master that its Sentinel believes in. It takes {} to find {master} down, and a leader needs {}.",
                 first.quorum,
                 count(first.votes_needed, "vote", "votes")
             ),
