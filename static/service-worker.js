@@ -273,13 +273,23 @@ async function keepUsed(release, url) {
   }
 }
 
+/** Keeps what the server has in place of a lesson of the release. A teacher may have changed it. */
+async function keepEdited(release, url) {
+  if (hashOf(url) || isPage(url) || !(await copyIn(release, url))) return;
+  const file = await download(url, SILENCE_MS_MAX, "no-cache");
+  if (await isFile(file)) await keepFile(release, url, file);
+}
+
 /** Does what a tab asks once it runs (static/boot.js). Says whether the page opens offline now, and why an update failed. */
 async function keep(tab, { release, used, isInstalled }) {
   await noteTab(tab.id, release);
   opening.delete(tab.id);
+  const isFirstVisit = !(await state()).current;
   const failure = await inTurn(() => update(tab.url)).catch((cause) => cause);
   const { current } = await state();
   if (!failure) await Promise.allSettled(used.map((url) => keepUsed(current, url)));
+  // Later visits ask through this worker, which notices an edit then.
+  if (isFirstVisit && current === release) await Promise.allSettled(used.map((url) => keepEdited(release, url)));
   if (isInstalled) await inTurn(() => keepCode(current)).catch(() => {});
   await inTurn(tidy).catch(() => {});
   return { isKept: Boolean(await copyIn(current, SCOPE)), failure: failure?.message };

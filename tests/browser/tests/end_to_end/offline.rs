@@ -301,3 +301,20 @@ async fn without_room_for_an_update_it_runs_from_the_server_and_the_old_release_
     page.console().await; // It has the requests that failed.
     browser.close().await;
 }
+
+#[tokio::test]
+async fn an_edit_of_a_built_in_lesson_is_kept_at_the_first_visit() {
+    let site = copy_of_the_page();
+    fs::write(site.path().join("lessons/keys.md"), lesson("Keys, my way")).unwrap();
+    let host = serve(site.path(), 0);
+    let bench = Bench::at(format!("http://127.0.0.1:{}/?lesson=keys", host.port()));
+    let browser = bench.open_with(Options { welcome: true, ..Options::default() }).await;
+    let page = &browser.page;
+    shows(page, "Keys, my way").await;
+    assert_eq!(offline(page).await, "kept");
+    drop(host);
+    let kept = page.js("fetch('lessons/keys.md').then(response => response.text())").await;
+    assert_eq!(kept, lesson("Keys, my way"));
+    page.console().await; // It has the requests that failed.
+    browser.close().await;
+}
