@@ -29,9 +29,65 @@ fn an_old_dump_is_put_back() {
     let new = format!("{head}A1> SET color new\nA1> SAVE\nexpect ok\n");
     // An upload is durable at once.
     replays(&plays(&format!(
-        "{new}{upload}\ncrash A1\nstart A1\nexpect value color old within 2s\nexpect lost 1\n"
+        "{new}{upload}\ncrash A1\nstart A1\nexpect value color old within 2s\nexpect lost 1 by other-files\n"
     )));
     plays(&format!("{new}kill A1\ndelete-file A1 dump.rdb\nstart A1\nrun for 1s\nexpect keys A1 0\n"));
+}
+
+/// The line that uploads a file of a node in another world.
+fn upload_from(world: &World, from: &str, to: &str, path: &str) -> String {
+    let body = world.read_file(from, "dump.rdb").unwrap().into();
+    line_of(&Action::Upload { node: to.into(), path: path.into(), body })
+}
+
+/// How many writes are lost, and for how many of them the ledger says that it is not sure.
+fn lost_and_unsure(world: &World) -> (u64, u64) {
+    let summary = world.ledger_summary().unwrap();
+    let unsure = summary.losses.iter().filter(|loss| loss.cause.text.ends_with("may be there after all"));
+    (summary.lost, unsure.map(|loss| loss.count).sum())
+}
+
+#[test]
+fn an_uploaded_dump_of_this_run_brings_its_writes_back() {
+    let base = "delete-file A1 appendonlydir\n\
+                upload A1 appendonlydir/appendonly.aof.manifest text \"file base.rdb seq 1 type b\\n\"";
+    for (appendonly, clear, path) in
+        [("no", "delete-file A1 dump.rdb", "dump.rdb"), ("yes", base, "appendonlydir/base.rdb")]
+    {
+        let saved = format!(
+            "nodes A1 A2\nconf all \"port 6379\\nappendonly {appendonly}\\nrepl-diskless-sync-delay 0\"\n\
+             conf A2 add \"replicaof 10.0.0.1 6379\"\nrun for 3s\nA1> SET a 1\nA1> SET b 1\nexpect ok\nrun for 1s\n\
+             A2> SAVE\nexpect ok\n"
+        );
+        // The dump is the replica's, and no disk has it any more.
+        let upload = upload_from(&plays(&saved), "A2", "A1", path);
+        let world = plays(&format!(
+            "{saved}A1> SET c 1\nA1> SAVE\nexpect ok\nrun for 1s\nA2> SAVE\nexpect ok\nkill A1\nkill A2\nwipe A2\n{clear}\n\
+             run for 2s\n{upload}\nstart A1\nstart A2\nrun for 5s\nexpect keys A2 2\nexpect safe 2\nexpect lost 1 by other-files\n"
+        ));
+        assert_eq!(lost_and_unsure(&world), (1, 0));
+        replays(&world);
+    }
+}
+
+#[test]
+fn the_ledger_says_when_it_does_not_know_an_uploaded_dump() {
+    let saved =
+        "nodes A1\nconf A1 \"port 6379\\nappendonly no\"\nrun for 1s\nA1> SET a 1\nA1> SAVE\nexpect ok\n";
+    let upload = upload_from(&plays(saved), "A1", "A1", "old.rdb");
+    let restored = |saves: usize, then: &str| {
+        let later = "A1> INCR n\nA1> SAVE\nexpect ok\nrun for 1s\n".repeat(saves);
+        let lines = format!(
+            "{saved}{later}kill A1\ndelete-file A1 dump.rdb\n{upload}\n{then}\nexpect lost at-least 1\n"
+        );
+        lost_and_unsure(&plays(&lines))
+    };
+    let start = "copy A1 old.rdb A1 as dump.rdb\nstart A1\nexpect value a 1 within 2s";
+    assert_eq!(restored(8, start), (8, 0));
+    assert_eq!(restored(12, start), (13, 13));
+    // No start reads the upload, or it is older than the write.
+    assert_eq!(restored(12, ""), (13, 0));
+    assert_eq!(restored(12, &format!("{start}\nA1> SET b 1\nexpect ok\nkill A1")), (14, 13));
 }
 
 #[test]

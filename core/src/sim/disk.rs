@@ -224,6 +224,8 @@ pub(crate) struct Completion {
     pub result: Result<DiskReply, DiskError>,
     pub op: &'static str,
     pub path: Rc<str>,
+    /// The new name, if it was a rename.
+    pub renamed_to: Option<Rc<str>>,
     pub record: u64,
 }
 
@@ -601,6 +603,7 @@ impl Disk {
             result,
             op: op_name(&op.request),
             path,
+            renamed_to: op_paths(&op.request).1.and_then(normal),
             record: op.record,
         })
     }

@@ -13,6 +13,10 @@ use crate::sim::trace::Life;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// The end of a cause if the loss is not certain.
+const MAY_HAVE_IT: &str =
+    "an uploaded file that the ledger does not know, so the write may be there after all";
+
 /// The kinds of causes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -115,6 +119,18 @@ impl Ledger {
             _ => None,
         });
         let inquiry = Inquiry { ledger: self, procs, route, written_us, lapses: lapses.collect() };
+        let (index, mut cause) = self.inquire(&inquiry, owner);
+        // A cause that was folded has the remark already.
+        if let Some(node) =
+            inquiry.restored_from_foreign(owner).filter(|_| !cause.text.ends_with(MAY_HAVE_IT))
+        {
+            cause.text = format!("{}. {} got {MAY_HAVE_IT}", cause.text, inquiry.name(node));
+        }
+        (index, cause)
+    }
+
+    fn inquire(&self, inquiry: &Inquiry<'_>, owner: Option<u32>) -> Found {
+        let Inquiry { route, written_us, .. } = *inquiry;
         let archive = &self.archive;
         if let Some(found) = archive.causes.get(&route.pos)
             && inquiry.lapses.iter().all(|lapse| lapse.happened.at_us <= archive.folded_us)
@@ -142,6 +158,12 @@ impl<'a> Inquiry<'a> {
 
     fn in_memory(&self) -> impl DoubleEndedIterator<Item = Lapse<'a>> {
         self.lapses.iter().copied().filter(|lapse| !lapse.ended.how.is_on_disk())
+    }
+
+    /// The owner, or a node that had the write, if it was later given a file whose writes are not known.
+    fn restored_from_foreign(&self, owner: Option<u32>) -> Option<u32> {
+        let mut nodes = owner.into_iter().chain(self.lapses.iter().map(|lapse| lapse.happened.node));
+        nodes.find(|&node| self.ledger.nodes[node as usize].foreign_us >= Some(self.written_us))
     }
 
     /// What happened to a node, for a sentence that begins with its name.

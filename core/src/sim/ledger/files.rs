@@ -3,6 +3,7 @@
 //! The redis.conf on the disk says which files a start reads, and their [marks](super::marks) say what is in them. Marks cannot say what comes
 //! of a file that is damaged, cut short or copied from elsewhere. Such files are [loaded on trial](super::trial).
 
+use super::dumps::Dumps;
 use super::holding::{Holding, Span};
 use super::marks::Marks;
 use super::trial::{Part, Trial};
@@ -15,7 +16,7 @@ use crate::sim::setup::CONF_PATH;
 use crate::sim::shared;
 use smallvec::SmallVec;
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// Which of a file's two versions is meant.
@@ -60,6 +61,7 @@ struct Remembered {
 pub(super) struct Files {
     /// The node runs a program without keys, so a dump on its disk is only a backup.
     pub never_loaded: bool,
+    pub dumps: Dumps,
     /// By the number of the file.
     marks: BTreeMap<u32, Rc<Marks>>,
     /// Files that were cut while the device had more of them: what it had, and the marks for that. A loss of power undoes such a cut.
@@ -117,6 +119,14 @@ impl Files {
 
     /// A disk operation is done.
     pub fn done(&mut self, disk: &Disk, done: &Completion) {
+        // Redis gives a snapshot its name when it is complete.
+        if let (Ok(_), Some(path)) = (&done.result, &done.renamed_to)
+            && let Some(number) = disk.inode(path, false)
+            && let Some(marks) = self.marks.get(&number).filter(|marks| marks.undamaged.is_none())
+            && let Some(holding) = &marks.snapshot
+        {
+            self.dumps.remember(disk, number, holding.clone());
+        }
         let at = self.planned.iter().rposition(|(op, _)| *op == (done.process, done.id));
         let planned = at.map(|at| self.planned.remove(at).1);
         let (Ok(reply), Some(number)) = (&done.result, disk.inode(&done.path, false)) else { return };
@@ -196,13 +206,13 @@ impl Files {
         self.marks.iter().map(|(number, marks)| marks.ends.unshared(&theirs(number).ends)).sum()
     }
 
-    /// What each file has, also those that no start would read: somebody may copy them back.
+    /// What each file has, also those that no start would read: somebody may copy them back, or upload a snapshot that is gone.
     pub fn holdings(&self) -> impl Iterator<Item = Holding> {
         let planned = self.planned.iter().filter_map(|(_, planned)| match planned {
             Planned::Snapshot(holding) => Some(holding.clone()),
             Planned::Marks(_) => None,
         });
-        planned.chain(self.marks.values().map(|marks| {
+        planned.chain(self.dumps.holdings()).chain(self.marks.values().map(|marks| {
             let mut holding = Holding::default();
             marks.add_to(&mut holding, u64::MAX);
             holding
@@ -226,6 +236,14 @@ impl Files {
         Some(conf)
     }
 
+    /// The numbers of the foreign files that a start would read.
+    pub fn foreign(&self, disk: &Disk) -> BTreeSet<u32> {
+        let is_foreign = |number: &u32| self.marks.get(number).is_some_and(|marks| marks.foreign);
+        let conf = self.conf(disk, View::Cache);
+        let paths = conf.and_then(|conf| data_paths(disk, View::Cache, &conf.config, conf.config.appendonly));
+        paths.iter().flatten().filter_map(|path| disk.inode(path, false)).filter(is_foreign).collect()
+    }
+
     /// What a start would bring back; `None` if Redis would refuse the files.
     pub fn bring_back(&self, disk: &Disk, view: View) -> Option<Holding> {
         let conf = self.conf(disk, view)?;
@@ -234,8 +252,7 @@ impl Files {
 
     /// What loading the append-only file, or else the RDB file, gives; `None` if Redis refuses it.
     pub fn load(&self, disk: &Disk, view: View, config: &Config, aof: bool) -> Option<Holding> {
-        let paths =
-            if aof { aof_paths(disk, view, config)? } else { present(disk, view, &config.dbfilename) };
+        let paths = data_paths(disk, view, config, aof)?;
         let part = |path: String| {
             let number = disk.inode(&path, view == View::Durable)?;
             let content = disk.content(number, view == View::Durable)?;
@@ -263,6 +280,11 @@ impl Files {
         let trial = earlier.unwrap_or_else(|| Trial::run(conf, disk, view, &parts));
         own.borrow_mut().trial.insert(trial).holding(&parts)
     }
+}
+
+/// The files of the append-only file, or else the RDB file; `None` if the manifest cannot be read.
+fn data_paths(disk: &Disk, view: View, config: &Config, aof: bool) -> Option<Vec<String>> {
+    if aof { aof_paths(disk, view, config) } else { Some(present(disk, view, &config.dbfilename)) }
 }
 
 fn present(disk: &Disk, view: View, path: &str) -> Vec<String> {

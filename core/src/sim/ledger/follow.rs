@@ -1,8 +1,10 @@
 //! Following the data: what the notes of a node, and what is done to its disk, mean for its datasets.
 
+use super::dumps::fingerprint;
 use super::files::{Files, View};
 use super::holding::{Holding, KeyId, LineId, Pos, Span};
 use super::lines::{Detail, Lines, Write};
+use super::marks::Marks;
 use super::moves::Hop;
 use super::past::{End, Ended, Happened, Reads, Refusal, Trouble, What};
 use super::{Ledger, WriteRef};
@@ -29,6 +31,8 @@ pub(super) struct Known {
     /// The master that it follows, or followed when its process ended.
     pub follows: Option<u32>,
     pub trouble: Trouble,
+    /// When it last got a foreign file to start from, in virtual microseconds.
+    pub foreign_us: Option<u64>,
     /// When its last process began.
     started_us: u64,
     /// The line of its replication id.
@@ -358,6 +362,17 @@ impl Ledger {
         self.ended(index, from, Holding::default(), End::Process(process.life.clone()), reads);
     }
 
+    /// The marks for the file that an upload has put on a disk.
+    fn marks_for_upload(&self, before: &Disk, after: &Disk) -> Option<Marks> {
+        let number = after.inode_numbers().find(|&number| !before.has_inode(number))?;
+        let content = after.content(number, false)?;
+        let print = fingerprint(content);
+        let snapshot = self.nodes.iter().find_map(|known| known.files.dumps.find(print));
+        let mut marks = snapshot.cloned().map(Marks::of_snapshot).unwrap_or_default();
+        (marks.copied, marks.foreign) = (true, snapshot.is_none() && content.len() > 0);
+        Some(marks)
+    }
+
     /// A node's disk was `before`, and has changed without its process.
     pub(crate) fn disk_changed(&mut self, procs: &[Process], index: u32, before: &Disk, how: End) {
         let copy = match &how {
@@ -365,11 +380,16 @@ impl Ledger {
                 let disk = if *node == index { before } else { &procs[*node as usize].disk };
                 Some(self.nodes[*node as usize].files.marks_for_copy(disk, path))
             }
+            End::Uploaded { .. } => self.marks_for_upload(before, &procs[index as usize].disk),
             _ => None,
         };
         let (known, disk) = (&mut self.nodes[index as usize], &procs[index as usize].disk);
         let from = known.files.bring_back(before, View::Cache).unwrap_or_default();
+        let foreign = known.files.foreign(before);
         known.files.changed(before, disk, copy);
+        if !known.files.foreign(disk).is_subset(&foreign) {
+            known.foreign_us = Some(self.now.0);
+        }
         let to = known.files.bring_back(disk, View::Cache);
         let reads = known.reads(disk, to.as_ref());
         self.ended(index, from, to.unwrap_or_default(), how, reads);

@@ -19,6 +19,8 @@ pub(super) struct Marks {
     pub undamaged: Option<Content>,
     /// Somebody put it there, so it may not load.
     pub copied: bool,
+    /// It was uploaded, and is no snapshot that the ledger knows. It may have writes that the marks do not show.
+    pub foreign: bool,
     /// Its end was lost, perhaps within a command.
     pub shortened: bool,
 }

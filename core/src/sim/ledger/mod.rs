@@ -3,6 +3,7 @@
 //! Each node has three datasets: the one in memory, the one that its files would bring back after a kill, and the one that they would bring
 //! back after a loss of power. Each write has a place on a line (`lines.rs`), and a dataset is a few ranges of places (`holding.rs`). The ranges
 //! go where the data goes: into a stream, a snapshot, a file, a copy of that file (`follow.rs`, `files.rs`), or with one key (`moves.rs`).
+//! An uploaded snapshot is known by its bytes (`dumps.rs`).
 //! Nothing is concluded from a replication id or a role. What comes of a damaged file cannot be known, so it is loaded on trial (`trial.rs`).
 //! Tests compare all of this with a search of the values (`search.rs`). The far past is folded, so that the ledger stays small (`fold.rs`).
 //!
@@ -10,6 +11,7 @@
 
 mod archive;
 mod cause;
+mod dumps;
 mod ends;
 mod files;
 mod fold;

@@ -45,7 +45,7 @@ pub(crate) enum End {
 impl End {
     /// Whether it happens to files, and not to a memory.
     pub(super) fn is_on_disk(&self) -> bool {
-        matches!(self, End::Power(_) | End::Wiped | End::Copied { .. } | End::Flipped | End::Conf)
+        !matches!(self, End::Process(_) | End::Resync(_) | End::Reload | End::Reset | End::SlotLost)
     }
 }
 

@@ -130,9 +130,8 @@ fn one_shard_is_restored_from_an_old_dump() {
     ask(&mut engine, 3, None, "SET color new").unwrap();
     ask(&mut engine, 4, None, "SET a elsewhere").unwrap();
     take(&mut engine, &[("dump.rdb", &dump)], Use::Restore { node: "A2".into() });
-    // The ledger does not look into a file from outside, so it counts both writes of the shard.
     for condition in
-        ["whole", "value color old on A1", "value color old on A2", "value a elsewhere", "lost 2"]
+        ["whole", "value color old on A1", "value color old on A2", "value a elsewhere", "lost 1", "safe 2"]
     {
         holds(&mut engine, condition);
     }
