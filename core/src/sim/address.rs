@@ -59,12 +59,16 @@ impl World {
 
     /// Gives a node's host another address. Nobody answers at the old one, and its name leads to the new one.
     pub(crate) fn readdress(&mut self, index: u32, ip: String) {
-        self.net.readdress(index, &ip);
-        let process = &mut self.procs[index as usize];
-        let old = (std::mem::replace(&mut process.ip, ip), process.port);
-        let new = (process.ip.clone(), process.port);
+        self.move_host(index, (ip, self.procs[index as usize].port));
         self.tell_sentinels_the_names();
-        // Terminals follow the node, because people open them by its name. Other clients have to find it.
+    }
+
+    /// Moves a node's host to the address of `new`. Its terminals follow, also to the port, because people open them by its name.
+    /// Other clients have to find it.
+    pub(crate) fn move_host(&mut self, index: u32, new: (String, u16)) {
+        self.net.readdress(index, &new.0);
+        let process = &mut self.procs[index as usize];
+        let old = (std::mem::replace(&mut process.ip, new.0.clone()), process.port);
         for client in &mut self.clients {
             if let Kind::Terminal(terminal) = &mut client.kind {
                 terminal.node_moved(&old, &new);

@@ -221,26 +221,14 @@ impl World {
             let process = &mut self.procs[index];
             if process.removed && process.ip == node.ip && (process.port == port || !is_shared(&node.ip)) {
                 let port = process.port;
-                self.move_removed(index as u32, (NO_ADDRESS.to_owned(), port));
-            }
-        }
-    }
-
-    /// Gives the place of a removed node another address. Its terminals follow, because people open them by its name.
-    fn move_removed(&mut self, index: u32, new: (String, u16)) {
-        self.net.readdress(index, &new.0);
-        let process = &mut self.procs[index as usize];
-        let old = (std::mem::replace(&mut process.ip, new.0.clone()), process.port);
-        for client in &mut self.clients {
-            if let Kind::Terminal(terminal) = &mut client.kind {
-                terminal.node_moved(&old, &new);
+                self.move_host(index as u32, (NO_ADDRESS.to_owned(), port));
             }
         }
     }
 
     /// A new node gets the number of the removed one whose name it has.
     fn take_place(&mut self, index: u32, node: &NodeSetup, port: u16) -> u32 {
-        self.move_removed(index, (node.ip.clone(), port));
+        self.move_host(index, (node.ip.clone(), port));
         let process = &mut self.procs[index as usize];
         (process.removed, process.last_id) = (false, None);
         Rc::make_mut(&mut self.setup).nodes[index as usize] = node.clone();
