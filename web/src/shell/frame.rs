@@ -173,8 +173,8 @@ fn card(app: &App, act: &Callback<Act>) -> Html {
 /// What clients have to say first in this world, once somebody looks at what they do or opens a dialog.
 fn password(app: &App) -> AttrValue {
     let boot =
-        app.world.boot.as_ref().filter(|_| app.overlays.tray.is_some() || app.overlays.sheet.is_some());
-    boot.map_or_else(String::new, |boot| password_of(boot.nodes.iter().map(|n| n.conf.as_str()))).into()
+        app.world.boot_now.as_ref().filter(|_| app.overlays.tray.is_some() || app.overlays.sheet.is_some());
+    boot.map_or_else(String::new, |boot| password_of(&boot.nodes)).into()
 }
 
 /// What was opened, as long as nothing has happened in it.

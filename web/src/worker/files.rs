@@ -9,12 +9,12 @@ use crate::shared::words;
 use crate::worker::device;
 use crate::worker::engine::Engine;
 use std::collections::BTreeSet;
-use vitrine_core::config::Config;
 use vitrine_core::sim::{Action, World};
 use vitrine_files::incoming::{
     Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Obstacle, Offer,
     OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
 };
+use vitrine_files::login::password_in;
 
 /// Why nothing can be made of files that were put away.
 pub const GONE: &str = "These files are not there any more. Drop them again.";
@@ -260,11 +260,9 @@ fn choice_of(plan: Plan) -> Choice {
 fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
     let Ready { setup, images, notes, zones } = ready;
     let nodes = words::count(setup.nodes.len(), "node", "nodes");
-    let password = setup.nodes.iter().find_map(|node| Config::parse(&node.conf).ok()?.requirepass);
-    let password = password.map(|password| {
-        let password = String::from_utf8_lossy(&password).into_owned();
-        format!("The nodes have a password: type AUTH {password} first.")
-    });
+    let password = (setup.nodes.iter())
+        .find_map(|node| password_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned()))
+        .map(|password| format!("The nodes have a password: type AUTH {password} first."));
     let mut engine = Engine::restore_as(setup, 0, &images, wall_us, 0)?;
     engine.put_in_zones(zones)?;
     let notes = notes.iter().map(ToString::to_string).chain(password);

@@ -1,5 +1,6 @@
 //! A runbook to try the check with, fitted to the servers that are open.
 
+use crate::login::password_of;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 
@@ -24,7 +25,7 @@ pub fn example(world: &World) -> String {
         .min();
     let server = pair.map_or(0, |(master, _)| master);
     let config = world.node_at(server as u32).map(|server| server.config());
-    let password = config.and_then(|config| config.requirepass.as_deref()).map(String::from_utf8_lossy);
+    let password = password_of(world, server as u32);
     let login =
         password.map_or_else(String::new, |password| format!("export REDISCLI_AUTH={}\n", quoted(&password)));
     let master = &nodes[server];

@@ -6,7 +6,7 @@ use super::words::{clipped, count, names, time};
 use super::{
     Clients, Finding, Halt, Level, Line, LineState, Progress, Report, Run, SECOND_US, TITLE, Topic, Verdict,
 };
-use crate::login::password_in;
+use crate::login::password_of;
 use crate::outgoing::StandIn;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +16,6 @@ use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::recorder::Recorder;
 use vitrine_core::sim::scenario::{Command, Host, Scenario, TimeCommand, TimedCommand, When};
-use vitrine_core::sim::setup::{CONF_PATH, NodeSetup};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
 use vitrine_core::sim::world::World;
 
@@ -309,23 +308,14 @@ impl Rehearsal {
             self.remarks.push(format!("The load was your own: {}.", names(&running)));
             return Ok(());
         }
-        let running = self.world.nodes().flatten().find_map(|node| node.config().requirepass.clone());
-        let in_conf = |node: &NodeSetup| {
-            password_in(&String::from_utf8_lossy(&self.world.read_file(&node.name, CONF_PATH)?))
-        };
-        let of_acl = || {
-            self.world
-                .setup()
-                .nodes
-                .iter()
-                .filter(|node| !node.conf.contains("requirepass"))
-                .find_map(in_conf)
-        };
-        let password = running.or_else(|| of_acl().map(String::into_bytes)).unwrap_or_default();
+        let mut nodes: Vec<u32> = (0..self.world.setup().nodes.len() as u32).collect();
+        // A Sentinel may have another password than the servers.
+        nodes.sort_by_key(|&node| !self.world.program_of(node).is_some_and(|kind| kind.holds_data()));
+        let password = nodes.into_iter().find_map(|node| password_of(&self.world, node));
         let workload = Workload {
             pace: Pace::Open { per_second: LOAD_RATE },
             keys: Keys { count: 1000, prefix: "runbook:".into(), ..Keys::default() },
-            password: String::from_utf8_lossy(&password).into_owned(),
+            password: password.unwrap_or_default(),
             ..Workload::default()
         };
         self.remarks.push(format!(

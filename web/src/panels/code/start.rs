@@ -50,7 +50,7 @@ pub fn seeds(cluster: &Cluster) -> String {
 /// The password of the Sentinels, or of all other nodes; empty for none.
 pub fn password(cluster: &Cluster, boot: Option<&Boot>, of_sentinels: bool) -> String {
     let nodes = cluster.nodes.iter().zip(boot.into_iter().flat_map(|boot| &boot.nodes));
-    password_of(nodes.filter(|(node, _)| node.is_sentinel() == of_sentinels).map(|(_, node)| &*node.conf))
+    password_of(nodes.filter(|(node, _)| node.is_sentinel() == of_sentinels).map(|(_, node)| node))
 }
 
 /// The starting code.

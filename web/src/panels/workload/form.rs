@@ -1,6 +1,7 @@
 //! The form that makes a `workload` line, as data: its fields, what people want to see first, the line of what is in it, the form of
 //! a line, and what is wrong with it.
 
+use crate::protocol::model::BootNode;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Names, line_of, parse_line, show_name};
 
@@ -157,9 +158,9 @@ fn field_of(word: &str) -> Option<usize> {
     FIELDS.iter().position(has).or_else(more).filter(|_| letter)
 }
 
-/// The password that clients of a world need, by the redis.conf of its nodes; empty if they need none.
-pub fn password_of<'a>(confs: impl IntoIterator<Item = &'a str>) -> String {
-    confs.into_iter().find_map(vitrine_files::login::password_in).unwrap_or_default()
+/// The password that clients of a world need, by the first of its nodes that has one; empty if they need none.
+pub fn password_of<'a>(nodes: impl IntoIterator<Item = &'a BootNode>) -> String {
+    nodes.into_iter().find_map(|node| node.password.clone()).unwrap_or_default()
 }
 
 /// The line that ends a workload.
@@ -368,16 +369,17 @@ mod tests {
         assert_eq!(stop("my load"), "workload \"my load\" stop");
     }
 
-    /// What is loaded at once by its button: the password stands in the nodes' redis.conf.
+    /// What is loaded at once by its button: the password stands in the nodes' files.
     #[test]
     fn a_world_with_a_password_has_it_in_the_form() {
-        assert_eq!(password_of(["port 6379\n", "appendonly yes\n"]), "");
-        assert_eq!(password_of(["requirepass 'a b'"]), "a b");
-        assert_eq!(password_of([r#"requirepass "a\"b""#]), "a\"b");
-        let own = password_of([
-            "port 6379\nrequirepass first\n  RequirePass  \"abc 123\"\n",
-            "requirepass other\n",
-        ]);
+        let node = |password: Option<&str>| BootNode {
+            name: "A1".into(),
+            addr: "10.0.0.1:6379".into(),
+            conf: String::new(),
+            password: password.map(Into::into),
+        };
+        assert_eq!(password_of(&[node(None), node(None)]), "");
+        let own = password_of(&[node(None), node(Some("abc 123")), node(Some("other"))]);
         assert_eq!(own, "abc 123");
         let form = Form::preset(0, &own);
         assert_eq!(form.line(), "workload load rate 1000 reads 0% password \"abc 123\"");

@@ -57,6 +57,8 @@ pub struct BootNode {
     pub addr: String,
     /// The text of redis.conf that the node was started with.
     pub conf: String,
+    /// The password of its default user, if its files show one.
+    pub password: Option<String>,
 }
 
 /// What changed since the last one. At most one per display frame.

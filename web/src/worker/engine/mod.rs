@@ -44,6 +44,7 @@ use vitrine_core::sim::scenario::Scenario;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::world::World;
+use vitrine_files::login::password_of;
 
 /// Files by node and path.
 pub type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
@@ -171,12 +172,16 @@ impl Engine {
             let on_disk = self.time.world().read_file(name, CONF_PATH);
             on_disk.map_or_else(|| text.to_owned(), |b| String::from_utf8_lossy(&b).into_owned())
         };
-        let node = |(n, v): (&vitrine_core::sim::NodeSetup, &vitrine_core::sim::view::NodeEntry)| BootNode {
-            name: n.name.clone(),
-            addr: format!("{}:{}", v.ip, v.port),
-            conf: conf(&n.name, &n.conf),
-        };
-        setup.nodes.iter().zip(&entries).map(node).collect()
+        let node =
+            |((n, v), index): ((&vitrine_core::sim::NodeSetup, &vitrine_core::sim::view::NodeEntry), u32)| {
+                BootNode {
+                    name: n.name.clone(),
+                    addr: format!("{}:{}", v.ip, v.port),
+                    conf: conf(&n.name, &n.conf),
+                    password: password_of(self.world(), index),
+                }
+            };
+        setup.nodes.iter().zip(&entries).zip(0..).map(node).collect()
     }
 
     /// The seed of the cluster (of its first run, if it was restored).

@@ -173,3 +173,12 @@ fn the_load_logs_in_with_the_password_of_an_aclfile_and_a_forgotten_node_is_no_t
     assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
     assert!(!report.to_string().contains("B1 was removed"), "{report}");
 }
+
+#[test]
+fn a_password_that_stands_only_in_an_aclfile_is_found() {
+    let lines = "nodes A1\nconf A1 \"port 7001\\naclfile users.acl\"\n\
+                 file A1 users.acl text \"user default on >pw ~* +@all\\n\"\nrun for 1s";
+    assert!(example(&world(lines)).contains("export REDISCLI_AUTH=pw\n"));
+    let report = script(lines, "sleep 1");
+    assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
+}

@@ -5,6 +5,7 @@ use super::files::{bring, open};
 use super::*;
 use crate::panels::lesson::text::Lesson;
 use crate::panels::nodes::join::Join;
+use crate::panels::workload::form::password_of;
 use crate::protocol::files::Use;
 use crate::storage::records::{Meta, Stored};
 use crate::worker::files::FilesProgress;
@@ -241,4 +242,19 @@ fn a_zone_is_stored_though_no_disk_changes() {
     engine.record();
     line(&mut engine, "zone a A1").unwrap();
     assert!(engine.has_changes() && engine.take_changes().is_empty() && !engine.has_changes());
+}
+
+#[test]
+fn nodes_join_where_only_an_aclfile_has_the_password() {
+    let files: [(&str, &[u8]); 2] = [
+        ("cache/redis.conf", b"port 6379\naclfile users.acl\nrepl-diskless-sync-delay 0\n"),
+        ("cache/users.acl", b"user default on >hunter2 ~* &* +@all\n"),
+    ];
+    let mut engine = open(&mut bring(&files).0).unwrap();
+    started(&mut engine);
+    assert!(printed(&mut engine).concat().contains("type AUTH hunter2 first"));
+    let (cluster, password) = (engine.state().cluster, password_of(&engine.boot().nodes));
+    let then = Join::Replicas(cluster.nodes[0].name.clone()).lines(&cluster, &["new".into()], &password);
+    line(&mut engine, &format!("add-node new\nrun for 1s\n{}", then.join("\n"))).unwrap();
+    holds(&mut engine, "link new up");
 }
