@@ -292,18 +292,27 @@ impl Rehearsal {
         self.rest(0, READY_US_MAX).await?;
         self.count_operations();
         self.lines.clear();
+        let is_own = !self.running_workloads().is_empty();
         self.start_load()?;
+        let refusals = self.refusals();
         self.pass(WARM_UP_US).await?;
+        let refused = self.stop_refused(&refusals)?;
+        if !refused.is_empty() {
+            self.pass(WARM_UP_US).await?;
+            self.count_operations();
+            self.lines.clear();
+            self.pass(WARM_UP_US).await?;
+        }
         self.look();
         let before = self.notes(0).clients;
         (self.start_us, self.lines, self.findings) = (self.now_us(), BTreeMap::new(), Vec::new());
         self.begin_judging(before);
+        self.tell_of_refused(&refused, is_own);
         Ok(())
     }
 
     fn start_load(&mut self) -> Run<()> {
-        let mut running = self.world.workloads();
-        running.retain(|name| self.world.workload_stats(name).is_some_and(|stats| stats.running));
+        let running = self.running_workloads();
         if !running.is_empty() {
             self.remarks.push(format!("The load was your own: {}.", names(&running)));
             return Ok(());
@@ -445,18 +454,21 @@ fn verdict(findings: &[Finding]) -> (Verdict, String) {
     let of = |level: Level| findings.iter().filter(|finding| finding.level == level).count() as u64;
     let (errors, warnings) =
         (count(of(Level::Error), "error", "errors"), count(of(Level::Warning), "warning", "warnings"));
-    let unchecked = count(of(Level::Unchecked), "step", "steps");
+    let unchecked = || findings.iter().filter(|finding| finding.level == Level::Unchecked);
+    let steps = unchecked().filter(|finding| finding.topic != Topic::Clients).count() as u64;
+    let gaps = [
+        unchecked()
+            .any(|finding| finding.topic == Topic::Clients)
+            .then(|| "clients could not log in".to_owned()),
+        (steps > 0).then(|| format!("{} could not be checked", count(steps, "step", "steps"))),
+    ];
+    let gaps = gaps.into_iter().flatten().collect::<Vec<_>>().join(", and ");
     match (of(Level::Error), of(Level::Unchecked), of(Level::Warning)) {
         (0, 0, 0) => (Verdict::Clean, "The runbook works.".into()),
         (0, 0, _) => (Verdict::Warnings, format!("The runbook works, with {warnings}.")),
-        (0, ..) => {
-            (Verdict::Incomplete, format!("The check is incomplete: {unchecked} could not be checked."))
-        }
+        (0, ..) => (Verdict::Incomplete, format!("The check is incomplete: {gaps}.")),
         (_, 0, 0) => (Verdict::Failed, format!("The runbook goes wrong: {errors}.")),
         (_, 0, _) => (Verdict::Failed, format!("The runbook goes wrong: {errors} and {warnings}.")),
-        _ => (
-            Verdict::Failed,
-            format!("The check is incomplete: {unchecked} could not be checked. The rest has {errors}."),
-        ),
+        _ => (Verdict::Failed, format!("The check is incomplete: {gaps}. The rest has {errors}.")),
     }
 }

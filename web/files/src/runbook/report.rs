@@ -216,7 +216,10 @@ impl fmt::Display for Finding {
 impl Report {
     /// How long it took, and what the clients noticed, in a sentence or two.
     pub fn summary(&self) -> String {
-        format!("It took {}. Clients: {}.", time(self.took_us), self.clients)
+        match self.clients == Clients::default() {
+            true => format!("It took {}. No operation of a client ended in that time.", time(self.took_us)),
+            false => format!("It took {}. Clients: {}.", time(self.took_us), self.clients),
+        }
     }
 
     fn write_line(&self, f: &mut fmt::Formatter<'_>, line: &Line) -> fmt::Result {

@@ -1,5 +1,6 @@
 //! What the clients notice: errors, waits and lost writes.
 
+use super::logins::REFUSALS;
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::words::{count, time};
 use crate::runbook::{Level, SECOND_US, Topic};
@@ -24,8 +25,8 @@ pub struct Harm {
 }
 
 impl Harm {
-    pub fn has_refused_logins(&self) -> bool {
-        ["NOAUTH", "WRONGPASS", "NOPERM"].iter().any(|kind| self.errors.contains_key(*kind))
+    fn has_refused_logins(&self) -> bool {
+        REFUSALS.iter().any(|kind| self.errors.contains_key(*kind))
     }
 }
 

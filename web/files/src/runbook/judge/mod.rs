@@ -1,16 +1,17 @@
 //! Finds what went wrong, from the state of the world: `events` while the lines run, `ending` after them, `clients` from the load and the ledger.
-//! `advice` has the usual causes of error replies.
+//! `logins` takes clients out that the servers refuse from the start. `advice` has the usual causes of error replies.
 
 pub mod advice;
 mod clients;
 mod ending;
 mod events;
+mod logins;
 mod seen;
 
 pub use clients::LONG_WAIT_US;
 
 use super::rehearsal::Rehearsal;
-use super::{Clients, Level, Run, SECOND_US, Topic};
+use super::{Clients, Run, SECOND_US};
 use seen::Seen;
 use std::collections::BTreeMap;
 
@@ -93,23 +94,13 @@ impl Rehearsal {
     /// From now on what happens counts. `before` is what the clients noticed so far.
     pub fn begin_judging(&mut self, before: Clients) {
         let nodes = std::mem::take(&mut self.judge.nodes);
-        let refused = self.judge.harm.values().any(clients::Harm::has_refused_logins);
         let clients_failed_before = before.errors > 0 || before.operations == 0;
         self.judge = Judge { first: nodes.clone(), nodes, clients_failed_before, ..Judge::default() };
         self.judge.known_troubles = self.troubles().into_iter().map(|trouble| trouble.text).collect();
         self.remarks.extend(
             self.judge.known_troubles.iter().take(5).map(|text| format!("Before the first line: {text}")),
         );
-        if refused {
-            let advice = "Start a workload that can log in, such as `:workload app user NAME password SECRET`, and check again.";
-            self.find_at(
-                0,
-                Level::Unchecked,
-                Topic::Clients,
-                "The clients could not log in, so the runbook ran without load.",
-                advice,
-            );
-        } else if clients_failed_before {
+        if clients_failed_before && !self.running_workloads().is_empty() {
             self.remarks.push("The clients were not served well before the first line, so their errors count only as notes.".into());
         }
     }

@@ -182,3 +182,25 @@ fn a_password_that_stands_only_in_an_aclfile_is_found() {
     let report = script(lines, "sleep 1");
     assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
 }
+
+#[test]
+fn a_load_that_cannot_log_in_is_no_step_and_its_errors_are_not_the_runbooks() {
+    let users = "conf all add \"user default off\"\nconf all add \"user shop on >pw ~* +@all\"";
+    for nodes in [ONE, "cluster shards 3 replicas 0"] {
+        let formed = if nodes == ONE { "" } else { "formed" };
+        let report = script(&format!("{nodes}\n{users}\n{formed}"), "sleep 2");
+        assert_eq!(report.headline, "The check is incomplete: clients could not log in.");
+        assert_eq!((report.clients, report.findings.len()), (Clients::default(), 1));
+        finds(&report, 0, Topic::Clients, "without load");
+        finds(&report, 0, Topic::Clients, "user NAME password SECRET");
+        assert!(!report.to_string().contains("errors"));
+    }
+    let own = "run for 1s\nworkload good rate 50 user shop password pw\nworkload bad rate 50 user shop password old";
+    let report = script(&format!("{ONE}\n{users}\n{own}"), "sleep 2\nfrobnicate");
+    assert_eq!(
+        report.headline,
+        "The check is incomplete: clients could not log in, and 1 step could not be checked."
+    );
+    assert!(report.clients.operations > 50 && report.clients.errors == 0);
+    finds(&report, 0, Topic::Clients, "`:workload bad stop`");
+}

@@ -1,0 +1,78 @@
+//! Workloads that the servers refuse before the first line. Their errors say nothing about a runbook, so the check stops them.
+
+use crate::runbook::rehearsal::Rehearsal;
+use crate::runbook::{Level, Run, Topic};
+use std::collections::BTreeMap;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::show_name;
+
+/// The errors that refuse a client, each with what it means.
+const MEANINGS: [(&str, &str); 3] = [
+    ("NOAUTH", "the servers want a login"),
+    ("WRONGPASS", "the password is wrong, or the user is off"),
+    ("NOPERM", "the user may not use these commands or keys"),
+];
+/// The same errors without their meanings.
+pub const REFUSALS: [&str; 3] = [MEANINGS[0].0, MEANINGS[1].0, MEANINGS[2].0];
+
+/// How often each running workload has got each of the [`REFUSALS`].
+pub type Refusals = BTreeMap<String, [u64; 3]>;
+
+/// A workload that was stopped.
+pub struct Refused {
+    name: String,
+    /// Its error, and what that means.
+    why: (&'static str, &'static str),
+}
+
+impl Rehearsal {
+    /// The names of the workloads that run.
+    pub fn running_workloads(&self) -> Vec<String> {
+        self.refusals().into_keys().collect()
+    }
+
+    /// How often they were refused so far.
+    pub fn refusals(&self) -> Refusals {
+        let all = self.world.workloads().into_iter().filter_map(|name| self.world.workload_stats(&name));
+        let counted = all.filter(|stats| stats.running).map(|stats| {
+            let count = |kind| stats.errors.get(kind).into_iter().chain(stats.retried.get(kind)).sum();
+            (stats.name.clone(), REFUSALS.map(count))
+        });
+        counted.collect()
+    }
+
+    /// Stops the workloads that were refused since `before` was counted.
+    pub fn stop_refused(&mut self, before: &Refusals) -> Run<Vec<Refused>> {
+        let mut stopped = Vec::new();
+        for (name, counts) in self.refusals() {
+            let before = before.get(&name).copied().unwrap_or_default();
+            // After a wrong password, commands get NOAUTH too.
+            if let Some(kind) = (0..counts.len()).rfind(|&kind| counts[kind] > before[kind]) {
+                self.act(Action::StopWorkload { name: name.clone() })?;
+                stopped.push(Refused { name, why: MEANINGS[kind] });
+            }
+        }
+        Ok(stopped)
+    }
+
+    /// Makes a finding of each. `is_own` says that the visitor started them, and not the check.
+    pub fn tell_of_refused(&mut self, refused: &[Refused], is_own: bool) {
+        let without = if self.running_workloads().is_empty() { "load" } else { "them" };
+        for Refused { name, why: (error, meaning) } in refused {
+            let name = show_name(name);
+            let (who, first) = match is_own {
+                true => (format!("The clients of `{name}`"), format!("Type `:workload {name} stop`.")),
+                false => (
+                    "The clients".into(),
+                    "The check knows no password that works for the default user.".into(),
+                ),
+            };
+            let text =
+                format!("{who} could not log in: {meaning} ({error}). The runbook ran without {without}.");
+            let advice = format!(
+                "{first} Start a workload that can log in, such as `:workload app user NAME password SECRET`, and check again."
+            );
+            self.find_at(0, Level::Unchecked, Topic::Clients, text, advice);
+        }
+    }
+}
