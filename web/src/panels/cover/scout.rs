@@ -65,6 +65,10 @@ pub struct Scout {
     pub start: Option<Start>,
     /// Up to this instant there is nothing to watch.
     pub quiet_us: u64,
+    /// What happens before this instant is not told: it was done before the check of a runbook.
+    tells_from_us: u64,
+    /// How many writes were lost by then, once it has come.
+    lost_before: Option<u64>,
     events: u64,
     /// The number of the last change of the tape that was looked at.
     seen: u64,
@@ -88,11 +92,14 @@ impl Scout {
         // A runbook is watched from its first line, whatever was done before.
         let runbook = vitrine_files::runbook::start_in(scenario);
         let runbook = runbook.map(|us| Start { from_us: us.saturating_sub(LEAD_US / 3), before_us: us });
+        let tells_from_us = runbook.map(|start| start.from_us);
         Ok(Scout {
             player: (!empty).then(|| Box::new(player)),
             opening,
             start: runbook.or(empty.then_some(Start { from_us: 0, before_us: u64::MAX })),
-            quiet_us: 0,
+            quiet_us: tells_from_us.unwrap_or(0),
+            tells_from_us: tells_from_us.unwrap_or(0),
+            lost_before: tells_from_us.is_none().then_some(0),
             events: 0,
             seen: 0,
             changed_us: None,
@@ -114,17 +121,21 @@ impl Scout {
     /// Plays a few events.
     pub fn go_on(&mut self) {
         let Some(mut player) = self.player.take() else { return };
-        let events = player.go_on_until(u64::MAX, EVENTS_PER_LOOK).events;
+        let until_us = if self.lost_before.is_some() { u64::MAX } else { self.tells_from_us };
+        let progress = player.go_on_until(until_us, EVENTS_PER_LOOK);
         let over = player.is_over();
         let world = player.world();
         let now_us = world.now_us();
-        self.events += events;
+        self.events += progress.events;
         for change in world.tape_after(self.seen) {
             (self.seen, self.changed_us) = (change.number, Some(change.at_us));
-            if let Some(what) = of_change(world, change) {
+            if let Some(what) = of_change(world, change).filter(|_| self.lost_before.is_some()) {
                 self.find_start(world, change.at_us, &what);
                 self.note(change.at_us, what);
             }
+        }
+        if self.lost_before.is_none() && progress.reached {
+            self.lost_before = Some(lost_in(world));
         }
         if over || (self.changed_us.is_some() && now_us >= self.counted_us + COUNT_EVERY_US) {
             self.count_losses(world);
@@ -171,11 +182,15 @@ impl Scout {
     fn count_losses(&mut self, world: &World) {
         self.counted_us = world.now_us();
         let at_us = self.changed_us.take().unwrap_or(self.counted_us);
-        let lost = world.ledger_counts().map_or(0, |counts| counts.lost);
+        let lost = self.lost_before.map_or(0, |before| lost_in(world).saturating_sub(before));
         if lost > std::mem::replace(&mut self.outline.lost, lost) {
             self.note(at_us, Happening::Loss(lost));
         }
     }
+}
+
+fn lost_in(world: &World) -> u64 {
+    world.ledger_counts().map_or(0, |counts| counts.lost)
 }
 
 /// Where a scenario ends, if its lines say so. Those of a recorded run do.
