@@ -163,6 +163,14 @@ impl Recorder for Memory {
             let stands = || takeover::kind(Subject { world, index }).is_some();
             self.lanes.check_candidate(index as usize, stands, world.now_us(), &mut new);
         }
+        // Once a second, with the samples.
+        if world.now_us() >= self.samples.due_us() {
+            let has_forgotten = |by: usize, id: &str| {
+                let cluster = world.node_at(by as u32).and_then(|node| node.cluster());
+                cluster.is_some_and(|cluster| cluster.find(id.as_bytes()).is_none())
+            };
+            self.lanes.drop_forgotten(has_forgotten, world.now_us(), &mut new);
+        }
         let due_us = self.failovers.look(world, logged, &mut new);
         self.news.follow_marks(world, &new);
         for item in new {

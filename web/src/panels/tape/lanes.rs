@@ -25,6 +25,8 @@ struct LaneFacts {
     starts: u32,
     /// The nodes that doubt it, and what each thinks. Checkpoints share it.
     opinions: Rc<BTreeMap<usize, Opinion>>,
+    /// The cluster id under which it was doubted last.
+    doubted_id: Option<Rc<str>>,
     party: Party,
     /// Of a Sentinel: the masters that it doubts by their names, each with its node.
     doubts: Rc<BTreeMap<String, (Option<usize>, Opinion)>>,
@@ -153,6 +155,23 @@ impl Lanes {
         }
     }
 
+    /// Drops the doubts of each node that `has_forgotten` the id that it doubted. No event tells of CLUSTER FORGET or CLUSTER RESET.
+    pub fn drop_forgotten(
+        &mut self,
+        has_forgotten: impl Fn(usize, &str) -> bool,
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        for node in 0..self.facts.len() {
+            let facts = &mut self.facts[node];
+            let Some(id) = &facts.doubted_id else { continue };
+            if facts.opinions.keys().any(|&by| has_forgotten(by, id)) {
+                Rc::make_mut(&mut facts.opinions).retain(|&by, _| !has_forgotten(by, id));
+                self.show(node, at_us, out);
+            }
+        }
+    }
+
     fn show(&mut self, i: usize, at_us: u64, out: &mut Vec<TapeItem>) {
         let Some(f) = self.facts.get_mut(i) else { return };
         let state = f.state();
@@ -259,6 +278,9 @@ impl Lanes {
                 if let Some(s) = other(about) {
                     let before = self.facts[s].is_thought(Opinion::Failed);
                     self.facts[s].set_opinion(i, *opinion);
+                    if *opinion != Opinion::Ok {
+                        self.facts[s].doubted_id = Some(Rc::from(&**about));
+                    }
                     if *opinion == Opinion::Failed && !before {
                         let text = format!("{} is FAIL: a majority of masters agrees", self.names[s]);
                         mark(out, s, TapeMark::Fail, text);

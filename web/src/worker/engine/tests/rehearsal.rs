@@ -7,6 +7,7 @@ use crate::panels::lesson::text::Lesson;
 use crate::panels::nodes::join::Join;
 use crate::panels::workload::form::password_of;
 use crate::protocol::files::Use;
+use crate::protocol::model::LaneState;
 use crate::storage::records::{Meta, Stored};
 use crate::worker::files::FilesProgress;
 use std::collections::BTreeMap;
@@ -257,4 +258,25 @@ fn nodes_join_where_only_an_aclfile_has_the_password() {
     let then = Join::Replicas(cluster.nodes[0].name.clone()).lines(&cluster, &["new".into()], &password);
     line(&mut engine, &format!("add-node new\nrun for 1s\n{}", then.join("\n"))).unwrap();
     holds(&mut engine, "link new up");
+}
+
+#[test]
+fn the_lane_of_a_node_is_red_until_all_have_forgotten_it() {
+    for fault in ["remove-node C2", "kill C2"] {
+        let mut engine = formed(4);
+        let id = engine.state().cluster.nodes[5].id.clone();
+        let lane = |engine: &Engine| {
+            Memory::of(engine.world()).tape_until(u64::MAX).find_map(|item| match item {
+                TapeItem::Lane { node: 5, state, .. } => Some(*state),
+                _ => None,
+            })
+        };
+        line(&mut engine, fault).unwrap();
+        run_until(&mut engine, "it has failed", |engine| lane(engine) == Some(LaneState::Fail));
+        for (whom, state) in [("A1", LaneState::Fail), ("each", LaneState::Down)] {
+            line(&mut engine, &format!("{whom}> CLUSTER FORGET {id}")).unwrap();
+            pass(&mut engine, 2_000_000);
+            assert_eq!(lane(&engine), Some(state), "{fault}, {whom}");
+        }
+    }
 }
