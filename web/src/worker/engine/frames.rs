@@ -5,6 +5,7 @@ use crate::protocol::FromWorker;
 use crate::protocol::model::{Cluster, Frame, Phase, TapeItem, Time};
 use crate::worker::cluster_snapshot::crowd;
 use crate::worker::memory::Memory;
+use vitrine_core::sim::fault::{Action, ActionRecord};
 
 /// While time goes on, the nodes are looked at again after this, in milliseconds: under load numbers change with every event, and
 /// nobody reads them sixty times a second.
@@ -38,6 +39,10 @@ struct Refresh {
 #[derive(Default)]
 pub(super) struct Sent {
     cluster: Option<Cluster>,
+    /// How many actions the run had at that cluster.
+    actions: usize,
+    /// Whether it was last told of other nodes than the world began with.
+    has_other_nodes: bool,
     clock: Option<FrameClock>,
     time: Option<Time>,
     refresh: Option<Refresh>,
@@ -88,7 +93,7 @@ impl Engine {
             return None;
         }
         if let Some(cluster) = &cluster {
-            self.tell_of_nodes(cluster);
+            self.tell_of_nodes();
             self.sent.cluster = Some(cluster.clone());
         }
         let frame = Frame {
@@ -111,10 +116,18 @@ impl Engine {
     }
 
     /// Sends the nodes' configurations again if there are other nodes than the page was told of.
-    fn tell_of_nodes(&mut self, cluster: &Cluster) {
-        let present = |cluster: &Cluster| cluster.present().count();
-        let is_known = self.sent.cluster.as_ref().is_some_and(|old| present(old) == present(cluster));
-        if self.world().has_other_nodes() && !is_known {
+    fn tell_of_nodes(&mut self) {
+        let world = self.time.world();
+        let seen = std::mem::replace(&mut self.sent.actions, world.actions().len());
+        let changes_nodes = |record: &ActionRecord| {
+            matches!(record.action, Action::AddNode { .. } | Action::RemoveNode { .. })
+        };
+        let are_other = match self.sent.cluster {
+            Some(_) => world.actions().iter_from(seen).any(changes_nodes),
+            None => world.has_other_nodes() || self.sent.has_other_nodes,
+        };
+        if are_other {
+            self.sent.has_other_nodes = world.has_other_nodes();
             self.out.push(FromWorker::Nodes(self.boot_nodes()));
         }
     }

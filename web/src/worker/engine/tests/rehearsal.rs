@@ -280,3 +280,29 @@ fn the_lane_of_a_node_is_red_until_all_have_forgotten_it() {
         }
     }
 }
+
+/// The configurations of the nodes that the next frame tells of.
+fn told_confs(engine: &mut Engine) -> Option<Vec<String>> {
+    engine.frame();
+    engine.take_out().into_iter().find_map(|message| match message {
+        FromWorker::Nodes(nodes) => Some(nodes.into_iter().map(|node| node.conf).collect()),
+        _ => None,
+    })
+}
+
+#[test]
+fn the_page_is_told_of_a_node_that_replaces_another_within_a_frame() {
+    let mut engine = formed(4);
+    let before_us = engine.now_us();
+    pass(&mut engine, 100_000);
+    assert_eq!(told_confs(&mut engine), None);
+    for (name, port, nodes) in [("C2", 7100, 6), ("C2", 7200, 6), ("D1", 7300, 7)] {
+        line(&mut engine, &format!("remove-node C2\nadd-node {name} port {port}")).unwrap();
+        let confs = told_confs(&mut engine).expect("the new nodes");
+        assert!(confs.len() == nodes && confs[nodes - 1].contains(&format!("port {port}")), "{confs:?}");
+    }
+    line(&mut engine, "kill A2").unwrap();
+    assert_eq!(told_confs(&mut engine), None);
+    engine.travel(|time| time.go_to(before_us));
+    assert_eq!(told_confs(&mut engine).map(|confs| confs.len()), Some(6));
+}
