@@ -1,10 +1,13 @@
 //! A lesson made of a run: each thing that was done becomes a step with its button, and with checks of what came of it.
 
+mod steps;
+
 use super::Engine;
 use super::lines::in_short;
 use crate::panels::lesson::text::TEXT_LEN_MAX;
 use crate::shared::words::{bytes, split_args};
 use std::collections::BTreeMap;
+use steps::Step;
 use vitrine_core::sim::fault::{Action, ActionRecord};
 use vitrine_core::sim::scenario::{
     Command, Compare, Condition, Expect, KeyState, ProcessState, Scenario, SentinelState, TimedCommand, When,
@@ -13,7 +16,7 @@ use vitrine_core::sim::scenario::{
 use vitrine_core::sim::world::World;
 use vitrine_files::outgoing::StandIn;
 
-/// What was done within this time of one another stands in one step, in microseconds.
+/// What was done within this time of one another is checked together, in microseconds.
 const TOGETHER_US: u64 = 300_000;
 /// How many steps are made at the most.
 const STEPS_MAX: usize = 50;
@@ -60,19 +63,21 @@ impl Engine {
             "# What I did\n\nSay here in a few words what this shows, and how long it takes.\n\n```vitrine\n{}\n{formed}{whole}```\n",
             head.trim_end()
         );
-        for moment in moments.into_iter().take(STEPS_MAX) {
+        let mut room = STEPS_MAX;
+        for mut moment in moments {
             let after = self.timeline().world_at(branch, moment.until_us).ok();
-            let title = in_short(&moment.lines[0]).unwrap_or_else(|| moment.lines[0].to_string());
-            let title: String = title.chars().take(TITLE_LEN_MAX).collect();
-            let title = title.strip_prefix("cluster> ").unwrap_or(&title);
-            text.push_str(&format!("\n## {title}\n\nSay here what to look at.\n\n```vitrine\n"));
-            moment.lines.iter().for_each(|line| text.push_str(&format!("{}\n", line.in_file())));
+            let mut found = Vec::new();
             if let (Some(before), Some(after)) = (&before, &after) {
-                for expect in checks(&moment, before, after) {
-                    text.push_str(&format!("{}\n", Command::Expect(expect)));
-                }
+                moment.lines = steps::with_each(&moment.lines, before, after);
+                found = checks(&moment, before, after);
             }
-            text.push_str("```\n");
+            for step in steps::split(&moment.lines, found).into_iter().take(room) {
+                text.push_str(&step_text(&step));
+                room -= 1;
+            }
+            if room == 0 {
+                break;
+            }
             before = after;
         }
         text.push_str("\n**Remember**\n\n- Three lines that are worth remembering.\n");
@@ -115,6 +120,16 @@ impl Engine {
         }
         Ok(moments)
     }
+}
+
+/// A step as the lesson has it.
+fn step_text(step: &Step) -> String {
+    let title = in_short(&step.lines[0]).unwrap_or_else(|| step.lines[0].to_string());
+    let title: String = title.chars().take(TITLE_LEN_MAX).collect();
+    let title = title.strip_prefix("cluster> ").unwrap_or(&title);
+    let checks = step.checks.iter().map(|expect| Command::Expect(expect.clone()).to_string());
+    let lines: Vec<String> = step.lines.iter().map(Command::in_file).chain(checks).collect();
+    format!("\n## {title}\n\nSay here what to look at.\n\n```vitrine\n{}\n```\n", lines.join("\n"))
 }
 
 /// What came of a moment: only what was not so before, and is so now.

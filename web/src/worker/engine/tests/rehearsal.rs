@@ -245,42 +245,6 @@ fn a_zone_is_stored_though_no_disk_changes() {
     assert!(engine.has_changes() && engine.take_changes().is_empty() && !engine.has_changes());
 }
 
-#[test]
-fn nodes_join_where_only_an_aclfile_has_the_password() {
-    let files: [(&str, &[u8]); 2] = [
-        ("cache/redis.conf", b"port 6379\naclfile users.acl\nrepl-diskless-sync-delay 0\n"),
-        ("cache/users.acl", b"user default on >hunter2 ~* &* +@all\n"),
-    ];
-    let mut engine = open(&mut bring(&files).0).unwrap();
-    started(&mut engine);
-    assert!(printed(&mut engine).concat().contains("type AUTH hunter2 first"));
-    let (cluster, password) = (engine.state().cluster, password_of(&engine.boot().nodes));
-    let then = Join::Replicas(cluster.nodes[0].name.clone()).lines(&cluster, &["new".into()], &password);
-    line(&mut engine, &format!("add-node new\nrun for 1s\n{}", then.join("\n"))).unwrap();
-    holds(&mut engine, "link new up");
-}
-
-#[test]
-fn the_lane_of_a_node_is_red_until_all_have_forgotten_it() {
-    for fault in ["remove-node C2", "kill C2"] {
-        let mut engine = formed(4);
-        let id = engine.state().cluster.nodes[5].id.clone();
-        let lane = |engine: &Engine| {
-            Memory::of(engine.world()).tape_until(u64::MAX).find_map(|item| match item {
-                TapeItem::Lane { node: 5, state, .. } => Some(*state),
-                _ => None,
-            })
-        };
-        line(&mut engine, fault).unwrap();
-        run_until(&mut engine, "it has failed", |engine| lane(engine) == Some(LaneState::Fail));
-        for (whom, state) in [("A1", LaneState::Fail), ("each", LaneState::Down)] {
-            line(&mut engine, &format!("{whom}> CLUSTER FORGET {id}")).unwrap();
-            pass(&mut engine, 2_000_000);
-            assert_eq!(lane(&engine), Some(state), "{fault}, {whom}");
-        }
-    }
-}
-
 /// The configurations of the nodes that the next frame tells of.
 fn told_confs(engine: &mut Engine) -> Option<Vec<String>> {
     engine.frame();
@@ -305,4 +269,69 @@ fn the_page_is_told_of_a_node_that_replaces_another_within_a_frame() {
     assert_eq!(told_confs(&mut engine), None);
     engine.travel(|time| time.go_to(before_us));
     assert_eq!(told_confs(&mut engine).map(|confs| confs.len()), Some(6));
+}
+
+#[test]
+fn the_lane_of_a_node_is_red_until_all_have_forgotten_it() {
+    for fault in ["remove-node C2", "kill C2"] {
+        let mut engine = formed(4);
+        let id = engine.state().cluster.nodes[5].id.clone();
+        let lane = |engine: &Engine| {
+            Memory::of(engine.world()).tape_until(u64::MAX).find_map(|item| match item {
+                TapeItem::Lane { node: 5, state, .. } => Some(*state),
+                _ => None,
+            })
+        };
+        line(&mut engine, fault).unwrap();
+        run_until(&mut engine, "it has failed", |engine| lane(engine) == Some(LaneState::Fail));
+        for (whom, state) in [("A1", LaneState::Fail), ("each", LaneState::Down)] {
+            line(&mut engine, &format!("{whom}> CLUSTER FORGET {id}")).unwrap();
+            pass(&mut engine, 2_000_000);
+            assert_eq!(lane(&engine), Some(state), "{fault}, {whom}");
+        }
+    }
+}
+
+#[test]
+fn lines_of_one_instant_become_steps_and_a_line_for_each_stays_one() {
+    let mut engine = formed(4);
+    pass(&mut engine, 1_000_000);
+    let lines = "each> CONFIG SET maxmemory 1gb\nA1> PING\nB1> PING\ncluster> SET a 1\ncluster> SET b 2\n\
+                 kill B2\nkill C2\neach> DBSIZE";
+    line(&mut engine, lines).unwrap();
+    pass(&mut engine, 1_000_000);
+    let text = engine.write_lesson(false).unwrap();
+    let steps: Vec<Vec<&str>> = (text.split("```vitrine\n").skip(2))
+        .map(|step| step.lines().take_while(|line| *line != "```").collect())
+        .collect();
+    let ended = ["expect process B2 killed within 11s", "expect process C2 killed within 11s"];
+    let wanted: [&[&str]; 5] = [
+        &["each> CONFIG SET maxmemory 1gb"],
+        &["A1> PING", "B1> PING"],
+        &["cluster> SET a 1", "cluster> SET b 2", "expect value a 1", "expect value b 2"],
+        &["kill B2", "kill C2", ended[0], ended[1]],
+        &["each> DBSIZE"],
+    ];
+    assert_eq!(steps, wanted, "{text}");
+    let lesson = Lesson::parse(&text).unwrap();
+    let mut played = Engine::of_lesson(lesson.clone(), lesson.steps.len()).unwrap();
+    while played.lesson_arrived().is_none() {
+        played.go_on_alone();
+    }
+    assert_eq!(played.lesson_arrived(), Some(Ok(())), "{text}");
+}
+
+#[test]
+fn nodes_join_where_only_an_aclfile_has_the_password() {
+    let files: [(&str, &[u8]); 2] = [
+        ("cache/redis.conf", b"port 6379\naclfile users.acl\nrepl-diskless-sync-delay 0\n"),
+        ("cache/users.acl", b"user default on >hunter2 ~* &* +@all\n"),
+    ];
+    let mut engine = open(&mut bring(&files).0).unwrap();
+    started(&mut engine);
+    assert!(printed(&mut engine).concat().contains("type AUTH hunter2 first"));
+    let (cluster, password) = (engine.state().cluster, password_of(&engine.boot().nodes));
+    let then = Join::Replicas(cluster.nodes[0].name.clone()).lines(&cluster, &["new".into()], &password);
+    line(&mut engine, &format!("add-node new\nrun for 1s\n{}", then.join("\n"))).unwrap();
+    holds(&mut engine, "link new up");
 }

@@ -1,0 +1,109 @@
+//! From the lines of one moment to the steps of a lesson. A moment has many lines if they were pasted, or typed while time stood still.
+
+use super::of_line;
+use std::mem::discriminant;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Condition, Expect, Whom};
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::world::World;
+
+/// Lines that do one thing, and the checks of what came of them. There is at least one line.
+pub struct Step {
+    pub lines: Vec<Command>,
+    pub checks: Vec<Expect>,
+}
+
+/// Whether a line may change which nodes run.
+fn stops_or_starts(line: &Command) -> bool {
+    use Action as A;
+    matches!(
+        line,
+        Command::Act(
+            A::Fault { .. }
+                | A::Blackout { .. }
+                | A::EndFault { .. }
+                | A::Heal { .. }
+                | A::Start { .. }
+                | A::Restart { .. }
+                | A::Resume { .. }
+                | A::AddNode { .. }
+                | A::RemoveNode { .. }
+        )
+    )
+}
+
+/// Whom `each>` types to, in its order.
+fn each_of(world: &World) -> Vec<Whom> {
+    let has_data = |node: u32| world.program_of(node).is_some_and(|kind| kind.holds_data());
+    let running = (0..)
+        .zip(world.node_entries())
+        .filter(|(node, entry)| entry.process == Life::Running && has_data(*node));
+    running.map(|(_, entry)| Whom::Node(entry.name)).collect()
+}
+
+/// The lines with `each>` in place of the same line to all servers that run. The run has only what `each>` typed, and not that it was `each>`.
+pub fn with_each(lines: &[Command], before: &World, after: &World) -> Vec<Command> {
+    let (first, last) = (lines.iter().position(stops_or_starts), lines.iter().rposition(stops_or_starts));
+    let (ran_before, ran_after) = (each_of(before), each_of(after));
+    let (mut all, mut at) = (Vec::new(), 0);
+    while at < lines.len() {
+        let running: &[Whom] = match () {
+            () if first.is_none_or(|first| at < first) => &ran_before,
+            () if last < Some(at) => &ran_after,
+            () => &[],
+        };
+        let to_each = |line: &String| {
+            let typed = running.iter().map(|whom| Command::Say { whom: whom.clone(), line: line.clone() });
+            running.len() > 1 && typed.eq(lines[at..].iter().take(running.len()).cloned())
+        };
+        let (line, len) = match &lines[at] {
+            Command::Say { line, .. } if to_each(line) => {
+                (Command::Say { whom: Whom::Each, line: line.clone() }, running.len())
+            }
+            line => (line.clone(), 1),
+        };
+        all.push(line);
+        at += len;
+    }
+    all
+}
+
+/// Whether a line does the same kind of thing as the one before it, or finishes that.
+fn goes_on(before: &Command, line: &Command) -> bool {
+    use Action as A;
+    let verb = |line: &str| line.split_whitespace().next().map(str::to_ascii_uppercase);
+    let is_on_disk =
+        |action: &Action| matches!(action, A::AddNode { .. } | A::Upload { .. } | A::DeleteFile { .. });
+    match (before, line) {
+        (Command::Say { line: one, .. }, Command::Say { line: other, .. }) => verb(one) == verb(other),
+        // A node that was back at once must not wait for the reader.
+        (Command::Act(_), Command::Act(A::Start { .. })) => true,
+        (Command::Act(one), Command::Act(other)) => {
+            discriminant(one) == discriminant(other) || (is_on_disk(one) && is_on_disk(other))
+        }
+        _ => false,
+    }
+}
+
+/// Whether a check may be about what this line does.
+fn is_about(check: &Condition, line: &Command) -> bool {
+    match check {
+        Condition::Value { .. } | Condition::Key { .. } => of_line(line).as_ref() == Some(check),
+        Condition::Process { .. } => stops_or_starts(line),
+        _ => false,
+    }
+}
+
+/// One step for each kind of thing that the lines do in turn. A check goes to the last step that it is about, or else to the last of all.
+pub fn split(lines: &[Command], checks: Vec<Expect>) -> Vec<Step> {
+    let mut steps: Vec<Step> =
+        lines.chunk_by(goes_on).map(|lines| Step { lines: lines.to_vec(), checks: Vec::new() }).collect();
+    for check in checks {
+        let own = steps.iter().rposition(|step| step.lines.iter().any(|line| is_about(&check.what, line)));
+        let at = own.unwrap_or(steps.len().saturating_sub(1));
+        if let Some(step) = steps.get_mut(at).filter(|step| !step.checks.contains(&check)) {
+            step.checks.push(check);
+        }
+    }
+    steps
+}
