@@ -11,7 +11,9 @@ const WAITING_LEN_MAX: usize = 512 << 10;
 
 #[derive(Default)]
 pub(super) struct Durable {
-    pub(super) changes: Vec<DurableChange>,
+    changes: Vec<DurableChange>,
+    /// How many bytes of memory they take.
+    changes_len: usize,
     recording: bool,
     /// The zones as they were last given to the storage, and how many actions the run had when they were last found to be so.
     zones: (Vec<Zone>, usize),
@@ -19,12 +21,29 @@ pub(super) struct Durable {
     held: VecDeque<(u64, FromWorker)>,
 }
 
+impl Durable {
+    fn add(&mut self, changes: Vec<DurableChange>) {
+        let len = |change: &DurableChange| match &change.kind {
+            ChangeKind::Write { bytes, .. } => size_of::<DurableChange>() + bytes.len(),
+            _ => size_of::<DurableChange>(),
+        };
+        self.changes_len += changes.iter().map(len).sum::<usize>();
+        self.changes.extend(changes);
+    }
+
+    /// The changes that wait. None is left.
+    pub(super) fn take_changes(&mut self) -> Vec<DurableChange> {
+        self.changes_len = 0;
+        std::mem::take(&mut self.changes)
+    }
+}
+
 impl Engine {
     /// Notes changes of what is durable from now on.
     pub fn record(&mut self) {
         self.time.record_durable_changes(true);
         self.durable.recording = true;
-        self.durable.changes.clear();
+        self.durable.take_changes();
         self.note_zones();
     }
 
@@ -45,18 +64,14 @@ impl Engine {
     /// Whether anything durable changed since the last [`Engine::take_changes`].
     pub fn has_changes(&mut self) -> bool {
         if self.durable.recording {
-            self.durable.changes.extend(self.time.take_durable_changes());
+            self.durable.add(self.time.take_durable_changes());
         }
         !self.durable.changes.is_empty() || (self.durable.recording && self.has_other_zones())
     }
 
     /// Whether so much has changed that the next commit should not wait.
     pub fn has_many_changes(&mut self) -> bool {
-        let len = |change: &DurableChange| match &change.kind {
-            ChangeKind::Write { bytes, .. } => size_of::<DurableChange>() + bytes.len(),
-            _ => size_of::<DurableChange>(),
-        };
-        self.has_changes() && self.durable.changes.iter().map(len).sum::<usize>() > WAITING_LEN_MAX
+        self.has_changes() && self.durable.changes_len > WAITING_LEN_MAX
     }
 
     /// Nothing is stored of what has happened since the last call: all replies leave, and the changes are dropped.
@@ -69,7 +84,7 @@ impl Engine {
     pub fn take_changes(&mut self) -> Vec<DurableChange> {
         self.has_changes();
         self.note_zones();
-        std::mem::take(&mut self.durable.changes)
+        self.durable.take_changes()
     }
 
     /// Whether replies wait for a commit.

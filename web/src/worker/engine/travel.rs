@@ -288,7 +288,7 @@ impl Engine {
         self.drop_script();
         self.terminals.explained_us = self.now_us();
         self.sent.travelled(self.time.world().trace().last_id());
-        self.durable.changes.clear();
+        self.durable.take_changes();
         if self.resume_terminals() {
             let now = words::clock_short(self.now_us());
             self.note(CLUSTER_TAB, format!("Back at {now}. The terminals are as they were then."));
