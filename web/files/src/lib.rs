@@ -5,3 +5,4 @@ pub mod login;
 pub mod numbers;
 pub mod outgoing;
 pub mod runbook;
+mod shell;

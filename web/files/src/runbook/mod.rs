@@ -25,6 +25,7 @@ pub use example::example;
 pub use read::uses_redis_cli;
 pub use report::{Clients, Finding, Level, Line, LineState, Report, Topic, Verdict};
 
+use crate::shell::{Halt, Run};
 use rehearsal::{Control, Rehearsal};
 use serde::{Deserialize, Serialize};
 use std::pin::Pin;
@@ -108,35 +109,3 @@ pub fn start_in(scenario: &Scenario) -> Option<u64> {
         _ => None,
     })
 }
-
-/// Why the shell leaves what it is doing.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Halt {
-    /// The line cannot be checked. The text says why, and what to write instead.
-    Unclear(String),
-    /// `break`, out of so many loops.
-    Break(u32),
-    /// `continue`, in the loop so many levels out.
-    Continue(u32),
-    /// `return`, with a status.
-    Return(i32),
-    /// `exit`, or a failure under `set -e`, with a status.
-    Exit(i32),
-    /// The check ends here. The text says why; it is empty if a finding says it already.
-    Over(String),
-}
-
-impl From<String> for Halt {
-    fn from(why: String) -> Halt {
-        Halt::Unclear(why)
-    }
-}
-
-impl From<&str> for Halt {
-    fn from(why: &str) -> Halt {
-        Halt::Unclear(why.to_owned())
-    }
-}
-
-/// What a command gives: usually its exit status.
-type Run<T = i32> = Result<T, Halt>;

@@ -8,7 +8,7 @@ use super::image::{self, Image, mentions_redis, sounds_like_server};
 use super::paths::{self, Files};
 use super::project::Project;
 use super::service::{Mount, Service, source_of};
-use super::shell::{FUEL, LEN_MAX, Lookup, Shell};
+use super::shell::{Disk, FUEL, LEN_MAX, Lookup, ROUNDS_MAX, Shell};
 use super::yaml::Yaml;
 
 /// Where `redislabs/client-libs-test` finds the lines for all of its nodes, and the folders of single nodes.
@@ -22,7 +22,7 @@ pub(super) fn services(project: &Project, files: &Files<'_>) -> Vec<Service> {
     let mut fuel = 8 * FUEL;
     let service = |(number, (name, yaml)): (usize, &(String, Yaml))| {
         let mut service = Service { number, name: name.clone(), yaml: yaml.clone(), ..Service::default() };
-        let built = service.build(files);
+        let built = service.build(project, files);
         service.variables.clone_from(&built.variables);
         service.set_variables(project, files);
         service.mounts =
@@ -54,9 +54,23 @@ pub(super) fn look_up(mounts: &[(String, Mount)], files: &Files<'_>, path: &str)
     }
 }
 
+/// Where commands may have done something else than in a real shell. Each text follows "The script of NAME".
+fn doubts_of(shell: &Shell<'_>) -> Vec<String> {
+    let doubts = [
+        shell.has_guessed.then(|| "asks programs that do not run here. The first branch that does something is taken".into()),
+        shell.has_cut_loop.then(|| format!("has a long loop. Only its first {ROUNDS_MAX} rounds are read")),
+        shell.unclear.as_ref().map(|source| format!("has `{source}`, which is not understood. Check the configuration of its server")),
+        shell.partial_conf.as_deref().map(|path| {
+            let path = if path == "-" { "its configuration" } else { path };
+            format!("writes {path} with a command that does not run here. Lines may be missing or different; drop the finished file to be sure")
+        }),
+    ];
+    doubts.into_iter().flatten().collect()
+}
+
 impl Service {
     /// Finds out which image it has. Gives what its Dockerfile adds.
-    fn build(&mut self, files: &Files<'_>) -> Dockerfile {
+    fn build(&mut self, project: &Project, files: &Files<'_>) -> Dockerfile {
         let (image, build) = (self.yaml.get("image").text(), self.yaml.get("build"));
         let Some(context) = self.build_context() else {
             // The image may be a variable that is not set.
@@ -81,7 +95,7 @@ impl Service {
             self.missing_start = may_be.then_some(path);
             return Dockerfile::default();
         };
-        let built = Dockerfile::read(&text, build, files);
+        let built = Dockerfile::read(&text, build, &project.variables, files);
         self.image = Image::of(&built.image);
         built
     }
@@ -118,31 +132,51 @@ impl Service {
         }
     }
 
+    /// Runs the `RUN` lines of its Dockerfile. They see neither the variables nor the volumes of the service.
+    fn run_build(&mut self, built: &Dockerfile, files: &Files<'_>, fuel: &mut usize) -> Disk {
+        let mounted = |path: &str| look_up(&built.copies, files, path);
+        let (mut disk, mut doubts) = (Disk::default(), Vec::new());
+        for run in &built.runs {
+            let mut shell = Shell::new(run.variables.clone(), &mounted);
+            shell.scope.folder.clone_from(&run.folder);
+            let written = |disk: &Disk| disk.files.values().map(|text| text.len() + 1).sum::<usize>();
+            let before = written(&disk);
+            (shell.disk, shell.fuel) = (disk, *fuel);
+            shell.start(&run.words);
+            // Most lines only install programs.
+            if doubts.is_empty() && written(&shell.disk) != before {
+                doubts = doubts_of(&shell);
+            }
+            (disk, *fuel) = (shell.disk, shell.fuel);
+        }
+        self.notes
+            .extend(doubts.iter().map(|what| Note::Say(format!("The Dockerfile of {} {what}.", self.name))));
+        let volumes = &self.mounts[built.copies.len()..];
+        let is_kept =
+            |path: &String| !matches!(source_of(volumes, path), Some(Mount::Path(_) | Mount::Text(_)));
+        disk.files.retain(|path, _| is_kept(path));
+        disk.partial.retain(is_kept);
+        disk.removed.retain(is_kept);
+        disk
+    }
+
     /// Reads its command. `fuel` is what is left for all services.
     fn start(&mut self, built: &Dockerfile, files: &Files<'_>, fuel: &mut usize) {
         let mounts = self.mounts.clone();
         let mounted = |path: &str| look_up(&mounts, files, path);
         let mut shell = Shell::new(self.variables.clone(), &mounted);
-        shell.folder = built.folder.clone().unwrap_or(shell.folder);
         // Even when the others have used it up, a plain command is read.
         shell.fuel = (*fuel).clamp(FUEL / 64, FUEL);
         *fuel = fuel.saturating_sub(shell.fuel);
-        for run in &built.runs {
-            shell.start(run, None);
-        }
-        let volumes = &mounts[built.copies.len()..];
-        let mut written = std::mem::take(&mut shell.files);
-        written.retain(|path, _| !matches!(source_of(volumes, path), Some(Mount::Path(_) | Mount::Text(_))));
-        let (folder, left) = (paths::join(&shell.folder, self.yaml.get("working_dir").text()), shell.fuel);
-        shell = Shell::new(self.variables.clone(), &mounted);
-        (shell.files, shell.folder, shell.fuel) = (written, folder, left);
+        shell.disk = self.run_build(built, files, &mut shell.fuel);
+        shell.scope.folder = paths::join(built.folder(), self.yaml.get("working_dir").text());
         let own = command::words_of(self.yaml.get("entrypoint"));
         let usual = built.command.clone().filter(|_| own.is_none());
         let args = command::words_of(self.yaml.get("command")).or(usual).unwrap_or_default();
         match own.or(built.entrypoint.clone()) {
-            Some(entrypoint) => shell.start(&[entrypoint, args].concat(), None),
+            Some(entrypoint) => shell.start(&[entrypoint, args].concat()),
             None => shell.entry_point(&args),
-        };
+        }
         if matches!(self.image, Image::Bitnami | Image::BitnamiCluster | Image::Sentinel) {
             // These images read `NAME` from the file that `NAME_FILE` names.
             for (name, path) in self.variables.clone() {
@@ -171,22 +205,19 @@ impl Service {
                 is_hidden,
                 "starts its server in a way that is not understood. Here it has the defaults of Redis",
             ),
-            (
-                shell.has_guessed,
-                "asks programs that do not run here. The first branch that does something is taken",
-            ),
             (shell.has_failed, "ends with an error before it starts the server. Here the server starts"),
             (shell.fuel == 0, "is too long or does not end. Only its beginning is read"),
         ];
-        let remarks = remarks.into_iter().filter(|it| it.0);
-        self.notes.extend(remarks.map(|(_, what)| Note::Say(format!("The script of {name} {what}."))));
+        let remarks =
+            remarks.into_iter().filter(|it| it.0).map(|it| it.1.to_owned()).chain(doubts_of(&shell));
+        self.notes.extend(remarks.map(|what| Note::Say(format!("The script of {name} {what}."))));
         self.processes = shell.processes;
         self.processes.extend(is_hidden.then(Process::default));
         self.processes.retain(|process| process.is_named || self.image != Image::Other);
         if self.image != Image::Other || self.is_server() {
             self.missing_start = self.missing_start.take().or(shell.missing_scripts.into_iter().next());
         }
-        (self.creates, self.written, self.unset) = (shell.creates, shell.files, shell.unset);
+        (self.creates, self.written, self.unset) = (shell.creates, shell.disk.files, shell.unset);
         (self.missing_files, self.has_looked_up) = (shell.missing_files, shell.has_looked_up);
     }
 

@@ -6,75 +6,184 @@ use super::paths::{self, Files};
 use super::service::Mount;
 use super::variables::Variables;
 use super::yaml::Yaml;
+use crate::shell::syntax::is_name;
 use std::collections::BTreeMap;
+
+/// A `RUN` line, with the variables and the folder that it has.
+#[derive(Clone)]
+pub(super) struct Run {
+    pub words: Vec<String>,
+    pub variables: BTreeMap<String, String>,
+    pub folder: String,
+}
 
 /// A stage of a Dockerfile.
 #[derive(Clone, Default)]
 pub(super) struct Dockerfile {
     /// The image that it is built on.
     pub image: String,
+    /// Those of `ENV`, which the container has.
     pub variables: BTreeMap<String, String>,
+    /// Those of `ARG` and `ENV`, which the next instruction has. As in BuildKit, the later line wins.
+    known: BTreeMap<String, String>,
     /// What `COPY` and `ADD` bring, by the path in the container.
     pub copies: Vec<(String, Mount)>,
-    /// The commands of `RUN`.
-    pub runs: Vec<Vec<String>>,
-    pub folder: Option<String>,
+    pub runs: Vec<Run>,
+    folder: Option<String>,
+    /// What `SHELL` says.
+    shell: Option<Vec<String>>,
     pub entrypoint: Option<Vec<String>>,
     pub command: Option<Vec<String>>,
 }
 
 /// How many instructions are read.
 const INSTRUCTIONS_MAX: usize = 500;
+/// How many bytes the variables of a stage have at the most. Each `RUN` keeps a copy.
+const VARIABLES_LEN_MAX: usize = 64 << 10;
+
+/// The instructions, each in one line, with the text of its here-document if it has one.
+fn instructions(text: &str) -> impl Iterator<Item = (String, Option<String>)> {
+    let mut lines = text.lines();
+    std::iter::from_fn(move || {
+        let mut line = String::new();
+        for part in lines.by_ref().map(str::trim).filter(|part| !part.is_empty() && !part.starts_with('#')) {
+            let Some(part) = part.strip_suffix('\\') else {
+                line += part;
+                break;
+            };
+            line.extend([part, " "]);
+        }
+        let tag = line.split_whitespace().find_map(|word| word.strip_prefix("<<"));
+        let tag = tag.map(|tag| tag.trim_matches(['-', '"', '\''])).filter(|tag| is_name(tag));
+        let document = tag.map(|tag| {
+            lines.by_ref().take_while(|line| line.trim() != tag).flat_map(|line| [line, "\n"]).collect()
+        });
+        (!line.is_empty()).then_some((line, document))
+    })
+}
+
+/// The words of an instruction with these variables put in. A value stays one word.
+fn filled(text: &str, known: &BTreeMap<String, String>) -> Vec<String> {
+    // While the text is split, characters of private use stand for those of the values.
+    const PRIVATE: u32 = 0xf_0000;
+    let hide = |c: char| char::from_u32(PRIVATE + u32::from(c)).filter(|_| c.is_ascii()).unwrap_or(c);
+    let show = |c: char| {
+        u32::from(c).checked_sub(PRIVATE).filter(|&code| code < 128).and_then(char::from_u32).unwrap_or(c)
+    };
+    let used = known.iter().filter(|(name, _)| text.contains(*name));
+    let mut hidden =
+        Variables::new(used.map(|(name, value)| (name.clone(), value.chars().map(hide).collect())));
+    command::split(&hidden.fill(text)).iter().map(|word| word.chars().map(show).collect()).collect()
+}
 
 impl Dockerfile {
-    /// The stage that a service's `build` asks for.
-    pub fn read(text: &str, build: &Yaml, files: &Files<'_>) -> Dockerfile {
-        let given: BTreeMap<&str, Option<&str>> = build.get("args").pairs().into_iter().collect();
-        let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.starts_with('#')).collect();
+    /// The stage that a service's `build` asks for. `outside` has the variables of the .env file.
+    pub fn read(text: &str, build: &Yaml, outside: &Variables, files: &Files<'_>) -> Dockerfile {
+        let given = build.get("args").pairs().into_iter();
+        let given: BTreeMap<&str, &str> =
+            given.filter_map(|(name, value)| Some((name, value.or(outside.get(name))?))).collect();
         let (mut stages, mut stage, mut name) = (BTreeMap::new(), Dockerfile::default(), String::new());
-        let mut known = Variables::default();
-        for line in lines.join("\n").replace("\\\n", " ").lines().take(INSTRUCTIONS_MAX) {
+        // The arguments before the first `FROM`. A stage has one only if it names it again.
+        let mut global: Option<BTreeMap<String, String>> = None;
+        for (line, document) in instructions(text).take(INSTRUCTIONS_MAX) {
             let Some((instruction, rest)) = line.split_once([' ', '\t']) else { continue };
-            let args = command::split(&known.fill(rest));
+            let args = filled(rest, &stage.known);
             match (instruction.to_ascii_uppercase().as_str(), args.as_slice()) {
                 ("FROM", _) if !name.is_empty() && name == build.get("target").text() => break,
                 ("FROM", _) => {
+                    let args = filled(rest, global.get_or_insert_with(|| stage.known.clone()));
                     stages.insert(name, stage);
-                    let mut args = args.iter().filter(|arg| !arg.starts_with("--")).cloned();
+                    let mut args = args.into_iter().filter(|arg| !arg.starts_with("--"));
                     let image = args.next().unwrap_or_default();
                     name = args.nth(1).unwrap_or_default();
                     stage =
                         stages.get(&image).cloned().unwrap_or(Dockerfile { image, ..Dockerfile::default() });
                 }
-                ("ARG", [arg, ..]) => {
-                    let (name, usual) =
-                        arg.split_once('=').map_or((arg.as_str(), None), |it| (it.0, Some(it.1)));
-                    let value = given.get(name).copied().flatten().or(usual);
-                    known.values.extend(value.map(|value| (name.to_owned(), value.to_owned())));
-                }
-                ("ENV", [first, others @ ..]) => {
-                    let pairs = args.iter().filter_map(|arg| arg.split_once('='));
-                    match first.contains('=') {
-                        true => {
-                            stage.variables.extend(pairs.map(|(name, value)| (name.into(), value.into())))
-                        }
-                        false => stage.variables.extend([(first.clone(), others.join(" "))]),
+                ("ARG", _) => {
+                    for arg in &args {
+                        let (name, usual) =
+                            arg.split_once('=').map_or((arg.as_str(), None), |it| (it.0, Some(it.1)));
+                        let value = given
+                            .get(name)
+                            .copied()
+                            .or(usual)
+                            .or_else(|| Some(global.as_ref()?.get(name)?.as_str()));
+                        value.into_iter().for_each(|value| stage.know(name, value));
                     }
-                    known.values.extend(stage.variables.clone());
                 }
+                ("ENV", [first, others @ ..]) if !first.contains('=') => stage.set(first, &others.join(" ")),
+                ("ENV", _) => args
+                    .iter()
+                    .filter_map(|arg| arg.split_once('='))
+                    .for_each(|(name, value)| stage.set(name, value)),
                 ("WORKDIR", [folder]) => stage.folder = Some(stage.absolute(folder)),
+                ("COPY" | "ADD", [.., tag, to]) if document.is_some() && tag.starts_with("<<") => {
+                    let text = document.unwrap_or_default();
+                    let text = if rest.contains(['"', '\'']) {
+                        text
+                    } else {
+                        Variables::new(stage.known.clone()).fill(&text)
+                    };
+                    stage.copies.push((stage.absolute(to), Mount::Text(text)));
+                }
                 ("COPY" | "ADD", _) => stage.copy(&args, build, files),
-                ("RUN", _) => stage.runs.push(words_of(rest)),
-                ("CMD", _) => stage.command = Some(words_of(rest)),
-                ("ENTRYPOINT", _) => stage.entrypoint = Some(words_of(rest)),
+                ("SHELL", _) => stage.shell = serde_json::from_str(rest).ok(),
+                ("RUN", _) => stage.run(rest, document),
+                ("CMD", _) => stage.command = Some(stage.words_of(rest)),
+                ("ENTRYPOINT", _) => stage.entrypoint = Some(stage.words_of(rest)),
                 _ => {}
             }
         }
         stage
     }
 
+    /// Sets a variable for the next instructions.
+    fn know(&mut self, name: &str, value: &str) {
+        let len: usize = self.known.iter().map(|(name, value)| name.len() + value.len() + 16).sum();
+        if len + name.len() + value.len() <= VARIABLES_LEN_MAX {
+            self.known.insert(name.to_owned(), value.to_owned());
+        }
+    }
+
+    /// Sets it for the container too.
+    fn set(&mut self, name: &str, value: &str) {
+        self.know(name, value);
+        self.variables.insert(name.to_owned(), value.to_owned());
+    }
+
+    fn run(&mut self, mut line: &str, document: Option<String>) {
+        // Options such as `--mount` are Docker's.
+        while let Some((_, rest)) = line.trim_start().strip_prefix("--").and_then(|it| it.split_once(' ')) {
+            line = rest;
+        }
+        let tag = line.split_whitespace().find_map(|word| word.strip_prefix("<<")).unwrap_or_default();
+        let script = match document {
+            Some(script) if line.trim().strip_prefix("<<") == Some(tag) => script,
+            Some(text) => format!("{line}\n{text}{}\n", tag.trim_matches(['-', '"', '\''])),
+            None => line.to_owned(),
+        };
+        self.runs.push(Run {
+            words: self.words_of(&script),
+            variables: self.known.clone(),
+            folder: self.folder().to_owned(),
+        });
+    }
+
+    /// `["redis-server", "x"]`, or a line for a shell.
+    fn words_of(&self, command: &str) -> Vec<String> {
+        serde_json::from_str(command).unwrap_or_else(|_| {
+            let shell = self.shell.clone().unwrap_or_else(|| vec!["sh".into(), "-c".into()]);
+            [shell, vec![command.into()]].concat()
+        })
+    }
+
+    /// The working directory.
+    pub fn folder(&self) -> &str {
+        self.folder.as_deref().unwrap_or("/data")
+    }
+
     fn absolute(&self, path: &str) -> String {
-        paths::join(self.folder.as_deref().unwrap_or("/data"), path)
+        paths::join(self.folder(), path)
     }
 
     fn copy(&mut self, args: &[String], build: &Yaml, files: &Files<'_>) {
@@ -108,10 +217,4 @@ impl Dockerfile {
             }
         }
     }
-}
-
-/// `["redis-server", "x"]`, or a line for a shell.
-fn words_of(command: &str) -> Vec<String> {
-    let list = serde_json::from_str(command);
-    list.unwrap_or_else(|_| vec!["sh".into(), "-c".into(), command.into()])
 }

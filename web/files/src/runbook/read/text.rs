@@ -1,8 +1,8 @@
 //! Sorts the lines of a runbook into commands, prose and pasted output. Every line keeps its number, and what is left out is named in a remark.
 
-use super::syntax::is_name;
 use crate::runbook::tools::is_program;
 use crate::runbook::words::{file_name, ranges};
+use crate::shell::syntax::is_name;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::command_table;
 

@@ -1,19 +1,61 @@
-//! The commands of the shell itself, and small programs that touch no server.
+//! The small programs of a runbook that touch no server: they wait, or run other commands.
 
-use super::expand::few_enough;
-use super::options::Options;
-use super::pattern::lines;
-use super::{Shell, within_limit};
+use super::Shell;
 use crate::runbook::read::parse_within;
-use crate::runbook::words::file_name;
-use crate::runbook::{Halt, Run, SECOND_US};
+use crate::runbook::words::time;
+use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
+use crate::shell::options::Options;
+use crate::shell::{Flow, Host};
 
-/// Their names.
-pub const BUILTINS: [&str; 41] = [
-    ":", "[", "alias", "basename", "bash", "break", "cd", "command", "continue", "date", "declare", "echo",
-    "env", "eval", "exit", "export", "expr", "false", "local", "logout", "nohup", "printf", "read",
-    "readonly", "return", "seq", "set", "sh", "shift", "sleep", "sudo", "test", "time", "timeout", "trap",
-    "true", "unset", "wait", "watch", "xargs", "yes",
+/// The status of a command that `timeout` has ended.
+pub(super) const TIMED_OUT: i32 = 124;
+
+/// Their names, and those of the shell's own commands. `let` is left out, because sentences begin with it too.
+pub const BUILTINS: [&str; 44] = [
+    ":",
+    "[",
+    "alias",
+    "basename",
+    "bash",
+    "break",
+    "cd",
+    "command",
+    "continue",
+    "date",
+    "declare",
+    "dirname",
+    "echo",
+    "env",
+    "eval",
+    "exit",
+    "export",
+    "expr",
+    "false",
+    "local",
+    "logout",
+    "mapfile",
+    "nohup",
+    "printf",
+    "read",
+    "readarray",
+    "readonly",
+    "return",
+    "seq",
+    "set",
+    "sh",
+    "shift",
+    "sleep",
+    "sudo",
+    "test",
+    "time",
+    "timeout",
+    "trap",
+    "true",
+    "unset",
+    "wait",
+    "watch",
+    "xargs",
+    "yes",
 ];
 
 /// A time as `sleep` takes it, in microseconds.
@@ -27,107 +69,32 @@ fn duration_us(text: &str) -> Result<u64, String> {
     Ok((seconds * 1e6) as u64)
 }
 
-/// A text with `\n`, `\r` and `\t` as what they stand for.
-pub fn unescaped(text: &str) -> String {
-    let part = |part: &str| part.replace("\\n", "\n").replace("\\r", "\r").replace("\\t", "\t");
-    text.split("\\\\").map(part).collect::<Vec<_>>().join("\\")
-}
-
-fn echo(args: &[String]) -> String {
-    let flags = args.iter().take_while(|arg| matches!(arg.as_str(), "-n" | "-e" | "-ne" | "-en")).count();
-    let has = |flag: char| args[..flags].iter().any(|arg| arg.contains(flag));
-    let text = args[flags..].join(" ");
-    (if has('e') { unescaped(&text) } else { text }) + if has('n') { "" } else { "\n" }
-}
-
-/// Widths in the format are ignored.
-fn printf(args: &[String]) -> Run<String> {
-    let Some((format, values)) = args.split_first() else { return Ok(String::new()) };
-    let (format, mut values, mut out) = (unescaped(format), values.iter(), String::new());
-    loop {
-        let (left, mut chars) = (values.len(), format.chars());
-        while let Some(c) = chars.next() {
-            match c {
-                '%' if chars.find(|c| c.is_alphabetic() || *c == '%') != Some('%') => {
-                    out += values.next().map_or("", String::as_str)
-                }
-                c => out.push(c),
-            }
-        }
-        within_limit(out.len())?;
-        if values.len() == 0 || values.len() == left {
-            return Ok(out);
-        }
-    }
-}
-
-fn seq(args: &[String]) -> Result<String, String> {
-    let numbers: Option<Vec<i32>> = args.iter().map(|arg| arg.parse().ok()).collect();
-    let (first, step, last) = match numbers.as_deref() {
-        Some(&[last]) => (1, 1, last),
-        Some(&[first, last]) => (first, 1, last),
-        Some(&[first, step, last]) if step != 0 => (first, step, last),
-        _ => {
-            return Err(
-                "Write `seq LAST`, `seq FIRST LAST` or `seq FIRST STEP LAST` with whole numbers.".into()
-            );
-        }
-    };
-    let (first, step, last) = (i64::from(first), i64::from(step), i64::from(last));
-    let count = ((last - first + step) / step).max(0);
-    few_enough(usize::try_from(count).unwrap_or(usize::MAX))?;
-    Ok((0..count).map(|n| (first + n * step).to_string() + "\n").collect())
-}
-
 impl Shell {
-    pub(super) async fn builtin(&mut self, name: &str, args: &[String]) -> Run {
+    /// Runs one of [`BUILTINS`] that the shell leaves to the runbook.
+    pub(super) async fn own_builtin(&mut self, name: &str, args: &[String]) -> Run {
         let first = args.first().map_or("", String::as_str);
-        let (number, levels) = (first.parse().unwrap_or(self.status), first.parse().unwrap_or(1));
         match name {
-            "false" => Ok(1),
-            "echo" => self.print(&echo(args)),
-            "printf" => self.print(&printf(args)?),
-            "seq" => self.print(&seq(args)?),
             "yes" => self.print(&format!("{}\n", if args.is_empty() { "y" } else { first }).repeat(20)),
-            "basename" => self.print(&format!("{}\n", file_name(first))),
             "date" => {
                 let seconds = (self.rehearsal.world.setup().wall_us + self.rehearsal.now_us()) / SECOND_US;
                 self.print(&format!("{seconds}\n"))
             }
-            "expr" => self.evaluate(&args.join(" ")).and_then(|value| self.print(&format!("{value}\n"))),
-            "[" => self.test(
-                args.strip_suffix(&["]".to_owned()])
-                    .ok_or("This `[` has no `]`. Add it, with a blank before it.")?,
-                false,
-            ),
-            "test" => self.test(args, false),
             "sleep" => self.sleep(duration_us(first)?).await,
-            "break" => Err(Halt::Break(levels)),
-            "continue" => Err(Halt::Continue(levels)),
-            "return" => Err(Halt::Return(number)),
-            "exit" | "logout" => self.exit(number),
-            "read" => self.read(args),
-            "eval" => self.script(&args.join(" ")).await,
+            "exit" | "logout" => self.exit(first.parse().map_or(self.status, |status: i32| status & 255)),
             "sh" | "bash" => self.another_shell(args).await,
-            "xargs" => self.xargs(args).await,
             "command" if first == "-v" => self.print(&format!("/usr/bin/{}\n", args[1..].concat())),
             "sudo" | "env" | "nohup" | "time" | "command" | "watch" | "timeout" => {
                 self.wrapped(name, args).await
             }
-            _ => self.change_scope(name, args).map(|()| 0),
+            _ => self.change_shell(name, args).map(|()| 0),
         }
     }
 
     /// The commands that only change the shell.
-    fn change_scope(&mut self, name: &str, args: &[String]) -> Run<()> {
+    fn change_shell(&mut self, name: &str, args: &[String]) -> Run<()> {
         let first = args.first().map_or("", String::as_str);
         match name {
-            "set" => self.set_options(args),
             "cd" => self.scope.folder = self.full_path(first),
-            "unset" => self.scope.variables.retain(|name, _| !args.contains(name)),
-            "shift" => {
-                drop(self.scope.arguments.drain(..first.parse().unwrap_or(1).min(self.scope.arguments.len())))
-            }
             "trap" if args.iter().skip(1).any(|signal| signal == "EXIT" || signal == "0") => {
                 self.at_exit = (first != "-").then(|| (self.rehearsal.line, first.to_owned()));
             }
@@ -144,24 +111,6 @@ impl Shell {
         Ok(())
     }
 
-    fn set_options(&mut self, args: &[String]) {
-        let mut on = true;
-        for (at, arg) in args.iter().enumerate() {
-            match arg.as_str() {
-                "--" => return self.scope.arguments = args[at + 1..].to_vec(),
-                "errexit" => self.scope.exits_on_error = on,
-                "pipefail" => self.scope.pipefail = on,
-                flags if flags.starts_with(['-', '+']) => {
-                    on = flags.starts_with('-');
-                    self.scope.exits_on_error =
-                        if flags.contains('e') { on } else { self.scope.exits_on_error };
-                }
-                _ if at == 0 => return self.scope.arguments = args.to_vec(),
-                _ => {}
-            }
-        }
-    }
-
     async fn sleep(&mut self, us: u64) -> Run {
         let left_us =
             self.deadline_us.map_or(u64::MAX, |deadline| deadline.saturating_sub(self.rehearsal.now_us()));
@@ -175,41 +124,6 @@ impl Shell {
         match is_typed.then(|| self.logins.pop()).flatten() {
             Some(scope) => self.scope = scope,
             None => return Err(Halt::Exit(status)),
-        }
-        Ok(0)
-    }
-
-    fn read(&mut self, args: &[String]) -> Run {
-        let options = Options::of(args, "p t n a");
-        options.only("read", "p t n a r s e")?;
-        let Some(input) = &mut self.input else {
-            return match options.rest.first() {
-                Some(name) => {
-                    Err(format!("Nobody is here to type a value. Write `{name}=…` in place of this line.")
-                        .into())
-                }
-                None => self.set("REPLY", vec![String::new()]).map(|()| 0),
-            };
-        };
-        if input.is_empty() {
-            return Ok(1);
-        }
-        let line: String = input.drain(..input.find('\n').map_or(input.len(), |end| end + 1)).collect();
-        let separators = self.separators();
-        let is_separator = |c: char| separators.contains(c);
-        let is_blank = |c: char| is_separator(c) && c.is_whitespace();
-        let mut rest = line.trim_end_matches('\n').trim_matches(is_blank);
-        if let Some(name) = options.value("a") {
-            self.set(
-                name,
-                rest.split(is_separator).filter(|word| !word.is_empty()).map(str::to_owned).collect(),
-            )?;
-        }
-        for (at, name) in options.rest.iter().enumerate() {
-            let (value, after) =
-                rest.split_once(is_separator).filter(|_| at + 1 < options.rest.len()).unwrap_or((rest, ""));
-            self.set(name, vec![value.to_owned()])?;
-            rest = after.trim_start_matches(is_blank);
         }
         Ok(0)
     }
@@ -254,32 +168,22 @@ impl Shell {
         }
     }
 
-    async fn xargs(&mut self, args: &[String]) -> Run {
-        let options = Options::leading(args, "I n L");
-        options.only("xargs", "I n L r t no-run-if-empty")?;
-        let input = self.input.take().unwrap_or_default();
-        let command = if options.rest.is_empty() { vec!["echo".to_owned()] } else { options.rest.clone() };
-        let words = |text: &str| {
-            text.split([' ', '\t', '\n'])
-                .filter(|word| !word.is_empty())
-                .map(str::to_owned)
-                .collect::<Vec<_>>()
-        };
-        let batches: Vec<Vec<String>> = match (options.has("I L"), options.number("n")?) {
-            (true, _) => lines(&input).map(words).filter(|words| !words.is_empty()).collect(),
-            (false, size) => {
-                words(&input).chunks(size.unwrap_or(usize::MAX).max(1)).map(<[String]>::to_vec).collect()
-            }
-        };
-        let mut status = 0;
-        for batch in batches {
-            self.count_command().await?;
-            let args: Vec<String> = match options.value("I") {
-                Some(mark) => command.iter().map(|arg| arg.replacen(mark, &batch.join(" "), 16)).collect(),
-                None => command.iter().cloned().chain(batch).collect(),
-            };
-            status = status.max(self.program(&args).await?);
+    /// `timeout`: the status is 124 if the time is over before the command.
+    async fn with_timeout(&mut self, us: u64, args: &[String]) -> Run {
+        let deadline_us = self.rehearsal.now_us().saturating_add(us);
+        let outer = self.deadline_us;
+        self.deadline_us = Some(outer.map_or(deadline_us, |outer| outer.min(deadline_us)));
+        let result = self.program(args).await;
+        self.deadline_us = outer;
+        if result == Ok(TIMED_OUT) && self.conditions + self.excuses == 0 {
+            let text = format!("This did not end within {}.", time(us));
+            self.rehearsal.find(
+                Level::Error,
+                Topic::Script,
+                text,
+                "Look at the last reply, or allow more time.",
+            );
         }
-        Ok(status)
+        result
     }
 }

@@ -5,6 +5,7 @@ use crate::runbook::read::{parse_within, placeholder_in};
 use crate::runbook::shell::options::Options;
 use crate::runbook::shell::{Scope, Shell};
 use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
+use crate::shell::{Flow, Host};
 use vitrine_core::sim::Life;
 
 /// How long `docker stop` waits before SIGKILL, in microseconds.
@@ -53,7 +54,8 @@ impl Shell {
             );
         }
         if command.is_empty() && self.input.is_none() {
-            self.logins.push(std::mem::replace(&mut self.scope, Scope::at(place)));
+            let own = std::mem::replace(&mut self.scope, Scope::at(place));
+            self.logins.push(own);
             return Ok(0);
         }
         let script =

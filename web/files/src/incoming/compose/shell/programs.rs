@@ -2,7 +2,11 @@
 
 use super::super::super::words;
 use super::super::command::{self, Create, Process};
-use super::{Flow, Lookup, Outcome, Shell};
+use super::{Lookup, Shell, is_unknown};
+use crate::shell::filters::{FILTERS, filter};
+use crate::shell::options::Options;
+use crate::shell::syntax::is_name;
+use crate::shell::{Builtins, Flow, Halt, Host, Run, UNKNOWN};
 
 /// Programs that start the program that is named somewhere behind them.
 const WRAPPERS: [&str; 11] =
@@ -14,176 +18,207 @@ const ENTRY_POINTS: [&str; 3] = ["docker-entrypoint.sh", "entrypoint.sh", "run.s
 const PATH: [&str; 3] = ["/usr/local/bin", "/usr/bin", "/bin"];
 
 impl Shell<'_> {
-    /// Runs a program with its arguments.
-    pub fn start(&mut self, words: &[String], input: Option<String>) -> Outcome {
-        let Some((path, args)) = words.split_first() else { return Outcome::success() };
-        if !self.enter(words.iter().map(|word| word.len() + 16).sum()) {
-            return Outcome::default();
-        }
-        let outcome = match self.functions.get(path).cloned() {
-            Some(function) => self.call(args, |shell| shell.command(&function, input)),
-            None => self.built_in(path, args, &input).unwrap_or_else(|| self.program(path, args, input)),
-        };
-        self.depth -= 1;
-        outcome
-    }
-
-    fn built_in(&mut self, name: &str, args: &[String], input: &Option<String>) -> Option<Outcome> {
-        let first = args.first().map_or("", String::as_str);
+    /// Runs a program, or a command of the shell.
+    pub(super) async fn named_program(&mut self, path: &str, args: &[String]) -> Run {
+        let (name, first) = (words::file_name(path), args.first().map_or("", String::as_str));
+        let gives_up = !["", "0"].contains(&first) && !is_unknown(first);
         match name {
-            "true" | ":" | "sleep" | "mkdir" | "chown" | "chmod" => {}
-            "false" => return Some(Outcome::of(Some(false))),
-            "cd" => self.folder = self.absolute(first),
-            "set" if first == "--" => drop(self.lists.insert("@".into(), args[1..].to_vec())),
-            "shift" => {
-                let list = self.lists.entry("@".into()).or_default();
-                list.drain(..first.parse().unwrap_or(1).min(list.len()));
-            }
-            "unset" => self.variables.retain(|name, _| !args.contains(name)),
-            "break" => self.flow = Flow::Break,
+            "sleep" | "chown" | "chmod" | "trap" | "umask" | "ulimit" => {}
+            "cd" => self.scope.folder = self.absolute(first),
             "continue" | "return" | "exit" if self.guesses > 0 => self.may_have_left = true,
-            "continue" => self.flow = Flow::Continue,
-            "return" => {
-                self.flow = Flow::Return;
-                return Some(Outcome::of(["", "0"].contains(&first).then_some(true).or(self.failure())));
-            }
-            "exit" if ["", "0"].contains(&first) => self.flow = Flow::Exit,
-            "exit" => self.has_failed |= self.processes.is_empty() && self.failure().is_some(),
+            // After a loop that waits for something, a command that gives up is usually not reached.
+            "return" if gives_up && self.may_have_left => return Err(Halt::Return(UNKNOWN)),
+            "exit" if gives_up => self.failed(1)?,
+            "exit" => return Err(Halt::Exit(if first == "0" { 0 } else { self.status })),
             "exec" if !args.is_empty() => {
                 let before = self.processes.len();
-                self.start(args, input.clone());
+                let status = self.program(args).await?;
                 if self.guesses == 0 || self.processes.len() > before {
-                    self.flow = Flow::Exit;
+                    return Err(Halt::Exit(status));
                 }
             }
-            "command" if first != "-v" => return Some(self.start(args, input.clone())),
-            "eval" => return Some(self.run(&args.join(" "))),
-            "." | "source" => {
-                let script = self.read(first)?;
-                self.run(&script);
-                self.end(Flow::Return);
-            }
-            _ => return None,
+            "command" if first != "-v" => return self.program(args).await,
+            "." | "source" => return self.source(first, args.get(1..).unwrap_or_default()).await,
+            _ => match self.builtin(name, args).await {
+                Some(result) => return result,
+                None => return self.other_program(path, args).await,
+            },
         }
-        Some(Outcome::success())
+        Ok(0)
     }
 
-    /// The status of a command that gives up. After a loop that waits for something, it is usually not reached.
-    fn failure(&self) -> Option<bool> {
-        (!self.may_have_left).then_some(false)
-    }
-
-    fn program(&mut self, path: &str, args: &[String], input: Option<String>) -> Outcome {
+    async fn other_program(&mut self, path: &str, args: &[String]) -> Run {
         let name = words::file_name(path);
         if command::is_server(name) {
-            self.serve(Process::of(name, args), input);
+            self.serve(Process::of(name, args));
         } else if command::is_client(name) {
-            self.creates.extend(Create::of(args));
+            let create = Create::of(args);
+            self.effects += u64::from(create.is_some());
+            self.creates.extend(create);
         } else if SHELLS.contains(&name) {
-            return self.shell(args, input);
+            return self.shell(name, args).await;
         } else if WRAPPERS.contains(&name) {
-            let is_program = |word: &String| {
-                let name = words::file_name(word);
-                command::is_server(name)
-                    || command::is_client(name)
-                    || SHELLS.contains(&name)
-                    || name.ends_with(".sh")
-            };
-            let at = args.iter().position(is_program).unwrap_or(args.len());
-            return self.start(&args[at..], input);
+            return self.wrapped(args).await;
         } else if name == "supervisord" {
             let conf = args.iter().find(|arg| !arg.starts_with('-'));
             let conf = self.read(conf.map_or("/etc/supervisord.conf", String::as_str)).unwrap_or_default();
             for line in conf.lines().filter_map(|line| line.strip_prefix("command")?.trim().strip_prefix('='))
             {
-                self.start(&command::split(line), None);
+                self.program(&command::split(line)).await?;
             }
-        } else if let Some(text) = self.printed(name, args, input) {
-            return Outcome { text, ..Outcome::success() };
+        } else if name == "envsubst" {
+            return self.envsubst(args).await;
+        } else if FILTERS.contains(&name) {
+            match filter(self, name, args) {
+                Err(Halt::Unclear(_)) => {}
+                result => return result,
+            }
+        } else if let Some(result) = self.file_program(name, args) {
+            return result;
+        } else if let Some(line) = self.answer_of(name, args) {
+            return self.print(&(line + "\n"));
         } else {
             let places = PATH.iter().map(|folder| format!("{folder}/{path}")).filter(|_| !path.contains('/'));
             let mut places = places.filter(|path| {
                 matches!(self.look_up(path), Lookup::Text(_) | Lookup::NotBrought { is_file: true, .. })
             });
             match places.next() {
-                Some(path) => return self.script(&path, args),
-                None if path.contains('/') || path.ends_with(".sh") => return self.script(path, args),
+                Some(path) => return self.script_file(None, &path, args).await,
+                None if path.contains('/') || path.ends_with(".sh") => {
+                    return self.script_file(None, path, args).await;
+                }
                 None => {}
             }
         }
-        Outcome::default()
+        Ok(self.unknown())
     }
 
-    /// `sh -c SCRIPT`, `sh FILE`, or a script that is its input.
-    fn shell(&mut self, args: &[String], input: Option<String>) -> Outcome {
-        let at = args.iter().position(|arg| !arg.starts_with('-') && arg != "pipefail");
-        let (options, rest) = args.split_at(at.unwrap_or(args.len()));
-        let is_inline = options.iter().any(|option| !option.starts_with("--") && option.contains('c'));
-        match rest.split_first() {
-            Some((script, args)) if is_inline => self.child(script, args.get(1..).unwrap_or_default()),
-            Some((path, args)) => self.script(path, args),
-            None => self.child(&input.unwrap_or_default(), &[]),
+    /// The line that a program prints about the container, if it is known.
+    fn answer_of(&self, name: &str, args: &[String]) -> Option<String> {
+        let args: Vec<&str> = args.iter().map(String::as_str).collect();
+        match (name, &args[..]) {
+            ("which" | "command", [.., program])
+                if command::is_server(program) || command::is_client(program) =>
+            {
+                Some(format!("/usr/local/bin/{program}"))
+            }
+            ("hostname", []) => self.scope.environment("HOSTNAME"),
+            ("hostname", ["-s"]) => self.scope.environment("HOSTNAME")?.split('.').next().map(str::to_owned),
+            ("pwd", []) => Some(self.scope.folder.clone()),
+            ("printenv", [name]) => self.scope.environment(name),
+            // Scripts that begin as root run themselves again as this user.
+            ("id", ["-u"]) => Some("999".into()),
+            _ => None,
         }
     }
 
-    /// Runs a file. One that is not there may be the script of the image, which passes its arguments to the server.
-    fn script(&mut self, path: &str, args: &[String]) -> Outcome {
+    /// Runs the program that is named among the arguments of one of [`WRAPPERS`], with the variables before it.
+    async fn wrapped(&mut self, args: &[String]) -> Run {
+        let is_program = |word: &String| {
+            let name = words::file_name(word);
+            command::is_server(name)
+                || command::is_client(name)
+                || SHELLS.contains(&name)
+                || name.ends_with(".sh")
+        };
+        let Some(at) = args.iter().position(is_program) else { return Ok(self.unknown()) };
+        let own = self.copy_scope()?;
+        for (name, value) in
+            args[..at].iter().filter_map(|arg| arg.split_once('=')).filter(|it| is_name(it.0))
+        {
+            self.scope.export(name, value);
+        }
+        let result = self.program(&args[at..]).await;
+        self.scope = own;
+        result
+    }
+
+    /// Runs a file in this shell.
+    async fn source(&mut self, path: &str, args: &[String]) -> Run {
+        let Some(script) = self.read(path) else { return Ok(self.unknown()) };
+        let own = (!args.is_empty()).then(|| std::mem::replace(&mut self.scope.arguments, args.to_vec()));
+        let result = self.script(&script).await;
+        if let Some(own) = own {
+            self.scope.arguments = own;
+        }
+        if let Err(Halt::Return(status)) = result { Ok(status) } else { result }
+    }
+
+    /// `sh -c SCRIPT`, `sh FILE`, or a script that is its input.
+    async fn shell(&mut self, name: &str, args: &[String]) -> Run {
+        let options = Options::leading(args, "o");
+        let line = format!("{name}{}", if options.has("e") { " -e" } else { "" });
+        match options.rest.split_first() {
+            Some((script, args)) if options.has("c") => self.child(&line, script, args).await,
+            Some((path, args)) => self.script_file(Some(&line), path, args).await,
+            None => match self.take_input() {
+                Some(script) => self.child(&line, &script, &[]).await,
+                None => Ok(self.unknown()),
+            },
+        }
+    }
+
+    /// Runs a file, with this shell or with the one that it names. One that is not there may be the script of the image, which passes
+    /// its arguments to the server.
+    async fn script_file(&mut self, shell: Option<&str>, path: &str, args: &[String]) -> Run {
         // wait-for-it.sh and its like wait for a host, and then run what follows `--`.
         if words::file_name(path).starts_with("wait") {
-            return self.start(args.splitn(2, |arg| arg == "--").nth(1).unwrap_or_default(), None);
+            return self.program(args.splitn(2, |arg| arg == "--").nth(1).unwrap_or_default()).await;
         }
         let is_entry_point = ENTRY_POINTS.contains(&words::file_name(path));
         match self.look_up(path) {
             Lookup::Text(script) if !script.contains('\0') => {
-                self.variables.insert("0".into(), path.to_owned());
                 self.names_server |= script.split_whitespace().any(|word| {
                     command::is_server(words::file_name(word.trim_matches(|c: char| !c.is_alphanumeric())))
                 });
-                return self.child(&script, args);
+                let shell = shell.or_else(|| script.lines().next()?.strip_prefix("#!")).unwrap_or("sh");
+                return self.child(shell, &script, &[&[path.to_owned()], args].concat()).await;
             }
             Lookup::NotBrought { path, .. } => self.missing_scripts.push(path),
-            Lookup::Nothing if is_entry_point => return self.entry_point(args),
+            Lookup::Nothing if is_entry_point => return self.image_script(args).await,
             Lookup::Nothing if path.ends_with(".sh") => self.missing_scripts.push(path.to_owned()),
-            _ => return Outcome::default(),
+            _ => return Ok(self.unknown()),
         }
         // Most such scripts end in `exec "$@"`.
         match args.iter().position(|arg| command::is_server(words::file_name(arg))) {
-            Some(at) => self.start(&args[at..], None),
-            None => Outcome::default(),
+            Some(at) => self.program(&args[at..]).await,
+            None => Ok(self.unknown()),
         }
     }
 
     /// What the images do with a command: they put the server's name before options.
-    pub fn entry_point(&mut self, args: &[String]) -> Outcome {
+    pub(super) async fn image_script(&mut self, args: &[String]) -> Run {
         if args.first().is_some_and(|first| !first.starts_with('-') && !first.ends_with(".conf")) {
-            return self.start(args, None);
+            return self.program(args).await;
         }
-        self.serve(Process::of("", args), None);
-        Outcome::default()
+        self.serve(Process::of("", args));
+        Ok(self.unknown())
     }
 
-    fn serve(&mut self, process: Option<Process>, input: Option<String>) {
+    fn serve(&mut self, process: Option<Process>) {
         let Some(mut process) = process else { return };
         process.text = match process.conf.as_deref() {
-            Some("-") => input,
+            Some("-") => self.input.clone(),
             Some(path) => self.read(path),
             None => None,
         };
+        let is_partial = |path: &String| self.is_partial(path) || (path == "-" && process.text.is_none());
+        self.partial_conf = process.conf.clone().filter(is_partial).or(self.partial_conf.clone());
         if !self.processes.contains(&process) && self.processes.len() < super::ROUNDS_MAX {
+            self.effects += 1;
             self.processes.push(process);
         }
     }
 
-    /// Runs a script in a shell of its own.
-    pub(super) fn child(&mut self, script: &str, args: &[String]) -> Outcome {
-        self.call(args, |shell| shell.apart(|shell| shell.run(script)))
-    }
-
-    fn call(&mut self, args: &[String], run: impl FnOnce(&mut Self) -> Outcome) -> Outcome {
-        let outer = self.lists.insert("@".into(), args.to_vec());
-        let outcome = run(self);
-        self.lists.insert("@".into(), outer.unwrap_or_default());
-        self.end(Flow::Return);
-        outcome
+    /// Runs a script in a shell of its own, whose command line is `shell`. The arguments begin with `$0`.
+    async fn child(&mut self, shell: &str, script: &str, args: &[String]) -> Run {
+        self.spend(self.scope.size())?;
+        let (list, mut scope) = (self.parsed(script)?, self.scope.inherited());
+        (scope.echo_takes_escapes, scope.exits_on_error) = (!shell.contains("bash"), shell.contains(" -e"));
+        if let Some((name, args)) = args.split_first() {
+            scope.export("0", name);
+            scope.arguments = args.to_vec();
+        }
+        self.subshell(scope, &list).await
     }
 }

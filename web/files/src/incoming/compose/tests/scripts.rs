@@ -145,3 +145,109 @@ fn a_cluster_beside_sentinels_keeps_its_roles() {
     let all = servers(&[("compose.yml", text)]);
     assert_eq!([&all.nodes[0].role, &all.nodes[2].role], [&Role::Master, &Role::ClusterMaster]);
 }
+
+/// The server of a container that runs this script with bash.
+fn scripted(script: &str) -> Servers {
+    let text = "services:\n  r: {image: redis, entrypoint: [bash, /start.sh], volumes: ['./start.sh:/start.sh', './d:/d']}\n";
+    servers(&[("compose.yml", text), ("start.sh", script)])
+}
+
+#[test]
+fn a_counter_gives_each_server_its_port() {
+    for step in ["((i++))", "((i += 1))", "let i++", "let i=i+1", "declare -i i; i+=1", ": $((i++))"] {
+        let all = scripted(&format!("i=7000; for n in a b; do {step}; redis-server --port $i & done"));
+        assert_eq!((names(&all).as_str(), said(&all).as_str()), ("r-7001 r-7002", ""), "{step}");
+    }
+}
+
+#[test]
+fn what_a_script_does_otherwise_than_in_bash_is_said() {
+    let cases = [
+        ("let 'n = 1 +'", "has `let 'n = 1 +'`, which is not understood"),
+        ("a[3]=x", "has `a[3]=x`"),
+        ("declare -n a=b", "has `declare -n a=b`"),
+        ("eval \"$(probe)\"", "has `eval"),
+        ("export $(probe)", "has `export $(probe)`"),
+        ("echo a\n&& echo b", "has `&& echo b`"),
+        ("case a in a) : ;& b) : ;; esac", "which is not understood"),
+        ("for f in /d/*.conf; do [ -f $f ] && cat $f >> c; done", "has `/d/*.conf`"),
+        ("probe >> c", "writes c with a command that does not run here"),
+        ("probe > t; cat t >> c", "writes c with"),
+        ("sed -i '/a/,/b/{s/1/2/}' c", "writes c with"),
+        ("for i in $(seq 200); do n=$i; done", "Only its first 100 rounds"),
+        ("[ \"$(probe)\" = a ] && echo 'hz 20' >> c", "asks programs that do not run here"),
+        ("probe; if [ $? -ne 0 ]; then echo 'hz 20' >> c; fi", "asks programs"),
+        ("if probe; then echo 'hz 20'; else echo 'hz 30'; fi >> c", "asks programs"),
+        ("set -e; i=0; ((i++))", "ends with an error"),
+        ("h=$(probe a-20); echo hz ${h##*-} >> c", "is left out"),
+        ("a=($(probe)); echo hz ${#a[@]} >> c", "is left out"),
+        ("declare -A m; m[a]=20; m[b]=30; echo hz ${m[a]} >> c", "is left out"),
+        ("echo hz ${HOSTNAME@Q} >> c", "is left out"),
+    ];
+    let unsaid = cases.iter().filter_map(|(line, words)| {
+        let one = scripted(&format!("echo 'hz 10' > c\n{line}\nredis-server c"));
+        (names(&one) != "r" || !said(&one).contains(words)).then(|| format!("{line}: {}", said(&one)))
+    });
+    assert_eq!(unsaid.collect::<Vec<_>>(), [""; 0]);
+}
+
+#[test]
+fn the_usual_lines_of_an_entry_point_need_no_note() {
+    let one = scripted(
+        r#"set -Eeuo pipefail
+exec > >(tee -a /var/log/start.log) 2>&1
+trap 'kill -TERM $pid' TERM
+log() { printf '%(%T)T %s\n' -1 "$*" >&2; echo "[$(date +%T)] $*"; }
+log starting
+[ -d /data/x ] || mkdir -p /data/x
+find . \! -user redis -exec chown redis '{}' + || :
+for i in $(seq 300); do nc -z m 6379 && break; sleep 1; done
+n=0; until redis-cli -h m ping | grep -q PONG; do ((++n > 30)) && exit 1; done
+echo 'hz $HZ' > t; echo 'requirepass a$b' >> t
+HZ=30 envsubst '$HZ' < t > c
+exec redis-server c "$@"
+"#,
+    );
+    assert_eq!((said(&one).as_str(), config(&one, "r").hz), ("", 30));
+    assert_eq!(password(&one, "r").as_deref(), Some("a$b"));
+}
+
+#[test]
+fn run_has_the_arguments_and_variables_that_docker_gives_it() {
+    let text =
+        "services:\n  r: {build: {context: ., args: [GIVEN=given, OUTSIDE]}, environment: {LATE: late}}\n";
+    let write = "RUN echo \"requirepass '<$A>'\" > /c";
+    let cases = [
+        (format!("FROM redis\nARG A=usual\n{write}"), "<usual>"),
+        (
+            format!("FROM redis\nARG B=1 GIVEN=usual OUTSIDE\nARG A=$B-$GIVEN-$OUTSIDE\n{write}"),
+            "<1-given-env>",
+        ),
+        (format!("FROM redis\nARG A=$GIVEN$LATE\n{write}"), "<>"),
+        ("FROM redis\nRUN echo \"requirepass '<$GIVEN$LATE>'\" > /c".into(), "<>"),
+        (format!("ARG A=global\nFROM redis\n{write}"), "<>"),
+        (format!("ARG A=global\nFROM redis\nARG A\n{write}"), "<global>"),
+        (format!("FROM redis AS base\nARG A=base\nFROM base\n{write}"), "<base>"),
+        (format!("FROM redis AS other\nARG A=other\nFROM redis\nENV A=$A\n{write}"), "<>"),
+        (format!("FROM redis\nARG A=arg\nENV A=env\n{write}\nENV A=later"), "<env>"),
+        (format!("FROM redis\nARG B=\"two words\"\nENV A=$B\n{write}"), "<two words>"),
+        (
+            "FROM redis\nARG A=x\nWORKDIR /\nRUN --network=none echo requirepass $A > c\nWORKDIR /data"
+                .into(),
+            "x",
+        ),
+        ("FROM redis\nARG A=x\nRUN <<E\nB=y\necho requirepass $A$B > /c\nE".into(), "xy"),
+        ("FROM redis\nARG A=x\nRUN cat <<E > /c\nrequirepass $A\nE".into(), "x"),
+        ("FROM redis\nARG A=x\nCOPY <<E /c\nrequirepass $A\nE".into(), "x"),
+    ];
+    let wrong = cases.iter().filter_map(|(lines, expected)| {
+        let dockerfile = format!("{lines}\nCMD redis-server /c\n");
+        let built = servers(&[("compose.yml", text), ("Dockerfile", &dockerfile), (".env", "OUTSIDE=env\n")]);
+        let found = password(&built, "r");
+        (found.as_deref() != Some(expected)).then(|| format!("{lines}: {found:?}"))
+    });
+    assert_eq!(wrong.collect::<Vec<_>>(), [""; 0]);
+    let dockerfile = "FROM redis\nARG A=x\nCMD redis-server --requirepass \"<$A>\"\n";
+    let built = servers(&[("compose.yml", text), ("Dockerfile", dockerfile)]);
+    assert_eq!(password(&built, "r").as_deref(), Some("<>"));
+}

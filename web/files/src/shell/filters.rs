@@ -1,10 +1,9 @@
 //! The programs that stand in pipes, with their usual options.
 
-use super::builtins::unescaped;
 use super::options::Options;
 use super::pattern::{extended, lines, regex};
-use super::{Shell, awk, sed};
-use crate::runbook::Run;
+use super::printing::unescaped;
+use super::{Host, Run, awk, sed, within_limit};
 
 /// Their names.
 pub const FILTERS: [&str; 16] = [
@@ -203,55 +202,64 @@ fn plain(name: &str, options: &Options<'_>, input: &str) -> Result<String, Strin
     }
 }
 
-impl Shell {
-    /// The text of these files, or the standard input if there are none.
-    fn input_of(&mut self, files: &[String]) -> Run<String> {
-        if files.is_empty() {
-            return Ok(self.input.as_mut().map(std::mem::take).unwrap_or_default());
-        }
-        let mut text = String::new();
-        for file in files {
-            text += &self.read_file(file)?;
-            super::within_limit(text.len())?;
-        }
-        Ok(text)
+/// The text of these files, or the standard input if there are none; `None` if the host does not know it.
+fn input_of(host: &mut impl Host, files: &[String]) -> Run<Option<String>> {
+    let (mut text, standard) = (String::new(), ["-".to_owned()]);
+    for file in if files.is_empty() { &standard } else { files } {
+        let part = if file == "-" { host.take_input() } else { host.load(file)? };
+        let Some(part) = part else { return Ok(None) };
+        text += &part;
+        within_limit(text.len())?;
     }
+    Ok(Some(text))
+}
 
-    pub(super) fn filter(&mut self, name: &str, args: &[String]) -> Run {
-        let valued = match name {
-            "grep" | "egrep" => "e m A B",
-            "awk" => "F v",
-            "sed" => "e",
-            "cut" => "d f c",
-            "sort" => "k t",
-            "head" | "tail" => "n",
-            _ => "",
-        };
-        let options = Options::of(args, valued);
-        let mut scripts: Vec<&str> = options.values("e").collect();
-        let has_script = matches!(name, "grep" | "egrep" | "awk" | "sed") && scripts.is_empty();
-        scripts.extend(options.rest.first().filter(|_| has_script).map(String::as_str));
-        let files = &options.rest[usize::from(has_script).min(options.rest.len())..];
-        if name == "sed" && options.has("i in-place") {
-            return self.edit_files(&options, &scripts, files);
-        }
-        let input = self.input_of(if matches!(name, "tr" | "tee") { &[] } else { files })?;
-        let output = match name {
-            "grep" | "egrep" => {
-                let (output, found) = grep(&options, &scripts, name == "egrep", &input)?;
-                return self.print(&output).map(|_| i32::from(!found));
-            }
-            "awk" => awk::awk(&options, &scripts.concat(), &input)?,
-            "sed" => options
-                .only("sed", "e n E r")
-                .map_err(Into::into)
-                .and_then(|()| sed(&options, &scripts, &input))?,
-            "tee" => files
-                .iter()
-                .try_for_each(|file| self.write_file(file, &input, options.has("a")))
-                .map(|()| input)?,
-            _ => plain(name, &options, &input)?,
-        };
-        self.print(&output)
+/// Runs one of [`FILTERS`].
+pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
+    let valued = match name {
+        "grep" | "egrep" => "e m A B",
+        "awk" => "F v",
+        "sed" => "e expression",
+        "cut" => "d f c",
+        "sort" => "k t",
+        "head" | "tail" => "n",
+        _ => "",
+    };
+    // `-i.bak` names a copy of the file.
+    let without_suffix =
+        |arg: &String| if name == "sed" && arg.starts_with("-i.") { "-i".into() } else { arg.clone() };
+    let args: Vec<String> = args.iter().map(without_suffix).collect();
+    let options = Options::of(&args, valued);
+    let mut scripts: Vec<&str> = options.values("e expression").collect();
+    let has_script = matches!(name, "grep" | "egrep" | "awk" | "sed") && scripts.is_empty();
+    scripts.extend(options.rest.first().filter(|_| has_script).map(String::as_str));
+    let files = &options.rest[usize::from(has_script).min(options.rest.len())..];
+    if name == "sed" && options.has("i in-place") {
+        return host.edit(&options, &scripts, files);
     }
+    let input = input_of(host, if matches!(name, "tr" | "tee") { &[] } else { files })?;
+    if name == "tee" {
+        for file in files {
+            host.save(file, input.as_deref().unwrap_or_default(), options.has("a append"), input.is_some())?;
+        }
+    }
+    // Only some programs leave a value that is not known as it is.
+    let keeps_unknown =
+        matches!(name, "cat" | "tee" | "sed") || (name == "tr" && !args.concat().contains(['$', '(', '[']));
+    let is_known = |input: &String| keeps_unknown || !(H::is_unknown(input) || H::is_unknown(&args.concat()));
+    let Some(input) = input.filter(is_known) else { return Ok(host.unknown()) };
+    host.spend(input.len().saturating_mul(scripts.concat().len() / 128 + 1))?;
+    let output = match name {
+        "grep" | "egrep" => {
+            let (output, found) = grep(&options, &scripts, name == "egrep", &input)?;
+            return host.print(&output).map(|_| i32::from(!found));
+        }
+        "awk" => awk::awk(&options, &scripts.concat(), &input)?,
+        "sed" => {
+            options.only("sed", "e expression n E r regexp-extended")?;
+            sed(&options, &scripts, &input)?
+        }
+        _ => plain(name, &options, &input)?,
+    };
+    host.print(&output)
 }

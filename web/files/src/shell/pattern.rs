@@ -4,15 +4,17 @@ use regex_lite::{Regex, RegexBuilder};
 
 /// The most memory that a compiled regular expression takes, in bytes.
 const REGEX_LEN_MAX: usize = 64 << 10;
+/// The longest set between `[` and `]`, in bytes.
+const SET_LEN_MAX: usize = 256;
 
-/// What tells whether a text is like a pattern with `*`, `?` and `[…]`.
-pub fn glob(pattern: &str) -> impl Fn(&str) -> bool + use<> {
-    let (mut out, mut chars) = (String::from("(?s)^"), pattern.chars());
+/// A pattern with `*`, `?` and `[…]` as a regular expression.
+pub fn glob_source(pattern: &str) -> String {
+    let (mut out, mut chars) = (String::from("(?s)"), pattern.chars());
     while let Some(c) = chars.next() {
-        match (c, chars.as_str().split_once(']')) {
+        match (c, bracket(chars.as_str())) {
             ('*', _) => out += ".*",
             ('?', _) => out += ".",
-            ('[', Some((set, rest))) if !set.is_empty() => {
+            ('[', Some((set, rest))) => {
                 out += &set.strip_prefix('!').map_or_else(|| format!("[{set}]"), |set| format!("[^{set}]"));
                 chars = rest.chars();
             }
@@ -20,7 +22,25 @@ pub fn glob(pattern: &str) -> impl Fn(&str) -> bool + use<> {
             _ => out += &regex_lite::escape(&c.to_string()),
         }
     }
-    let compiled = regex(&(out + "$"), false).ok();
+    out
+}
+
+/// The set that follows a `[`, and what follows its `]`.
+fn bracket(text: &str) -> Option<(&str, &str)> {
+    let mut from = 0;
+    loop {
+        let end = from + text.bytes().take(SET_LEN_MAX).skip(from).position(|c| c == b']')?;
+        let is_class = text[from..end].contains("[:") && text[..end].ends_with(':');
+        if end > 0 && !is_class {
+            return Some((&text[..end], &text[end + 1..]));
+        }
+        from = end + 1;
+    }
+}
+
+/// What tells whether a text is like such a pattern.
+pub fn glob(pattern: &str) -> impl Fn(&str) -> bool + use<> {
+    let compiled = regex(&format!("^{}$", glob_source(pattern)), false).ok();
     move |text| compiled.as_ref().is_some_and(|compiled| compiled.is_match(text))
 }
 
@@ -43,7 +63,20 @@ pub fn extended(basic: &str) -> String {
                 Some(c) if "(){}|+?".contains(c) => out.push(c),
                 other => out.extend(['\\', other.unwrap_or('\\')]),
             },
-            c if "(){}|+?".contains(c) => out.extend(['\\', c]),
+            '[' if bracket(chars.as_str()).is_some() => {
+                let (set, rest) = bracket(chars.as_str()).unwrap_or_default();
+                out.extend(["[", set, "]"]);
+                chars = rest.chars();
+            }
+            // These are special only at the ends of a pattern or a group.
+            '$' if chars.as_str().is_empty()
+                || ["\\)", "\\|"].iter().any(|end| chars.as_str().starts_with(end)) =>
+            {
+                out.push(c)
+            }
+            '^' if out.is_empty() || out.ends_with(['(', '|']) => out.push(c),
+            '*' if out.is_empty() || out == "^" => out.extend(['\\', c]),
+            c if "(){}|+?$^".contains(c) => out.extend(['\\', c]),
             c => out.push(c),
         }
     }

@@ -28,8 +28,28 @@ pub struct Pipeline {
 #[derive(Debug)]
 pub struct Command {
     pub line: u32,
+    /// How it begins, as it is written.
+    pub source: String,
     pub kind: Kind,
     pub redirects: Vec<Redirect>,
+}
+
+impl Command {
+    /// The words of a simple command; none for another one.
+    pub fn words(&self) -> &[Word] {
+        if let Kind::Simple { words, .. } = &self.kind { words } else { &[] }
+    }
+
+    /// The name of its program, if that is written as plain text.
+    pub fn name(&self) -> &str {
+        self.words().first().map_or("", literal)
+    }
+
+    /// Whether it is there to answer yes or no.
+    pub fn is_question(&self) -> bool {
+        matches!(self.kind, Kind::Test(_) | Kind::Arithmetic(_))
+            || matches!(self.name(), "[" | "test" | "grep")
+    }
 }
 
 /// The kinds of commands.
@@ -87,10 +107,11 @@ pub enum Kind {
     Wrong(String),
 }
 
-/// `NAME=value`, `NAME+=value` or `NAME=(values)`.
+/// `NAME=value`, `NAME+=value`, `NAME[index]=value` or `NAME=(values)`.
 #[derive(Debug)]
 pub struct Assignment {
     pub name: String,
+    pub index: Option<Word>,
     pub append: bool,
     pub is_array: bool,
     pub values: Vec<Word>,
@@ -101,6 +122,8 @@ pub struct Assignment {
 pub enum Redirect {
     /// `< file`.
     From(Word),
+    /// `< <( … )`.
+    Output(List),
     /// A here-document or `<<< text`, with its last line end.
     Text(Word),
     /// `> file` or `>> file`.
@@ -124,13 +147,20 @@ pub enum Part {
     Text(String),
     Variable(Box<Variable>),
     /// `$( … )` or backticks.
-    Output(List),
+    Output {
+        list: List,
+        source: String,
+    },
+    /// `<( … )`.
+    File(List),
     /// `$(( … ))`.
     Arithmetic(Word),
     /// `$id(A1)` and its like, from the language for scenarios.
     Named(String),
     /// `<node-id>`: the reader was meant to put something in.
     Placeholder(String),
+    /// A form of `${…}` that is not known, as it is written.
+    Wrong(String),
 }
 
 /// `$name`, or `${name[index]:-operand}` and its like.
@@ -140,9 +170,21 @@ pub struct Variable {
     pub index: Option<Word>,
     /// `${#name}`.
     pub length: bool,
+    /// `${!name}`.
+    pub indirect: bool,
     /// Such as `:-` or `%%`; empty if there is none.
     pub operator: &'static str,
     pub operand: Word,
+    /// What follows the second slash of `${name/old/new}`.
+    pub replacement: Word,
+}
+
+/// The text of a word without quotes and variables; empty for any other word.
+pub fn literal(word: &Word) -> &str {
+    match &word[..] {
+        [Piece { part: Part::Text(text), quoted: false }] => text,
+        _ => "",
+    }
 }
 
 /// Whether a text is the name of a variable.

@@ -1,19 +1,27 @@
 //! Reads a word: quotes, variables, command substitutions and placeholders.
 
 use super::parser::{Parsed, Parser};
+use super::printing::unescaped;
 use super::syntax::{Part, Piece, Variable, Word, is_name_char};
 
 /// What can follow the name in `${name…}`. The longer ones come first.
-const OPERATORS: [&str; 15] =
-    [":-", ":=", ":?", ":+", "##", "%%", "//", "-", "=", "?", "+", "#", "%", "/", ":"];
+const OPERATORS: [&str; 21] = [
+    ":-", ":=", ":?", ":+", "##", "%%", "//", "/#", "/%", "^^", ",,", "^", ",", "-", "=", "?", "+", "#", "%",
+    "/", ":",
+];
+
+/// What is said of any other operator.
+pub const UNKNOWN_FORM: &str = "This form of `${…}` is not known here. Use `${NAME}`, `${NAME:-default}`, `${NAME%pattern}` or `${NAME#pattern}`.";
 
 /// What ends a word.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum End {
     /// A blank or an operator.
     Blank,
-    /// A blank, inside `[[ ]]`.
+    /// A blank or the end of a group, inside `[[ ]]`.
     InTest,
+    /// The slash or the brace after the pattern of `${name/old/new}`.
+    Slash,
     /// The closing double quote.
     Quote,
     /// The end of the text of a here-document.
@@ -56,14 +64,20 @@ impl<'a> Parser<'a> {
         let quoted = matches!(end, End::Quote | End::Document);
         let (mut word, mut brackets) = (Word::new(), 0u32);
         while let Some(c) = self.rest().chars().next() {
-            if let Some(found) = placeholder_at(self.rest()).filter(|_| end == End::Blank) {
+            if let Some(found) = self.placeholder().filter(|_| end == End::Blank) {
                 self.at += found.len();
                 word.push(Piece { part: Part::Placeholder(found.to_owned()), quoted });
                 continue;
             }
+            if end == End::Blank && self.eat("<(") {
+                let list = self.nested(|parser| parser.block(")", "<("))?;
+                word.push(Piece { part: Part::File(list), quoted: true });
+                continue;
+            }
             let is_over = match end {
                 End::Blank => " \t\n;&|()<>".contains(c),
-                End::InTest => " \t\n;".contains(c),
+                End::InTest => brackets == 0 && " \t\n;)".contains(c),
+                End::Slash => c == '/' || c == '}',
                 End::Quote => c == '"',
                 End::Document => false,
                 End::At(text) => brackets == 0 && self.rest().starts_with(text),
@@ -73,18 +87,15 @@ impl<'a> Parser<'a> {
             }
             self.at += c.len_utf8();
             match c {
-                '\\' => self.escape(&mut word, quoted),
+                '\\' => self.escape(&mut word, end),
                 '\'' if !quoted => push_text(&mut word, self.up_to('\'')?, true),
                 '"' if !quoted => self.double_quoted(&mut word)?,
                 '`' => {
-                    let script = self.up_to('`')?;
-                    word.push(Piece { part: Part::Output(self.inner(script).list(&[])), quoted });
+                    let source = self.up_to('`')?.replace("\\$", "$").replace("\\\\", "\\");
+                    let list = self.nested(|parser| Ok(parser.inner(&source).list(&[])))?;
+                    word.push(Piece { part: Part::Output { list, source }, quoted });
                 }
-                '$' if !quoted && self.eat("'") => {
-                    let text =
-                        self.up_to('\'')?.replace("\\r", "\r").replace("\\n", "\n").replace("\\t", "\t");
-                    push_text(&mut word, &text, true);
-                }
+                '$' if !quoted && self.eat("'") => push_text(&mut word, &unescaped(self.up_to('\'')?), true),
                 '$' => word.push(Piece { part: self.nested(Self::dollar)?, quoted }),
                 _ => {
                     brackets = (brackets + u32::from(c == '(')).saturating_sub(u32::from(c == ')'));
@@ -95,9 +106,10 @@ impl<'a> Parser<'a> {
         Ok(word)
     }
 
-    fn escape(&mut self, word: &mut Word, quoted: bool) {
+    fn escape(&mut self, word: &mut Word, end: End) {
         let Some(c) = self.rest().chars().next() else { return };
-        if quoted && !"$`\"\\\n".contains(c) {
+        let is_special = "$`\\\n".contains(c);
+        if !is_special && (end == End::Document || (end == End::Quote && c != '"')) {
             return push_text(word, "\\", true);
         }
         self.at += c.len_utf8();
@@ -115,18 +127,26 @@ impl<'a> Parser<'a> {
         if self.eat("\"") {
             Ok(())
         } else {
-            Err("A double quote is not closed, so nothing below it ran. Close it.".into())
+            self.tolerate("A double quote is not closed, so nothing below it ran. Close it.".into())
         }
     }
 
     /// The text up to a closing quote, which is taken too.
     fn up_to(&mut self, quote: char) -> Parsed<&'a str> {
         let rest = self.rest();
-        let end = rest
-            .find(quote)
-            .ok_or("A quote is not closed. Close it; if this line is a remark, put `#` before it.")?;
-        self.at += end + 1;
-        Ok(&rest[..end])
+        let end = rest.find(quote);
+        if end.is_none() {
+            self.tolerate(
+                "A quote is not closed. Close it; if this line is a remark, put `#` before it.".into(),
+            )?;
+        }
+        self.at += end.map_or(rest.len(), |end| end + 1);
+        Ok(&rest[..end.unwrap_or(rest.len())])
+    }
+
+    /// The placeholder that comes next. Only a runbook has them.
+    pub fn placeholder(&self) -> Option<&'a str> {
+        placeholder_at(self.rest()).filter(|_| self.is_runbook())
     }
 
     /// An expression and the text that ends it.
@@ -145,13 +165,16 @@ impl<'a> Parser<'a> {
             return self.arithmetic("))").map(Part::Arithmetic);
         }
         if self.eat("(") {
-            return self.block(")", "$(").map(Part::Output);
+            let rest = self.rest();
+            let list = self.block(")", "$(")?;
+            let source = &rest[..rest.len() - self.rest().len()];
+            return Ok(Part::Output { list, source: source.strip_suffix(')').unwrap_or(source).to_owned() });
         }
         if self.eat("{") {
-            return self.braced().map(|variable| Part::Variable(Box::new(variable)));
+            return self.braced();
         }
         let name = self.variable_name();
-        if matches!(name.as_str(), "id" | "ip" | "port" | "addr") && self.eat("(") {
+        if self.is_runbook() && matches!(name.as_str(), "id" | "ip" | "port" | "addr") && self.eat("(") {
             let node = self.take_while(|c| c != ')' && c != '\n');
             self.eat(")");
             return Ok(Part::Named(format!("${name}({node})")));
@@ -172,14 +195,38 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn braced(&mut self) -> Parsed<Variable> {
-        let length = !self.rest().starts_with("#}") && self.eat("#");
-        let name = self.variable_name();
+    fn braced(&mut self) -> Parsed<Part> {
+        let rest = self.rest();
+        let length = !rest.starts_with("#}") && self.eat("#");
+        let indirect = !rest.starts_with("!}") && self.eat("!");
+        let name = match self.take_while(|c| c.is_ascii_digit()) {
+            "" => self.variable_name(),
+            digits => digits.to_owned(),
+        };
         let index = if self.eat("[") { Some(self.arithmetic("]")?) } else { None };
         let operator = OPERATORS.into_iter().find(|operator| self.eat(operator)).unwrap_or_default();
         if name.is_empty() || (operator.is_empty() && !self.rest().starts_with('}')) {
-            return Err("This form of `${…}` is not known here. Use `${NAME}`, `${NAME:-default}`, `${NAME%pattern}` or `${NAME#pattern}`.".into());
+            if self.is_runbook() {
+                return Err(UNKNOWN_FORM.into());
+            }
+            self.arithmetic("}")?;
+            return Ok(Part::Wrong(rest[..rest.len() - self.rest().len() - 1].to_owned()));
         }
-        Ok(Variable { name, index, length, operator, operand: self.arithmetic("}")? })
+        let (operand, replacement) = if operator.starts_with('/') {
+            let old = self.word(End::Slash)?;
+            self.eat("/");
+            (old, self.arithmetic("}")?)
+        } else {
+            (self.arithmetic("}")?, Word::new())
+        };
+        Ok(Part::Variable(Box::new(Variable {
+            name,
+            index,
+            length,
+            indirect,
+            operator,
+            operand,
+            replacement,
+        })))
     }
 }

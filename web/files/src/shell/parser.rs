@@ -1,24 +1,41 @@
 //! Reads statements. After a mistake it goes on with the next line.
 
 use super::syntax::{
-    Assignment, Command, Kind, List, Part, Piece, Pipeline, Redirect, Statement, Word, is_name, is_name_char,
+    Assignment, Command, Kind, List, Part, Piece, Pipeline, Redirect, Statement, Variable, Word, is_name,
+    is_name_char, literal,
 };
-use super::text::redis_prompt;
-use super::word::{End, placeholder_at};
+use super::word::End;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// How deep commands and words can be nested.
 const DEPTH_MAX: u32 = 40;
+/// How many characters of a command are kept to name it.
+const SOURCE_LEN_MAX: usize = 80;
+/// The commands whose arguments can be assignments.
+pub const DECLARING: [&str; 5] = ["export", "local", "readonly", "declare", "typeset"];
 /// Words that end a list.
 const CLOSING: [&str; 8] = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];
 
 /// A mistake, as a sentence.
 pub type Parsed<T> = Result<T, String>;
 
+/// Reads the rest of a line that is not shell, given whether that is the whole line. Also gives how many bytes it took.
+pub type ForeignLine = fn(&str, bool) -> Option<(Kind, usize)>;
+
+/// What kind of text is read.
+#[derive(Clone, Copy)]
+pub enum Dialect {
+    /// Plain shell. It is read on where a sign is too many or an end is missing, and a statement before all others names the mistake.
+    Script,
+    /// Shell with placeholders, `$id(A1)` and lines in other languages.
+    Runbook(ForeignLine),
+}
+
 /// A text and a place in it.
 pub struct Parser<'a> {
     text: &'a str,
+    dialect: Dialect,
     /// In bytes.
     pub at: usize,
     /// Where each line ends.
@@ -29,28 +46,76 @@ pub struct Parser<'a> {
     after_documents: Option<usize>,
     depth: u32,
     starts: BTreeSet<u32>,
+    /// Where the last command began, in bytes.
+    command_at: usize,
+    /// The first mistake that was passed over.
+    tolerated: Option<Statement>,
 }
 
-/// Reads a script. Also gives the lines in which commands begin.
-pub fn parse(text: &str) -> (List, BTreeSet<u32>) {
-    let mut parser = Parser::new(text, None, 0);
-    (parser.list(&[]), parser.starts)
+/// Reads a script, which may stand `within` a line of another one. Also gives the lines in which commands begin.
+pub fn parse(text: &str, dialect: Dialect, within: Option<u32>) -> (List, BTreeSet<u32>) {
+    let mut parser = Parser::new(text, dialect, within, 0);
+    let list = parser.list(&[]);
+    (parser.tolerated.into_iter().chain(list).collect(), parser.starts)
 }
 
-/// Reads a script that stands in a line of the runbook, as the one after `ssh HOST`.
-pub fn parse_within(text: &str, line: u32) -> List {
-    Parser::new(text, Some(line), 0).list(&[])
+/// Reads a text as the lines of a here-document.
+pub fn parse_document(text: &str) -> Parsed<Word> {
+    Parser::new(text, Dialect::Script, None, 0).word(End::Document)
+}
+
+/// What a [`Kind::Wrong`] says if the text is nested too deep.
+pub fn too_deep() -> String {
+    format!("This is nested more than {DEPTH_MAX} levels deep. Write it in several steps.")
+}
+
+/// The first line of a text, cut short.
+fn beginning(text: &str) -> String {
+    text.chars().take_while(|&c| c != '\n').take(SOURCE_LEN_MAX).collect::<String>().trim().to_owned()
+}
+
+/// A statement that says why a text is not understood.
+fn wrong(line: u32, text: &str, why: String) -> Statement {
+    let commands =
+        vec![Command { line, source: beginning(text), kind: Kind::Wrong(why), redirects: Vec::new() }];
+    Statement { line, first: Pipeline { negated: false, commands }, rest: Vec::new(), background: false }
 }
 
 impl<'a> Parser<'a> {
-    fn new(text: &'a str, within: Option<u32>, depth: u32) -> Parser<'a> {
+    fn new(text: &'a str, dialect: Dialect, within: Option<u32>, depth: u32) -> Parser<'a> {
         let line_ends = text.match_indices('\n').map(|(at, _)| at).collect();
-        Parser { text, at: 0, line_ends, within, after_documents: None, depth, starts: BTreeSet::new() }
+        Parser {
+            text,
+            dialect,
+            at: 0,
+            line_ends,
+            within,
+            after_documents: None,
+            depth,
+            starts: BTreeSet::new(),
+            command_at: 0,
+            tolerated: None,
+        }
     }
 
     /// A parser for a text that stands in the present line.
     pub fn inner<'b>(&self, text: &'b str) -> Parser<'b> {
-        Parser::new(text, Some(self.line()), self.depth)
+        Parser::new(text, self.dialect, Some(self.line()), self.depth)
+    }
+
+    pub fn is_runbook(&self) -> bool {
+        matches!(self.dialect, Dialect::Runbook(_))
+    }
+
+    /// Fails in a runbook. In a script it notes the mistake, and the caller reads on.
+    pub fn tolerate(&mut self, why: String) -> Parsed<()> {
+        if self.is_runbook() {
+            return Err(why);
+        }
+        if self.tolerated.is_none() {
+            self.tolerated = Some(wrong(self.line(), &self.text[self.command_at..], why));
+        }
+        Ok(())
     }
 
     fn line(&self) -> u32 {
@@ -81,9 +146,7 @@ impl<'a> Parser<'a> {
     /// Reads something one level deeper.
     pub fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
         if self.depth >= DEPTH_MAX {
-            return Err(format!(
-                "This is nested more than {DEPTH_MAX} levels deep. Write it in several steps."
-            ));
+            return Err(too_deep());
         }
         self.depth += 1;
         let found = read(self);
@@ -110,7 +173,7 @@ impl<'a> Parser<'a> {
 
     fn is_at(&self, word: &str) -> bool {
         let ends = |rest: &str| rest.chars().next().is_none_or(|c| " \t\n;&|()<>".contains(c));
-        self.rest().strip_prefix(word).is_some_and(|rest| matches!(word, ")" | ";;") || ends(rest))
+        self.rest().strip_prefix(word).is_some_and(|rest| matches!(word, ")" | ";;" | ";&") || ends(rest))
     }
 
     fn keyword(&mut self, word: &str) -> bool {
@@ -121,9 +184,8 @@ impl<'a> Parser<'a> {
         self.blank_lines();
         match self.keyword(word) {
             true => Ok(()),
-            false if self.rest().is_empty() => {
-                Err(format!("This `{of}` has no `{word}`, so nothing below it ran. Add the `{word}`."))
-            }
+            false if self.rest().is_empty() => self
+                .tolerate(format!("This `{of}` has no `{word}`, so nothing below it ran. Add the `{word}`.")),
             false => Err(format!("This `{of}` has no `{word}`. Add it.")),
         }
     }
@@ -136,17 +198,17 @@ impl<'a> Parser<'a> {
             if self.rest().is_empty() || ends.iter().any(|end| self.is_at(end)) {
                 return list;
             }
-            let line = self.line();
+            let (line, rest) = (self.line(), self.rest());
             self.starts.insert(line);
+            self.command_at = self.at;
+            let is_stray = rest.starts_with([';', '&', '|']) && !rest.starts_with("&>");
+            if is_stray && self.tolerate("A command is missing before this sign.".into()).is_ok() {
+                self.at += 1;
+                continue;
+            }
             list.push(self.statement(line).unwrap_or_else(|why| {
                 self.take_while(|c| c != '\n');
-                let commands = vec![Command { line, kind: Kind::Wrong(why), redirects: Vec::new() }];
-                Statement {
-                    line,
-                    first: Pipeline { negated: false, commands },
-                    rest: Vec::new(),
-                    background: false,
-                }
+                wrong(line, rest, why)
             }));
         }
     }
@@ -168,7 +230,7 @@ impl<'a> Parser<'a> {
             statement.rest.push((and, self.pipeline()?));
         }
         statement.background = self.eat("&");
-        if !self.is_at(";;") {
+        if !self.is_at(";;") && !self.rest().starts_with(";&") {
             self.eat(";");
         }
         Ok(statement)
@@ -187,7 +249,8 @@ impl<'a> Parser<'a> {
     }
 
     fn command(&mut self) -> Parsed<Command> {
-        let (line, mut redirects) = (self.line(), Vec::new());
+        let (line, start, mut redirects) = (self.line(), self.at, Vec::new());
+        self.command_at = start;
         self.starts.insert(line);
         let kind = match self.foreign_line() {
             Some(kind) => kind,
@@ -197,26 +260,14 @@ impl<'a> Parser<'a> {
             },
         };
         while self.redirect(&mut redirects)? {}
-        Ok(Command { line, kind, redirects })
+        Ok(Command { line, source: beginning(&self.text[start..self.at]), kind, redirects })
     }
 
-    /// A line of the page, or one at the prompt of redis-cli.
     fn foreign_line(&mut self) -> Option<Kind> {
-        let line = self.rest_of_line();
+        let Dialect::Runbook(read) = self.dialect else { return None };
         let begins_line =
             self.text[..self.at].trim_end_matches([' ', '\t']).chars().next_back().is_none_or(|c| c == '\n');
-        let page = line.strip_prefix(':').filter(|rest| rest.starts_with(char::is_alphabetic));
-        let (kind, len) = match (page, redis_prompt(line).filter(|_| begins_line)) {
-            (Some(page), _) => {
-                // In `for …; do :kill $n; done` the semicolon is the shell's.
-                let page = if begins_line { page } else { page.split(';').next().unwrap_or(page) };
-                (Kind::Page(page.trim().to_owned()), page.len() + 1)
-            }
-            (_, Some((address, text))) => {
-                (Kind::Prompted { address: address.to_owned(), text: text.to_owned() }, line.len())
-            }
-            _ => return None,
-        };
+        let (kind, len) = read(self.rest_of_line(), begins_line)?;
         self.at += len;
         Some(kind)
     }
@@ -265,12 +316,17 @@ impl<'a> Parser<'a> {
         }
         let name = self.take_while(is_name_char).to_owned();
         self.blank_lines();
-        if !is_name(&name) || !self.keyword("in") {
+        let has_items = self.keyword("in");
+        if !is_name(&name) || !(has_items || self.rest().starts_with(';') || self.is_at("do")) {
             return Err("Write this loop as `for NAME in WORDS; do …; done`.".into());
         }
         let mut items = Vec::new();
-        while let Some(word) = self.next_word()? {
+        while has_items && let Some(word) = self.next_word()? {
             items.push(word);
+        }
+        if !has_items {
+            let arguments = Box::new(Variable { name: "@".into(), ..Variable::default() });
+            items.push(vec![Piece { part: Part::Variable(arguments), quoted: true }]);
         }
         Ok(Kind::For { name, items, body: self.loop_body()? })
     }
@@ -298,8 +354,14 @@ impl<'a> Parser<'a> {
                 self.blanks();
             }
             self.expect(")", "case")?;
-            arms.push((patterns, self.list(&[";;", "esac"])));
-            self.eat(";;");
+            arms.push((patterns, self.list(&[";;", ";&", "esac"])));
+            if self.eat(";&") {
+                self.tolerate("`;&` is not known here. End each branch with `;;`.".into())?;
+            }
+            if self.eat(";;") && self.rest().starts_with('&') {
+                self.tolerate("`;;&` is not known here. End each branch with `;;`.".into())?;
+                self.eat("&");
+            }
         }
     }
 
@@ -310,7 +372,11 @@ impl<'a> Parser<'a> {
             if self.keyword("]]") {
                 return Ok(Kind::Test(words));
             }
-            let word = self.word(End::InTest)?;
+            let is_regex = words.last().is_some_and(|last| literal(last) == "=~");
+            let word = match ["(", ")"].into_iter().find(|sign| !is_regex && self.eat(sign)) {
+                Some(sign) => vec![Piece { part: Part::Text(sign.into()), quoted: false }],
+                None => self.word(End::InTest)?,
+            };
             if word.is_empty() {
                 return Err("This `[[` has no `]]`. Add it.".into());
             }
@@ -322,9 +388,9 @@ impl<'a> Parser<'a> {
         let start = self.at;
         let announced = self.keyword("function");
         self.blanks();
-        let name = self.take_while(|c| is_name_char(c) || c == '-').to_owned();
+        let name = self.take_while(|c| is_name_char(c) || "-.:".contains(c)).to_owned();
         self.blanks();
-        if name.is_empty() || !(self.eat("()") || announced) {
+        if name.is_empty() || !(self.eat("()") || self.eat("( )") || announced) {
             self.at = start;
             return Ok(None);
         }
@@ -334,7 +400,7 @@ impl<'a> Parser<'a> {
 
     fn simple(&mut self, redirects: &mut Vec<Redirect>) -> Parsed<Kind> {
         let (mut assignments, mut words) = (Vec::new(), Vec::new());
-        let declares = ["export", "local", "readonly", "declare"].iter().any(|word| self.is_at(word));
+        let declares = DECLARING.iter().any(|word| self.is_at(word));
         loop {
             if self.redirect(redirects)? {
                 continue;
@@ -366,6 +432,16 @@ impl<'a> Parser<'a> {
     fn assignment(&mut self) -> Parsed<Option<Assignment>> {
         let start = self.at;
         let name = self.take_while(is_name_char).to_owned();
+        let is_element = self.rest().starts_with('[')
+            && self
+                .rest()
+                .bytes()
+                .take(SOURCE_LEN_MAX)
+                .skip_while(|&c| c != b']')
+                .nth(1)
+                .is_some_and(|c| b"+=".contains(&c));
+        let index =
+            if is_name(&name) && is_element && self.eat("[") { Some(self.arithmetic("]")?) } else { None };
         let append = self.eat("+");
         if !is_name(&name) || !self.eat("=") {
             self.at = start;
@@ -374,6 +450,7 @@ impl<'a> Parser<'a> {
         if !self.eat("(") {
             return Ok(Some(Assignment {
                 name,
+                index,
                 append,
                 is_array: false,
                 values: vec![self.word(End::Blank)?],
@@ -385,7 +462,7 @@ impl<'a> Parser<'a> {
             values.push(word);
             self.blank_lines();
         }
-        self.expect(")", "(").map(|()| Some(Assignment { name, append, is_array: true, values }))
+        self.expect(")", "(").map(|()| Some(Assignment { name, index, append, is_array: true, values }))
     }
 
     /// Reads a redirection, if one comes next.
@@ -393,30 +470,33 @@ impl<'a> Parser<'a> {
         self.blanks();
         let start = self.at;
         let stream = if self.eat("&") { "1" } else { self.take_while(|c| c.is_ascii_digit()) };
-        let operators = ["<<<", "<<-", "<<", ">>", ">&", "<", ">"];
-        let is_word = placeholder_at(self.rest()).is_some() || self.text[start..].starts_with("&<");
+        let operators = ["<<<", "<<-", "<<", ">>", ">&", ">|", "<&", "<", ">"];
+        let is_word = self.placeholder().is_some()
+            || self.rest().starts_with("<(")
+            || self.text[start..].starts_with("&<");
         let Some(operator) = operators.into_iter().find(|operator| !is_word && self.eat(operator)) else {
             self.at = start;
             return Ok(false);
         };
         self.blanks();
         if operator == "<" && self.eat("<(") {
-            let output = Piece { part: Part::Output(self.block(")", "<(")?), quoted: true };
-            all.push(Redirect::Text(with_line_end(vec![output])));
+            all.push(Redirect::Output(self.nested(|parser| parser.block(")", "<("))?));
             return Ok(true);
+        }
+        if !self.is_runbook() && self.eat(">(") {
+            // Scripts send their log through `tee` in this way.
+            return self.nested(|parser| parser.block(")", ">(")).map(|_| true);
         }
         let word =
             self.next_word()?.ok_or_else(|| format!("`{operator}` needs the name of a file after it."))?;
         match operator {
             "<<<" => all.push(Redirect::Text(with_line_end(word))),
-            "<<" | "<<-" => all.push(Redirect::Text(self.document(&word)?)),
+            "<<" | "<<-" => all.push(Redirect::Text(self.document(&word, operator == "<<-")?)),
             "<" => all.push(Redirect::From(word)),
-            ">" | ">>" if matches!(stream, "" | "1") => {
+            ">" | ">>" | ">|" if matches!(stream, "" | "1") => {
                 all.push(Redirect::To { path: word, append: operator == ">>" })
             }
-            ">&" if matches!(stream, "" | "1")
-                && matches!(&word[..], [Piece { part: Part::Text(to), .. }] if to == "2") =>
-            {
+            ">&" if matches!(stream, "" | "1") && literal(&word) == "2" => {
                 let path = vec![Piece { part: Part::Text("/dev/stderr".into()), quoted: true }];
                 all.push(Redirect::To { path, append: false });
             }
@@ -426,27 +506,32 @@ impl<'a> Parser<'a> {
     }
 
     /// The lines after this one, up to the one that is `tag`.
-    fn document(&mut self, tag: &Word) -> Parsed<Word> {
+    fn document(&mut self, tag: &Word, strips_tabs: bool) -> Parsed<Word> {
         let is_literal = tag.iter().any(|piece| piece.quoted);
         let texts = tag
             .iter()
             .filter_map(|piece| if let Part::Text(text) = &piece.part { Some(text.as_str()) } else { None });
         let tag: String = texts.collect();
-        let start =
-            self.after_documents.unwrap_or(self.at + self.rest_of_line().len() + 1).min(self.text.len());
-        let mut end = start;
+        let rest = self.rest();
+        let line_end = rest.match_indices('\n').find(|(at, _)| !rest[..*at].ends_with('\\'));
+        let start = self.after_documents.unwrap_or(self.at + line_end.map_or(rest.len(), |(at, _)| at + 1));
+        let (mut body, mut end, mut is_closed) = (String::new(), start, false);
         for line in self.text[start..].split_inclusive('\n') {
-            if line.trim() == tag {
-                self.after_documents = Some(end + line.len());
-                let body = &self.text[start..end];
-                return match is_literal {
-                    true => Ok(vec![Piece { part: Part::Text(body.to_owned()), quoted: true }]),
-                    false => self.inner(body).word(End::Document),
-                };
-            }
             end += line.len();
+            is_closed = line.trim() == tag;
+            if is_closed {
+                break;
+            }
+            body += if strips_tabs { line.trim_start_matches('\t') } else { line };
         }
-        Err(format!("No line says `{tag}`, so this text has no end. Add that line."))
+        if !is_closed {
+            self.tolerate(format!("No line says `{tag}`, so this text has no end. Add that line."))?;
+        }
+        self.after_documents = Some(end);
+        match is_literal {
+            true => Ok(vec![Piece { part: Part::Text(body), quoted: true }]),
+            false => self.inner(&body).word(End::Document),
+        }
     }
 }
 

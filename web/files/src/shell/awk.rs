@@ -1,12 +1,11 @@
 //! The part of awk that picks lines and fields: conditions, `print` and `exit`.
 
-use super::builtins::unescaped;
 use super::options::Options;
 use super::pattern::{lines, regex};
+use super::printing::unescaped;
 use super::sed::delimited;
-use super::within_limit;
-use crate::runbook::Run;
-use crate::runbook::read::syntax::is_name_char;
+use super::syntax::is_name_char;
+use super::{Run, within_limit};
 use regex_lite::Regex;
 
 enum Value {

@@ -1,3 +1,5 @@
+mod bash;
+
 use super::*;
 
 fn mounted(path: &str) -> Lookup {

@@ -1,9 +1,9 @@
-//! `sed` with the commands `s`, `p` and `d`.
+//! `sed` with the commands `s`, `p`, `d`, `a`, `i` and `c`.
 
 use super::options::Options;
 use super::pattern::{extended, lines, regex};
-use super::within_limit;
-use crate::runbook::Run;
+use super::printing::unescaped;
+use super::{Run, within_limit};
 use regex_lite::Regex;
 
 /// Which lines a command is for.
@@ -17,7 +17,16 @@ enum Address {
 enum Edit {
     Print,
     Delete,
-    Replace { old: Regex, new: String, everywhere: bool, prints: bool },
+    /// `a`, `i` and `c`, each with its text and a line end.
+    Append(String),
+    Insert(String),
+    Change(String),
+    Replace {
+        old: Regex,
+        new: String,
+        everywhere: bool,
+        prints: bool,
+    },
 }
 
 /// The text up to a delimiter that has no backslash before it, and what follows the delimiter.
@@ -43,6 +52,7 @@ fn replacement(text: &str) -> String {
             ('&', _) => out += "${0}",
             ('$', _) | (_, Some('$')) => out += "$$",
             (_, Some('n')) => out.push('\n'),
+            (_, Some('t')) => out.push('\t'),
             (_, Some(digit @ '0'..='9')) => out += &format!("${{{digit}}}"),
             (c, escaped) => out.push(escaped.unwrap_or(c)),
         }
@@ -67,6 +77,17 @@ fn command(script: &str, is_extended: bool) -> Option<(Address, Edit, &str)> {
     match chars.next()? {
         'p' => Some((address, Edit::Print, chars.as_str())),
         'd' => Some((address, Edit::Delete, chars.as_str())),
+        letter @ ('a' | 'i' | 'c') => {
+            let text = chars.as_str().trim_start_matches(' ');
+            let text = text.strip_prefix("\\\n").or(text.strip_prefix('\\')).unwrap_or(text);
+            let (text, rest) = text.split_at(text.find('\n').unwrap_or(text.len()));
+            let edit = match letter {
+                'a' => Edit::Append,
+                'i' => Edit::Insert,
+                _ => Edit::Change,
+            };
+            Some((address, edit(unescaped(text).replace("\\/", "/") + "\n"), rest))
+        }
         's' => {
             let delimiter = chars.next()?;
             let (old, rest) = delimited(chars.as_str(), delimiter)?;
@@ -88,15 +109,15 @@ pub fn sed(options: &Options<'_>, scripts: &[&str], input: &str) -> Run<String> 
     let (script, mut commands) = (scripts.join("\n"), Vec::new());
     let mut rest = script.trim();
     while !rest.is_empty() {
-        let read = command(rest, options.has("E r"))
+        let read = command(rest, options.has("E r regexp-extended"))
             .filter(|(.., after)| after.is_empty() || after.starts_with([';', '\n', ' ']));
         let (address, edit, after) = read.ok_or("This script for `sed` is not understood. The check knows `s/old/new/`, `/pattern/d` and `-n 2p`.")?;
         commands.push((address, edit));
         rest = after.trim_start_matches([';', '\n', ' ']);
     }
     let (count, mut out) = (lines(input).count(), String::new());
-    'lines: for (number, line) in (1..).zip(lines(input)) {
-        let mut line = line.to_owned();
+    for (number, line) in (1..).zip(lines(input)) {
+        let (mut line, mut below, mut is_kept) = (line.to_owned(), String::new(), !options.has("n"));
         for (address, edit) in &commands {
             let fits = match address {
                 Address::All => true,
@@ -106,7 +127,13 @@ pub fn sed(options: &Options<'_>, scripts: &[&str], input: &str) -> Run<String> 
             };
             match edit {
                 Edit::Print if fits => out += &format!("{line}\n"),
-                Edit::Delete if fits => continue 'lines,
+                Edit::Append(text) if fits => below += text,
+                Edit::Insert(text) if fits => out += text,
+                Edit::Delete | Edit::Change(_) if fits => {
+                    out += if let Edit::Change(text) = edit { text } else { "" };
+                    is_kept = false;
+                    break;
+                }
                 Edit::Replace { old, new, everywhere, prints } if fits && old.is_match(&line) => {
                     let each = new.len() + new.matches('$').count().saturating_mul(line.len());
                     within_limit(if *everywhere {
@@ -119,9 +146,13 @@ pub fn sed(options: &Options<'_>, scripts: &[&str], input: &str) -> Run<String> 
                 }
                 _ => {}
             }
-            within_limit(out.len() + line.len())?;
+            within_limit(out.len() + line.len() + below.len())?;
         }
-        out += &if options.has("n") { String::new() } else { line + "\n" };
+        if is_kept {
+            let has_end = number < count || input.ends_with('\n') || !below.is_empty();
+            out.extend([line.as_str(), if has_end { "\n" } else { "" }]);
+        }
+        out += &below;
     }
     Ok(out)
 }

@@ -1,0 +1,210 @@
+//! What the shell asks of a runbook: its programs, files, time and findings.
+
+use super::builtins::TIMED_OUT;
+use super::{BUILTINS, FILTERS, NAMES_MAX, Shell};
+use crate::numbers::thousands;
+use crate::runbook::read::DIALECT;
+use crate::runbook::tools::Place;
+use crate::runbook::words::{file_name, time};
+use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
+use crate::shell::filters::filter;
+use crate::shell::options::Options;
+use crate::shell::syntax::{Kind, is_name_char};
+use crate::shell::{Builtins, Dialect, Host, within_limit};
+use vitrine_core::sim::scenario::expand;
+
+/// How many commands a check runs at the most, each turn of a loop counted.
+const COMMANDS_MAX: u32 = 100_000;
+/// How deep commands and functions can call each other.
+const DEPTH_MAX: u32 = 32;
+/// A loop that changes nothing for so long is taken to hang, in virtual microseconds.
+const WAIT_US_MAX: u64 = 180 * SECOND_US;
+
+impl Host for Shell {
+    type Place = Place;
+    const DIALECT: Dialect = DIALECT;
+
+    async fn program(&mut self, args: &[String]) -> Run {
+        let Some((name, rest)) = args.split_first() else { return Ok(0) };
+        self.descend()?;
+        let result = if self.is_for_redis_cli(args) {
+            Box::pin(self.typed_into_redis_cli(args)).await
+        } else {
+            Box::pin(self.named_program(file_name(name), rest)).await
+        };
+        self.depth -= 1;
+        result
+    }
+
+    async fn foreign_line(&mut self, kind: &Kind) -> Run {
+        match kind {
+            Kind::Page(line) => self.page_line(&self.with_variables(line)).await,
+            Kind::Prompted { address, text } => self.prompted(address, &self.with_variables(text)).await,
+            _ => Ok(0),
+        }
+    }
+
+    fn load(&mut self, path: &str) -> Run<Option<String>> {
+        self.read_file(path).map(Some)
+    }
+
+    fn save(&mut self, path: &str, text: &str, append: bool, _is_whole: bool) -> Run<()> {
+        self.write_file(path, text, append)
+    }
+
+    fn edit(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run {
+        self.edit_files(options, scripts, files)
+    }
+
+    fn test_file(&mut self, operator: &str, path: &str) -> Run<Option<bool>> {
+        match operator {
+            "-e" | "-f" | "-s" | "-r" | "-d" => self.file_exists(path).map(Some),
+            _ => Err(format!("The test `{operator}` is not understood. Use `-e` to ask for a file.").into()),
+        }
+    }
+
+    fn take_input(&mut self) -> Option<String> {
+        Some(self.input.as_mut().map(std::mem::take).unwrap_or_default())
+    }
+
+    fn preset(&self, name: &str) -> Option<String> {
+        Some(match name {
+            "0" => "runbook".into(),
+            "SECONDS" => (self.rehearsal.elapsed_us() / SECOND_US).to_string(),
+            "HOME" => "/home/operator".into(),
+            "USER" => "operator".into(),
+            "PATH" => "/usr/bin".into(),
+            _ => return None,
+        })
+    }
+
+    fn named(&self, text: &str) -> Run<String> {
+        Ok(expand(&self.rehearsal.world, text).map_err(|why| format!("`{text}`: {why}."))?)
+    }
+
+    fn use_unset(&mut self, name: &str) -> Run<()> {
+        Err(match name.parse::<usize>() {
+            _ if self.asks_whether_set => return Ok(()),
+            Ok(_) => format!(
+                "`${name}` is not set. Give the script its arguments at the top: `set -- FIRST SECOND`."
+            ),
+            Err(_) => {
+                format!("`${name}` is not set here. Write `{name}=…` above, or fix the line that sets it.")
+            }
+        }
+        .into())
+    }
+
+    fn add_variable(&mut self) -> Run<()> {
+        if self.scope.variables.len() < NAMES_MAX {
+            return Ok(());
+        }
+        Err(format!("A runbook can have {NAMES_MAX} variables. Use fewer.").into())
+    }
+
+    /// It also lets the page breathe.
+    async fn count_command(&mut self) -> Run<()> {
+        self.commands += 1;
+        if self.commands > COMMANDS_MAX {
+            let limit = thousands(COMMANDS_MAX.into());
+            return Err(Halt::Over(format!(
+                "A check runs at most {limit} commands. Make the loops shorter, or put a `sleep` into them."
+            )));
+        }
+        if self.deadline_us.is_some_and(|deadline| self.rehearsal.now_us() >= deadline) {
+            return Err(Halt::Exit(TIMED_OUT));
+        }
+        self.rehearsal.breathe().await
+    }
+
+    fn descend(&mut self) -> Run<()> {
+        if self.depth >= DEPTH_MAX {
+            return Err(Halt::Over(format!(
+                "Commands call each other more than {DEPTH_MAX} levels deep. Use a loop."
+            )));
+        }
+        self.depth += 1;
+        Ok(())
+    }
+
+    /// The next statement runs, unless something depends on the result of this one.
+    fn unclear_statement(&mut self, why: String) -> Run {
+        if self.conditions > 0 || self.is_captured() {
+            return Err(why.into());
+        }
+        self.output.clear();
+        self.rehearsal.unchecked(&why);
+        Ok(0)
+    }
+
+    fn line(&self) -> u32 {
+        self.rehearsal.line
+    }
+
+    fn enter(&mut self, line: u32) {
+        self.rehearsal.enter(line);
+    }
+
+    fn now_us(&self) -> u64 {
+        self.rehearsal.now_us()
+    }
+
+    fn watch_loop(&mut self, line: u32, began_us: u64) -> Run<()> {
+        let idle_us = self.rehearsal.now_us() - began_us.max(self.rehearsal.last_step().0);
+        if idle_us <= WAIT_US_MAX || self.deadline_us.is_some() {
+            return Ok(());
+        }
+        self.rehearsal.enter(line);
+        let text = format!("This loop still waits after {}, so the script hangs here.", time(WAIT_US_MAX));
+        let advice = "Look at the last reply. Lines of INFO end with `\\r`: take it away with `tr -d '\\r'` before you compare. \
+                      Give the loop a limit, so that it fails with a message.";
+        self.rehearsal.find(Level::Error, Topic::Script, text, advice);
+        Err(Halt::Over(String::new()))
+    }
+
+    fn show(&mut self, output: &str) {
+        self.rehearsal.say(output, 6);
+    }
+
+    fn ran_in_background(&mut self) {
+        let text =
+            "This ran to its end before the next line began: the check runs nothing in the background.";
+        self.rehearsal.find(Level::Note, Topic::Script, text, "");
+    }
+
+    fn compared_carriage_return(&mut self) {
+        let text = "This compares a value that ends with a carriage return, as the lines of INFO do.";
+        self.rehearsal.find(Level::Warning, Topic::Script, text, "Take it away first: `| tr -d '\\r'`.");
+    }
+}
+
+impl Shell {
+    async fn named_program(&mut self, name: &str, args: &[String]) -> Run {
+        match self.builtin(name, args).await {
+            Some(result) => result,
+            None if BUILTINS.contains(&name) => self.own_builtin(name, args).await,
+            None if FILTERS.contains(&name) => filter(self, name, args),
+            None => Box::pin(self.tool(&name.to_lowercase(), args)).await,
+        }
+    }
+
+    /// A line that is not shell, with the variables put in that are set. `$id(A1)` stays.
+    fn with_variables(&self, line: &str) -> String {
+        let mut parts = line.split('$');
+        let mut text = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let plain = part.split_at(part.find(|c| !is_name_char(c)).unwrap_or(part.len()));
+            let (name, rest) = part.strip_prefix('{').and_then(|rest| rest.split_once('}')).unwrap_or(plain);
+            match self
+                .scope
+                .variables
+                .get(name)
+                .filter(|_| !rest.starts_with('(') && within_limit(text.len()).is_ok())
+            {
+                Some(values) => text += &(values.join(" ") + rest),
+                None => text += &format!("${part}"),
+            }
+        }
+        text
+    }
+}

@@ -1,0 +1,216 @@
+//! `$(( … ))`, `(( … ))` and `let`.
+
+use super::syntax::{Word, is_name, is_name_char};
+use super::variables::Variables;
+use super::{Expand, Halt, Host, Run, shortened};
+
+/// The longest expression, in bytes. It also limits how deep one is nested.
+const LEN_MAX: usize = 200;
+/// The operators between two numbers with their strength. Where one begins like another, the longer one comes first.
+const BINARY: [(&str, u8); 19] = [
+    ("||", 0),
+    ("&&", 1),
+    ("|", 2),
+    ("^", 3),
+    ("&", 4),
+    ("==", 5),
+    ("!=", 5),
+    ("<<", 7),
+    (">>", 7),
+    ("<=", 6),
+    (">=", 6),
+    ("<", 6),
+    (">", 6),
+    ("+", 8),
+    ("-", 8),
+    ("**", 10),
+    ("*", 9),
+    ("/", 9),
+    ("%", 9),
+];
+const ASSIGNING: [&str; 11] = ["+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<=", ">>=", "="];
+
+fn apply(operator: &str, left: i64, right: i64) -> Option<i64> {
+    Some(match operator {
+        "||" => (left != 0 || right != 0).into(),
+        "&&" => (left != 0 && right != 0).into(),
+        "|" => left | right,
+        "^" => left ^ right,
+        "&" => left & right,
+        "==" => (left == right).into(),
+        "!=" => (left != right).into(),
+        "<=" => (left <= right).into(),
+        ">=" => (left >= right).into(),
+        "<" => (left < right).into(),
+        ">" => (left > right).into(),
+        "<<" => left.wrapping_shl(right as u32),
+        ">>" => left.wrapping_shr(right as u32),
+        "+" => left.wrapping_add(right),
+        "-" => left.wrapping_sub(right),
+        "*" => left.wrapping_mul(right),
+        "/" => left.checked_div(right)?,
+        "%" => left.checked_rem(right)?,
+        "**" => left.wrapping_pow(right.try_into().ok()?),
+        _ => right,
+    })
+}
+
+/// `10`, `012`, `0xa` or `10#010`.
+fn constant(text: &str) -> Option<i64> {
+    let (base, digits) = match (text.split_once('#'), text.strip_prefix("0x")) {
+        (Some((base, digits)), _) => (base.parse().ok().filter(|base| (2..=36).contains(base))?, digits),
+        (_, Some(digits)) => (16, digits),
+        _ => (if text.starts_with('0') { 8 } else { 10 }, text),
+    };
+    i64::from_str_radix(digits, base).ok()
+}
+
+/// An expression while it is read and computed. `None` stands for any mistake.
+struct Reader<'a, H> {
+    host: &'a mut H,
+    rest: &'a str,
+    /// Whether this part counts. One that `&&`, `||` or `?:` passes over is only read.
+    is_live: bool,
+    /// Whether the text is the value of a variable. The variables in it must be numbers.
+    is_value: bool,
+}
+
+impl<H: Host> Reader<'_, H> {
+    fn whole(mut self) -> Option<i64> {
+        if self.rest.len() > LEN_MAX || self.rest.contains('\r') {
+            return None;
+        }
+        if self.rest.trim().is_empty() {
+            Some(0)
+        } else {
+            self.sequence().filter(|_| self.rest.trim().is_empty())
+        }
+    }
+
+    fn eat(&mut self, text: &str) -> bool {
+        let found = self.rest.trim_start().strip_prefix(text);
+        self.rest = found.unwrap_or(self.rest);
+        found.is_some()
+    }
+
+    fn only_if(&mut self, is_live: bool, read: impl FnOnce(&mut Self) -> Option<i64>) -> Option<i64> {
+        let outer = self.is_live;
+        self.is_live &= is_live;
+        let value = read(self);
+        self.is_live = outer;
+        value
+    }
+
+    /// Expressions with commas between them.
+    fn sequence(&mut self) -> Option<i64> {
+        let mut value = self.choice()?;
+        while self.eat(",") {
+            value = self.choice()?;
+        }
+        Some(value)
+    }
+
+    /// `a ? b : c`, or only `a`.
+    fn choice(&mut self) -> Option<i64> {
+        let condition = self.binary(0)?;
+        if !self.eat("?") {
+            return Some(condition);
+        }
+        let yes = self.only_if(condition != 0, Self::choice).filter(|_| self.eat(":"))?;
+        let no = self.only_if(condition == 0, Self::choice)?;
+        Some(if condition != 0 { yes } else { no })
+    }
+
+    /// Operators from a strength on.
+    fn binary(&mut self, from: u8) -> Option<i64> {
+        let mut left = self.operand()?;
+        loop {
+            let next = BINARY.into_iter().find(|(sign, _)| self.rest.trim_start().starts_with(sign));
+            let Some((operator, strength)) =
+                next.filter(|&(sign, strength)| strength >= from && self.eat(sign))
+            else {
+                return Some(left);
+            };
+            let is_decided = matches!((operator, left != 0), ("&&", false) | ("||", true));
+            let right =
+                self.only_if(!is_decided, |reader| reader.binary(strength + u8::from(operator != "**")))?;
+            left = apply(operator, left, right).or((!self.is_live).then_some(0))?;
+        }
+    }
+
+    fn operand(&mut self) -> Option<i64> {
+        if self.eat("(") {
+            return self.sequence().filter(|_| self.eat(")"));
+        }
+        let before = self.step();
+        if let Some(sign) = ["-", "+", "!", "~"].into_iter().find(|sign| before.is_none() && self.eat(sign)) {
+            return self.operand().map(|value| match sign {
+                "-" => value.wrapping_neg(),
+                "!" => (value == 0).into(),
+                "~" => !value,
+                _ => value,
+            });
+        }
+        let rest = self.rest.trim_start();
+        let (name, rest) = rest.split_at(rest.find(|c| !is_name_char(c) && c != '#').unwrap_or(rest.len()));
+        self.rest = rest;
+        if is_name(name) { self.variable(name, before) } else { constant(name) }
+    }
+
+    /// A variable, with what changes it. `before` is the step of a `++` or `--` before its name.
+    fn variable(&mut self, name: &str, before: Option<i64>) -> Option<i64> {
+        let index = if self.eat("[") { self.sequence().filter(|_| self.eat("]"))? } else { 0 };
+        let text = self.host.element(name, index).filter(|_| self.is_live).unwrap_or_default();
+        self.host.spend(text.len()).ok()?;
+        let old = match self.is_value {
+            true => constant(&text),
+            false => Reader { host: &mut *self.host, rest: &text, is_live: true, is_value: true }.whole(),
+        };
+        let is_compared = self.rest.trim_start().starts_with("==");
+        let (new, value) = if let Some(step) = before {
+            (old?.wrapping_add(step), None)
+        } else if let Some(step) = self.step() {
+            (old?.wrapping_add(step), old)
+        } else if let Some(sign) = ASSIGNING.into_iter().find(|sign| !is_compared && self.eat(sign)) {
+            let old = if sign == "=" { 0 } else { old? };
+            (apply(&sign[..sign.len() - 1], old, self.choice()?)?, None)
+        } else {
+            return old;
+        };
+        if self.is_live {
+            self.host.set_element(name, index, new.to_string()).ok()?;
+        }
+        value.or(Some(new))
+    }
+
+    /// `++` or `--`.
+    fn step(&mut self) -> Option<i64> {
+        [("++", 1), ("--", -1)].into_iter().find(|(sign, _)| self.eat(sign)).map(|(_, step)| step)
+    }
+}
+
+/// Computes expressions.
+pub trait Arithmetic: Host {
+    /// The value of a word as an expression.
+    async fn number(&mut self, word: &Word) -> Run<i64> {
+        let text = self.text(word).await?;
+        self.evaluate(&text)
+    }
+
+    /// The value of an expression as a text, or what stands in for it.
+    fn computed(&mut self, text: &str) -> Run<String> {
+        match self.evaluate(text) {
+            Err(Halt::Unclear(why)) => Self::stand_in(&format!("({text})"), why),
+            other => other.map(|value| value.to_string()),
+        }
+    }
+
+    fn evaluate(&mut self, text: &str) -> Run<i64> {
+        Reader { host: self, rest: text, is_live: true, is_value: false }.whole().ok_or_else(|| {
+            let text = shortened(&text.replace('\r', "\\r"));
+            format!("`{text}` cannot be computed. Use whole numbers, `+ - * / %` and comparisons; take `\\r` away from INFO with `tr -d '\\r'`.").into()
+        })
+    }
+}
+
+impl<H: Host> Arithmetic for H {}

@@ -1,0 +1,238 @@
+//! The commands of the shell itself, and small programs that are the same everywhere.
+
+use super::arithmetic::Arithmetic;
+use super::condition::Conditions;
+use super::options::Options;
+use super::pattern::lines;
+use super::printing::{echo, printf, seq};
+use super::variables::Variables;
+use super::{Flow, Halt, Host, Run, UNKNOWN};
+
+/// What `basename` or `dirname` prints, without the line end.
+fn part_of_path<'a>(program: &str, path: &'a str, suffix: &str) -> &'a str {
+    let (folder, name) =
+        path.trim_end_matches('/').rsplit_once('/').unwrap_or((".", path.trim_end_matches('/')));
+    match program {
+        "basename" => name.strip_suffix(suffix).unwrap_or(name),
+        _ if folder.is_empty() => "/",
+        _ => folder,
+    }
+}
+
+/// Runs the commands that every host has.
+pub trait Builtins: Host {
+    /// Runs one; `None` if none has this name. `exit` and `cd` are the host's.
+    async fn builtin(&mut self, name: &str, args: &[String]) -> Option<Run> {
+        let first = args.first().map_or("", String::as_str);
+        let levels = first.parse().unwrap_or(1).min(self.loops);
+        Some(match name {
+            ":" | "true" => Ok(0),
+            "false" => Ok(1),
+            "echo" => {
+                let text = echo(args, self.scope.echo_takes_escapes);
+                self.print(&text)
+            }
+            "printf" => self.printf(args),
+            "seq" => seq(args).and_then(|text| self.spend(text.len()).and_then(|()| self.print(&text))),
+            "basename" | "dirname" if Self::is_unknown(first) => Ok(self.unknown()),
+            "basename" | "dirname" => self
+                .print(&format!("{}\n", part_of_path(name, first, args.get(1).map_or("", String::as_str)))),
+            "expr" => self.expr(args),
+            "let" => args.iter().try_fold(1, |_, arg| self.evaluate(arg).map(|value| i32::from(value == 0))),
+            "[" => match args.strip_suffix(&["]".to_owned()]) {
+                Some(args) => self.test(args, false),
+                None => Err("This `[` has no `]`. Add it, with a blank before it.".into()),
+            },
+            "test" => self.test(args, false),
+            "break" | "continue" if levels == 0 => Ok(0),
+            "break" => Err(Halt::Break(levels)),
+            "continue" => Err(Halt::Continue(levels)),
+            "return" if Self::is_unknown(first) => Err(Halt::Return(UNKNOWN)),
+            "return" => Err(Halt::Return(first.parse().map_or(self.status, |status: i32| status & 255))),
+            "read" => self.read_line(args),
+            "mapfile" | "readarray" => self.read_lines(name, args),
+            "eval" if Self::is_unknown(first) && first.starts_with('$') => {
+                Err("What `eval` runs here is not known.".into())
+            }
+            "eval" => self.script(&args.join(" ")).await,
+            "xargs" => self.xargs(args).await,
+            "set" => Ok(self.set_options(args)),
+            "unset" => self.unset(args),
+            "shift" => match first.parse().unwrap_or(1) {
+                count if count > self.scope.arguments.len() => Ok(1),
+                count => {
+                    self.scope.arguments.drain(..count);
+                    Ok(0)
+                }
+            },
+            _ => return None,
+        })
+    }
+}
+
+impl<H: Host> Builtins for H {}
+
+/// The longer ones of them.
+trait Longer: Host {
+    fn printf(&mut self, args: &[String]) -> Run {
+        match args {
+            [option, name, format, values @ ..] if option == "-v" => {
+                self.set_element(name, 0, printf(format, values)?).map(|()| 0)
+            }
+            [option, format, values @ ..] if option == "--" => self.print(&printf(format, values)?),
+            [format, values @ ..] => self.print(&printf(format, values)?),
+            [] => Ok(0),
+        }
+    }
+
+    fn expr(&mut self, args: &[String]) -> Run {
+        // Unlike the shell, it knows no variables and reads `08` as eight.
+        let word = |arg: &String| match arg.parse::<i64>() {
+            Ok(number) => Some(number.to_string()),
+            Err(_) if arg == "=" => Some("==".to_owned()),
+            Err(_) => (!arg.contains(|c: char| c.is_alphabetic() || "|&".contains(c))).then(|| arg.clone()),
+        };
+        let words: Option<Vec<String>> = args.iter().map(word).collect();
+        let value = self.evaluate(
+            &words.ok_or("`expr` takes only numbers here. Use `$(( … ))` or `[[ … ]]`.")?.join(" "),
+        )?;
+        self.print(&format!("{value}\n")).map(|_| i32::from(value == 0))
+    }
+
+    fn set_options(&mut self, args: &[String]) -> i32 {
+        let (mut on, mut is_name) = (true, false);
+        for (at, arg) in args.iter().enumerate() {
+            match arg.as_str() {
+                "errexit" if is_name => self.scope.exits_on_error = on,
+                "pipefail" if is_name => self.scope.pipefail = on,
+                "allexport" if is_name => self.scope.exports_all = on,
+                _ if is_name => {}
+                flags if flags.starts_with(['-', '+']) && flags != "--" => {
+                    on = flags.starts_with('-');
+                    self.scope.exits_on_error =
+                        if flags.contains('e') { on } else { self.scope.exits_on_error };
+                    self.scope.exports_all = if flags.contains('a') { on } else { self.scope.exports_all };
+                }
+                _ => {
+                    self.scope.arguments = args[at + usize::from(arg == "--")..].to_vec();
+                    self.effects += 1;
+                    break;
+                }
+            }
+            is_name = !is_name && arg.ends_with('o');
+        }
+        0
+    }
+
+    fn unset(&mut self, args: &[String]) -> Run {
+        for name in args {
+            if name.contains('[') {
+                return Err("An element of an array cannot be unset here. Set the array anew.".into());
+            } else if args[0] == "-f" {
+                self.scope.functions.remove(name);
+            } else {
+                self.scope.unset(name);
+            }
+        }
+        Ok(0)
+    }
+
+    /// `read` or `mapfile` has no input that is known.
+    fn read_nothing(&mut self, program: &str, names: &[&str]) -> Run {
+        for name in names {
+            let why = format!("Nobody is here to type a value. Write `{name}=…` in place of this line.");
+            self.set(name, vec![Self::stand_in(&format!("{program} {name}"), why)?])?;
+        }
+        Ok(UNKNOWN)
+    }
+
+    fn read_line(&mut self, args: &[String]) -> Run {
+        let options = Options::of(args, "p t n a d");
+        options.only("read", "p t n a d r s e")?;
+        let names: Vec<&str> = options.rest.iter().map(String::as_str).chain(options.value("a")).collect();
+        let end = options.value("d").map_or('\n', |end| end.chars().next().unwrap_or('\0'));
+        let Some(input) = &mut self.input else {
+            if !names.is_empty() {
+                return self.read_nothing("read", &names);
+            }
+            // Somebody presses Enter.
+            let reply = Self::stand_in("read", String::new());
+            let status = if reply.is_ok() { UNKNOWN } else { 0 };
+            return self.set("REPLY", vec![reply.unwrap_or_default()]).map(|()| status);
+        };
+        let line: String =
+            input.drain(..input.find(end).map_or(input.len(), |at| at + end.len_utf8())).collect();
+        self.spend(line.len())?;
+        let (line, status) = line.strip_suffix(end).map_or((&line[..], 1), |line| (line, 0));
+        if Self::is_unknown(line) && (names.len() > 1 || options.has("a")) {
+            return self.read_nothing("read", &names).map(|_| status);
+        }
+        if names.is_empty() {
+            return self.set("REPLY", vec![line.to_owned()]).map(|()| status);
+        }
+        let separators = self.separators();
+        let is_separator = |c: char| separators.contains(c);
+        let is_blank = |c: char| is_separator(c) && c.is_whitespace();
+        let (mut rest, mut fields) = (line.trim_matches(is_blank), Vec::new());
+        while !rest.is_empty() {
+            let is_last = !options.has("a") && fields.len() + 1 == names.len();
+            let (value, after) =
+                rest.split_at(rest.find(is_separator).filter(|_| !is_last).unwrap_or(rest.len()));
+            fields.push(value.to_owned());
+            let after = after.trim_start_matches(is_blank);
+            rest = after.strip_prefix(is_separator).unwrap_or(after).trim_start_matches(is_blank);
+        }
+        if let Some(name) = options.value("a") {
+            return self.set(name, fields).map(|()| status);
+        }
+        let mut fields = fields.into_iter();
+        names
+            .iter()
+            .try_for_each(|name| self.set(name, vec![fields.next().unwrap_or_default()]))
+            .map(|()| status)
+    }
+
+    fn read_lines(&mut self, program: &str, args: &[String]) -> Run {
+        let options = Options::of(args, "");
+        options.only(program, "t")?;
+        let name = options.rest.first().map_or("MAPFILE", String::as_str);
+        let Some(input) = self.input.as_mut().map(std::mem::take) else {
+            return self.read_nothing(program, &[name]);
+        };
+        let end = if options.has("t") { "" } else { "\n" };
+        self.set(name, lines(&input).map(|line| format!("{line}{end}")).collect()).map(|()| 0)
+    }
+
+    async fn xargs(&mut self, args: &[String]) -> Run {
+        let options = Options::leading(args, "I n L");
+        options.only("xargs", "I n L r t no-run-if-empty")?;
+        let Some(input) = self.take_input().filter(|input| !Self::is_unknown(input)) else {
+            return Ok(self.unknown());
+        };
+        let command = if options.rest.is_empty() { vec!["echo".to_owned()] } else { options.rest.clone() };
+        let words = |text: &str| {
+            let unquoted = |word: &str| {
+                if word.matches('"').count() == 2 { word.replace('"', "") } else { word.to_owned() }
+            };
+            text.split([' ', '\t', '\n']).filter(|word| !word.is_empty()).map(unquoted).collect::<Vec<_>>()
+        };
+        let batches: Vec<Vec<String>> = match (options.has("I L"), options.number("n")?) {
+            (true, _) => lines(&input).map(words).filter(|words| !words.is_empty()).collect(),
+            (false, size) => {
+                words(&input).chunks(size.unwrap_or(usize::MAX).max(1)).map(<[String]>::to_vec).collect()
+            }
+        };
+        let mut status = 0;
+        for batch in batches {
+            self.count_command().await?;
+            let args: Vec<String> = match options.value("I") {
+                Some(mark) => command.iter().map(|arg| arg.replacen(mark, &batch.join(" "), 16)).collect(),
+                None => command.iter().cloned().chain(batch).collect(),
+            };
+            status = status.max(self.program(&args).await?);
+        }
+        Ok(status)
+    }
+}
+
+impl<H: Host> Longer for H {}

@@ -1,0 +1,249 @@
+//! From words to texts and arguments: braces, substitutions and splitting.
+
+use super::arithmetic::Arithmetic;
+use super::parameter::Parameters;
+use super::pattern::escape_glob;
+use super::syntax::{Part, Piece, Statement, Word};
+use super::variables::Variables;
+use super::word::UNKNOWN_FORM;
+use super::{Flow, Halt, Host, Run, few_enough, placeholder_in, within_limit};
+
+/// How many files of `<( … )` there are at a time.
+const SUBSTITUTED_MAX: u32 = 8;
+
+/// The items of `{7001..7003}`, `{0..10..5}` or `{b,c}`; `None` if these braces are only text.
+fn items(inside: &str) -> Run<Option<Vec<String>>> {
+    let numbers: Option<Vec<u32>> = inside.split("..").map(|number| number.parse().ok()).collect();
+    let (from, to, step) = match numbers.as_deref() {
+        Some(&[from, to]) => (from, to, 1),
+        Some(&[from, to, step]) => (from, to, step.max(1)),
+        _ => return Ok(inside.contains(',').then(|| inside.split(',').map(str::to_owned).collect())),
+    };
+    let last = from.abs_diff(to) / step;
+    few_enough(last as usize)?;
+    let width = if inside.starts_with('0') { inside.find('.').unwrap_or(0) } else { 0 };
+    let item = |n: u32| format!("{:0width$}", if from <= to { from + n * step } else { from - n * step });
+    Ok(Some((0..=last).map(item).collect()))
+}
+
+/// `7001 7002 7003` for `{7001..7003}`, and `ab ac` for `a{b,c}`.
+fn braces(text: &str, all: &mut Vec<String>) -> Run<()> {
+    let parts = text.split_once('{').and_then(|(before, rest)| Some((before, rest.split_once('}')?)));
+    if let Some((before, (inside, after))) = parts.filter(|_| text.len() < 200)
+        && let Some(items) = items(inside)?
+    {
+        return items.iter().try_for_each(|item| braces(&format!("{before}{item}{after}"), all));
+    }
+    all.push(text.to_owned());
+    few_enough(all.len())
+}
+
+/// A part of the value of a word.
+struct Chunk {
+    text: String,
+    quoted: bool,
+    /// Whether `$IFS` splits it.
+    splits: bool,
+    /// Whether it is a further element of an array, and so begins an argument.
+    is_next: bool,
+}
+
+/// The value of a word, in its parts.
+#[derive(Default)]
+struct Chunks {
+    all: Vec<Chunk>,
+    /// In bytes.
+    len: usize,
+}
+
+impl Chunks {
+    fn push(&mut self, chunk: Chunk) -> Run<()> {
+        self.len += chunk.text.len();
+        self.all.push(chunk);
+        within_limit(self.len)
+    }
+}
+
+/// Arguments in the making.
+#[derive(Default)]
+struct Fields {
+    done: Vec<String>,
+    /// The last one, once it has begun.
+    open: Option<String>,
+}
+
+impl Fields {
+    fn close(&mut self) {
+        self.done.extend(self.open.take());
+    }
+
+    fn add(&mut self, chunk: &Chunk, separators: &str) {
+        if chunk.is_next {
+            self.close();
+        }
+        if !chunk.splits {
+            return self.open.get_or_insert_default().push_str(&chunk.text);
+        }
+        let mut ended_at_blank = false;
+        for c in chunk.text.chars() {
+            if !separators.contains(c) {
+                self.open.get_or_insert_default().push(c);
+            } else if c.is_whitespace() {
+                ended_at_blank |= self.open.is_some();
+                self.close();
+            } else {
+                // `a,,b` has an empty field, and `a , b` has none.
+                let field = self.open.take().or_else(|| (!ended_at_blank).then(String::new));
+                self.done.extend(field);
+                ended_at_blank = false;
+            }
+        }
+    }
+}
+
+/// The values of words.
+pub trait Expand: Host {
+    /// The arguments that words become.
+    async fn fields(&mut self, words: &[Word]) -> Run<Vec<String>> {
+        let (mut fields, mut len) = (Fields::default(), 0);
+        for word in words {
+            // For each piece, the texts that its braces give; none if it has to be expanded.
+            let (mut choices, mut count) = (Vec::new(), 1);
+            for piece in word {
+                let mut texts = Vec::new();
+                if let Piece { part: Part::Text(text), quoted: false } = piece {
+                    braces(text, &mut texts)?;
+                    count *= texts.len();
+                    few_enough(count)?;
+                }
+                choices.push(texts);
+            }
+            for number in 0..count {
+                let (mut chunks, mut period) = (Chunks::default(), count);
+                for (piece, texts) in word.iter().zip(&choices) {
+                    if texts.is_empty() {
+                        self.chunks(piece, None, &mut chunks).await?;
+                        continue;
+                    }
+                    period /= texts.len();
+                    let text = texts[number / period % texts.len()].clone();
+                    self.spend(text.len() + 16)?;
+                    chunks.push(Chunk { text, quoted: false, splits: false, is_next: false })?;
+                }
+                len += chunks.len;
+                within_limit(len)?;
+                let separators = self.separators();
+                chunks.all.iter().for_each(|chunk| fields.add(chunk, &separators));
+                fields.close();
+                few_enough(fields.done.len())?;
+            }
+        }
+        Ok(fields.done)
+    }
+
+    /// The value of a word that is not split.
+    async fn text(&mut self, word: &Word) -> Run<String> {
+        self.escaped(word, str::to_owned).await
+    }
+
+    /// The value of a word as a pattern, in which what was quoted stands for itself.
+    async fn glob(&mut self, word: &Word) -> Run<String> {
+        self.escaped(word, escape_glob).await
+    }
+
+    /// The value of a word, with its quoted pieces passed through `escape`.
+    async fn escaped(&mut self, word: &Word, escape: fn(&str) -> String) -> Run<String> {
+        let (mut chunks, mut all) = (Chunks::default(), String::new());
+        for piece in word {
+            self.chunks(piece, None, &mut chunks).await?;
+            for Chunk { text, quoted, is_next, .. } in chunks.all.drain(..) {
+                all += if is_next { " " } else { "" };
+                all += &if quoted && !Self::is_unknown(&text) { escape(&text) } else { text };
+            }
+            within_limit(all.len())?;
+        }
+        Ok(all)
+    }
+}
+
+impl<H: Host> Expand for H {}
+
+/// The values of the pieces of words.
+trait Pieces: Host {
+    /// Adds the value of a piece. `around` is set in the operand of `${name:-operand}`, and says whether that stands in quotes.
+    async fn chunks(&mut self, piece: &Piece, around: Option<bool>, all: &mut Chunks) -> Run<()> {
+        let quoted = piece.quoted || around == Some(true);
+        if let Part::Text(text) = &piece.part {
+            all.push(Chunk {
+                text: text.clone(),
+                quoted,
+                splits: !quoted && around.is_some(),
+                is_next: false,
+            })?;
+            return self.spend(text.len());
+        }
+        // A substitution goes deeper with its commands.
+        let is_deeper = !matches!(piece.part, Part::Output { .. });
+        if is_deeper {
+            self.descend()?;
+        }
+        let result = Box::pin(self.substituted(&piece.part, quoted, all)).await;
+        self.depth -= u32::from(is_deeper);
+        result
+    }
+
+    async fn substituted(&mut self, part: &Part, quoted: bool, all: &mut Chunks) -> Run<()> {
+        let values = match part {
+            Part::Text(text) => vec![text.clone()],
+            Part::Variable(variable) => match self.parameter(variable).await {
+                Ok(Some(values)) => values,
+                Ok(None) => {
+                    all.push(Chunk { text: String::new(), quoted, splits: !quoted, is_next: false })?;
+                    for piece in &variable.operand {
+                        self.chunks(piece, Some(quoted), all).await?;
+                    }
+                    return Ok(());
+                }
+                Err(Halt::Unclear(why)) => {
+                    vec![Self::stand_in(&format!("{}{}…", variable.name, variable.operator), why)?]
+                }
+                Err(other) => return Err(other),
+            },
+            Part::Output { list, source } => vec![self.output_of(list, source).await?],
+            Part::File(list) => vec![self.file_of(list).await?],
+            Part::Arithmetic(word) => {
+                let text = self.text(word).await?;
+                vec![self.computed(&text)?]
+            }
+            Part::Named(text) => vec![self.named(text)?],
+            Part::Placeholder(text) => vec![placeholder_in(text).map(|()| text.clone())?],
+            Part::Wrong(source) => vec![Self::stand_in(source, UNKNOWN_FORM.into())?],
+        };
+        for (at, text) in values.into_iter().enumerate() {
+            self.spend(text.len() + 16)?;
+            all.push(Chunk { splits: !quoted && !Self::is_unknown(&text), text, quoted, is_next: at > 0 })?;
+        }
+        Ok(())
+    }
+
+    async fn output_of(&mut self, list: &[Statement], source: &str) -> Run<String> {
+        if let Some(text) = self.known_output(list).await? {
+            self.status = 0;
+            return Ok(text);
+        }
+        match self.printed_by(list).await? {
+            printed if printed.is_whole => Ok(printed.text.trim_end_matches('\n').to_owned()),
+            _ => Self::stand_in(source, String::new()),
+        }
+    }
+
+    /// Gives the path of a file with what the statements print.
+    async fn file_of(&mut self, list: &[Statement]) -> Run<String> {
+        let printed = self.printed_by(list).await?;
+        self.substituted = (self.substituted + 1) % SUBSTITUTED_MAX;
+        let path = format!("/tmp/substituted-{}", self.substituted);
+        self.save(&path, &printed.text, false, printed.is_whole).map(|()| path)
+    }
+}
+
+impl<H: Host> Pieces for H {}

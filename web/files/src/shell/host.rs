@@ -1,0 +1,129 @@
+//! The boundary between the shell and what it runs for.
+
+use super::options::Options;
+use super::syntax::{Command, Kind, Statement};
+use super::{Dialect, Halt, Run, State};
+use std::ops::DerefMut;
+
+/// The programs, files and limits of a script. It derefs to the state of its shell.
+pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
+    /// What names a machine.
+    type Place: Clone;
+    const DIALECT: Dialect;
+    /// How many rounds a loop has at the most.
+    const ROUNDS_MAX: usize = usize::MAX;
+
+    /// Runs a program or a command of the shell, even if a function has its name.
+    async fn program(&mut self, args: &[String]) -> Run;
+
+    /// Runs a [`Kind::Page`] or a [`Kind::Prompted`].
+    async fn foreign_line(&mut self, _kind: &Kind) -> Run {
+        Ok(0)
+    }
+
+    /// The text of a file; `None` if it is not known.
+    fn load(&mut self, path: &str) -> Run<Option<String>>;
+
+    /// Writes a file. Unless `is_whole`, a part of the text is not known.
+    fn save(&mut self, path: &str, text: &str, append: bool, is_whole: bool) -> Run<()>;
+
+    /// `sed -i`.
+    fn edit(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run;
+
+    /// `[ -f path ]` and its like; `None` if the answer is not known.
+    fn test_file(&mut self, operator: &str, path: &str) -> Run<Option<bool>>;
+
+    /// Takes the rest of the standard input; `None` if it is not known.
+    fn take_input(&mut self) -> Option<String> {
+        self.input.as_mut().map(std::mem::take)
+    }
+
+    /// A variable that is there without being set, such as `$HOME`.
+    fn preset(&self, name: &str) -> Option<String>;
+
+    /// The value of `$id(A1)` and its like.
+    fn named(&self, text: &str) -> Run<String> {
+        Ok(text.to_owned())
+    }
+
+    /// The output of `$( list )`, if the host knows it without running the list.
+    async fn known_output(&mut self, _list: &[Statement]) -> Run<Option<String>> {
+        Ok(None)
+    }
+
+    /// A variable is used that is not set. It is empty, unless this fails.
+    fn use_unset(&mut self, name: &str) -> Run<()>;
+
+    /// What stands in for a value that cannot be found out. `why` says what is wrong with `source`.
+    fn stand_in(_source: &str, why: String) -> Run<String> {
+        Err(why.into())
+    }
+
+    /// Whether a text has such a stand-in in it.
+    fn is_unknown(_text: &str) -> bool {
+        false
+    }
+
+    /// Counts a command.
+    async fn count_command(&mut self) -> Run<()>;
+
+    /// Counts a round of a loop.
+    async fn count_round(&mut self) -> Run<()> {
+        self.count_command().await
+    }
+
+    /// Counts work, in bytes of text.
+    fn spend(&mut self, _cost: usize) -> Run<()> {
+        Ok(())
+    }
+
+    /// Counts a new variable.
+    fn add_variable(&mut self) -> Run<()> {
+        Ok(())
+    }
+
+    /// Goes one level deeper. The caller takes 1 from `depth` afterwards.
+    fn descend(&mut self) -> Run<()>;
+
+    /// A command is not understood. Gives its status, or leaves the matter to the statement.
+    fn unclear_command(&mut self, _command: &Command, why: String) -> Run {
+        Err(why.into())
+    }
+
+    /// A statement is not understood. Gives its status, or leaves the matter to the command around it.
+    fn unclear_statement(&mut self, why: String) -> Run {
+        Err(why.into())
+    }
+
+    /// A command has failed under `set -e`.
+    fn failed(&mut self, status: i32) -> Run<()> {
+        Err(Halt::Exit(status))
+    }
+
+    /// The line that runs, from 1.
+    fn line(&self) -> u32 {
+        1
+    }
+
+    /// A command of this line begins.
+    fn enter(&mut self, _line: u32) {}
+
+    /// The virtual time, in microseconds.
+    fn now_us(&self) -> u64 {
+        0
+    }
+
+    /// A round of the `while` in this line is over. It fails if the loop hangs.
+    fn watch_loop(&mut self, _line: u32, _began_us: u64) -> Run<()> {
+        Ok(())
+    }
+
+    /// Takes output that goes to the terminal.
+    fn show(&mut self, _output: &str) {}
+
+    /// A statement with `&` has run to its end.
+    fn ran_in_background(&mut self) {}
+
+    /// A test has compared a value that ends with `\r`.
+    fn compared_carriage_return(&mut self) {}
+}

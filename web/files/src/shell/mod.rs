@@ -1,0 +1,103 @@
+//! The shell that reads runbooks and the start scripts of containers. It follows bash, and executes nothing for real.
+//!
+//! ```text
+//! text ── parser ──→ statements ── flow ──→ expand ──→ builtins, filters
+//!                                                  └─→ the programs and files of the Host
+//! ```
+//!
+//! A [`Host`] has a [`State`], and brings its own programs, files and limits. The parts of the shell are traits that every host gets.
+//! They are `async`, because a runbook waits in the middle of loops and functions.
+//!
+//! A host may go on after a program that it does not know. The status is then [`UNKNOWN`], the output is not whole, and `$( … )` gives a
+//! text that stands in for the value. Of branches that depend on such a result, the first one that does something is taken.
+
+mod arithmetic;
+mod awk;
+mod builtins;
+mod condition;
+mod control;
+mod expand;
+pub mod filters;
+mod flow;
+mod host;
+pub mod options;
+mod parameter;
+mod parser;
+mod pattern;
+mod printing;
+mod sed;
+mod state;
+pub mod syntax;
+mod variables;
+mod word;
+
+pub use builtins::Builtins;
+pub use expand::Expand;
+pub use flow::Flow;
+pub use host::Host;
+pub use parser::{Dialect, parse, parse_document, too_deep};
+pub use pattern::matches_glob;
+pub use sed::sed;
+pub use state::{Scope, State};
+pub use word::placeholder_in;
+
+/// The status of a command whose result is not known.
+pub const UNKNOWN: i32 = -1;
+/// The longest value or output, in bytes.
+const VALUE_LEN_MAX: usize = 1 << 20;
+/// How many words a command, an array or `seq` can have.
+const WORDS_MAX: usize = 20_000;
+
+/// Why the shell leaves what it is doing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Halt {
+    /// The command is not understood. The text says why, and what to write instead.
+    Unclear(String),
+    /// `break`, out of so many loops.
+    Break(u32),
+    /// `continue`, in the loop so many levels out.
+    Continue(u32),
+    /// `return`, with a status.
+    Return(i32),
+    /// `exit`, or a failure under `set -e`, with a status.
+    Exit(i32),
+    /// Nothing more runs. The text says why; it is empty if the host has said it already.
+    Over(String),
+}
+
+impl From<String> for Halt {
+    fn from(why: String) -> Halt {
+        Halt::Unclear(why)
+    }
+}
+
+impl From<&str> for Halt {
+    fn from(why: &str) -> Halt {
+        Halt::Unclear(why.to_owned())
+    }
+}
+
+/// What a command gives: usually its exit status.
+pub type Run<T = i32> = Result<T, Halt>;
+
+/// Refuses a text of this length if it is too long.
+pub fn within_limit(len: usize) -> Run<()> {
+    if len <= VALUE_LEN_MAX {
+        return Ok(());
+    }
+    Err(format!("A value or an output can have {} MiB here. Ask for less.", VALUE_LEN_MAX >> 20).into())
+}
+
+/// Refuses so many words if they are too many.
+fn few_enough(words: usize) -> Run<()> {
+    if words <= WORDS_MAX {
+        return Ok(());
+    }
+    Err(format!("A list can have {WORDS_MAX} words here. Make it shorter.").into())
+}
+
+/// A text cut short, to quote it in a sentence.
+fn shortened(text: &str) -> String {
+    let line = text.trim().lines().next().unwrap_or_default();
+    line.char_indices().nth(200).map_or_else(|| line.to_owned(), |(end, _)| format!("{}…", &line[..end]))
+}

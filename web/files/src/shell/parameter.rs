@@ -1,0 +1,174 @@
+//! `$name`, and `${name…}` with its operators.
+
+use super::arithmetic::Arithmetic;
+use super::pattern::{glob, glob_source, regex};
+use super::syntax::{Variable, literal};
+use super::variables::{Variables, position};
+use super::{Expand, Host, Run, within_limit};
+use regex_lite::NoExpand;
+
+/// The longest value that a pattern is taken away from, in bytes.
+const TRIMMED_LEN_MAX: usize = 4096;
+
+/// A value without the shortest or longest beginning (`#`, `##`) or end (`%`, `%%`) that is like a pattern.
+fn trimmed(value: &str, operator: &str, pattern: &str) -> String {
+    let mut cuts: Vec<usize> = (0..=value.len()).filter(|&at| value.is_char_boundary(at)).collect();
+    if matches!(operator, "##" | "%") {
+        cuts.reverse();
+    }
+    let is_like = glob(pattern);
+    let rest = |at: usize| match operator.starts_with('#') {
+        true => is_like(&value[..at]).then(|| &value[at..]),
+        false => is_like(&value[at..]).then(|| &value[..at]),
+    };
+    cuts.into_iter().find_map(rest).unwrap_or(value).to_owned()
+}
+
+/// Values after `/`, `//`, `/#` or `/%`.
+fn replaced(all: &[String], operator: &str, pattern: &str, new: &str) -> Run<Vec<String>> {
+    let source = match operator {
+        "/#" => format!("^{}", glob_source(pattern)),
+        "/%" => format!("{}$", glob_source(pattern)),
+        _ if pattern.is_empty() => return Ok(all.to_vec()),
+        _ => glob_source(pattern),
+    };
+    let (old, times) = (regex(&source, false)?, usize::from(operator != "//"));
+    within_limit(
+        all.iter().map(|value| old.find_iter(value).count()).sum::<usize>().saturating_mul(new.len()),
+    )?;
+    Ok(all.iter().map(|value| old.replacen(value, times, NoExpand(new)).into_owned()).collect())
+}
+
+/// A value after `^`, `^^`, `,` or `,,`.
+fn recased(value: &str, operator: &str) -> String {
+    let end = value.char_indices().nth(1).filter(|_| operator.len() == 1).map_or(value.len(), |(at, _)| at);
+    let (changed, rest) = value.split_at(end);
+    (if operator.starts_with('^') { changed.to_uppercase() } else { changed.to_lowercase() }) + rest
+}
+
+/// The part that `:from:length` means.
+fn slice<T>(all: &[T], from: i64, length: Option<i64>) -> &[T] {
+    let Some(start) = position(from, all.len()) else { return &[] };
+    let end = match length {
+        Some(length @ ..0) => position(length, all.len()).unwrap_or(0),
+        Some(length) => start.saturating_add(usize::try_from(length).unwrap_or(usize::MAX)),
+        None => all.len(),
+    };
+    all.get(start..end.min(all.len())).unwrap_or_default()
+}
+
+/// `@` or `*`, if a variable means all elements of a list.
+fn whole_list(variable: &Variable) -> Option<&str> {
+    let sign = variable.index.as_ref().map_or(variable.name.as_str(), literal);
+    matches!(sign, "@" | "*").then_some(sign)
+}
+
+/// The values of variables in words.
+pub trait Parameters: Host {
+    /// One value, or the elements of a list; `None` if the operand takes their place.
+    async fn parameter(&mut self, variable: &Variable) -> Run<Option<Vec<String>>> {
+        let Variable { name, operator, operand, .. } = variable;
+        let (found, list) = (self.elements(variable).await?, whole_list(variable));
+        let is_missing = found
+            .as_ref()
+            .is_none_or(|all| all.is_empty() || (operator.starts_with(':') && all.concat().is_empty()));
+        match (operator.trim_start_matches(':'), is_missing) {
+            ("-", true) | ("+", false) => return Ok(None),
+            ("+", true) => return Ok(Some(if list.is_some() { Vec::new() } else { vec![String::new()] })),
+            ("=", true) => {
+                let value = vec![self.text(operand).await?];
+                return self.set(name, value.clone()).map(|()| Some(value));
+            }
+            ("?", true) => self.use_unset(name)?,
+            // `local name` declares it without a value.
+            _ if found.is_none() && self.get(name).is_none_or(|all| !all.is_empty()) => {
+                self.use_unset(name)?
+            }
+            _ => {}
+        }
+        let mut all = found.unwrap_or_else(|| if list.is_some() { Vec::new() } else { vec![String::new()] });
+        if all == [""] {
+            self.empty_variable = Some(name.clone());
+        }
+        if all.iter().any(|value| Self::is_unknown(value)) {
+            // What is made of a value that is not known is not known either.
+            all.retain(|value| !variable.length || Self::is_unknown(value));
+        } else if variable.length {
+            all = vec![if list.is_some() { all.len() } else { all.concat().chars().count() }.to_string()];
+        } else {
+            all = self.changed(all, variable).await?;
+        }
+        let between: String = self.separators().chars().take(1).collect();
+        Ok(Some(if list == Some("*") { vec![all.join(&between)] } else { all }))
+    }
+
+    /// The elements that `name`, `name[index]` or `!name` means; `None` if they are not set.
+    async fn elements(&mut self, variable: &Variable) -> Run<Option<Vec<String>>> {
+        if whole_list(variable).is_some() {
+            let Some(all) = self.get(&variable.name) else { return Ok(None) };
+            self.spend(all.iter().map(|value| value.len() + 1).sum())?;
+            let are_indices = variable.indirect && !all.iter().any(|value| Self::is_unknown(value));
+            return Ok(Some(if are_indices {
+                (0..all.len()).map(|at| at.to_string()).collect()
+            } else {
+                all.to_vec()
+            }));
+        }
+        let index = match &variable.index {
+            Some(index) => self.number(index).await?,
+            None => 0,
+        };
+        let value = match self.element(&variable.name, index) {
+            Some(name) if variable.indirect && !Self::is_unknown(&name) => self.element(&name, 0),
+            value => value,
+        };
+        self.spend(value.as_ref().map_or(0, String::len) / 16)?;
+        Ok(value.map(|value| vec![value]))
+    }
+
+    /// Applies an operator that changes a value.
+    async fn changed(&mut self, mut all: Vec<String>, variable: &Variable) -> Run<Vec<String>> {
+        let Variable { name, operator, operand, replacement, .. } = variable;
+        let len = all.iter().map(String::len).sum::<usize>();
+        match *operator {
+            "#" | "##" | "%" | "%%" | "/" | "//" | "/#" | "/%" => {
+                let is_trimmed = !operator.starts_with('/');
+                if is_trimmed && len > TRIMMED_LEN_MAX {
+                    let why = format!(
+                        "`{operator}` works on values of {TRIMMED_LEN_MAX} bytes here. Use `grep` and `cut`."
+                    );
+                    return Err(why.into());
+                }
+                let (pattern, new) = (self.glob(operand).await?, self.text(replacement).await?);
+                if Self::is_unknown(&pattern) {
+                    return Ok(vec![pattern]);
+                }
+                self.spend(len.saturating_mul(if is_trimmed { len / 16 } else { pattern.len() / 16 } + 1))?;
+                match is_trimmed {
+                    true => Ok(all.iter().map(|value| trimmed(value, operator, &pattern)).collect()),
+                    false => replaced(&all, operator, &pattern, &new),
+                }
+            }
+            "^" | "^^" | "," | ",," => Ok(all.iter().map(|value| recased(value, operator)).collect()),
+            ":" => {
+                let operand = self.text(operand).await?;
+                let (from, length) = operand
+                    .split_once(':')
+                    .map_or((&operand[..], None), |(from, length)| (from, Some(length)));
+                let (from, length) =
+                    (self.evaluate(from)?, length.map(|length| self.evaluate(length)).transpose()?);
+                if whole_list(variable).is_none() {
+                    let chars: Vec<char> = all.concat().chars().collect();
+                    return Ok(vec![slice(&chars, from, length).iter().collect()]);
+                }
+                if name == "@" || name == "*" {
+                    all.insert(0, self.element("0", 0).unwrap_or_default());
+                }
+                Ok(slice(&all, from, length).to_vec())
+            }
+            _ => Ok(all),
+        }
+    }
+}
+
+impl<H: Host> Parameters for H {}

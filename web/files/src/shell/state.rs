@@ -1,0 +1,239 @@
+//! What the shell knows while a script runs.
+
+use super::syntax::Command;
+use super::{Run, UNKNOWN, within_limit};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// What a subshell has a copy of. `P` names a machine.
+#[derive(Clone)]
+pub struct Scope<P> {
+    /// A plain variable is an array of one.
+    pub variables: BTreeMap<String, Rc<Vec<String>>>,
+    pub(super) exported: BTreeSet<String>,
+    /// The names of `declare -i`.
+    pub(super) integers: BTreeSet<String>,
+    pub functions: BTreeMap<String, Rc<Command>>,
+    /// `$1`, `$2` …
+    pub arguments: Vec<String>,
+    /// `set -e`.
+    pub exits_on_error: bool,
+    /// `set -o pipefail`.
+    pub(super) pipefail: bool,
+    /// `set -a`.
+    pub(super) exports_all: bool,
+    /// Whether `echo` takes `\n` without `-e`, as in the sh of Debian.
+    pub echo_takes_escapes: bool,
+    /// The machine that commands run on; none for the one that the script began on.
+    pub place: Option<P>,
+    /// The working directory; empty if it is not known.
+    pub folder: String,
+}
+
+impl<P: Clone> Scope<P> {
+    /// A shell without variables.
+    pub fn new() -> Scope<P> {
+        Scope {
+            variables: BTreeMap::new(),
+            exported: BTreeSet::new(),
+            integers: BTreeSet::new(),
+            functions: BTreeMap::new(),
+            arguments: Vec::new(),
+            exits_on_error: false,
+            pipefail: false,
+            exports_all: false,
+            echo_takes_escapes: false,
+            place: None,
+            folder: String::new(),
+        }
+    }
+
+    /// A shell on another machine. It knows no variable of this one.
+    pub fn at(place: P) -> Scope<P> {
+        Scope { place: Some(place), ..Scope::new() }
+    }
+
+    /// What a program gets that this shell starts: the folder, and what is exported.
+    pub fn inherited(&self) -> Scope<P> {
+        let mut scope = Scope { place: self.place.clone(), folder: self.folder.clone(), ..Scope::new() };
+        (scope.variables, scope.functions) = (self.variables.clone(), self.functions.clone());
+        scope.variables.retain(|name, _| self.exported.contains(name));
+        scope.functions.retain(|name, _| self.exported.contains(name));
+        scope.exported.clone_from(&self.exported);
+        scope
+    }
+
+    /// A variable as a program sees it.
+    pub fn environment(&self, name: &str) -> Option<String> {
+        self.variables.get(name).filter(|_| self.exported.contains(name))?.first().cloned()
+    }
+
+    /// Sets a variable that programs see.
+    pub fn export(&mut self, name: &str, value: &str) {
+        self.variables.insert(name.to_owned(), Rc::new(vec![value.to_owned()]));
+        self.exported.insert(name.to_owned());
+    }
+
+    /// Whether a variable is set, but programs do not see it.
+    pub fn hides(&self, name: &str) -> bool {
+        self.variables.contains_key(name) && !self.exported.contains(name)
+    }
+
+    /// About how many bytes a copy takes.
+    pub fn size(&self) -> usize {
+        let names = self.variables.keys().chain(self.functions.keys()).chain(&self.exported);
+        names.chain(&self.integers).chain(&self.arguments).map(|text| text.len() + 4).sum::<usize>()
+            + self.folder.len()
+    }
+
+    /// A variable as it is now, to put it back later.
+    pub(super) fn save(&self, name: &str) -> Saved {
+        Saved {
+            name: name.to_owned(),
+            values: self.variables.get(name).cloned(),
+            is_exported: self.exported.contains(name),
+            is_integer: self.integers.contains(name),
+        }
+    }
+
+    pub(super) fn put_back(&mut self, saved: Vec<Saved>) {
+        for Saved { name, values, is_exported, is_integer } in saved.into_iter().rev() {
+            self.unset(&name);
+            self.exported.extend(is_exported.then(|| name.clone()));
+            self.integers.extend(is_integer.then(|| name.clone()));
+            self.variables.extend(values.map(|values| (name, values)));
+        }
+    }
+
+    pub(super) fn unset(&mut self, name: &str) {
+        self.variables.remove(name);
+        self.exported.remove(name);
+        self.integers.remove(name);
+    }
+}
+
+/// A variable before `local` or `NAME=value command` has replaced it.
+pub(super) struct Saved {
+    name: String,
+    values: Option<Rc<Vec<String>>>,
+    is_exported: bool,
+    is_integer: bool,
+}
+
+/// Text that commands have printed.
+pub struct Printed {
+    pub text: String,
+    /// Whether no program whose output is not known had a part in it.
+    pub is_whole: bool,
+}
+
+/// A script while it runs.
+pub struct State<P> {
+    pub scope: Scope<P>,
+    /// What is left of the standard input; none if it is the keyboard, or not known.
+    pub input: Option<String>,
+    pub output: String,
+    /// See [`Printed::is_whole`].
+    pub output_is_whole: bool,
+    /// Whether the host has shown the output already.
+    pub output_is_shown: bool,
+    /// How many pipes, redirections and substitutions take the output.
+    captures: u32,
+    /// `$?`.
+    pub status: i32,
+    /// How many conditions the command stands in. A failure there is an answer, not a mistake.
+    pub conditions: u32,
+    /// How many loops it stands in.
+    pub loops: u32,
+    /// How many commands around it ignore its failure on purpose, with `|| true`.
+    pub excuses: u32,
+    /// How many `&&`, `||` and `!` around it keep `set -e` from ending the script.
+    pub(super) guards: u32,
+    /// How many conditions around it have no known answer.
+    pub guesses: u32,
+    /// How often a variable was assigned, or the host has changed something.
+    pub effects: u64,
+    /// Whether an effect depends on a condition whose answer is not known.
+    pub has_guessed: bool,
+    /// Whether a loop still had effects when it came to the host's limit.
+    pub has_cut_loop: bool,
+    /// A variable of the present command that is empty.
+    pub empty_variable: Option<String>,
+    /// Whether the words of a test are expanded.
+    pub is_testing: bool,
+    /// Whether that test has `-z` or `-n`, which scripts use on variables that may be unset.
+    pub asks_whether_set: bool,
+    /// For each function that runs, what to put back when it returns.
+    pub(super) locals: Vec<Vec<Saved>>,
+    /// How many commands, programs and expansions stand in one another.
+    pub depth: u32,
+    /// How often `<( … )` has made a file.
+    pub(super) substituted: u32,
+}
+
+impl<P> State<P> {
+    /// Before the first command.
+    pub fn new(scope: Scope<P>) -> State<P> {
+        State {
+            scope,
+            input: None,
+            output: String::new(),
+            output_is_whole: true,
+            output_is_shown: false,
+            captures: 0,
+            status: 0,
+            conditions: 0,
+            loops: 0,
+            excuses: 0,
+            guards: 0,
+            guesses: 0,
+            effects: 0,
+            has_guessed: false,
+            has_cut_loop: false,
+            empty_variable: None,
+            is_testing: false,
+            asks_whether_set: false,
+            locals: Vec::new(),
+            depth: 0,
+            substituted: 0,
+        }
+    }
+
+    /// Writes to the standard output.
+    pub fn print(&mut self, text: &str) -> Run {
+        within_limit(self.output.len() + text.len())?;
+        self.output.push_str(text);
+        self.output_is_shown = false;
+        Ok(0)
+    }
+
+    /// Ends a program whose output and status are not known. Gives the status.
+    pub fn unknown(&mut self) -> i32 {
+        self.output_is_whole = false;
+        UNKNOWN
+    }
+
+    /// Whether the output goes to a pipe, a file or a variable.
+    pub fn is_captured(&self) -> bool {
+        self.captures > 0
+    }
+
+    /// Begins to take the output. Gives what [`State::end_capture`] needs.
+    pub(super) fn begin_capture(&mut self) -> Printed {
+        self.captures += 1;
+        self.swap_output(Printed { text: String::new(), is_whole: true })
+    }
+
+    /// Gives what was printed since [`State::begin_capture`].
+    pub(super) fn end_capture(&mut self, before: Printed) -> Printed {
+        self.captures -= 1;
+        self.swap_output(before)
+    }
+
+    fn swap_output(&mut self, other: Printed) -> Printed {
+        Printed {
+            text: std::mem::replace(&mut self.output, other.text),
+            is_whole: std::mem::replace(&mut self.output_is_whole, other.is_whole),
+        }
+    }
+}
