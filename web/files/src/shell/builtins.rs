@@ -51,7 +51,12 @@ pub trait Builtins: Host {
             "return" => Err(Halt::Return(first.parse().map_or(self.status, |status: i32| status & 255))),
             "read" => self.read_line(args),
             "mapfile" | "readarray" => self.read_lines(name, args),
-            "eval" if Self::is_unknown(first) && first.starts_with('$') => {
+            "eval"
+                if Self::is_unknown(first)
+                    && first.starts_with('$')
+                    && first.ends_with(')')
+                    && args.len() == 1 =>
+            {
                 Err("What `eval` runs here is not known.".into())
             }
             "eval" => self.script(&args.join(" ")).await,

@@ -6,7 +6,7 @@ use super::pattern::escape_glob;
 use super::syntax::{Part, Piece, Statement, Word};
 use super::variables::Variables;
 use super::word::UNKNOWN_FORM;
-use super::{Flow, Halt, Host, Run, few_enough, placeholder_in, within_limit};
+use super::{Boxed, Flow, Halt, Host, Run, few_enough, placeholder_in, within_limit};
 
 /// How many files of `<( … )` there are at a time.
 const SUBSTITUTED_MAX: u32 = 8;
@@ -104,65 +104,69 @@ impl Fields {
 /// The values of words.
 pub trait Expand: Host {
     /// The arguments that words become.
-    async fn fields(&mut self, words: &[Word]) -> Run<Vec<String>> {
-        let (mut fields, mut len) = (Fields::default(), 0);
-        for word in words {
-            // For each piece, the texts that its braces give; none if it has to be expanded.
-            let (mut choices, mut count) = (Vec::new(), 1);
-            for piece in word {
-                let mut texts = Vec::new();
-                if let Piece { part: Part::Text(text), quoted: false } = piece {
-                    braces(text, &mut texts)?;
-                    count *= texts.len();
-                    few_enough(count)?;
-                }
-                choices.push(texts);
-            }
-            for number in 0..count {
-                let (mut chunks, mut period) = (Chunks::default(), count);
-                for (piece, texts) in word.iter().zip(&choices) {
-                    if texts.is_empty() {
-                        self.chunks(piece, None, &mut chunks).await?;
-                        continue;
+    fn fields<'a>(&'a mut self, words: &'a [Word]) -> Boxed<'a, Vec<String>> {
+        Box::pin(async move {
+            let (mut fields, mut len) = (Fields::default(), 0);
+            for word in words {
+                // For each piece, the texts that its braces give; none if it has to be expanded.
+                let (mut choices, mut count) = (Vec::new(), 1);
+                for piece in word {
+                    let mut texts = Vec::new();
+                    if let Piece { part: Part::Text(text), quoted: false } = piece {
+                        braces(text, &mut texts)?;
+                        count *= texts.len();
+                        few_enough(count)?;
                     }
-                    period /= texts.len();
-                    let text = texts[number / period % texts.len()].clone();
-                    self.spend(text.len() + 16)?;
-                    chunks.push(Chunk { text, quoted: false, splits: false, is_next: false })?;
+                    choices.push(texts);
                 }
-                len += chunks.len;
-                within_limit(len)?;
-                let separators = self.separators();
-                chunks.all.iter().for_each(|chunk| fields.add(chunk, &separators));
-                fields.close();
-                few_enough(fields.done.len())?;
+                for number in 0..count {
+                    let (mut chunks, mut period) = (Chunks::default(), count);
+                    for (piece, texts) in word.iter().zip(&choices) {
+                        if texts.is_empty() {
+                            self.chunks(piece, None, &mut chunks).await?;
+                            continue;
+                        }
+                        period /= texts.len();
+                        let text = texts[number / period % texts.len()].clone();
+                        self.spend(text.len() + 16)?;
+                        chunks.push(Chunk { text, quoted: false, splits: false, is_next: false })?;
+                    }
+                    len += chunks.len;
+                    within_limit(len)?;
+                    let separators = self.separators();
+                    chunks.all.iter().for_each(|chunk| fields.add(chunk, &separators));
+                    fields.close();
+                    few_enough(fields.done.len())?;
+                }
             }
-        }
-        Ok(fields.done)
+            Ok(fields.done)
+        })
     }
 
     /// The value of a word that is not split.
-    async fn text(&mut self, word: &Word) -> Run<String> {
-        self.escaped(word, str::to_owned).await
+    fn text<'a>(&'a mut self, word: &'a Word) -> Boxed<'a, String> {
+        self.escaped(word, str::to_owned)
     }
 
     /// The value of a word as a pattern, in which what was quoted stands for itself.
-    async fn glob(&mut self, word: &Word) -> Run<String> {
-        self.escaped(word, escape_glob).await
+    fn glob<'a>(&'a mut self, word: &'a Word) -> Boxed<'a, String> {
+        self.escaped(word, escape_glob)
     }
 
     /// The value of a word, with its quoted pieces passed through `escape`.
-    async fn escaped(&mut self, word: &Word, escape: fn(&str) -> String) -> Run<String> {
-        let (mut chunks, mut all) = (Chunks::default(), String::new());
-        for piece in word {
-            self.chunks(piece, None, &mut chunks).await?;
-            for Chunk { text, quoted, is_next, .. } in chunks.all.drain(..) {
-                all += if is_next { " " } else { "" };
-                all += &if quoted && !Self::is_unknown(&text) { escape(&text) } else { text };
+    fn escaped<'a>(&'a mut self, word: &'a Word, escape: fn(&str) -> String) -> Boxed<'a, String> {
+        Box::pin(async move {
+            let (mut chunks, mut all) = (Chunks::default(), String::new());
+            for piece in word {
+                self.chunks(piece, None, &mut chunks).await?;
+                for Chunk { text, quoted, is_next, .. } in chunks.all.drain(..) {
+                    all += if is_next { " " } else { "" };
+                    all += &if quoted && !Self::is_unknown(&text) { escape(&text) } else { text };
+                }
+                within_limit(all.len())?;
             }
-            within_limit(all.len())?;
-        }
-        Ok(all)
+            Ok(all)
+        })
     }
 }
 

@@ -7,7 +7,7 @@ use super::parser::DECLARING;
 use super::state::Printed;
 use super::syntax::{Assignment, Command, Kind, List, Pipeline, Redirect, Statement, Word, literal};
 use super::variables::Variables;
-use super::{Expand, Halt, Host, Run, Scope, UNKNOWN, parse};
+use super::{Boxed, Expand, Halt, Host, Run, Scope, UNKNOWN, parse};
 
 /// Whether a pipeline is only `true` or `:`.
 fn is_true(pipeline: &Pipeline) -> bool {
@@ -40,21 +40,23 @@ fn contained(result: Run) -> Run {
 /// Runs statements.
 pub trait Flow: Host {
     /// Runs statements one after the other.
-    async fn list(&mut self, list: &[Statement]) -> Run {
-        let mut status = 0;
-        for statement in list {
-            let outer = if statement.background { Some(self.copy_scope()?) } else { None };
-            let mut result = Box::pin(self.statement(statement)).await;
-            if let Some(outer) = outer {
-                self.scope = outer;
-                result = contained(result).inspect(|_| self.ran_in_background());
+    fn list<'a>(&'a mut self, list: &'a [Statement]) -> Boxed<'a, i32> {
+        Box::pin(async move {
+            let mut status = 0;
+            for statement in list {
+                let outer = if statement.background { Some(self.copy_scope()?) } else { None };
+                let mut result = self.statement(statement).await;
+                if let Some(outer) = outer {
+                    self.scope = outer;
+                    result = contained(result).inspect(|_| self.ran_in_background());
+                }
+                status = match result {
+                    Err(Halt::Unclear(why)) => self.unclear_statement(why)?,
+                    other => other?,
+                };
             }
-            status = match result {
-                Err(Halt::Unclear(why)) => self.unclear_statement(why)?,
-                other => other?,
-            };
-        }
-        Ok(status)
+            Ok(status)
+        })
     }
 
     /// Reads a text that stands in the present line.
@@ -93,19 +95,21 @@ pub trait Flow: Host {
     }
 
     /// Runs a function or a program.
-    async fn call(&mut self, args: &[String]) -> Run {
-        let Some(name) = args.first() else { return Ok(0) };
-        let Some(body) = self.scope.functions.get(name).cloned() else { return self.program(args).await };
-        let arguments = std::mem::replace(&mut self.scope.arguments, args[1..].to_vec());
-        self.locals.push(Vec::new());
-        let result = self.command(&body).await;
-        let replaced = self.locals.pop().unwrap_or_default();
-        self.scope.put_back(replaced);
-        self.scope.arguments = arguments;
-        match result {
-            Err(Halt::Return(status)) => Ok(status),
-            other => other,
-        }
+    fn call<'a>(&'a mut self, args: &'a [String]) -> Boxed<'a, i32> {
+        Box::pin(async move {
+            let Some(name) = args.first() else { return Ok(0) };
+            let Some(body) = self.scope.functions.get(name).cloned() else { return self.program(args).await };
+            let arguments = std::mem::replace(&mut self.scope.arguments, args[1..].to_vec());
+            self.locals.push(Vec::new());
+            let result = self.command(&body).await;
+            let replaced = self.locals.pop().unwrap_or_default();
+            self.scope.put_back(replaced);
+            self.scope.arguments = arguments;
+            match result {
+                Err(Halt::Return(status)) => Ok(status),
+                other => other,
+            }
+        })
     }
 }
 

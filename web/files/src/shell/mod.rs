@@ -41,6 +41,8 @@ pub use sed::sed;
 pub use state::{Scope, State};
 pub use word::placeholder_in;
 
+use std::pin::Pin;
+
 /// The status of a command whose result is not known.
 pub const UNKNOWN: i32 = -1;
 /// The longest value or output, in bytes.
@@ -79,6 +81,9 @@ impl From<&str> for Halt {
 
 /// What a command gives: usually its exit status.
 pub type Run<T = i32> = Result<T, Halt>;
+
+/// A future on the heap. Functions that many others wait for give one, so that deep scripts fit on the stack of a browser.
+type Boxed<'a, T> = Pin<Box<dyn Future<Output = Run<T>> + 'a>>;
 
 /// Refuses a text of this length if it is too long.
 pub fn within_limit(len: usize) -> Run<()> {

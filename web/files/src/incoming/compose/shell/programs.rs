@@ -202,8 +202,12 @@ impl Shell<'_> {
             Some(path) => self.read(path),
             None => None,
         };
-        let is_partial = |path: &String| self.is_partial(path) || (path == "-" && process.text.is_none());
-        self.partial_conf = process.conf.clone().filter(is_partial).or(self.partial_conf.clone());
+        let lines = process.text.iter().chain([&process.options]).flat_map(|text| text.lines());
+        let named = lines.filter_map(|line| line.strip_prefix("include ").or(line.strip_prefix("aclfile ")));
+        let named = named.map(|path| path.trim_matches([' ', '"']));
+        let is_partial = |path: &&str| self.is_partial(path) || (*path == "-" && process.text.is_none());
+        let partial = process.conf.as_deref().into_iter().chain(named).find(is_partial).map(str::to_owned);
+        self.partial_conf = partial.or(self.partial_conf.take());
         if !self.processes.contains(&process) && self.processes.len() < super::ROUNDS_MAX {
             self.effects += 1;
             self.processes.push(process);

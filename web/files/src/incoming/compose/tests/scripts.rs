@@ -172,6 +172,7 @@ fn what_a_script_does_otherwise_than_in_bash_is_said() {
         ("case a in a) : ;& b) : ;; esac", "which is not understood"),
         ("for f in /d/*.conf; do [ -f $f ] && cat $f >> c; done", "has `/d/*.conf`"),
         ("probe >> c", "writes c with a command that does not run here"),
+        ("probe > /u; echo 'aclfile /u' >> c", "writes /u with"),
         ("probe > t; cat t >> c", "writes c with"),
         ("sed -i '/a/,/b/{s/1/2/}' c", "writes c with"),
         ("for i in $(seq 200); do n=$i; done", "Only its first 100 rounds"),

@@ -76,6 +76,9 @@ fn what_is_not_known_is_noted() {
 fn scripts_that_never_end_or_fill_the_memory_are_cut_off() {
     for script in [
         "f() { f; f; }; f".to_owned(),
+        "f() { echo \"${a:-${b:-$(($(f) + 1))}}\"; }; f".to_owned(),
+        "export A='sh -c \"$A\"'; sh -c \"$A\"".to_owned(),
+        "A='eval $A'; eval $A".to_owned(),
         "A=x; while true; do A=$A$A; done".to_owned(),
         "set -- x; while true; do set -- \"$@\" \"$@\"; done".to_owned(),
         "while :; do while :; do while :; do :; done; done; done".to_owned(),
