@@ -4,8 +4,10 @@ use super::syntax::{Word, is_name, is_name_char};
 use super::variables::Variables;
 use super::{Expand, Halt, Host, Run, shortened};
 
-/// The longest expression, in bytes. It also limits how deep one is nested.
+/// The longest expression, in bytes.
 const LEN_MAX: usize = 200;
+/// How deep operands can stand in one another, also through variables. A worker's stack is small.
+const DEPTH_MAX: u32 = 32;
 /// The operators between two numbers with their strength. Where one begins like another, the longer one comes first.
 const BINARY: [(&str, u8); 19] = [
     ("||", 0),
@@ -73,6 +75,8 @@ struct Reader<'a, H> {
     is_live: bool,
     /// Whether the text is the value of a variable. The variables in it must be numbers.
     is_value: bool,
+    /// In how many operands this part stands.
+    depth: u32,
 }
 
 impl<H: Host> Reader<'_, H> {
@@ -139,6 +143,13 @@ impl<H: Host> Reader<'_, H> {
     }
 
     fn operand(&mut self) -> Option<i64> {
+        self.depth += 1;
+        let value = if self.depth <= DEPTH_MAX { self.inside_operand() } else { None };
+        self.depth -= 1;
+        value
+    }
+
+    fn inside_operand(&mut self) -> Option<i64> {
         if self.eat("(") {
             return self.sequence().filter(|_| self.eat(")"));
         }
@@ -164,7 +175,14 @@ impl<H: Host> Reader<'_, H> {
         self.host.spend(text.len()).ok()?;
         let old = match self.is_value {
             true => constant(&text),
-            false => Reader { host: &mut *self.host, rest: &text, is_live: true, is_value: true }.whole(),
+            false => Reader {
+                host: &mut *self.host,
+                rest: &text,
+                is_live: true,
+                is_value: true,
+                depth: self.depth,
+            }
+            .whole(),
         };
         let is_compared = self.rest.trim_start().starts_with("==");
         let (new, value) = if let Some(step) = before {
@@ -206,7 +224,7 @@ pub trait Arithmetic: Host {
     }
 
     fn evaluate(&mut self, text: &str) -> Run<i64> {
-        Reader { host: self, rest: text, is_live: true, is_value: false }.whole().ok_or_else(|| {
+        Reader { host: self, rest: text, is_live: true, is_value: false, depth: 0 }.whole().ok_or_else(|| {
             let text = shortened(&text.replace('\r', "\\r"));
             format!("`{text}` cannot be computed. Use whole numbers, `+ - * / %` and comparisons; take `\\r` away from INFO with `tr -d '\\r'`.").into()
         })

@@ -6,7 +6,10 @@ use super::options::Options;
 use super::pattern::lines;
 use super::printing::{echo, printf, seq};
 use super::variables::Variables;
-use super::{Flow, Halt, Host, Run, UNKNOWN};
+use super::{Flow, Halt, Host, Run, UNKNOWN, within_limit};
+
+/// How often `xargs -I` puts a line into one argument.
+const MARKS_MAX: usize = 16;
 
 /// What `basename` or `dirname` prints, without the line end.
 fn part_of_path<'a>(program: &str, path: &'a str, suffix: &str) -> &'a str {
@@ -231,7 +234,14 @@ trait Longer: Host {
         for batch in batches {
             self.count_command().await?;
             let args: Vec<String> = match options.value("I") {
-                Some(mark) => command.iter().map(|arg| arg.replacen(mark, &batch.join(" "), 16)).collect(),
+                Some(mark) => {
+                    let line = batch.join(" ");
+                    let marks: usize =
+                        command.iter().map(|arg| arg.matches(mark).take(MARKS_MAX).count()).sum();
+                    let len = marks.saturating_mul(line.len());
+                    self.spend(len).and_then(|()| within_limit(len))?;
+                    command.iter().map(|arg| arg.replacen(mark, &line, MARKS_MAX)).collect()
+                }
                 None => command.iter().cloned().chain(batch).collect(),
             };
             status = status.max(self.program(&args).await?);

@@ -4,7 +4,7 @@ use super::arithmetic::Arithmetic;
 use super::pattern::{escape_glob, regex};
 use super::syntax::{Word, literal};
 use super::variables::Variables;
-use super::{Expand, Host, Run, UNKNOWN, matches_glob, shortened};
+use super::{Expand, Host, Run, UNKNOWN, shortened};
 
 /// How many words a test has at the most. It also limits how deep one is nested.
 const WORDS_MAX: usize = 200;
@@ -41,7 +41,8 @@ pub trait Conditions: Host {
 
     async fn operands(&mut self, words: &[Word]) -> Run<Vec<String>> {
         let (mut args, mut before) = (Vec::new(), "");
-        for word in words {
+        // One word more than a test can have is enough to refuse it.
+        for word in words.iter().take(WORDS_MAX + 1) {
             let escape: fn(&str) -> String = match before {
                 "=" | "==" | "!=" => escape_glob,
                 "=~" => regex_lite::escape,
@@ -93,7 +94,7 @@ pub trait Conditions: Host {
     }
 
     fn term(&mut self, term: &[&str], extended: bool) -> Run<Option<bool>> {
-        if let [left, _, right] = term
+        if let [left, "=~", right] = term
             && extended
         {
             self.spend(left.len().saturating_mul(right.len() / 16))?;
@@ -113,7 +114,7 @@ pub trait Conditions: Host {
                 if left.strip_suffix('\r') == Some(right) {
                     self.compared_carriage_return();
                 }
-                (if extended { matches_glob(right, left) } else { left == right }) == (operator != "!=")
+                (if extended { self.is_like(right, left)? } else { left == right }) == (operator != "!=")
             }
             [left, "<", right] => left < right,
             [left, ">", right] => left > right,

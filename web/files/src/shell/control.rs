@@ -3,13 +3,13 @@
 use super::arithmetic::Arithmetic;
 use super::syntax::{List, Word};
 use super::variables::Variables;
-use super::{Expand, Flow, Halt, Host, Run, UNKNOWN, matches_glob};
+use super::{Expand, Flow, Halt, Host, Run, UNKNOWN};
 
 /// How far a loop is.
 #[derive(Default)]
 pub struct Rounds {
     count: usize,
-    /// Whether the last round had an effect or printed something.
+    /// Whether a round after the first had an effect or printed something.
     did_something: bool,
 }
 
@@ -71,8 +71,7 @@ pub trait Control: Host {
         for (patterns, body) in arms {
             for pattern in patterns {
                 let pattern = self.glob(pattern).await?;
-                self.spend(value.len().saturating_mul(pattern.len() / 16 + 1))?;
-                if matches_glob(&pattern, &value) {
+                if self.is_like(&pattern, &value)? {
                     return self.list(body).await;
                 }
             }
@@ -83,7 +82,8 @@ pub trait Control: Host {
     /// One round of a loop. Gives whether the loop goes on.
     async fn round(&mut self, body: &List, rounds: &mut Rounds) -> Run<bool> {
         if rounds.count == Self::ROUNDS_MAX {
-            self.has_cut_loop |= rounds.did_something;
+            let has_more_input = self.input.as_ref().is_some_and(|input| !input.is_empty());
+            self.has_cut_loop |= rounds.did_something || has_more_input;
             return Ok(false);
         }
         self.count_round().await?;
@@ -91,7 +91,8 @@ pub trait Control: Host {
         self.loops += 1;
         let result = self.list(body).await;
         self.loops -= 1;
-        *rounds = Rounds { count: rounds.count + 1, did_something: self.done() != before };
+        rounds.did_something |= rounds.count > 0 && self.done() != before;
+        rounds.count += 1;
         match result {
             Err(Halt::Break(levels @ 2..)) => Err(Halt::Break(levels - 1)),
             Err(Halt::Continue(levels @ 2..)) => Err(Halt::Continue(levels - 1)),
@@ -142,6 +143,7 @@ pub trait Control: Host {
 
     async fn while_loop(&mut self, until: bool, condition: &List, body: &List) -> Run {
         let (line, began_us, mut rounds) = (self.line(), self.now_us(), Rounds::default());
+        let mut status = 0;
         loop {
             let Some(holds) = self.holds(condition).await? else {
                 // What is waited for has come after one round.
@@ -150,9 +152,13 @@ pub trait Control: Host {
                 self.guesses -= 1;
                 return result.map(|_| 0);
             };
-            if holds == until || !self.round(body, &mut rounds).await? {
+            if holds == until {
+                return Ok(status);
+            }
+            if !self.round(body, &mut rounds).await? {
                 return Ok(0);
             }
+            status = self.status;
             self.watch_loop(line, began_us)?;
         }
     }

@@ -2,7 +2,7 @@
 
 use super::arithmetic::Arithmetic;
 use super::parameter::Parameters;
-use super::pattern::escape_glob;
+use super::pattern::{escape_glob, glob, only_match};
 use super::syntax::{Part, Piece, Statement, Word};
 use super::variables::Variables;
 use super::word::UNKNOWN_FORM;
@@ -10,9 +10,18 @@ use super::{Boxed, Flow, Halt, Host, Run, few_enough, placeholder_in, within_lim
 
 /// How many files of `<( … )` there are at a time.
 const SUBSTITUTED_MAX: u32 = 8;
+/// Braces count in words that are shorter than this, in bytes.
+const BRACED_LEN_MAX: usize = 200;
 
-/// The items of `{7001..7003}`, `{0..10..5}` or `{b,c}`; `None` if these braces are only text.
+/// The items of `{7001..7003}`, `{0..10..5}`, `{a..c}` or `{b,c}`; `None` if these braces are only text.
 fn items(inside: &str) -> Run<Option<Vec<String>>> {
+    if let &[from, b'.', b'.', to] = inside.as_bytes()
+        && from.is_ascii_alphabetic()
+        && to.is_ascii_alphabetic()
+    {
+        let letters = (from.min(to)..=from.max(to)).map(|letter| char::from(letter).to_string());
+        return Ok(Some(if from <= to { letters.collect() } else { letters.rev().collect() }));
+    }
     let numbers: Option<Vec<u32>> = inside.split("..").map(|number| number.parse().ok()).collect();
     let (from, to, step) = match numbers.as_deref() {
         Some(&[from, to]) => (from, to, 1),
@@ -28,11 +37,14 @@ fn items(inside: &str) -> Run<Option<Vec<String>>> {
 
 /// `7001 7002 7003` for `{7001..7003}`, and `ab ac` for `a{b,c}`.
 fn braces(text: &str, all: &mut Vec<String>) -> Run<()> {
-    let parts = text.split_once('{').and_then(|(before, rest)| Some((before, rest.split_once('}')?)));
-    if let Some((before, (inside, after))) = parts.filter(|_| text.len() < 200)
-        && let Some(items) = items(inside)?
-    {
-        return items.iter().try_for_each(|item| braces(&format!("{before}{item}{after}"), all));
+    // Braces that are only text, such as those of a hash tag, may stand before the others.
+    for (at, _) in text.match_indices('{').take_while(|_| text.len() < BRACED_LEN_MAX) {
+        let Some((inside, after)) = text[at + 1..].split_once('}') else { break };
+        if !inside.contains('{')
+            && let Some(items) = items(inside)?
+        {
+            return items.iter().try_for_each(|item| braces(&format!("{}{item}{after}", &text[..at]), all));
+        }
     }
     all.push(text.to_owned());
     few_enough(all.len())
@@ -60,6 +72,7 @@ impl Chunks {
     fn push(&mut self, chunk: Chunk) -> Run<()> {
         self.len += chunk.text.len();
         self.all.push(chunk);
+        few_enough(self.all.len().saturating_sub(1))?;
         within_limit(self.len)
     }
 }
@@ -151,6 +164,15 @@ pub trait Expand: Host {
     /// The value of a word as a pattern, in which what was quoted stands for itself.
     fn glob<'a>(&'a mut self, word: &'a Word) -> Boxed<'a, String> {
         self.escaped(word, escape_glob)
+    }
+
+    /// Whether a text is like a pattern. Long texts are compared without a regular expression, which has a limit.
+    fn is_like(&mut self, pattern: &str, text: &str) -> Run<bool> {
+        if let Some(only) = only_match(pattern) {
+            return Ok(only == text);
+        }
+        self.spend(text.len().saturating_mul(pattern.len() / 16 + 1))?;
+        Ok(glob(pattern)?.is_match(text))
     }
 
     /// The value of a word, with its quoted pieces passed through `escape`.

@@ -237,6 +237,10 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
     if name == "sed" && options.has("i in-place") {
         return host.edit(&options, &scripts, files);
     }
+    // The log of `tail -f` is no file that anybody has to bring.
+    if name == "tail" {
+        options.only(name, "n")?;
+    }
     let input = input_of(host, if matches!(name, "tr" | "tee") { &[] } else { files })?;
     if name == "tee" {
         for file in files {
@@ -257,7 +261,13 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
         "awk" => awk::awk(&options, &scripts.concat(), &input)?,
         "sed" => {
             options.only("sed", "e expression n E r regexp-extended")?;
-            sed(&options, &scripts, &input)?
+            match sed(&options, &scripts, &input) {
+                Ok(output) => output,
+                Err(why) => {
+                    let part = host.sed_in_part(&options, &scripts, &input)?.ok_or(why)?;
+                    return host.print(&part).map(|_| host.unknown());
+                }
+            }
         }
         _ => plain(name, &options, &input)?,
     };

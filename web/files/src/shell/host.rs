@@ -30,6 +30,11 @@ pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
     /// `sed -i`.
     fn edit(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run;
 
+    /// What the commands that are understood make of a text, if the host reads on after a script of `sed` that is not.
+    fn sed_in_part(&mut self, _options: &Options<'_>, _scripts: &[&str], _text: &str) -> Run<Option<String>> {
+        Ok(None)
+    }
+
     /// `[ -f path ]` and its like; `None` if the answer is not known.
     fn test_file(&mut self, operator: &str, path: &str) -> Run<Option<bool>>;
 

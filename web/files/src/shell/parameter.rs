@@ -5,21 +5,20 @@ use super::pattern::{glob, glob_source, regex};
 use super::syntax::{Variable, literal};
 use super::variables::{Variables, position};
 use super::{Expand, Host, Run, within_limit};
-use regex_lite::NoExpand;
+use regex_lite::{NoExpand, Regex};
 
 /// The longest value that a pattern is taken away from, in bytes.
 const TRIMMED_LEN_MAX: usize = 4096;
 
 /// A value without the shortest or longest beginning (`#`, `##`) or end (`%`, `%%`) that is like a pattern.
-fn trimmed(value: &str, operator: &str, pattern: &str) -> String {
+fn trimmed(value: &str, operator: &str, pattern: &Regex) -> String {
     let mut cuts: Vec<usize> = (0..=value.len()).filter(|&at| value.is_char_boundary(at)).collect();
     if matches!(operator, "##" | "%") {
         cuts.reverse();
     }
-    let is_like = glob(pattern);
     let rest = |at: usize| match operator.starts_with('#') {
-        true => is_like(&value[..at]).then(|| &value[at..]),
-        false => is_like(&value[at..]).then(|| &value[..at]),
+        true => pattern.is_match(&value[..at]).then(|| &value[at..]),
+        false => pattern.is_match(&value[at..]).then(|| &value[..at]),
     };
     cuts.into_iter().find_map(rest).unwrap_or(value).to_owned()
 }
@@ -145,7 +144,10 @@ pub trait Parameters: Host {
                 }
                 self.spend(len.saturating_mul(if is_trimmed { len / 16 } else { pattern.len() / 16 } + 1))?;
                 match is_trimmed {
-                    true => Ok(all.iter().map(|value| trimmed(value, operator, &pattern)).collect()),
+                    true => {
+                        let pattern = glob(&pattern)?;
+                        Ok(all.iter().map(|value| trimmed(value, operator, &pattern)).collect())
+                    }
                     false => replaced(&all, operator, &pattern, &new),
                 }
             }

@@ -1,17 +1,31 @@
 //! Patterns of the shell, and regular expressions.
 
+use super::shortened;
 use regex_lite::{Regex, RegexBuilder};
 
 /// The most memory that a compiled regular expression takes, in bytes.
 const REGEX_LEN_MAX: usize = 64 << 10;
 /// The longest set between `[` and `]`, in bytes.
 const SET_LEN_MAX: usize = 256;
+/// The characters that may stand for something else in a pattern.
+const SPECIAL: &str = "*?[()|\\";
 
-/// A pattern with `*`, `?` and `[…]` as a regular expression.
+/// A pattern with `*`, `?`, `[…]` and groups such as `@(a|b)` as a regular expression.
 pub fn glob_source(pattern: &str) -> String {
     let (mut out, mut chars) = (String::from("(?s)"), pattern.chars());
+    // How often each open group may come.
+    let mut groups = Vec::new();
     while let Some(c) = chars.next() {
         match (c, bracket(chars.as_str())) {
+            ('@' | '?' | '*' | '+', _) if chars.as_str().starts_with('(') => {
+                chars.next();
+                groups.push((c != '@').then_some(c));
+                out += "(?:";
+            }
+            ('|', _) if !groups.is_empty() => out.push(c),
+            (')', _) if !groups.is_empty() => {
+                out.extend([Some(c), groups.pop().flatten()].into_iter().flatten())
+            }
             ('*', _) => out += ".*",
             ('?', _) => out += ".",
             ('[', Some((set, rest))) => {
@@ -39,19 +53,34 @@ fn bracket(text: &str) -> Option<(&str, &str)> {
 }
 
 /// What tells whether a text is like such a pattern.
-pub fn glob(pattern: &str) -> impl Fn(&str) -> bool + use<> {
+pub fn glob(pattern: &str) -> Result<Regex, String> {
     let compiled = regex(&format!("^{}$", glob_source(pattern)), false).ok();
-    move |text| compiled.as_ref().is_some_and(|compiled| compiled.is_match(text))
+    compiled.filter(|_| !pattern.contains("!(")).ok_or_else(|| {
+        format!("The pattern `{}` is not understood. Write a simpler one.", shortened(pattern))
+    })
 }
 
-/// Whether a text is like such a pattern.
-pub fn matches_glob(pattern: &str, text: &str) -> bool {
-    glob(pattern)(text)
+/// Whether a file's name is like such a pattern. No name is like one that is not understood.
+pub fn matches_glob(pattern: &str, name: &str) -> bool {
+    glob(pattern).is_ok_and(|compiled| compiled.is_match(name))
+}
+
+/// The one text that is like a pattern, if nothing in it stands for something else.
+pub fn only_match(pattern: &str) -> Option<String> {
+    let (mut text, mut chars) = (String::new(), pattern.chars());
+    while let Some(c) = chars.next() {
+        match c {
+            '\\' => text.push(chars.next().unwrap_or(c)),
+            _ if SPECIAL.contains(c) => return None,
+            _ => text.push(c),
+        }
+    }
+    Some(text)
 }
 
 /// A pattern that only this text is like.
 pub fn escape_glob(text: &str) -> String {
-    text.chars().flat_map(|c| "*?[\\".contains(c).then_some('\\').into_iter().chain([c])).collect()
+    text.chars().flat_map(|c| SPECIAL.contains(c).then_some('\\').into_iter().chain([c])).collect()
 }
 
 /// A basic regular expression of grep and sed as an extended one.

@@ -55,7 +55,8 @@ fn field(flags: &str, letter: char, value: &str) -> Option<String> {
 
 /// The format is used again until no value is left.
 pub fn printf(format: &str, values: &[String]) -> Run<String> {
-    let (format, mut values, mut out) = (unescaped(format), values.iter(), String::new());
+    let parts: Vec<String> = format.split("\\\\").map(|part| part.replace("\\\"", "\"")).collect();
+    let (format, mut values, mut out) = (unescaped(&parts.join("\\\\")), values.iter(), String::new());
     loop {
         let (left, mut rest) = (values.len(), format.as_str());
         while let Some((before, after)) = rest.split_once('%') {

@@ -114,7 +114,7 @@ impl<P: Clone> Scope<P> {
 
 /// A variable before `local` or `NAME=value command` has replaced it.
 pub(super) struct Saved {
-    name: String,
+    pub name: String,
     values: Option<Rc<Vec<String>>>,
     is_exported: bool,
     is_integer: bool,

@@ -131,7 +131,9 @@ pub trait Variables: Host {
         let assigned = assignments.iter().map(|assignment| (assignment.name.as_str(), None));
         for (name, value) in bare.chain(assigned).filter(|(name, _)| is_name(name)) {
             let saved = self.scope.save(name);
-            if let Some(replaced) = self.locals.last_mut().filter(|_| is_local) {
+            if let Some(replaced) = self.locals.last_mut().filter(|_| is_local)
+                && replaced.iter().all(|earlier| earlier.name != name)
+            {
                 replaced.push(saved);
             }
             self.scope.exported.extend((args[0] == "export" || has(&['x'])).then(|| name.to_owned()));

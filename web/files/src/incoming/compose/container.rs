@@ -61,7 +61,7 @@ fn doubts_of(shell: &Shell<'_>) -> Vec<String> {
         shell.has_cut_loop.then(|| format!("has a long loop. Only its first {ROUNDS_MAX} rounds are read")),
         shell.unclear.as_ref().map(|source| format!("has `{source}`, which is not understood. Check the configuration of its server")),
         // A file that was not brought is the likely cause, and has its own note.
-shell.partial_conf.as_deref().filter(|_| shell.missing_files.is_empty()).map(|path| {
+        shell.partial_conf.as_deref().filter(|_| shell.missing_files.is_empty()).map(|path| {
             let path = if path == "-" { "its configuration" } else { path };
             format!("writes {path} with a command that does not run here. Lines may be missing or different; drop the finished file to be sure")
         }),

@@ -34,10 +34,14 @@ pub(super) struct Dockerfile {
     shell: Option<Vec<String>>,
     pub entrypoint: Option<Vec<String>>,
     pub command: Option<Vec<String>>,
+    /// About how many bytes a copy takes.
+    len: usize,
 }
 
 /// How many instructions are read.
 const INSTRUCTIONS_MAX: usize = 500;
+/// How many bytes of text they may make together, with the variables put in.
+const MADE_LEN_MAX: usize = 16 << 20;
 /// How many bytes the variables of a stage have at the most. Each `RUN` keeps a copy.
 const VARIABLES_LEN_MAX: usize = 64 << 10;
 
@@ -53,7 +57,10 @@ fn instructions(text: &str) -> impl Iterator<Item = (String, Option<String>)> {
             };
             line.extend([part, " "]);
         }
-        let tag = line.split_whitespace().find_map(|word| word.strip_prefix("<<"));
+        let (instruction, rest) = line.split_once([' ', '\t']).unwrap_or_default();
+        let takes_document = ["RUN", "COPY", "ADD"].iter().any(|name| instruction.eq_ignore_ascii_case(name))
+            && !rest.trim_start().starts_with("[\"");
+        let tag = rest.split_whitespace().find_map(|word| word.strip_prefix("<<")).filter(|_| takes_document);
         let tag = tag.map(|tag| tag.trim_matches(['-', '"', '\''])).filter(|tag| is_name(tag));
         let document = tag.map(|tag| {
             lines.by_ref().take_while(|line| line.trim() != tag).flat_map(|line| [line, "\n"]).collect()
@@ -85,13 +92,19 @@ impl Dockerfile {
         let (mut stages, mut stage, mut name) = (BTreeMap::new(), Dockerfile::default(), String::new());
         // The arguments before the first `FROM`. A stage has one only if it names it again.
         let mut global: Option<BTreeMap<String, String>> = None;
+        let mut earlier_len = 0;
         for (line, document) in instructions(text).take(INSTRUCTIONS_MAX) {
             let Some((instruction, rest)) = line.split_once([' ', '\t']) else { continue };
             let args = filled(rest, &stage.known);
+            stage.len += args.iter().map(String::len).sum::<usize>();
+            if earlier_len + stage.len > MADE_LEN_MAX {
+                break;
+            }
             match (instruction.to_ascii_uppercase().as_str(), args.as_slice()) {
                 ("FROM", _) if !name.is_empty() && name == build.get("target").text() => break,
                 ("FROM", _) => {
                     let args = filled(rest, global.get_or_insert_with(|| stage.known.clone()));
+                    earlier_len += stage.len;
                     stages.insert(name, stage);
                     let mut args = args.into_iter().filter(|arg| !arg.starts_with("--"));
                     let image = args.next().unwrap_or_default();
@@ -124,6 +137,7 @@ impl Dockerfile {
                     } else {
                         Variables::new(stage.known.clone()).fill(&text)
                     };
+                    stage.len += text.len();
                     stage.copies.push((stage.absolute(to), Mount::Text(text)));
                 }
                 ("COPY" | "ADD", _) => stage.copy(&args, build, files),
@@ -137,10 +151,14 @@ impl Dockerfile {
         stage
     }
 
+    /// About how many bytes the variables of the next instruction take.
+    fn known_len(&self) -> usize {
+        self.known.iter().map(|(name, value)| name.len() + value.len() + 16).sum()
+    }
+
     /// Sets a variable for the next instructions.
     fn know(&mut self, name: &str, value: &str) {
-        let len: usize = self.known.iter().map(|(name, value)| name.len() + value.len() + 16).sum();
-        if len + name.len() + value.len() <= VARIABLES_LEN_MAX {
+        if self.known_len() + name.len() + value.len() <= VARIABLES_LEN_MAX {
             self.known.insert(name.to_owned(), value.to_owned());
         }
     }
@@ -162,6 +180,7 @@ impl Dockerfile {
             Some(text) => format!("{line}\n{text}{}\n", tag.trim_matches(['-', '"', '\''])),
             None => line.to_owned(),
         };
+        self.len += script.len() + self.known_len();
         self.runs.push(Run {
             words: self.words_of(&script),
             variables: self.known.clone(),

@@ -15,6 +15,8 @@ use vitrine_core::sim::scenario::expand;
 
 /// How many commands a check runs at the most, each turn of a loop counted.
 const COMMANDS_MAX: u32 = 100_000;
+/// How much work one command may be, in bytes of text. The page cannot breathe meanwhile.
+const WORK_MAX: usize = 64 << 20;
 /// How deep commands and functions can call each other.
 const DEPTH_MAX: u32 = 32;
 /// A loop that changes nothing for so long is taken to hang, in virtual microseconds.
@@ -104,7 +106,7 @@ impl Host for Shell {
 
     /// It also lets the page breathe.
     async fn count_command(&mut self) -> Run<()> {
-        self.commands += 1;
+        (self.commands, self.work) = (self.commands + 1, 0);
         if self.commands > COMMANDS_MAX {
             let limit = thousands(COMMANDS_MAX.into());
             return Err(Halt::Over(format!(
@@ -115,6 +117,14 @@ impl Host for Shell {
             return Err(Halt::Exit(TIMED_OUT));
         }
         self.rehearsal.breathe().await
+    }
+
+    fn spend(&mut self, cost: usize) -> Run<()> {
+        self.work = self.work.saturating_add(cost);
+        if self.work <= WORK_MAX {
+            return Ok(());
+        }
+        Err(Halt::Over("This command does too much at once. Give it fewer or shorter texts.".into()))
     }
 
     fn descend(&mut self) -> Run<()> {

@@ -38,6 +38,8 @@ pub struct Shell {
     /// The script of `trap … EXIT`, with its line.
     at_exit: Option<(u32, String)>,
     commands: u32,
+    /// What the present command has done so far, in bytes of text.
+    work: usize,
 }
 
 impl Deref for Shell {
@@ -80,6 +82,7 @@ impl Shell {
             deadline_us: None,
             at_exit: None,
             commands: 0,
+            work: 0,
         }
     }
 

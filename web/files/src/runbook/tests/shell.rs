@@ -54,6 +54,12 @@ fn scripts_print_what_bash_prints() {
 }
 
 #[test]
+fn one_command_cannot_work_without_end() {
+    let report = script(ONE, "x=$(seq -sx 1000)\n: {1..999}${x##*}");
+    finds(&report, 2, Topic::Unchecked, "does too much");
+}
+
+#[test]
 fn set_e_ends_at_a_failure_but_an_error_reply_is_none() {
     let report =
         script(ONE, "set -e\nredis-cli -h A1 NOSUCH\nfalse && echo no\nredis-cli -e -h A1 NOSUCH\necho no");

@@ -103,7 +103,11 @@ impl Shell<'_> {
 
     /// Runs a program that works on files; `None` if this is none.
     pub(super) fn file_program(&mut self, name: &str, args: &[String]) -> Option<Run> {
-        let plain = Options::of(args, "m").rest;
+        let plain = Options::of(args, "m o g").rest;
+        // Each argument becomes a whole path, which is kept.
+        if let Err(over) = self.spend(plain.len().saturating_mul(self.scope.folder.len())) {
+            return Some(Err(over));
+        }
         let done = match (name, &plain[..]) {
             ("touch", _) => plain.iter().try_for_each(|path| self.write(path, "", true, true)),
             ("mkdir", _) => {
@@ -151,12 +155,23 @@ impl Shell<'_> {
 
     /// `sed -i`. Of a script that is not understood, the commands that are understood count.
     pub(super) fn edit_file(&mut self, options: &Options<'_>, scripts: &[&str], path: &str) -> Run {
-        let Some(mut text) = self.read(path) else { return Ok(UNKNOWN) };
+        let Some(text) = self.read(path) else { return Ok(UNKNOWN) };
         let cost = text.len().saturating_mul(scripts.concat().len() / 128 + 1);
         self.spend(cost)?;
         if let Ok(text) = sed(options, scripts, &text) {
             return self.write(path, &text, false, !self.is_partial(path)).map(|()| 0);
         }
+        let text = self.substitute(options, scripts, text)?;
+        self.write(path, &text, false, false).map(|()| UNKNOWN)
+    }
+
+    /// A text after those `s` commands of some scripts of `sed` that are understood.
+    pub(super) fn substitute(
+        &mut self,
+        options: &Options<'_>,
+        scripts: &[&str],
+        mut text: String,
+    ) -> Run<String> {
         for command in scripts
             .iter()
             .flat_map(|script| script.split([';', '\n']))
@@ -165,7 +180,7 @@ impl Shell<'_> {
             self.spend(text.len())?;
             text = sed(options, &[command], &text).unwrap_or(text);
         }
-        self.write(path, &text, false, false).map(|()| UNKNOWN)
+        Ok(text)
     }
 
     /// `envsubst` puts in the exported variables: all, or those that its argument names.

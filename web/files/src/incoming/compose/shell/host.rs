@@ -31,6 +31,10 @@ impl Host for Shell<'_> {
         files.iter().try_fold(0, |status, path| Ok(status.min(self.edit_file(options, scripts, path)?)))
     }
 
+    fn sed_in_part(&mut self, options: &Options<'_>, scripts: &[&str], text: &str) -> Run<Option<String>> {
+        self.substitute(options, scripts, text.to_owned()).map(Some)
+    }
+
     fn test_file(&mut self, operator: &str, path: &str) -> Run<Option<bool>> {
         if self.is_folder(path) {
             return Ok(["-d", "-e", "-f"].contains(&operator).then_some(operator != "-f"));

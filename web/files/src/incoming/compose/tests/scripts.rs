@@ -240,6 +240,9 @@ fn run_has_the_arguments_and_variables_that_docker_gives_it() {
         ("FROM redis\nARG A=x\nRUN <<E\nB=y\necho requirepass $A$B > /c\nE".into(), "xy"),
         ("FROM redis\nARG A=x\nRUN cat <<E > /c\nrequirepass $A\nE".into(), "x"),
         ("FROM redis\nARG A=x\nCOPY <<E /c\nrequirepass $A\nE".into(), "x"),
+        ("FROM redis\nLABEL about=\"a <<E b\"\nRUN [\"echo\", \"cat <<E > f\"]\nRUN echo requirepass x > /c".into(), "x"),
+        // What comes after too much text is not read.
+        (format!("FROM redis\nRUN echo requirepass x > /c\nCMD redis-server /c\nENV A={}\n{}RUN echo requirepass y > /c", "a".repeat(50_000), format!("ENV B={}\n", "$A".repeat(40)).repeat(70)), "x"),
     ];
     let wrong = cases.iter().filter_map(|(lines, expected)| {
         let dockerfile = format!("{lines}\nCMD redis-server /c\n");

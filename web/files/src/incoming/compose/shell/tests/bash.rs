@@ -126,6 +126,16 @@ const CASES: &[(&str, &str)] = &[
     (r#"[ "$EMPTY" -eq 1 ] 2>/dev/null || echo no; [[ a < b ]] && echo less"#, "no\nless\n"),
     (r#"lib::f() { echo a; }; function g() { echo b; }; lib::f; g; eval "v$Q=c"; echo $v2"#, "a\nb\nc\n"),
     (r#"echo '<pw>' {{x}} >| f; cat <f; echo "$id(A1)""#, "<pw> {{x}}\n(A1)\n"),
+    ("echo {user}:{1..2} r-{a..c} {C..A}", "{user}:1 {user}:2 r-a r-b r-c C B A\n"),
+    (
+        r#"for v in yes true no; do [[ $v == @(yes|true) ]] && echo $v; done; [[ 70 == +([0-9])?(x) ]] && echo n; [[ 'a (nil)' == *"(nil)" ]] && echo nil"#,
+        "yes\ntrue\nn\nnil\n",
+    ),
+    (r#"a=$(seq 5000); [[ $a == "$a" ]] && echo same; case $a in "$a") echo case;; esac"#, "same\ncase\n"),
+    (r#"printf 'p \"%s\"\n' x"#, "p \"x\"\n"),
+    ("i=0; while ((i++ < 2)); do false; done; echo $?; false; while false; do :; done; echo $?", "1\n0\n"),
+    ("echo a > a; install -o $(id -u) -g $(id -g) -m 600 a b; cat b", "a\n"),
+    ("v=o; f() { local v=1; local v=2; echo $v; }; f; echo $v", "2\no\n"),
 ];
 
 #[test]

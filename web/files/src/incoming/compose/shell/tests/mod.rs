@@ -73,12 +73,46 @@ fn what_is_not_known_is_noted() {
 }
 
 #[test]
+fn a_sed_that_is_understood_in_part_gives_the_known_lines() {
+    for script in
+        ["sed -e s/1/7/ -e /a/,/b/d /template > /f", "cp /template /f; sed -i -e s/1/7/ -e /a/,/b/d /f"]
+    {
+        let mut shell = after(script);
+        assert_eq!(shell.read("/f").as_deref(), Some("port 7\nquorum $Q\n"), "{script}");
+        assert!(shell.is_partial("/f"), "{script}");
+    }
+}
+
+#[test]
+fn a_log_that_is_followed_is_not_asked_for() {
+    assert!(after("redis-server --daemonize yes; tail -f /lost").missing_files.is_empty());
+}
+
+#[test]
+fn a_loop_that_is_cut_is_noted_unless_it_only_repeats_itself() {
+    assert!(after("seq 200 | while read n; do [ $n = 150 ] && echo $n > /f; done").has_cut_loop);
+    assert!(after("for n in {1..200}; do [ $((n % 7)) = 0 ] && echo $n >> /f; done").has_cut_loop);
+    assert!(!after("while true; do redis-server; done").has_cut_loop);
+}
+
+#[test]
+fn deep_arithmetic_is_refused() {
+    let nested =
+        |depth| after(&format!("let '{}1{}'", "(".repeat(depth), ")".repeat(depth))).unclear.is_some();
+    assert_eq!([nested(20), nested(90)], [false, true]);
+}
+
+#[test]
 fn scripts_that_never_end_or_fill_the_memory_are_cut_off() {
     for script in [
         "f() { f; f; }; f".to_owned(),
         "f() { echo \"${a:-${b:-$(($(f) + 1))}}\"; }; f".to_owned(),
         "export A='sh -c \"$A\"'; sh -c \"$A\"".to_owned(),
         "A='eval $A'; eval $A".to_owned(),
+        "cd $(seq -sx 9999); mkdir {1..999}".to_owned(),
+        "cd $(seq -sx 9999); rm {1..999}".to_owned(),
+        "cd $(seq -sx 9999); touch {1..999}".to_owned(),
+        "seq -sx 9999 | xargs -I @ true @{1..999}".to_owned(),
         "A=x; while true; do A=$A$A; done".to_owned(),
         "set -- x; while true; do set -- \"$@\" \"$@\"; done".to_owned(),
         "while :; do while :; do while :; do :; done; done; done".to_owned(),
