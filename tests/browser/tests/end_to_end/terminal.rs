@@ -262,3 +262,24 @@ async fn the_cluster_manager_checks_and_reshards_under_traffic() {
     )
     .await;
 }
+
+/// Lines that kept their first elements for hours took the tab past its limit (`cargo xtask bench day`).
+#[tokio::test]
+async fn old_lines_are_drawn_anew_in_silence_and_stay_in_order() {
+    let bench = Bench::new().await;
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    page.line("run for 1ms").await;
+    page.terminal_shows("run for 1ms").await;
+    page.js("void (window.first = document.querySelector('#term-out .cmd'))").await;
+    page.js("(async () => { for (let n = 2; n <= 160; n++) await vitrine.line(`run for ${n}ms`); })()").await;
+    page.terminal_shows("run for 160ms").await;
+    assert_eq!(page.js("first.isConnected").await, false);
+    let typed = "[...document.querySelectorAll('#term-out .cmd')]";
+    let all: Vec<String> = (1..=160).map(|n| format!("run for {n}ms")).collect();
+    assert_eq!(page.js(&format!("{typed}.map(line => line.textContent)")).await, json!(all));
+    let silent = format!("[0, -1].map(at => {typed}.at(at).closest('[aria-live=off]') !== null)");
+    assert_eq!(page.js(&silent).await, json!([true, false]));
+    browser.close().await;
+}
