@@ -8,6 +8,8 @@ use vitrine_files::incoming::Device;
 /// What checkpoints may take where memory is no concern, in bytes. A tab with six nodes under load is to stay below 400 MB
 /// (`cargo xtask bench day`).
 const PAST_LEN_MAX: u64 = 32 << 20;
+/// In this time a run fills its logs, its tape and its ledger, and checkpoints give half of their memory for that. In virtual microseconds.
+const FILLING_US: u64 = 3_600_000_000;
 /// They take no more than this part of a tab's memory.
 const PAST_PART: u64 = 24;
 /// What they get on top for each pair of nodes, in bytes: room for two checkpoints of what these know of each other.
@@ -29,12 +31,14 @@ pub fn get() -> Device {
     DEVICE.get()
 }
 
-/// What time travel may cost in a world. Long append-only files take their memory from the past, up to three quarters of it.
+/// What time travel may cost in a world. A long run and long append-only files take their memory from the past, up to three quarters of it.
 pub fn limits(world: &World) -> Limits {
     let nodes = world.setup().nodes.len() as u64;
     let logs = world.durable_paths().filter(|(_, path)| path.ends_with(".incr.aof"));
     let logs_len: u64 = logs.filter_map(|(node, path)| world.durable_len(node, path)).sum();
-    let left = PAST_LEN_MAX.saturating_sub(logs_len / LOG_PART).max(PAST_LEN_MAX / 4);
+    let age_us = world.now_us().saturating_sub(world.setup().start_us).min(FILLING_US);
+    let taken = logs_len / LOG_PART + PAST_LEN_MAX / 2 * age_us / FILLING_US;
+    let left = PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MAX / 4);
     let wanted = left + nodes.pow(2) * PAIR_LEN;
     let usual = Limits::default();
     let len_max = wanted.min(get().tab_bytes / PAST_PART).min(usual.checkpoints_len_max as u64);
