@@ -100,7 +100,7 @@ async function keepOffline(event) {
 }
 
 /** How long after a change of the page its garbage is collected, in milliseconds. */
-const COLLECT_AFTER_MS = 2000;
+const COLLECT_AFTER_MS = 1000;
 
 /**
  * Has Chromium collect its garbage while the page changes. By itself it lets old layouts of the stage pile up to 100 MB. A large buffer makes it

@@ -20,6 +20,23 @@ function codePort(page) {
   return port2;
 }
 
+/** The time between two collections of garbage, in milliseconds. */
+const COLLECT_EVERY_MS = 1000;
+
+/** Has Chromium collect the garbage of messages and storage requests, in the way of `collectWhileChanging` in static/boot.js. */
+function collectWhileAsked() {
+  let dueMs = COLLECT_EVERY_MS;
+  self.addEventListener("message", ({ timeStamp }) => {
+    if (timeStamp < dueMs) return;
+    dueMs = timeStamp + COLLECT_EVERY_MS;
+    try {
+      new ArrayBuffer(128 << 20);
+    } catch {
+      // Chromium has collected before it refuses.
+    }
+  });
+}
+
 self.addEventListener("message", async function start({ data: program, ports }) {
   if (!(program instanceof WebAssembly.Module)) return;
   self.removeEventListener("message", start);
@@ -27,6 +44,7 @@ self.addEventListener("message", async function start({ data: program, ports }) 
   try {
     const { default: init } = await loaded;
     await init({ module_or_path: program });
+    if (navigator.userAgent.includes("Chrome/")) collectWhileAsked();
   } catch (cause) {
     fatal(cause);
   }
