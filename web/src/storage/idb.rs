@@ -98,37 +98,47 @@ fn may_be_left(mut begin: impl FnMut(Function, Function)) -> Promise {
     promise
 }
 
+/// A Promise that an event settles. `listen` sets one handler for success and failure: a handler that is never called is never freed, and
+/// would keep its transaction or result for ever.
+fn settled_by(
+    listen: impl Fn(&Function),
+    outcome: impl Fn(&str) -> Result<JsValue, JsValue> + Clone + 'static,
+) -> Promise {
+    may_be_left(|resolve, reject| {
+        let outcome = outcome.clone();
+        let handler = Closure::once_into_js(move |event: web_sys::Event| {
+            let _ = match outcome(&event.type_()) {
+                Ok(value) => resolve.call1(&JsValue::NULL, &value),
+                Err(error) => reject.call1(&JsValue::NULL, &error),
+            };
+        });
+        listen(handler.unchecked_ref());
+    })
+}
+
 /// A Promise of a request's result.
 fn result_of(request: &IdbRequest) -> Promise {
+    let listen = |handler: &Function| {
+        request.set_onsuccess(Some(handler));
+        request.set_onerror(Some(handler));
+    };
     let request = request.clone();
-    may_be_left(|resolve, reject| {
-        let (on, off) = (request.clone(), request.clone());
-        let success = Closure::once_into_js(move || {
-            let _ = resolve.call1(&JsValue::NULL, &on.result().unwrap_or(JsValue::UNDEFINED));
-        });
-        let failure = Closure::once_into_js(move || {
-            let error = off.error().ok().flatten().map_or(JsValue::UNDEFINED, JsValue::from);
-            let _ = reject.call1(&JsValue::NULL, &error);
-        });
-        request.set_onsuccess(Some(success.unchecked_ref()));
-        request.set_onerror(Some(failure.unchecked_ref()));
+    settled_by(listen, move |event| match event {
+        "success" => Ok(request.result().unwrap_or(JsValue::UNDEFINED)),
+        _ => Err(request.error().ok().flatten().map_or(JsValue::UNDEFINED, JsValue::from)),
     })
 }
 
 /// A Promise that a transaction is committed; it fails with the error that aborted it.
 fn completion_of(tx: &IdbTransaction) -> Promise {
+    let listen = |handler: &Function| {
+        tx.set_oncomplete(Some(handler));
+        tx.set_onabort(Some(handler));
+    };
     let tx = tx.clone();
-    may_be_left(|resolve, reject| {
-        let done = Closure::once_into_js(move || {
-            let _ = resolve.call0(&JsValue::NULL);
-        });
-        let failed = tx.clone();
-        let abort = Closure::once_into_js(move || {
-            let error = failed.error().map_or_else(|| "the transaction was aborted".into(), JsValue::from);
-            let _ = reject.call1(&JsValue::NULL, &error);
-        });
-        tx.set_oncomplete(Some(done.unchecked_ref()));
-        tx.set_onabort(Some(abort.unchecked_ref()));
+    settled_by(listen, move |event| match event {
+        "complete" => Ok(JsValue::UNDEFINED),
+        _ => Err(tx.error().map_or_else(|| "the transaction was aborted".into(), JsValue::from)),
     })
 }
 

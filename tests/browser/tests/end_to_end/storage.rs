@@ -224,3 +224,31 @@ async fn no_browser_is_left_behind_by_a_test_that_panics(kind: Kind) {
     let left: Vec<&u32> = processes.iter().filter(|id| runs(id)).collect();
     panic!("these processes are still there: {left:?}");
 }
+
+/// Tells the page how many transactions have been collected as garbage.
+const COUNT_FREED: &str = "{
+    const { transaction } = IDBDatabase.prototype, news = new BroadcastChannel('freed');
+    let count = 0;
+    const freed = new FinalizationRegistry(() => news.postMessage(++count));
+    IDBDatabase.prototype.transaction = function (...wanted) {
+        const tx = transaction.apply(this, wanted);
+        freed.register(tx, null);
+        return tx;
+    };
+}";
+
+#[tokio::test]
+async fn a_commit_leaves_nothing_in_memory() {
+    let site = page_with_script("engine", COUNT_FREED);
+    let bench = Bench::of_copy(&site);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    page.js("void (new BroadcastChannel('freed').onmessage = ({ data }) => self.freed = data)").await;
+    // Each reply waits for a commit of its own.
+    page.promise().await;
+    page.js("(async () => { for (let n = 0; n < 20; n++) await vitrine.command('cluster', 'INCR n'); })()")
+        .await;
+    page.until("their transactions are freed", "self.freed >= 20 || null").await;
+    browser.close().await;
+}
