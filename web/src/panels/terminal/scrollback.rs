@@ -4,8 +4,8 @@
 //! and neither Yew nor the browser looks into the blocks in between. While lines come faster than anybody reads ([`Flood`]), only the newest are
 //! drawn, on each beat. All are there again when time is held or the flood ends.
 //!
-//! An older block is drawn anew, once, out of view. Chromium keeps a line's layout in whatever page of memory was in use when the line came, so
-//! each of 2,000 lines that come over hours would hold on to a page of its own. A block that was drawn in one go and never shown holds few.
+//! An older block is drawn anew, and later loses its layout (style.css). Chromium keeps a line's layout in whatever page of memory was in use
+//! when the line came, so each of 2,000 lines that come over hours would hold on to a page of its own.
 
 use crate::protocol::{TermEntry, TermKind};
 use std::collections::VecDeque;
@@ -18,6 +18,8 @@ const LINES_MAX: usize = 2000;
 const BLOCK_LEN: usize = 50;
 /// How many blocks at the end are not yet drawn anew. The last may have a single line, and the one before fills the terminal then.
 const NEW_BLOCKS: usize = 2;
+/// After so many lines all older blocks are drawn anew together, so that their elements lie side by side in memory.
+const RENEW_LEN: usize = 10 * BLOCK_LEN;
 /// How many lines are drawn of a flood: enough to fill the terminal. One begins with more than these between beats, twice in a row.
 const FLOOD_LEN: usize = 64;
 /// It ends with fewer lines than these between two beats. Drawing all lines again takes long, so it must not come and go.
@@ -96,8 +98,8 @@ impl Scrollback {
         let older = self.blocks.len().saturating_sub(NEW_BLOCKS);
         // A screen reader has read the older lines already.
         html! { <>
-            <div class="term__old" aria-live="off">{ self.blocks.range(..older).map(view).collect::<Html>() }</div>
-            <div>{ self.blocks.range(older..).map(view).collect::<Html>() }</div>
+            <div key={self.printed / RENEW_LEN} class="term__old" aria-live="off">{ self.blocks.range(..older).map(view).collect::<Html>() }</div>
+            <div key="new">{ self.blocks.range(older..).map(view).collect::<Html>() }</div>
         </> }
     }
 }
