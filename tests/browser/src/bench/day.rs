@@ -1,6 +1,7 @@
 //! Whether the page can stay open all day: the memory of its tab while six nodes serve 500 operations a second and one of them fails every 20 s.
 //!
 //! A tab's memory is the resident memory of its renderer. That includes the pages of Chromium's own program, which all tabs share.
+//! A system may drop those at any time, which would hide growth. So they count with the most that they have been.
 
 use serde_json::json;
 use std::time::Instant;
@@ -28,8 +29,8 @@ fn fault(round: u64) -> String {
     }
 }
 
-/// The resident memory of the largest renderer, in bytes.
-fn resident(browser: &Browser) -> u64 {
+/// The resident memory of the largest renderer, and how much of it is pages of files. In bytes.
+fn resident(browser: &Browser) -> (u64, u64) {
     let own = browser.processes();
     let is_renderer = |process: &processes::Process| {
         process.words.iter().any(|word| word.to_string_lossy().contains("--type=renderer"))
@@ -37,7 +38,9 @@ fn resident(browser: &Browser) -> u64 {
     let renderers =
         processes::all().into_iter().filter(|process| own.contains(&process.id)).filter(is_renderer);
     renderers
-        .filter_map(|process| processes::resident(process.id))
+        .filter_map(|process| {
+            Some((processes::resident(process.id)?, processes::resident_files(process.id).unwrap_or(0)))
+        })
         .max()
         .expect("the browser has no renderer")
 }
@@ -56,8 +59,11 @@ pub async fn measure(hours: f64, has_faults: bool) -> bool {
     println!("the tab's resident memory, with six nodes, 500 operations a second and {faults}");
     println!("  virtual  real min       writes     lost  now MB  most MB");
     let (begin, rounds, mut most) = (Instant::now(), (hours * 3600.0) as u64 / PERIOD_S, 0);
+    let mut shared = 0;
     for round in 0..=rounds {
-        let (seconds, now) = (round * PERIOD_S, resident(&browser));
+        let (all, files) = resident(&browser);
+        shared = shared.max(files);
+        let (seconds, now) = (round * PERIOD_S, all.saturating_sub(files) + shared);
         most = most.max(now);
         if FIRST_POINTS.map(|minutes| minutes * 60).contains(&seconds)
             || seconds % 7200 == 0
@@ -85,6 +91,10 @@ pub async fn measure(hours: f64, has_faults: bool) -> bool {
         }
     }
     browser.close().await;
-    println!("  at most {} MB are wanted", RESIDENT_MAX / 1_000_000);
+    println!(
+        "  {} MB of it are shared with other tabs; at most {} MB are wanted",
+        shared / 1_000_000,
+        RESIDENT_MAX / 1_000_000
+    );
     most <= RESIDENT_MAX
 }

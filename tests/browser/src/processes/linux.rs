@@ -33,7 +33,16 @@ pub fn runs(id: u32) -> bool {
 
 /// The resident memory of a process, in bytes.
 pub fn resident(id: u32) -> Option<u64> {
+    memory(id, "VmRSS:")
+}
+
+/// The part of it that is pages of files, such as its program. The system drops these when it likes.
+pub fn resident_files(id: u32) -> Option<u64> {
+    memory(id, "RssFile:")
+}
+
+fn memory(id: u32, field: &str) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-    let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?.split_whitespace().next()?;
+    let kib = status.lines().find_map(|line| line.strip_prefix(field))?.split_whitespace().next()?;
     kib.parse().ok().map(|kib: u64| kib << 10)
 }

@@ -6,9 +6,9 @@ mod linux;
 mod others;
 
 #[cfg(target_os = "linux")]
-pub use linux::{all, kill, resident, runs};
+pub use linux::{all, kill, resident, resident_files, runs};
 #[cfg(not(target_os = "linux"))]
-pub use others::{all, kill, resident, runs};
+pub use others::{all, kill, resident, resident_files, runs};
 
 use std::ffi::OsString;
 

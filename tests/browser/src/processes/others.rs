@@ -50,3 +50,8 @@ pub fn resident(id: u32) -> Option<u64> {
     let id = Pid::from_u32(id);
     look_at(ProcessesToUpdate::Some(&[id])).process(id).map(sysinfo::Process::memory)
 }
+
+/// The part of it that is pages of files. Only Linux tells it.
+pub fn resident_files(_id: u32) -> Option<u64> {
+    None
+}
