@@ -4,5 +4,6 @@ pub mod incoming;
 pub mod login;
 pub mod numbers;
 pub mod outgoing;
+mod path;
 pub mod runbook;
 mod shell;

@@ -1,6 +1,7 @@
 //! Numbers and lists as sentences have them.
 
 pub(crate) use crate::numbers::bytes;
+pub(crate) use crate::path::file_name;
 
 /// `1 key`, `2 keys`.
 pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
@@ -19,11 +20,6 @@ pub(crate) fn list<T: AsRef<str>>(items: &[T]) -> String {
         Some(last) if parts.is_empty() => last,
         Some(last) => format!("{} and {last}", parts.join(", ")),
     }
-}
-
-/// The last part of a path.
-pub(crate) fn file_name(path: &str) -> &str {
-    path.rsplit(['/', '\\']).next().unwrap_or(path)
 }
 
 /// A key's name as text, cut where it is long.

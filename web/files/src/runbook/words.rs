@@ -1,6 +1,7 @@
 //! Small words for the report.
 
 use crate::numbers::{NBSP, thousands};
+pub use crate::path::file_name;
 
 /// `1 write`, `12 000 writes`.
 pub fn count(n: u64, one: &str, many: &str) -> String {
@@ -67,9 +68,4 @@ pub fn clipped(text: &str, lines_max: usize) -> String {
 /// The beginning of a node id.
 pub fn short_id(id: &str) -> String {
     format!("{}…", id.chars().take(8).collect::<String>())
-}
-
-/// What follows the last slash of a path.
-pub fn file_name(path: &str) -> &str {
-    path.rsplit('/').next().unwrap_or(path)
 }

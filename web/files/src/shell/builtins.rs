@@ -3,13 +3,22 @@
 use super::arithmetic::Arithmetic;
 use super::condition::Conditions;
 use super::options::Options;
+use super::parser::DECLARING;
 use super::pattern::lines;
 use super::printing::{echo, printf, seq};
 use super::variables::Variables;
 use super::{Flow, Halt, Host, Run, UNKNOWN, within_limit};
 
+/// The names that [`Builtins::builtin`] knows, with blanks between them.
+const NAMES: &str = ": [ basename break continue dirname echo eval expr false let mapfile printf read readarray \
+                     return seq set shift test true unset xargs";
 /// How often `xargs -I` puts a line into one argument.
 const MARKS_MAX: usize = 16;
+
+/// Whether every host has a command.
+pub fn is_builtin(name: &str) -> bool {
+    NAMES.split(' ').chain(DECLARING).any(|known| known == name)
+}
 
 /// What `basename` or `dirname` prints, without the line end.
 fn part_of_path<'a>(program: &str, path: &'a str, suffix: &str) -> &'a str {
@@ -26,6 +35,9 @@ fn part_of_path<'a>(program: &str, path: &'a str, suffix: &str) -> &'a str {
 pub trait Builtins: Host {
     /// Runs one; `None` if none has this name. `exit` and `cd` are the host's.
     async fn builtin(&mut self, name: &str, args: &[String]) -> Option<Run> {
+        if !is_builtin(name) {
+            return None;
+        }
         let first = args.first().map_or("", String::as_str);
         let levels = first.parse().unwrap_or(1).min(self.loops);
         Some(match name {

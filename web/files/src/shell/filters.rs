@@ -3,7 +3,7 @@
 use super::options::Options;
 use super::pattern::{extended, lines, regex};
 use super::printing::unescaped;
-use super::{Host, Run, awk, sed, within_limit};
+use super::{Host, Run, awk, sed_or_part, within_limit};
 
 /// Their names.
 pub const FILTERS: [&str; 16] = [
@@ -261,13 +261,8 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
         "awk" => awk::awk(&options, &scripts.concat(), &input)?,
         "sed" => {
             options.only("sed", "e expression n E r regexp-extended")?;
-            match sed(&options, &scripts, &input) {
-                Ok(output) => output,
-                Err(why) => {
-                    let part = host.sed_in_part(&options, &scripts, &input)?.ok_or(why)?;
-                    return host.print(&part).map(|_| host.unknown());
-                }
-            }
+            let (output, is_whole) = sed_or_part(host, &options, &scripts, &input)?;
+            return host.print(&output).map(|status| if is_whole { status } else { host.unknown() });
         }
         _ => plain(name, &options, &input)?,
     };

@@ -31,13 +31,13 @@ pub mod syntax;
 mod variables;
 mod word;
 
-pub use builtins::Builtins;
+pub use builtins::{Builtins, is_builtin};
 pub use expand::Expand;
 pub use flow::Flow;
 pub use host::Host;
 pub use parser::{Dialect, parse, parse_document, too_deep};
 pub use pattern::matches_glob;
-pub use sed::sed;
+pub use sed::{sed, sed_or_part};
 pub use state::{Scope, State};
 pub use word::placeholder_in;
 

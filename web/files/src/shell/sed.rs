@@ -3,7 +3,7 @@
 use super::options::Options;
 use super::pattern::{extended, lines, regex};
 use super::printing::unescaped;
-use super::{Run, within_limit};
+use super::{Host, Run, within_limit};
 use regex_lite::Regex;
 
 /// Which lines a command is for.
@@ -101,6 +101,19 @@ fn command(script: &str, is_extended: bool) -> Option<(Address, Edit, &str)> {
             ))
         }
         _ => None,
+    }
+}
+
+/// What sed prints, or else what the host makes of a script that is not understood. Also gives whether it was understood.
+pub fn sed_or_part(
+    host: &mut impl Host,
+    options: &Options<'_>,
+    scripts: &[&str],
+    input: &str,
+) -> Run<(String, bool)> {
+    match sed(options, scripts, input) {
+        Ok(output) => Ok((output, true)),
+        Err(why) => Ok((host.sed_in_part(options, scripts, input)?.ok_or(why)?, false)),
     }
 }
 

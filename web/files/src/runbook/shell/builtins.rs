@@ -10,53 +10,14 @@ use crate::shell::{Flow, Host};
 /// The status of a command that `timeout` has ended.
 pub(super) const TIMED_OUT: i32 = 124;
 
-/// Their names, and those of the shell's own commands. `let` is left out, because sentences begin with it too.
-pub const BUILTINS: [&str; 44] = [
-    ":",
-    "[",
-    "alias",
-    "basename",
-    "bash",
-    "break",
-    "cd",
-    "command",
-    "continue",
-    "date",
-    "declare",
-    "dirname",
-    "echo",
-    "env",
-    "eval",
-    "exit",
-    "export",
-    "expr",
-    "false",
-    "local",
-    "logout",
-    "mapfile",
-    "nohup",
-    "printf",
-    "read",
-    "readarray",
-    "readonly",
-    "return",
-    "seq",
-    "set",
-    "sh",
-    "shift",
-    "sleep",
-    "sudo",
-    "test",
-    "time",
-    "timeout",
-    "trap",
-    "true",
-    "unset",
-    "wait",
-    "watch",
-    "xargs",
-    "yes",
-];
+/// Their names, with blanks between them.
+const NAMES: &str =
+    "alias bash cd command date env exit logout nohup sh sleep sudo time timeout trap wait watch yes";
+
+/// Whether a name is one of them, or a command of the shell. `let` is left out, because sentences begin with it too.
+pub fn is_builtin(name: &str) -> bool {
+    NAMES.split(' ').any(|known| known == name) || (name != "let" && crate::shell::is_builtin(name))
+}
 
 /// A time as `sleep` takes it, in microseconds.
 fn duration_us(text: &str) -> Result<u64, String> {
@@ -70,7 +31,7 @@ fn duration_us(text: &str) -> Result<u64, String> {
 }
 
 impl Shell {
-    /// Runs one of [`BUILTINS`] that the shell leaves to the runbook.
+    /// Runs one of [`NAMES`].
     pub(super) async fn own_builtin(&mut self, name: &str, args: &[String]) -> Run {
         let first = args.first().map_or("", String::as_str);
         match name {

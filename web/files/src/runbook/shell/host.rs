@@ -1,7 +1,7 @@
 //! What the shell asks of a runbook: its programs, files, time and findings.
 
 use super::builtins::TIMED_OUT;
-use super::{BUILTINS, FILTERS, NAMES_MAX, Shell};
+use super::{FILTERS, NAMES_MAX, Shell, is_builtin};
 use crate::numbers::thousands;
 use crate::runbook::read::DIALECT;
 use crate::runbook::tools::Place;
@@ -192,7 +192,7 @@ impl Shell {
     async fn named_program(&mut self, name: &str, args: &[String]) -> Run {
         match self.builtin(name, args).await {
             Some(result) => result,
-            None if BUILTINS.contains(&name) => self.own_builtin(name, args).await,
+            None if is_builtin(name) => self.own_builtin(name, args).await,
             None if FILTERS.contains(&name) => filter(self, name, args),
             None => Box::pin(self.tool(&name.to_lowercase(), args)).await,
         }

@@ -5,7 +5,7 @@ mod host;
 
 pub use crate::shell::filters::FILTERS;
 pub use crate::shell::{matches_glob, options, sed};
-pub use builtins::BUILTINS;
+pub use builtins::is_builtin;
 
 use super::read::{Runbook, SourceLine};
 use super::rehearsal::Rehearsal;

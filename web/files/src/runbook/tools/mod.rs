@@ -15,7 +15,7 @@ pub use hosts::Place;
 pub use session::Connections;
 
 use super::Run;
-use super::shell::{BUILTINS, FILTERS, Shell};
+use super::shell::{FILTERS, Shell, is_builtin};
 use super::words::clipped;
 use vitrine_core::sim::scenario::nearest;
 
@@ -80,7 +80,8 @@ const START_US: u64 = 10_000;
 
 /// Whether the check knows a program or a command of the shell.
 pub fn is_program(name: &str) -> bool {
-    [&TOOLS[..], &WITHOUT_EFFECT, &BUILTINS, &FILTERS].iter().any(|known| known.contains(&name))
+    [&TOOLS[..], &WITHOUT_EFFECT, &FILTERS].iter().any(|known| known.contains(&name))
+        || is_builtin(name)
         || name.starts_with("mkfs.")
 }
 

@@ -5,7 +5,7 @@ use super::super::paths;
 use super::{LEN_MAX, Shell, is_unknown};
 use crate::shell::options::Options;
 use crate::shell::syntax::is_name_char;
-use crate::shell::{Expand, Host, Run, UNKNOWN, parse_document, sed};
+use crate::shell::{Expand, Host, Run, UNKNOWN, parse_document, sed_or_part};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Folders that every image has.
@@ -158,29 +158,9 @@ impl Shell<'_> {
         let Some(text) = self.read(path) else { return Ok(UNKNOWN) };
         let cost = text.len().saturating_mul(scripts.concat().len() / 128 + 1);
         self.spend(cost)?;
-        if let Ok(text) = sed(options, scripts, &text) {
-            return self.write(path, &text, false, !self.is_partial(path)).map(|()| 0);
-        }
-        let text = self.substitute(options, scripts, text)?;
-        self.write(path, &text, false, false).map(|()| UNKNOWN)
-    }
-
-    /// A text after those `s` commands of some scripts of `sed` that are understood.
-    pub(super) fn substitute(
-        &mut self,
-        options: &Options<'_>,
-        scripts: &[&str],
-        mut text: String,
-    ) -> Run<String> {
-        for command in scripts
-            .iter()
-            .flat_map(|script| script.split([';', '\n']))
-            .filter(|it| it.trim_start().starts_with('s'))
-        {
-            self.spend(text.len())?;
-            text = sed(options, &[command], &text).unwrap_or(text);
-        }
-        Ok(text)
+        let (text, is_whole) = sed_or_part(self, options, scripts, &text)?;
+        self.write(path, &text, false, is_whole && !self.is_partial(path))?;
+        Ok(if is_whole { 0 } else { UNKNOWN })
     }
 
     /// `envsubst` puts in the exported variables: all, or those that its argument names.

@@ -3,7 +3,7 @@
 use super::{COMMAND_COST, DEPTH_MAX, Lookup, ROUNDS_MAX, Shell, is_unknown};
 use crate::shell::options::Options;
 use crate::shell::syntax::{Command, Kind, Statement};
-use crate::shell::{Dialect, Expand, Halt, Host, Run, too_deep};
+use crate::shell::{Dialect, Expand, Halt, Host, Run, sed, too_deep};
 
 impl Host for Shell<'_> {
     type Place = ();
@@ -31,8 +31,15 @@ impl Host for Shell<'_> {
         files.iter().try_fold(0, |status, path| Ok(status.min(self.edit_file(options, scripts, path)?)))
     }
 
+    /// Only the `s` commands count.
     fn sed_in_part(&mut self, options: &Options<'_>, scripts: &[&str], text: &str) -> Run<Option<String>> {
-        self.substitute(options, scripts, text.to_owned()).map(Some)
+        let mut text = text.to_owned();
+        let commands = scripts.iter().flat_map(|script| script.split([';', '\n']));
+        for command in commands.filter(|command| command.trim_start().starts_with('s')) {
+            self.spend(text.len())?;
+            text = sed(options, &[command], &text).unwrap_or(text);
+        }
+        Ok(Some(text))
     }
 
     fn test_file(&mut self, operator: &str, path: &str) -> Run<Option<bool>> {

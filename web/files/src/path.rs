@@ -1,0 +1,6 @@
+//! Paths as people's files and commands have them.
+
+/// The last part of a path of Unix or Windows.
+pub fn file_name(path: &str) -> &str {
+    path.rsplit(['/', '\\']).next().unwrap_or(path)
+}
