@@ -1,6 +1,7 @@
 //! From words to texts and arguments: braces, substitutions and splitting.
 
 use super::arithmetic::Arithmetic;
+use super::braces::braces;
 use super::parameter::Parameters;
 use super::pattern::{escape_glob, glob, only_match};
 use super::syntax::{Part, Piece, Statement, Word};
@@ -10,45 +11,6 @@ use super::{Boxed, Flow, Halt, Host, Run, few_enough, placeholder_in, within_lim
 
 /// How many files of `<( … )` there are at a time.
 const SUBSTITUTED_MAX: u32 = 8;
-/// Braces count in words that are shorter than this, in bytes.
-const BRACED_LEN_MAX: usize = 200;
-
-/// The items of `{7001..7003}`, `{0..10..5}`, `{a..c}` or `{b,c}`; `None` if these braces are only text.
-fn items(inside: &str) -> Run<Option<Vec<String>>> {
-    if let &[from, b'.', b'.', to] = inside.as_bytes()
-        && from.is_ascii_alphabetic()
-        && to.is_ascii_alphabetic()
-    {
-        let letters = (from.min(to)..=from.max(to)).map(|letter| char::from(letter).to_string());
-        return Ok(Some(if from <= to { letters.collect() } else { letters.rev().collect() }));
-    }
-    let numbers: Option<Vec<u32>> = inside.split("..").map(|number| number.parse().ok()).collect();
-    let (from, to, step) = match numbers.as_deref() {
-        Some(&[from, to]) => (from, to, 1),
-        Some(&[from, to, step]) => (from, to, step.max(1)),
-        _ => return Ok(inside.contains(',').then(|| inside.split(',').map(str::to_owned).collect())),
-    };
-    let last = from.abs_diff(to) / step;
-    few_enough(last as usize)?;
-    let width = if inside.starts_with('0') { inside.find('.').unwrap_or(0) } else { 0 };
-    let item = |n: u32| format!("{:0width$}", if from <= to { from + n * step } else { from - n * step });
-    Ok(Some((0..=last).map(item).collect()))
-}
-
-/// `7001 7002 7003` for `{7001..7003}`, and `ab ac` for `a{b,c}`.
-fn braces(text: &str, all: &mut Vec<String>) -> Run<()> {
-    // Braces that are only text, such as those of a hash tag, may stand before the others.
-    for (at, _) in text.match_indices('{').take_while(|_| text.len() < BRACED_LEN_MAX) {
-        let Some((inside, after)) = text[at + 1..].split_once('}') else { break };
-        if !inside.contains('{')
-            && let Some(items) = items(inside)?
-        {
-            return items.iter().try_for_each(|item| braces(&format!("{}{item}{after}", &text[..at]), all));
-        }
-    }
-    all.push(text.to_owned());
-    few_enough(all.len())
-}
 
 /// A part of the value of a word.
 struct Chunk {
@@ -121,29 +83,12 @@ pub trait Expand: Host {
         Box::pin(async move {
             let (mut fields, mut len) = (Fields::default(), 0);
             for word in words {
-                // For each piece, the texts that its braces give; none if it has to be expanded.
-                let (mut choices, mut count) = (Vec::new(), 1);
-                for piece in word {
-                    let mut texts = Vec::new();
-                    if let Piece { part: Part::Text(text), quoted: false } = piece {
-                        braces(text, &mut texts)?;
-                        count *= texts.len();
-                        few_enough(count)?;
+                for pieces in braces(self, word)? {
+                    let mut chunks = Chunks::default();
+                    for piece in &pieces {
+                        self.chunks(piece, None, &mut chunks).await?;
                     }
-                    choices.push(texts);
-                }
-                for number in 0..count {
-                    let (mut chunks, mut period) = (Chunks::default(), count);
-                    for (piece, texts) in word.iter().zip(&choices) {
-                        if texts.is_empty() {
-                            self.chunks(piece, None, &mut chunks).await?;
-                            continue;
-                        }
-                        period /= texts.len();
-                        let text = texts[number / period % texts.len()].clone();
-                        self.spend(text.len() + 16)?;
-                        chunks.push(Chunk { text, quoted: false, splits: false, is_next: false })?;
-                    }
+                    self.spend(16)?;
                     len += chunks.len;
                     within_limit(len)?;
                     let separators = self.separators();

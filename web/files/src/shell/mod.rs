@@ -13,6 +13,7 @@
 
 mod arithmetic;
 mod awk;
+mod braces;
 mod builtins;
 mod condition;
 mod control;

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 /// How deep commands and words can be nested.
-const DEPTH_MAX: u32 = 40;
+pub const DEPTH_MAX: u32 = 40;
 /// How many characters of a command are kept to name it.
 const SOURCE_LEN_MAX: usize = 80;
 /// The commands whose arguments can be assignments.

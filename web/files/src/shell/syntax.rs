@@ -168,6 +168,8 @@ pub enum Part {
 pub struct Variable {
     pub name: String,
     pub index: Option<Word>,
+    /// It has no braces around its name.
+    pub is_bare: bool,
     /// `${#name}`.
     pub length: bool,
     /// `${!name}`.

@@ -181,7 +181,7 @@ impl<'a> Parser<'a> {
         }
         Ok(match name.is_empty() {
             true => Part::Text("$".into()),
-            false => Part::Variable(Box::new(Variable { name, ..Variable::default() })),
+            false => Part::Variable(Box::new(Variable { name, is_bare: true, ..Variable::default() })),
         })
     }
 
@@ -222,6 +222,7 @@ impl<'a> Parser<'a> {
         Ok(Part::Variable(Box::new(Variable {
             name,
             index,
+            is_bare: false,
             length,
             indirect,
             operator,

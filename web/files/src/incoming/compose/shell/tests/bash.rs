@@ -136,6 +136,22 @@ const CASES: &[(&str, &str)] = &[
     ("i=0; while ((i++ < 2)); do false; done; echo $?; false; while false; do :; done; echo $?", "1\n0\n"),
     ("echo a > a; install -o $(id -u) -g $(id -g) -m 600 a b; cat b", "a\n"),
     ("v=o; f() { local v=1; local v=2; echo $v; }; f; echo $v", "2\no\n"),
+    (
+        r#"a=1; echo n{$a,2} {"x y",z}: {$a,$(echo b)}.c {a,'b,c'} {a\,b,c} "{"a,b}"#,
+        "n1 n2 x y: z: 1.c b.c a b,c a,b c {a,b}\n",
+    ),
+    ("echo {a,{b,c}} x{1,{2..3},4}y {{a,b},{c,d}}{1,2}", "a b c x1y x2y x3y x4y a1 a2 b1 b2 c1 c2 d1 d2\n"),
+    (
+        "echo {a{1,2}} {a,b{c} {x}{1,2} {a,b}} {} {,} x{,.bak} {a,}",
+        "{a1} {a2} {a,b{c} {x}1 {x}2 a} b} {} x x.bak a\n",
+    ),
+    (r#"printf '[%s]' {a,} ''{a,} {a,""}"#, "[a][a][][a][]"),
+    (
+        "echo {-1..1} {8..010} {a..e..2} {5..1..-2} {1..a} {1.2..3} {-02..1}",
+        "-1 0 1 008 009 010 a c e 5 3 1 {1..a} {1.2..3} -02 -01 000 001\n",
+    ),
+    ("n=3; h=n; h1=one; echo {1..$n} ${h}{1,2} $h{1,} {$h,x}1", "{1..3} n1 n2 one n one x1\n"),
+    (r#"eval "echo $(seq -s- 100){a,b}" | wc -w"#, "2\n"),
 ];
 
 #[test]
