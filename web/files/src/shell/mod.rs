@@ -17,6 +17,8 @@ mod braces;
 mod builtins;
 mod condition;
 mod control;
+#[cfg(all(test, not(target_family = "wasm")))]
+pub mod endless;
 mod expand;
 pub mod filters;
 mod flow;

@@ -45,6 +45,8 @@ pub struct Parser<'a> {
     /// Where the text goes on after this line, if here-documents follow it.
     after_documents: Option<usize>,
     depth: u32,
+    /// Whether the rest of a line was left out because it is nested too deep. The ends of its blocks are missing then.
+    was_too_deep: bool,
     starts: BTreeSet<u32>,
     /// Where the last command began, in bytes.
     command_at: usize,
@@ -92,6 +94,7 @@ impl<'a> Parser<'a> {
             within,
             after_documents: None,
             depth,
+            was_too_deep: false,
             starts: BTreeSet::new(),
             command_at: 0,
             tolerated: None,
@@ -146,6 +149,7 @@ impl<'a> Parser<'a> {
     /// Reads something one level deeper.
     pub fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Parsed<T>) -> Parsed<T> {
         if self.depth >= DEPTH_MAX {
+            self.was_too_deep = true;
             return Err(too_deep());
         }
         self.depth += 1;
@@ -184,6 +188,7 @@ impl<'a> Parser<'a> {
         self.blank_lines();
         match self.keyword(word) {
             true => Ok(()),
+            false if self.was_too_deep => Err(too_deep()),
             false if self.rest().is_empty() => self
                 .tolerate(format!("This `{of}` has no `{word}`, so nothing below it ran. Add the `{word}`.")),
             false => Err(format!("This `{of}` has no `{word}`. Add it.")),
@@ -444,6 +449,10 @@ impl<'a> Parser<'a> {
             if is_name(&name) && is_element && self.eat("[") { Some(self.arithmetic("]")?) } else { None };
         let append = self.eat("+");
         if !is_name(&name) || !self.eat("=") {
+            // To read the index again as a word would double the time with each level.
+            if index.is_some() {
+                return Err("Write an element of an array as `NAME[INDEX]=value`.".into());
+            }
             self.at = start;
             return Ok(None);
         }

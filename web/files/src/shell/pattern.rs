@@ -115,7 +115,9 @@ pub fn extended(basic: &str) -> String {
 /// Compiles an extended regular expression.
 pub fn regex(pattern: &str, ignores_case: bool) -> Result<Regex, String> {
     let built = RegexBuilder::new(pattern).case_insensitive(ignores_case).size_limit(REGEX_LEN_MAX).build();
-    built.map_err(|why| format!("The pattern `{pattern}` is not understood: {why}. Write a simpler one."))
+    built.map_err(|why| {
+        format!("The pattern `{}` is not understood: {why}. Write a simpler one.", shortened(pattern))
+    })
 }
 
 /// The lines of a text. Unlike [`str::lines`] it keeps `\r`, as the tools of Unix do.

@@ -135,7 +135,7 @@ fn every_limit_has_a_sentence() {
         ("f() { f; }; f", "levels deep"),
         ("X=aaaaaaaa; for n in {1..20}; do X=$X$X; done", "MiB"),
         ("for n in {1..999999}; do :; done", "words"),
-        (&format!("echo {}", "$(".repeat(500)), "has no `)`"),
+        (&format!("echo {}", "$(".repeat(500)), "levels deep"),
     ] {
         finds(&script(ONE, text), 1, Topic::Unchecked, words);
     }

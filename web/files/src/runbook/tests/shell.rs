@@ -92,3 +92,26 @@ fn an_alias_and_a_variable_can_stand_for_redis_cli() {
     );
     assert_eq!(replies(&report), ["A1: OK", "A1: (integer) 2", "It holds."]);
 }
+
+#[test]
+#[cfg(not(target_family = "wasm"))]
+fn what_nests_without_end_is_refused_within_the_stack_of_a_worker() {
+    use crate::shell::endless;
+    endless::on_small_stack(|| {
+        for text in endless::too_deep() {
+            finds(&script(ONE, &text), 1, Topic::Unchecked, "levels deep");
+        }
+        for text in endless::not_understood() {
+            let report = script(ONE, &text);
+            assert_eq!(report.verdict, Verdict::Incomplete);
+            assert!(report.findings.iter().all(|finding| finding.text.len() < 400), "{report}");
+        }
+        finds(&script(ONE, &"env ".repeat(3000)), 1, Topic::Unchecked, "levels deep");
+        finds(&script(ONE, "echo '. s' > s; . s"), 1, Topic::Unchecked, "is not known");
+    });
+}
+
+#[test]
+fn an_index_is_read_only_once() {
+    finds(&script(ONE, "a[$(a[1]+)]+"), 1, Topic::Unchecked, "NAME[INDEX]=value");
+}

@@ -123,6 +123,24 @@ fn scripts_that_never_end_or_fill_the_memory_are_cut_off() {
     assert!(after(&("if (".repeat(10_000) + "redis-server")).processes.is_empty());
 }
 
+#[test]
+#[cfg(not(target_family = "wasm"))]
+fn what_nests_without_end_is_refused_within_the_stack_of_a_worker() {
+    use crate::shell::endless;
+    endless::on_small_stack(|| {
+        for script in endless::too_deep().into_iter().chain(["echo '. ./s' > s; . ./s".to_owned()]) {
+            assert_eq!(after(&script).fuel, 0, "{script}");
+        }
+        for script in endless::not_understood() {
+            let mut shell = after(&format!("{script} > /f"));
+            assert!(
+                shell.is_partial("/f") || shell.read("/f").is_some_and(|text| is_unknown(&text)),
+                "{script}"
+            );
+        }
+    });
+}
+
 proptest::proptest! {
     #[test]
     fn any_script_ends(
