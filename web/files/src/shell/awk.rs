@@ -1,8 +1,9 @@
 //! The part of awk that picks lines and fields: conditions, `print` and `exit`.
 
+use super::escapes::{Escapes, unescaped};
 use super::options::Options;
 use super::pattern::{lines, regex};
-use super::printing::unescaped;
+
 use super::sed::delimited;
 use super::syntax::is_name_char;
 use super::{Run, within_limit};
@@ -56,7 +57,7 @@ impl Reader<'_> {
 
     fn value(&mut self) -> Option<Value> {
         if self.eat("\"") {
-            return Some(Value::Text(unescaped(&self.up_to('"')?)));
+            return Some(Value::Text(unescaped(&self.up_to('"')?, Escapes::C)));
         }
         let is_field = self.eat("$");
         let rest = self.rest.trim_start();

@@ -1,8 +1,8 @@
 //! The programs that stand in pipes, with their usual options.
 
+use super::escapes::{Escapes, unescaped};
 use super::options::Options;
 use super::pattern::{extended, lines, regex};
-use super::printing::unescaped;
 use super::{Host, Run, awk, sed_or_part, within_limit};
 
 /// Their names.
@@ -102,11 +102,9 @@ fn characters(set: &str) -> Vec<char> {
         ("[:xdigit:]", "0-9A-Fa-f"),
         ("[:punct:]", "!-/:-@[-`{-~"),
     ];
-    let octal = |set: String, code: u8| set.replace(&format!("\\{code:03o}"), &char::from(code).to_string());
-    let set = &(0..=b' ').fold(set.to_owned(), octal);
     let set: Vec<char> = classes
         .iter()
-        .fold(unescaped(set), |set, (class, chars)| set.replace(class, chars))
+        .fold(unescaped(set, Escapes::C), |set, (class, chars)| set.replace(class, chars))
         .chars()
         .take(256)
         .collect();

@@ -19,6 +19,7 @@ mod condition;
 mod control;
 #[cfg(all(test, not(target_family = "wasm")))]
 pub mod endless;
+mod escapes;
 mod expand;
 pub mod filters;
 mod flow;

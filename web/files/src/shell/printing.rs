@@ -1,22 +1,22 @@
 //! What `echo`, `printf` and `seq` print.
 
+use super::escapes::{Escapes, unescaped};
 use super::{Run, few_enough, within_limit};
 
 /// The widest field of `printf`, in characters.
 const WIDTH_MAX: usize = 1000;
 
-/// A text with `\n`, `\r` and `\t` as what they stand for.
-pub fn unescaped(text: &str) -> String {
-    let part = |part: &str| part.replace("\\n", "\n").replace("\\r", "\r").replace("\\t", "\t");
-    text.split("\\\\").map(part).collect::<Vec<_>>().join("\\")
-}
-
 /// With `takes_escapes` it needs no `-e`.
 pub fn echo(args: &[String], takes_escapes: bool) -> String {
-    let flags = args.iter().take_while(|arg| matches!(arg.as_str(), "-n" | "-e" | "-ne" | "-en")).count();
-    let has = |flag: char| args[..flags].iter().any(|arg| arg.contains(flag));
-    let text = args[flags..].join(" ");
-    (if takes_escapes || has('e') { unescaped(&text) } else { text }) + if has('n') { "" } else { "\n" }
+    let is_flags = |letters: &str| !letters.is_empty() && letters.chars().all(|c| "neE".contains(c));
+    let count = args.iter().take_while(|arg| arg.strip_prefix('-').is_some_and(is_flags)).count();
+    let flags = args[..count].concat();
+    let text = args[count..].join(" ") + if flags.contains('n') { "" } else { "\n" };
+    match flags.chars().rfind(|c| "eE".contains(*c)) {
+        Some('e') => unescaped(&text, Escapes::Echo),
+        None if takes_escapes => unescaped(&text, Escapes::Sh),
+        _ => text,
+    }
 }
 
 /// A value as `%`, `flags` and `letter` ask for it. A text that is no number stays as it is.
@@ -30,7 +30,7 @@ fn field(flags: &str, letter: char, value: &str) -> Option<String> {
     let number = if value.is_empty() { Some(0) } else { value.trim().parse::<i64>().ok() };
     let text = match (letter, number) {
         ('s', _) => value.chars().take(precision.unwrap_or(usize::MAX)).collect(),
-        ('b', _) => unescaped(value),
+        ('b', _) => unescaped(value, Escapes::Echo),
         ('d' | 'i' | 'u' | 'g', Some(number)) => format!("{number:00$}", precision.unwrap_or(0)),
         ('x', Some(number)) => format!("{number:x}"),
         ('f', _) => value
@@ -48,19 +48,21 @@ fn field(flags: &str, letter: char, value: &str) -> Option<String> {
     let size = size(width.trim_start_matches('-'))?;
     Some(match width.chars().next() {
         Some('-') => format!("{text:<size$}"),
-        Some('0') if letter != 's' => format!("{text:0>size$}"),
+        Some('0') if letter != 's' => match text.strip_prefix('-') {
+            Some(digits) => format!("-{digits:0>0$}", size.saturating_sub(1)),
+            None => format!("{text:0>size$}"),
+        },
         _ => format!("{text:>size$}"),
     })
 }
 
 /// The format is used again until no value is left.
 pub fn printf(format: &str, values: &[String]) -> Run<String> {
-    let parts: Vec<String> = format.split("\\\\").map(|part| part.replace("\\\"", "\"")).collect();
-    let (format, mut values, mut out) = (unescaped(&parts.join("\\\\")), values.iter(), String::new());
+    let (mut values, mut out) = (values.iter(), String::new());
     loop {
-        let (left, mut rest) = (values.len(), format.as_str());
+        let (left, mut rest) = (values.len(), format);
         while let Some((before, after)) = rest.split_once('%') {
-            out += before;
+            out += &unescaped(before, Escapes::C);
             let (flags, after) =
                 after.split_at(after.find(|c: char| !"-.0123456789".contains(c)).unwrap_or(after.len()));
             let mut chars = after.chars();
@@ -74,7 +76,7 @@ pub fn printf(format: &str, values: &[String]) -> Run<String> {
             within_limit(out.len())?;
             rest = chars.as_str();
         }
-        out += rest;
+        out += &unescaped(rest, Escapes::C);
         within_limit(out.len())?;
         if values.len() == 0 || values.len() == left {
             return Ok(out);

@@ -1,8 +1,8 @@
 //! `sed` with the commands `s`, `p`, `d`, `a`, `i` and `c`.
 
+use super::escapes::{Escapes, unescaped};
 use super::options::Options;
 use super::pattern::{extended, lines, regex};
-use super::printing::unescaped;
 use super::{Host, Run, within_limit};
 use regex_lite::Regex;
 
@@ -86,7 +86,7 @@ fn command(script: &str, is_extended: bool) -> Option<(Address, Edit, &str)> {
                 'i' => Edit::Insert,
                 _ => Edit::Change,
             };
-            Some((address, edit(unescaped(text).replace("\\/", "/") + "\n"), rest))
+            Some((address, edit(unescaped(text, Escapes::C).replace("\\/", "/") + "\n"), rest))
         }
         's' => {
             let delimiter = chars.next()?;

@@ -1,7 +1,7 @@
 //! Reads a word: quotes, variables, command substitutions and placeholders.
 
+use super::escapes::{Escapes, unescaped};
 use super::parser::{Parsed, Parser};
-use super::printing::unescaped;
 use super::syntax::{Part, Piece, Variable, Word, is_name_char};
 
 /// What can follow the name in `${name…}`. The longer ones come first.
@@ -22,6 +22,8 @@ pub enum End {
     InTest,
     /// The slash or the brace after the pattern of `${name/old/new}`.
     Slash,
+    /// The brace of `${…}`. In `"${name:-operand}"` the operand is quoted, and a single quote is text.
+    Brace { quoted: bool },
     /// The closing double quote.
     Quote,
     /// The end of the text of a here-document.
@@ -61,7 +63,8 @@ fn push_text(word: &mut Word, text: &str, quoted: bool) {
 impl<'a> Parser<'a> {
     /// Reads up to the end of a word, which may be empty.
     pub fn word(&mut self, end: End) -> Parsed<Word> {
-        let quoted = matches!(end, End::Quote | End::Document);
+        let quoted = matches!(end, End::Quote | End::Document | End::Brace { quoted: true });
+        let opens_quotes = !matches!(end, End::Quote | End::Document);
         let (mut word, mut brackets) = (Word::new(), 0u32);
         while let Some(c) = self.rest().chars().next() {
             if let Some(found) = self.placeholder().filter(|_| end == End::Blank) {
@@ -78,6 +81,7 @@ impl<'a> Parser<'a> {
                 End::Blank => " \t\n;&|()<>".contains(c),
                 End::InTest => brackets == 0 && " \t\n;)".contains(c),
                 End::Slash => c == '/' || c == '}',
+                End::Brace { .. } => c == '}',
                 End::Quote => c == '"',
                 End::Document => false,
                 End::At(text) => brackets == 0 && self.rest().starts_with(text),
@@ -88,15 +92,14 @@ impl<'a> Parser<'a> {
             self.at += c.len_utf8();
             match c {
                 '\\' => self.escape(&mut word, end),
-                '\'' if !quoted => push_text(&mut word, self.up_to('\'')?, true),
-                '"' if !quoted => self.double_quoted(&mut word)?,
-                '`' => {
-                    let source = self.up_to('`')?.replace("\\$", "$").replace("\\\\", "\\");
-                    let list = self.nested(|parser| Ok(parser.inner(&source).list(&[])))?;
-                    word.push(Piece { part: Part::Output { list, source }, quoted });
+                '\'' if !quoted => push_text(&mut word, self.up_to('\'', false)?, true),
+                '"' if opens_quotes => self.double_quoted(&mut word)?,
+                '`' => word.push(Piece { part: self.backticks(end == End::Quote)?, quoted }),
+                '$' if opens_quotes && self.eat("'") => {
+                    push_text(&mut word, &unescaped(self.up_to('\'', true)?, Escapes::C), true);
                 }
-                '$' if !quoted && self.eat("'") => push_text(&mut word, &unescaped(self.up_to('\'')?), true),
-                '$' => word.push(Piece { part: self.nested(Self::dollar)?, quoted }),
+                '$' if !quoted && self.eat("\"") => self.double_quoted(&mut word)?,
+                '$' => word.push(Piece { part: self.nested(|parser| parser.dollar(quoted))?, quoted }),
                 _ => {
                     brackets = (brackets + u32::from(c == '(')).saturating_sub(u32::from(c == ')'));
                     push_text(&mut word, c.encode_utf8(&mut [0; 4]), quoted);
@@ -108,8 +111,14 @@ impl<'a> Parser<'a> {
 
     fn escape(&mut self, word: &mut Word, end: End) {
         let Some(c) = self.rest().chars().next() else { return };
-        let is_special = "$`\\\n".contains(c);
-        if !is_special && (end == End::Document || (end == End::Quote && c != '"')) {
+        let stays = match end {
+            _ if "$`\\\n".contains(c) => false,
+            End::Document => true,
+            End::Quote => c != '"',
+            End::Brace { quoted: true } => c != '"' && c != '}',
+            _ => false,
+        };
+        if stays {
             return push_text(word, "\\", true);
         }
         self.at += c.len_utf8();
@@ -131,10 +140,26 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The text up to a closing quote, which is taken too.
-    fn up_to(&mut self, quote: char) -> Parsed<&'a str> {
-        let rest = self.rest();
-        let end = rest.find(quote);
+    /// What follows a backtick.
+    fn backticks(&mut self, is_in_quotes: bool) -> Parsed<Part> {
+        let (mut source, mut chars) = (String::new(), self.up_to('`', true)?.chars().peekable());
+        while let Some(c) = chars.next() {
+            let is_escaped =
+                |next: &char| c == '\\' && ("$`\\".contains(*next) || (is_in_quotes && *next == '"'));
+            source.push(chars.next_if(is_escaped).unwrap_or(c));
+        }
+        let list = self.nested(|parser| Ok(parser.inner(&source).list(&[])))?;
+        Ok(Part::Output { list, source })
+    }
+
+    /// The text up to a closing quote, which is taken too. With `has_escapes`, a quote after a backslash does not close it.
+    fn up_to(&mut self, quote: char, has_escapes: bool) -> Parsed<&'a str> {
+        let (rest, mut is_escaped) = (self.rest(), false);
+        let end = rest.find(|c| {
+            let closes = c == quote && !is_escaped;
+            is_escaped = has_escapes && c == '\\' && !is_escaped;
+            closes
+        });
         if end.is_none() {
             self.tolerate(
                 "A quote is not closed. Close it; if this line is a remark, put `#` before it.".into(),
@@ -151,7 +176,12 @@ impl<'a> Parser<'a> {
 
     /// An expression and the text that ends it.
     pub fn arithmetic(&mut self, end: &'static str) -> Parsed<Word> {
-        let word = self.word(End::At(end))?;
+        self.closed(End::At(end), end)
+    }
+
+    /// A word and the text that must follow it.
+    fn closed(&mut self, kind: End, end: &str) -> Parsed<Word> {
+        let word = self.word(kind)?;
         if self.eat(end) {
             Ok(word)
         } else {
@@ -160,7 +190,10 @@ impl<'a> Parser<'a> {
     }
 
     /// What follows a `$`.
-    fn dollar(&mut self) -> Parsed<Part> {
+    fn dollar(&mut self, quoted: bool) -> Parsed<Part> {
+        if self.eat("[") {
+            return self.arithmetic("]").map(Part::Arithmetic);
+        }
         if self.eat("((") {
             return self.arithmetic("))").map(Part::Arithmetic);
         }
@@ -171,7 +204,7 @@ impl<'a> Parser<'a> {
             return Ok(Part::Output { list, source: source.strip_suffix(')').unwrap_or(source).to_owned() });
         }
         if self.eat("{") {
-            return self.braced();
+            return self.braced(quoted);
         }
         let name = self.variable_name();
         if self.is_runbook() && matches!(name.as_str(), "id" | "ip" | "port" | "addr") && self.eat("(") {
@@ -195,7 +228,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    fn braced(&mut self) -> Parsed<Part> {
+    fn braced(&mut self, quoted: bool) -> Parsed<Part> {
         let rest = self.rest();
         let length = !rest.starts_with("#}") && self.eat("#");
         let indirect = !rest.starts_with("!}") && self.eat("!");
@@ -213,11 +246,17 @@ impl<'a> Parser<'a> {
             return Ok(Part::Wrong(rest[..rest.len() - self.rest().len() - 1].to_owned()));
         }
         let (operand, replacement) = if operator.starts_with('/') {
-            let old = self.word(End::Slash)?;
+            // In `${path////_}` the pattern is a slash.
+            let mut old = Word::new();
+            if operator == "//" && self.eat("/") {
+                push_text(&mut old, "/", true);
+            }
+            old.extend(self.word(End::Slash)?);
             self.eat("/");
-            (old, self.arithmetic("}")?)
+            (old, self.closed(End::Brace { quoted: false }, "}")?)
         } else {
-            (self.arithmetic("}")?, Word::new())
+            let quoted = quoted && operator.ends_with(['-', '=', '?', '+']);
+            (self.closed(End::Brace { quoted }, "}")?, Word::new())
         };
         Ok(Part::Variable(Box::new(Variable {
             name,

@@ -22,6 +22,14 @@ const DEPTH_MAX: u32 = 32;
 /// A loop that changes nothing for so long is taken to hang, in virtual microseconds.
 const WAIT_US_MAX: u64 = 180 * SECOND_US;
 
+/// A text without the codes that colour it in a terminal.
+fn without_colours(text: &str) -> String {
+    let mut parts = text.split("\x1b[");
+    let first = parts.next();
+    let rest = parts.map(|part| part.split_once(char::is_alphabetic).map_or(part, |(_, text)| text));
+    first.into_iter().chain(rest).collect()
+}
+
 impl Host for Shell {
     type Place = Place;
     const DIALECT: Dialect = DIALECT;
@@ -173,7 +181,7 @@ impl Host for Shell {
     }
 
     fn show(&mut self, output: &str) {
-        self.rehearsal.say(output, 6);
+        self.rehearsal.say(&without_colours(output), 6);
     }
 
     fn ran_in_background(&mut self) {

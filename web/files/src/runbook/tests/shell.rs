@@ -54,6 +54,12 @@ fn scripts_print_what_bash_prints() {
 }
 
 #[test]
+fn colours_do_not_reach_the_report() {
+    let report = script(ONE, r#"RED='\033[0;31m'; echo -e "${RED}down\e[0m: A1""#);
+    assert_eq!(replies(&report), ["down: A1"]);
+}
+
+#[test]
 fn one_command_cannot_work_without_end() {
     let report = script(ONE, "x=$(seq -sx 1000)\n: {1..999}${x##*}");
     finds(&report, 2, Topic::Unchecked, "does too much");

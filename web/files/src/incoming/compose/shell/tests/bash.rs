@@ -152,6 +152,22 @@ const CASES: &[(&str, &str)] = &[
     ),
     ("n=3; h=n; h1=one; echo {1..$n} ${h}{1,2} $h{1,} {$h,x}1", "{1..3} n1 n2 one n one x1\n"),
     (r#"eval "echo $(seq -s- 100){a,b}" | wc -w"#, "2\n"),
+    (
+        r#"p=s; echo "${p:+requirepass '$p'}" "${N:-'a'}" "${N:-a\b}" ${N:-'a'} "${N:-"b c"}" "${N:-\"q\"}" "${N:-\}}" "${N:-$'a\tb'}""#,
+        "requirepass 's' 'a' a\\b a b c \"q\" } a\tb\n",
+    ),
+    (
+        "p=s; cat <<E\n${p:+requirepass \"$p\"}\n${p:+masterauth '$p'}\n${p:+a \\\"$p\\\"}\nE",
+        "requirepass s\nmasterauth 's'\na \"s\"\n",
+    ),
+    (r#"v='OK (1 key)'; echo "${v%% (*}" "${v#*(}"; echo next"#, "OK 1 key)\nnext\n"),
+    ("p=/a/b; echo ${p////_} ${p///} ${p//}", "_a_b ab /a/b\n"),
+    (r#"i=1; echo $[i+1] $[ 7000 + $i ] $"hello""#, "2 7001 hello\n"),
+    (r#"echo $'it\'s' $'\x41\101\u00e9' $'a\\n' $'\"' $'\q'"#, "it's AAé a\\n \" \\q\n"),
+    (r"echo -e 'a\x41\0101\101' ; echo -e 'a\cb'; echo -E 'a\nb'; echo -nE x; echo", "aAA\\101\naa\\nb\nx\n"),
+    (r"printf '\x41\101\047%b\n' '\0101'; printf '\045s\n' a", "AA'A\n%s\n"),
+    (r#"echo `echo \`echo a\``; echo "`echo \"a  b\"`""#, "a\na  b\n"),
+    (r"printf '%03d\n' -5", "-05\n"),
 ];
 
 #[test]

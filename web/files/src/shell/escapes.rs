@@ -1,0 +1,60 @@
+//! What `\n`, `\033` and their like stand for.
+
+/// Who reads the escapes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Escapes {
+    /// `echo -e` and `%b`: an octal number begins with 0, and `\c` ends the text.
+    Echo,
+    /// `echo` in the sh of Debian, which also knows no `\x` and `\u`.
+    Sh,
+    /// `$'…'`, the format of `printf`, awk and tr.
+    C,
+}
+
+/// The control character that a letter after a backslash stands for.
+pub fn control(letter: char) -> Option<char> {
+    "afnrtv".find(letter).map(|at| char::from(b"\x07\x0c\n\r\t\x0b"[at]))
+}
+
+/// The number that a text begins with, of so many digits at the most, and what follows it.
+pub fn number(text: &str, base: u32, digits: usize) -> Option<(u32, &str)> {
+    let (number, rest) = text.split_at(text.chars().take(digits).take_while(|c| c.is_digit(base)).count());
+    Some((u32::from_str_radix(number, base).ok()?, rest))
+}
+
+/// The bytes of the escape that follows a backslash, and what follows the escape.
+fn escape(text: &str, kind: Escapes) -> Option<(Vec<u8>, &str)> {
+    let letter = text.chars().next()?;
+    let rest = &text[letter.len_utf8()..];
+    let byte = |(code, rest): (u32, _)| (vec![code as u8], rest);
+    match letter {
+        '0' if kind != Escapes::C => number(text, 8, 4).map(byte),
+        '0'..='7' if kind != Escapes::Echo => number(text, 8, 3).map(byte),
+        'x' if kind != Escapes::Sh => number(rest, 16, 2).map(byte),
+        'u' | 'U' if kind != Escapes::Sh => {
+            let (code, rest) = number(rest, 16, if letter == 'u' { 4 } else { 8 })?;
+            Some((char::from_u32(code)?.to_string().into_bytes(), rest))
+        }
+        'b' => Some((vec![0x08], rest)),
+        'e' | 'E' => Some((vec![0x1b], rest)),
+        '\\' => Some((vec![b'\\'], rest)),
+        '"' | '\'' | '?' if kind == Escapes::C => Some((vec![letter as u8], rest)),
+        _ => control(letter).map(|c| (vec![c as u8], rest)),
+    }
+}
+
+/// A text with its escapes as what they stand for.
+pub fn unescaped(mut text: &str, kind: Escapes) -> String {
+    let mut out = Vec::new();
+    while let Some((before, after)) = text.split_once('\\') {
+        out.extend(before.as_bytes());
+        let (bytes, rest) = match escape(after, kind) {
+            Some(found) => found,
+            None if kind != Escapes::C && after.starts_with('c') => (Vec::new(), ""),
+            None => (vec![b'\\'], after),
+        };
+        out.extend(bytes);
+        text = rest;
+    }
+    String::from_utf8_lossy(&out).into_owned() + text
+}
