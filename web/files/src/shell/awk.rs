@@ -4,7 +4,6 @@ use super::escapes::{Escapes, unescaped};
 use super::options::Options;
 use super::pattern::{lines, regex};
 
-use super::sed::delimited;
 use super::syntax::is_name_char;
 use super::{Run, within_limit};
 use regex_lite::Regex;
@@ -30,6 +29,21 @@ struct Rule {
     /// Each `print`.
     prints: Vec<Vec<Value>>,
     exits: bool,
+}
+
+/// The text up to a delimiter that has no backslash before it, and what follows the delimiter.
+fn delimited(text: &str, delimiter: char) -> Option<(String, &str)> {
+    let (mut inside, mut chars) = (String::new(), text.chars());
+    loop {
+        match chars.next()? {
+            c if c == delimiter => return Some((inside, chars.as_str())),
+            '\\' => match chars.next()? {
+                c if c == delimiter => inside.push(c),
+                c => inside.extend(['\\', c]),
+            },
+            c => inside.push(c),
+        }
+    }
 }
 
 /// A program while it is read. `None` stands for anything that is not understood.

@@ -2,6 +2,7 @@
 
 use super::arithmetic::Arithmetic;
 use super::pattern::{escape_glob, regex};
+use super::posix::{Tool, translated};
 use super::syntax::{Word, literal};
 use super::variables::Variables;
 use super::{Expand, Host, Run, UNKNOWN, shortened};
@@ -119,7 +120,7 @@ pub trait Conditions: Host {
             [left, "<", right] => left < right,
             [left, ">", right] => left > right,
             [left, "=~", right] => {
-                let groups = regex(right, false)?.captures(left);
+                let groups = regex(&translated(right, Tool::Bash, true)?, false)?.captures(left);
                 let texts = groups
                     .iter()
                     .flat_map(|groups| groups.iter())

@@ -17,7 +17,7 @@ pub fn control(letter: char) -> Option<char> {
 }
 
 /// The number that a text begins with, of so many digits at the most, and what follows it.
-pub fn number(text: &str, base: u32, digits: usize) -> Option<(u32, &str)> {
+fn number(text: &str, base: u32, digits: usize) -> Option<(u32, &str)> {
     let (number, rest) = text.split_at(text.chars().take(digits).take_while(|c| c.is_digit(base)).count());
     Some((u32::from_str_radix(number, base).ok()?, rest))
 }
@@ -57,4 +57,20 @@ pub fn unescaped(mut text: &str, kind: Escapes) -> String {
         text = rest;
     }
     String::from_utf8_lossy(&out).into_owned() + text
+}
+
+/// The character that an escape of sed stands for, and what follows it. The text begins after the backslash.
+pub fn sed_escape(text: &str) -> Option<(char, &str)> {
+    let c = text.chars().next()?;
+    let rest = &text[c.len_utf8()..];
+    let code = match c {
+        'x' => number(rest, 16, 2),
+        'd' => number(rest, 10, 3),
+        'o' => number(rest, 8, 3),
+        _ => None,
+    };
+    match code {
+        Some((code, rest)) => Some((char::from_u32(code).filter(char::is_ascii)?, rest)),
+        None => Some((control(c).unwrap_or(c), rest)),
+    }
 }

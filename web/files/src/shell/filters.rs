@@ -2,7 +2,9 @@
 
 use super::escapes::{Escapes, unescaped};
 use super::options::Options;
-use super::pattern::{extended, lines, regex};
+use super::pattern::{lines, regex};
+use super::posix::{Tool, either, translated};
+use super::sed::with_long_suffix;
 use super::{Host, Run, awk, sed_or_part, within_limit};
 
 /// Their names.
@@ -24,10 +26,9 @@ fn grep(
     input: &str,
 ) -> Result<(String, bool), String> {
     options.only("grep", "e m A B q v c i E F w x o s a color quiet")?;
-    let one = |pattern: &&str| match () {
-        () if options.has("F") => regex_lite::escape(pattern),
-        () if is_extended || options.has("E") => (*pattern).to_owned(),
-        () => extended(pattern),
+    let one = |pattern: &str| match options.has("F") {
+        true => Ok(regex_lite::escape(pattern)),
+        false => translated(pattern, Tool::Grep, is_extended || options.has("E")),
     };
     let (before, after) = if options.has("x") {
         ("^", "$")
@@ -36,7 +37,8 @@ fn grep(
     } else {
         ("", "")
     };
-    let any = patterns.iter().map(one).collect::<Vec<_>>().join("|");
+    let any =
+        either(patterns.iter().flat_map(|pattern| pattern.split('\n')).map(one).collect::<Result<_, _>>()?);
     let pattern = regex(&format!("{before}(?:{any}){after}"), options.has("i"))?;
     let all: Vec<&str> = lines(input).collect();
     let found = (0..all.len()).filter(|&at| pattern.is_match(all[at]) != options.has("v"));
@@ -223,16 +225,13 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
         "head" | "tail" => "n",
         _ => "",
     };
-    // `-i.bak` names a copy of the file.
-    let without_suffix =
-        |arg: &String| if name == "sed" && arg.starts_with("-i.") { "-i".into() } else { arg.clone() };
-    let args: Vec<String> = args.iter().map(without_suffix).collect();
+    let args = if name == "sed" { with_long_suffix(args) } else { args.to_vec() };
     let options = Options::of(&args, valued);
     let mut scripts: Vec<&str> = options.values("e expression").collect();
     let has_script = matches!(name, "grep" | "egrep" | "awk" | "sed") && scripts.is_empty();
     scripts.extend(options.rest.first().filter(|_| has_script).map(String::as_str));
     let files = &options.rest[usize::from(has_script).min(options.rest.len())..];
-    if name == "sed" && options.has("i in-place") {
+    if name == "sed" && options.has("in-place") {
         return host.edit(&options, &scripts, files);
     }
     // The log of `tail -f` is no file that anybody has to bring.
@@ -258,7 +257,6 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
         }
         "awk" => awk::awk(&options, &scripts.concat(), &input)?,
         "sed" => {
-            options.only("sed", "e expression n E r regexp-extended")?;
             let (output, is_whole) = sed_or_part(host, &options, &scripts, &input)?;
             return host.print(&output).map(|status| if is_whole { status } else { host.unknown() });
         }

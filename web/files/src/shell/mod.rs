@@ -28,6 +28,7 @@ pub mod options;
 mod parameter;
 mod parser;
 mod pattern;
+mod posix;
 mod printing;
 mod sed;
 mod state;
@@ -41,7 +42,7 @@ pub use flow::Flow;
 pub use host::Host;
 pub use parser::{Dialect, parse, parse_document, too_deep};
 pub use pattern::matches_glob;
-pub use sed::{sed, sed_or_part};
+pub use sed::{backup_path, sed, sed_or_part};
 pub use state::{Scope, State};
 pub use word::placeholder_in;
 

@@ -83,38 +83,13 @@ pub fn escape_glob(text: &str) -> String {
     text.chars().flat_map(|c| SPECIAL.contains(c).then_some('\\').into_iter().chain([c])).collect()
 }
 
-/// A basic regular expression of grep and sed as an extended one.
-pub fn extended(basic: &str) -> String {
-    let (mut out, mut chars) = (String::new(), basic.chars());
-    while let Some(c) = chars.next() {
-        match c {
-            '\\' => match chars.next() {
-                Some(c) if "(){}|+?".contains(c) => out.push(c),
-                other => out.extend(['\\', other.unwrap_or('\\')]),
-            },
-            '[' if bracket(chars.as_str()).is_some() => {
-                let (set, rest) = bracket(chars.as_str()).unwrap_or_default();
-                out.extend(["[", set, "]"]);
-                chars = rest.chars();
-            }
-            // These are special only at the ends of a pattern or a group.
-            '$' if chars.as_str().is_empty()
-                || ["\\)", "\\|"].iter().any(|end| chars.as_str().starts_with(end)) =>
-            {
-                out.push(c)
-            }
-            '^' if out.is_empty() || out.ends_with(['(', '|']) => out.push(c),
-            '*' if out.is_empty() || out == "^" => out.extend(['\\', c]),
-            c if "(){}|+?$^".contains(c) => out.extend(['\\', c]),
-            c => out.push(c),
-        }
-    }
-    out
-}
-
-/// Compiles an extended regular expression.
+/// Compiles a regular expression as regex-lite writes it.
 pub fn regex(pattern: &str, ignores_case: bool) -> Result<Regex, String> {
-    let built = RegexBuilder::new(pattern).case_insensitive(ignores_case).size_limit(REGEX_LEN_MAX).build();
+    let built = RegexBuilder::new(pattern)
+        .case_insensitive(ignores_case)
+        .dot_matches_new_line(true)
+        .size_limit(REGEX_LEN_MAX)
+        .build();
     built.map_err(|why| {
         format!("The pattern `{}` is not understood: {why}. Write a simpler one.", shortened(pattern))
     })

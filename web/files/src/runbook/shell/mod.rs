@@ -4,7 +4,7 @@ mod builtins;
 mod host;
 
 pub use crate::shell::filters::FILTERS;
-pub use crate::shell::{matches_glob, options, sed};
+pub use crate::shell::{backup_path, matches_glob, options, sed};
 pub use builtins::is_builtin;
 
 use super::read::{Runbook, SourceLine};

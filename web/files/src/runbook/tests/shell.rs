@@ -60,6 +60,24 @@ fn colours_do_not_reach_the_report() {
 }
 
 #[test]
+fn what_sed_refuses_or_does_in_another_way_is_not_guessed() {
+    for command in
+        [r"sed 's/a/\1/' f", r#"v=$'x\ny'; sed "s/a/$v/" f"#, "sed s//x/ f", r"sed -i -z 's/\n/,/' f"]
+    {
+        finds(&script(ONE, &format!("echo a > f\n{command}")), 2, Topic::Unchecked, "`sed`");
+    }
+}
+
+#[test]
+fn the_copy_that_sed_keeps_brings_a_configuration_back() {
+    let conf = "/etc/redis/redis.conf";
+    let text =
+        format!("sed -i.bak '$a hz 77' {conf}\ngrep hz {conf}\ncp {conf}.bak {conf}\ngrep -c 'hz 77' {conf}");
+    let report = script(ONE, &text);
+    assert!(report.complete && line(&report, 2).replies == ["hz 77"] && line(&report, 4).replies == ["0"]);
+}
+
+#[test]
 fn one_command_cannot_work_without_end() {
     let report = script(ONE, "x=$(seq -sx 1000)\n: {1..999}${x##*}");
     finds(&report, 2, Topic::Unchecked, "does too much");

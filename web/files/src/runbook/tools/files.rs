@@ -5,7 +5,7 @@
 use super::hosts::{Place, nodes_meant};
 use crate::runbook::Run;
 use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{NAMES_MAX, Shell, matches_glob, sed};
+use crate::runbook::shell::{NAMES_MAX, Shell, backup_path, matches_glob, sed};
 use crate::runbook::words::{clipped, file_name};
 use std::collections::BTreeMap;
 use vitrine_core::config::Config;
@@ -247,6 +247,9 @@ impl Shell {
                 self.rehearsal.say(&format!("`sed` changed nothing in {file}."), 1);
             } else {
                 self.write_file(file, &after, false)?;
+            }
+            if let Some(backup) = backup_path(options, file) {
+                self.write_file(&backup, &before, false)?;
             }
         }
         Ok(0)

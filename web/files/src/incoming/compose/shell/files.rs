@@ -5,7 +5,7 @@ use super::super::paths;
 use super::{LEN_MAX, Shell, is_unknown};
 use crate::shell::options::Options;
 use crate::shell::syntax::is_name_char;
-use crate::shell::{Expand, Host, Run, UNKNOWN, parse_document, sed_or_part};
+use crate::shell::{Expand, Host, Run, UNKNOWN, backup_path, parse_document, sed_or_part};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Folders that every image has.
@@ -158,6 +158,9 @@ impl Shell<'_> {
         let Some(text) = self.read(path) else { return Ok(UNKNOWN) };
         let cost = text.len().saturating_mul(scripts.concat().len() / 128 + 1);
         self.spend(cost)?;
+        if let Some(backup) = backup_path(options, path) {
+            self.write(&backup, &text, false, !self.is_partial(path))?;
+        }
         let (text, is_whole) = sed_or_part(self, options, scripts, &text)?;
         self.write(path, &text, false, is_whole && !self.is_partial(path))?;
         Ok(if is_whole { 0 } else { UNKNOWN })

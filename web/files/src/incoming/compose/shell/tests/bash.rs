@@ -168,6 +168,65 @@ const CASES: &[(&str, &str)] = &[
     (r"printf '\x41\101\047%b\n' '\0101'; printf '\045s\n' a", "AA'A\n%s\n"),
     (r#"echo `echo \`echo a\``; echo "`echo \"a  b\"`""#, "a\na  b\n"),
     (r"printf '%03d\n' -5", "-05\n"),
+    (
+        r"[[ $'a\nb' =~ a.*b ]] && echo y; [[ 12 =~ ^\d+$ ]] || echo n; r='^\d+$'; [[ 12 =~ $r ]] || echo n",
+        "y\nn\nn\n",
+    ),
+    (r"echo 'port 12' | grep -E '\d+' || echo none; echo 'port 12' | sed 's/\d//'", "none\nport 12\n"),
+    (
+        r"echo 'a:b:c' | sed -E 's/.*?://'; echo 'a\b.c' | sed 's/[\.]/_/g'; echo 'a[1]' | sed 's/[][]//g'; echo 'a s' | sed 's/[^\s]/x/g'",
+        "c\na_b_c\na1\nxxs\n",
+    ),
+    (
+        "echo 'slaveof x' | sed -E 's/slave|slaveof/r/'; echo masterauth | grep -oE 'master|masterauth'",
+        "r x\nmasterauth\n",
+    ),
+    ("echo 'port 1' | sed '/^port/s//x/'", "x 1\n"),
+    (
+        r"echo 'port 1' | sed 's/port/\U&/'; echo 'AB cd' | sed -E 's/(\w+) (\w+)/\L\1\E \u\2/'",
+        "PORT 1\nab Cd\n",
+    ),
+    (r"echo a | sed 's/$/\r/' | wc -c; echo a | sed 's/a/\x27&\x27/'", "3\n'a'\n"),
+    ("echo 'port 1' | sed '/^port/a\\\nhz 2\\\nappendonly yes'", "port 1\nhz 2\nappendonly yes\n"),
+    (
+        "echo 'port 1' | sed '/^port/a\\\n  hz 2'; echo a | sed 'a\\  b'; echo a | sed 'a   b  '",
+        "port 1\n  hz 2\na\n  b\na\nb  \n",
+    ),
+    (
+        r#"echo a | sed 'a bind 1\.2 \"x\" \\ y\tz\nw'; echo a | sed 'a\tb'; echo a | sed 'a \tb'; echo a | sed 'a\\tb'; echo a | sed 'a \ b'; echo a | sed 'a\nb'"#,
+        "a\nbind 1.2 \"x\" \\ y\tz\nw\na\ntb\na\ntb\na\n\tb\na\n b\na\nnb\n",
+    ),
+    (r"printf a | sed '$a\'; echo b | sed -e '$a\' -e 'c'; echo d | sed '$a\'", "a\nb\nc\nd\n"),
+    (
+        "printf a | sed -n p | wc -c; printf a | sed p | wc -c; printf a | sed -n 's/a/b/p' | wc -c",
+        "1\n3\n1\n",
+    ),
+    ("echo 'a+' > f; sed -ir 's/a+/b/' f; cat f; echo a > f; sed -in 's/a/b/' f; cat f; cat fn", "b\nb\na\n"),
+    (
+        r"echo a > f; sed -i.bak s/a/b/ f; cat f f.bak; sed --in-place=.o s/b/c/ f; cat f.o; sed -Ei.x 's/(c)/\1d/' f; cat f",
+        "b\na\nb\ncd\n",
+    ),
+    (r"printf 'a\nb\n' > f; sed -i --quiet 1p f; cat f", "a\n"),
+    (
+        r"echo a/b | sed 's/[/]/x/'; echo a/b | sed 's/[^/]*$/c/'; echo 'a|b' | sed 's|a\|b|x|'; echo a.b | sed 's.a\.b.x.'",
+        "axb\na/c\nx\nx\n",
+    ),
+    (
+        r"echo a | sed 's&a&x\&y&'; echo a | sed 's/a/\\/'; echo a | sed 's/a/\&\//'; echo a | sed 's/a/$1/'",
+        "x&y\n\\\n&/\n$1\n",
+    ),
+    (
+        r"echo baaac | sed 's/a*/x/g'; echo 'a b' | sed 's/\s\+/_/; s/\<a\>/c/; s/^/#/'; echo 'a(^b' | sed 's/(^b/x/'; echo '*a' | sed 's/\(*a\)/x/'",
+        "xbxcx\n#a_b\nax\nx\n",
+    ),
+    (
+        r"echo 'a{1}' | sed 's/a{1}/x/'; echo aa | sed 's/a\{2\}/x/'; echo aa | sed -E 's/a{,2}/x/'; echo '$x' | sed 's/\$x/1/'; echo 'a$' | sed 's/a$$/1/'",
+        "x\nx\nx\n1\n1\n",
+    ),
+    (
+        r#"echo ab | grep -e a -e c; echo a.b | grep -F -x a.b; echo 'a-b' | grep -w a; echo a | grep "$(printf 'x\na')"; echo 'a|b' | grep -c 'a|b'; echo b | grep 'a\|b'"#,
+        "ab\na.b\na-b\na\n1\nb\n",
+    ),
 ];
 
 #[test]
