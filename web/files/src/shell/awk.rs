@@ -140,6 +140,11 @@ impl Reader<'_> {
     }
 }
 
+/// A number such as `1.25`.
+fn fraction(text: &str) -> Option<f64> {
+    text.trim().parse().ok().filter(|_| !text.contains(char::is_alphabetic))
+}
+
 /// A line of the input.
 struct Record<'a> {
     number: usize,
@@ -166,7 +171,10 @@ impl Record<'_> {
                 let (left, right) = (self.get(left), self.get(right));
                 let order = match (left.trim().parse::<i64>(), right.trim().parse::<i64>()) {
                     (Ok(left), Ok(right)) => left.cmp(&right),
-                    _ => left.cmp(&right),
+                    _ => match (fraction(&left), fraction(&right)) {
+                        (Some(left), Some(right)) => left.total_cmp(&right),
+                        _ => left.cmp(&right),
+                    },
                 };
                 match *sign {
                     "!=" => order.is_ne(),

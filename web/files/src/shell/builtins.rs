@@ -14,6 +14,8 @@ const NAMES: &str = ": [ basename break continue dirname echo eval expr false le
                      return seq set shift test true unset xargs";
 /// How often `xargs -I` puts a line into one argument.
 const MARKS_MAX: usize = 16;
+/// The status of `xargs` if a command has failed.
+const XARGS_FAILED: i32 = 123;
 
 /// Whether every host has a command.
 pub fn is_builtin(name: &str) -> bool {
@@ -29,6 +31,35 @@ fn part_of_path<'a>(program: &str, path: &'a str, suffix: &str) -> &'a str {
         _ if folder.is_empty() => "/",
         _ => folder,
     }
+}
+
+/// The arguments that `xargs` makes of a line. With `is_one`, blanks do not end an argument.
+fn arguments_in(line: &str, is_one: bool) -> Run<Vec<String>> {
+    let (mut all, mut open, mut quote) = (Vec::new(), None::<String>, None);
+    let mut chars = line.trim_start_matches([' ', '\t']).chars();
+    while let Some(c) = chars.next() {
+        match (quote, c) {
+            (None, ' ' | '\t') if !is_one => all.extend(open.take()),
+            (None, '\\') => open.get_or_insert_default().extend(chars.next()),
+            (None, '"' | '\'') => (quote, open) = (Some(c), open.or(Some(String::new()))),
+            (Some(end), _) if end == c => quote = None,
+            _ => open.get_or_insert_default().push(c),
+        }
+    }
+    if quote.is_some() {
+        return Err("A quote in the input of `xargs` is not closed. Use `while read -r` in its place.".into());
+    }
+    Ok(all.into_iter().chain(open).collect())
+}
+
+/// A line as `read` without `-r` takes it.
+fn without_backslashes(line: &str, separators: &str) -> Run<String> {
+    let (mut out, mut chars) = (String::new(), line.chars());
+    while let Some(c) = chars.next() {
+        let c = if c == '\\' { chars.next().filter(|c| !separators.contains(*c)) } else { Some(c) };
+        out.push(c.ok_or("A backslash joins words or lines of this input. Write `read -r`.")?);
+    }
+    Ok(out)
 }
 
 /// Runs the commands that every host has.
@@ -180,17 +211,20 @@ trait Longer: Host {
             let status = if reply.is_ok() { UNKNOWN } else { 0 };
             return self.set("REPLY", vec![reply.unwrap_or_default()]).map(|()| status);
         };
-        let line: String =
-            input.drain(..input.find(end).map_or(input.len(), |at| at + end.len_utf8())).collect();
+        let len = input.find(end).map_or(input.len(), |at| at + end.len_utf8());
+        let cut = options.number("n")?.and_then(|count| input[..len].char_indices().nth(count));
+        let line: String = input.drain(..cut.map_or(len, |(at, _)| at)).collect();
         self.spend(line.len())?;
-        let (line, status) = line.strip_suffix(end).map_or((&line[..], 1), |line| (line, 0));
+        let (line, status) =
+            line.strip_suffix(end).map_or((&line[..], i32::from(cut.is_none())), |line| (line, 0));
+        let separators = self.separators();
+        let line = &if options.has("r") { line.to_owned() } else { without_backslashes(line, &separators)? };
         if Self::is_unknown(line) && (names.len() > 1 || options.has("a")) {
             return self.read_nothing("read", &names).map(|_| status);
         }
         if names.is_empty() {
             return self.set("REPLY", vec![line.to_owned()]).map(|()| status);
         }
-        let separators = self.separators();
         let is_separator = |c: char| separators.contains(c);
         let is_blank = |c: char| is_separator(c) && c.is_whitespace();
         let (mut rest, mut fields) = (line.trim_matches(is_blank), Vec::new());
@@ -230,18 +264,19 @@ trait Longer: Host {
             return Ok(self.unknown());
         };
         let command = if options.rest.is_empty() { vec!["echo".to_owned()] } else { options.rest.clone() };
-        let words = |text: &str| {
-            let unquoted = |word: &str| {
-                if word.matches('"').count() == 2 { word.replace('"', "") } else { word.to_owned() }
-            };
-            text.split([' ', '\t', '\n']).filter(|word| !word.is_empty()).map(unquoted).collect::<Vec<_>>()
-        };
-        let batches: Vec<Vec<String>> = match (options.has("I L"), options.number("n")?) {
-            (true, _) => lines(&input).map(words).filter(|words| !words.is_empty()).collect(),
-            (false, size) => {
-                words(&input).chunks(size.unwrap_or(usize::MAX).max(1)).map(<[String]>::to_vec).collect()
-            }
-        };
+        let all = lines(&input).map(|line| arguments_in(line, options.has("I")));
+        let mut batches = all.collect::<Run<Vec<_>>>()?;
+        batches.retain(|words| !words.is_empty());
+        if options.has("L") {
+            batches = batches.chunks(options.number("L")?.unwrap_or(1).max(1)).map(<[_]>::concat).collect();
+        } else if !options.has("I") {
+            let size = options.number("n")?.unwrap_or(usize::MAX).max(1);
+            batches = batches.concat().chunks(size).map(<[String]>::to_vec).collect();
+        }
+        // Without input the command runs once.
+        if batches.is_empty() && !options.has("I r no-run-if-empty") {
+            batches.push(Vec::new());
+        }
         let mut status = 0;
         for batch in batches {
             self.count_command().await?;
@@ -256,7 +291,9 @@ trait Longer: Host {
                 }
                 None => command.iter().cloned().chain(batch).collect(),
             };
-            status = status.max(self.program(&args).await?);
+            if self.program(&args).await? > 0 {
+                status = XARGS_FAILED;
+            }
         }
         Ok(status)
     }

@@ -5,6 +5,7 @@ use super::options::Options;
 use super::pattern::{lines, regex};
 use super::posix::{Tool, either, translated};
 use super::sed::with_long_suffix;
+use super::sort::sort;
 use super::{Host, Run, awk, sed_or_part, within_limit};
 
 /// Their names.
@@ -18,14 +19,15 @@ pub fn joined<S: AsRef<str>>(lines: impl IntoIterator<Item = S>) -> String {
     lines.into_iter().fold(String::new(), |text, line| text + line.as_ref() + "\n")
 }
 
-/// The output, and whether a line was found.
+/// The output, and whether a line was found. The name of a `file` stands before each line.
 fn grep(
     options: &Options<'_>,
     patterns: &[&str],
     is_extended: bool,
     input: &str,
-) -> Result<(String, bool), String> {
-    options.only("grep", "e m A B q v c i E F w x o s a color quiet")?;
+    file: Option<&str>,
+) -> Run<(String, bool)> {
+    options.only("grep", "e m A B q v c i E F w x o s a h color quiet")?;
     let one = |pattern: &str| match options.has("F") {
         true => Ok(regex_lite::escape(pattern)),
         false => translated(pattern, Tool::Grep, is_extended || options.has("E")),
@@ -49,13 +51,26 @@ fn grep(
             .get(found.partition_point(|hit| hit.saturating_add(below) < *at))
             .is_some_and(|hit| hit.saturating_sub(above) <= *at)
     };
+    within_limit(file.map_or(0, str::len).saturating_mul(if options.has("o") {
+        input.len()
+    } else {
+        all.len()
+    }))?;
+    let named =
+        |text: &str, sign: char| file.map_or_else(|| text.to_owned(), |file| format!("{file}{sign}{text}"));
+    let with_context = |at: usize| {
+        let is_apart = options.has("A B") && at > found[0] && !is_shown(&(at - 1));
+        let line = named(all[at], if found.binary_search(&at).is_ok() { ':' } else { '-' });
+        if is_apart { format!("--\n{line}") } else { line }
+    };
     let output = match () {
         () if options.has("q quiet") => String::new(),
-        () if options.has("c") => joined([found.len().to_string()]),
+        () if options.has("c") => joined([named(&found.len().to_string(), ':')]),
         () if options.has("o") => {
-            joined(found.iter().flat_map(|&at| pattern.find_iter(all[at])).map(|hit| hit.as_str()))
+            let hits = found.iter().flat_map(|&at| pattern.find_iter(all[at])).filter(|hit| !hit.is_empty());
+            joined(hits.map(|hit| named(hit.as_str(), ':')))
         }
-        () => joined((0..all.len()).filter(is_shown).map(|at| all[at])),
+        () => joined((0..all.len()).filter(is_shown).map(with_context)),
     };
     Ok((output, !found.is_empty()))
 }
@@ -143,36 +158,6 @@ fn tr(options: &Options<'_>, input: &str) -> Result<String, String> {
     Ok(chars.into_iter().collect())
 }
 
-fn sort(options: &Options<'_>, input: &str) -> Result<String, String> {
-    options.only("sort", "n r u k t")?;
-    let field = options
-        .value("k")
-        .and_then(|key| key.split(|c: char| !c.is_ascii_digit()).next()?.parse::<usize>().ok())
-        .unwrap_or(1);
-    // `-k2,2n` has its options at its end.
-    let has = |option: &'static str| {
-        options.has(option) || options.value("k").is_some_and(|key| key.contains(option))
-    };
-    let key = |line: &&str| {
-        let fields: Vec<&str> = options
-            .value("t")
-            .map_or_else(|| line.split_whitespace().collect(), |separator| line.split(separator).collect());
-        let key = fields.get(field.saturating_sub(1)..).unwrap_or_default().join(" ");
-        let number = key
-            .split(|c: char| !c.is_ascii_digit() && c != '-')
-            .next()
-            .and_then(|digits| digits.parse::<i64>().ok());
-        (number.filter(|_| has("n")), key)
-    };
-    let mut all: Vec<&str> = lines(input).collect();
-    all.sort_by_cached_key(key);
-    all.dedup_by(|a, b| options.has("u") && a == b);
-    if has("r") {
-        all.reverse();
-    }
-    Ok(joined(all))
-}
-
 /// The programs that need only their options and their input.
 fn plain(name: &str, options: &Options<'_>, input: &str) -> Result<String, String> {
     let all: Vec<&str> = lines(input).collect();
@@ -194,10 +179,19 @@ fn plain(name: &str, options: &Options<'_>, input: &str) -> Result<String, Strin
             };
             Ok(joined(all.chunk_by(|a, b| a == b).map(one)))
         }
-        "wc" if options.has("l") => Ok(joined([input.matches('\n').count().to_string()])),
-        "wc" if options.has("w") => Ok(joined([input.split_whitespace().count().to_string()])),
-        "wc" if options.has("c") => Ok(joined([input.len().to_string()])),
-        "wc" => Err("Write `wc -l`, `wc -w` or `wc -c`.".into()),
+        "wc" => {
+            let counts = [
+                ("l", input.matches('\n').count()),
+                ("w", input.split_whitespace().count()),
+                ("c", input.len()),
+            ];
+            let mut asked = counts.into_iter().filter(|(option, _)| options.has(option));
+            match (asked.next(), asked.next(), &options.rest[..]) {
+                (Some((_, count)), None, []) => Ok(format!("{count}\n")),
+                (Some((_, count)), None, [file]) => Ok(format!("{count} {file}\n")),
+                _ => Err("Write `wc -l`, `wc -w` or `wc -c`, with one file at the most.".into()),
+            }
+        }
         _ => Ok(input.to_owned()),
     }
 }
@@ -206,12 +200,41 @@ fn plain(name: &str, options: &Options<'_>, input: &str) -> Result<String, Strin
 fn input_of(host: &mut impl Host, files: &[String]) -> Run<Option<String>> {
     let (mut text, standard) = (String::new(), ["-".to_owned()]);
     for file in if files.is_empty() { &standard } else { files } {
-        let part = if file == "-" { host.take_input() } else { host.load(file)? };
+        let part = match file.as_str() {
+            "-" | "/dev/stdin" => host.take_input(),
+            _ if host.scope.emptied.as_ref() == Some(file) => Some(String::new()),
+            _ => host.load(file)?,
+        };
         let Some(part) = part else { return Ok(None) };
         text += &part;
         within_limit(text.len())?;
     }
     Ok(Some(text))
+}
+
+/// `grep` in several files, each on its own.
+fn grep_each<H: Host>(
+    host: &mut H,
+    options: &Options<'_>,
+    patterns: &[&str],
+    is_extended: bool,
+    files: &[String],
+) -> Run {
+    let mut status = 1;
+    for file in files {
+        let input = input_of(host, std::slice::from_ref(file))?;
+        let Some(input) = input.filter(|input| !H::is_unknown(input) && !H::is_unknown(&patterns.concat()))
+        else {
+            return Ok(host.unknown());
+        };
+        let len = patterns.concat().len();
+        host.spend(input.len().saturating_mul(len / 128 + 1).saturating_add(len))?;
+        let (output, found) =
+            grep(options, patterns, is_extended, &input, (!options.has("h")).then_some(file))?;
+        host.print(&output)?;
+        status = status.min(i32::from(!found));
+    }
+    Ok(status)
 }
 
 /// Runs one of [`FILTERS`].
@@ -234,6 +257,13 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
     if name == "sed" && options.has("in-place") {
         return host.edit(&options, &scripts, files);
     }
+    if matches!(name, "grep" | "egrep") && files.len() > 1 {
+        return grep_each(host, &options, &scripts, name == "egrep", files);
+    }
+    // On the terminal it does not matter that `cat -n` has no numbers.
+    if name == "cat" && host.is_captured() {
+        options.only(name, "u")?;
+    }
     // The log of `tail -f` is no file that anybody has to bring.
     if name == "tail" {
         options.only(name, "n")?;
@@ -252,7 +282,7 @@ pub fn filter<H: Host>(host: &mut H, name: &str, args: &[String]) -> Run {
     host.spend(input.len().saturating_mul(scripts.concat().len() / 128 + 1))?;
     let output = match name {
         "grep" | "egrep" => {
-            let (output, found) = grep(&options, &scripts, name == "egrep", &input)?;
+            let (output, found) = grep(&options, &scripts, name == "egrep", &input, None)?;
             return host.print(&output).map(|_| i32::from(!found));
         }
         "awk" => awk::awk(&options, &scripts.concat(), &input)?,

@@ -190,7 +190,7 @@ trait Commands: Host {
     }
 
     async fn redirected(&mut self, command: &Command) -> Run {
-        let (mut input, mut target) = (None, None);
+        let (mut input, mut source, mut target) = (None, None, None);
         for redirect in &command.redirects {
             match redirect {
                 Redirect::Text(word) => input = Some(Some(self.text(word).await?)),
@@ -200,10 +200,15 @@ trait Commands: Host {
                 }
                 Redirect::From(word) => {
                     let path = self.text(word).await?;
-                    input = Some(self.load(&path)?);
+                    (input, source) = (Some(self.load(&path)?), Some(path));
                 }
                 Redirect::To { path, append } => target = Some((self.text(path).await?, *append)),
             }
+        }
+        target.take_if(|(path, _)| path == "/dev/stdout");
+        let emptied = target.as_ref().filter(|(_, append)| !append).map(|(path, _)| path.clone());
+        if source.is_some() && source == emptied {
+            input = Some(Some(String::new()));
         }
         // The terminal shows standard error with the output, but no pipe and no `$( )` gets it.
         if target.as_ref().is_some_and(|(path, _)| path == "/dev/stderr") {
@@ -219,10 +224,12 @@ trait Commands: Host {
         }
         let input = input.map(|text| std::mem::replace(&mut self.input, text));
         let before = target.is_some().then(|| self.begin_capture());
+        let outer = std::mem::replace(&mut self.scope.emptied, emptied);
         let result = match self.kind(&command.kind).await {
             Err(Halt::Unclear(why)) if target.is_some() => self.unclear_command(command, why),
             other => other,
         };
+        self.scope.emptied = outer;
         if let Some(input) = input {
             self.input = input;
         }

@@ -31,6 +31,7 @@ mod pattern;
 mod posix;
 mod printing;
 mod sed;
+mod sort;
 mod state;
 pub mod syntax;
 mod variables;

@@ -28,6 +28,8 @@ pub struct Scope<P> {
     pub place: Option<P>,
     /// The working directory; empty if it is not known.
     pub folder: String,
+    /// The file that `>` has emptied for the present command, as in `sed … f > f`.
+    pub(super) emptied: Option<String>,
 }
 
 impl<P: Clone> Scope<P> {
@@ -45,6 +47,7 @@ impl<P: Clone> Scope<P> {
             echo_takes_escapes: false,
             place: None,
             folder: String::new(),
+            emptied: None,
         }
     }
 

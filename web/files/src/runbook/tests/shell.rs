@@ -78,6 +78,15 @@ fn the_copy_that_sed_keeps_brings_a_configuration_back() {
 }
 
 #[test]
+fn a_redirection_empties_only_the_file_of_its_own_machine() {
+    let report = script(
+        ONE,
+        "docker exec A1 sh -c 'echo a > f'; docker exec A1 cat f > f; echo \"$(cat f)b\" > f; cat f",
+    );
+    assert_eq!(replies(&report), ["ab"]);
+}
+
+#[test]
 fn one_command_cannot_work_without_end() {
     let report = script(ONE, "x=$(seq -sx 1000)\n: {1..999}${x##*}");
     finds(&report, 2, Topic::Unchecked, "does too much");

@@ -227,6 +227,32 @@ const CASES: &[(&str, &str)] = &[
         r#"echo ab | grep -e a -e c; echo a.b | grep -F -x a.b; echo 'a-b' | grep -w a; echo a | grep "$(printf 'x\na')"; echo 'a|b' | grep -c 'a|b'; echo b | grep 'a\|b'"#,
         "ab\na.b\na-b\na\n1\nb\n",
     ),
+    (
+        r#"echo a > f; sed s/a/b/ f > f; echo "[$(cat f)]"; echo a > f; tr a b < f > f; echo "[$(cat f)]""#,
+        "[]\n[]\n",
+    ),
+    (r#"x=$(echo a > /dev/stdout); echo "[$x]"; echo b | cat /dev/stdin"#, "[a]\nb\n"),
+    ("echo 'a 12 b 3' | grep -o '[0-9]*'", "12\n3\n"),
+    (
+        r"printf 'a\nb\n' > f; echo a > g; grep a f g; grep -c a f g; wc -l f; wc -l < f",
+        "f:a\ng:a\nf:1\ng:1\n2 f\n2\n",
+    ),
+    (r"printf 'a\nb\nc\nd\na\nb\n' | grep -A1 a", "a\nb\n--\na\nb\n"),
+    ("printf '' | xargs echo x; printf '' | xargs -r echo y; printf '' | xargs -I{} echo z", "x\n"),
+    (
+        r#"echo 'a  b' | xargs -I{} echo "[{}]"; echo "'a b' \"c d\"" | xargs -n1 echo; echo a | xargs false; echo $?"#,
+        "[a  b]\na b\nc d\n123\n",
+    ),
+    (
+        r"printf 'x 10.5\ny 2.5\n' | awk '$2 > 3 {print $1}'; printf '1.5\n1.25\n10\n' | sort -n",
+        "x\n1.25\n1.5\n10\n",
+    ),
+    (
+        r"printf 'b:2:a\na:2:b\nc:1:z\n' | sort -t: -k2,2; printf 'a 1\nb 1\n' | sort -u -k2,2",
+        "c:1:z\na:2:b\nb:2:a\na 1\n",
+    ),
+    (r"printf 'a 2 x\nb 1 y\nc 1 a\n' | sort -k2,2n -k3,3", "c 1 a\nb 1 y\na 2 x\n"),
+    (r#"read a b <<< 'x\y \\z'; echo "$a $b"; read -n1 c <<< yes; echo $c"#, "xy \\z\ny\n"),
 ];
 
 #[test]
