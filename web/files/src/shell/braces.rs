@@ -87,7 +87,7 @@ struct Expansion<'a> {
 impl<'a> Expansion<'a> {
     /// Goes on with each word in each of these ways.
     fn append(&mut self, ends: &[Vec<Token<'a>>]) -> Run<()> {
-        few_enough((self.words.len() * ends.len()).saturating_sub(1))?;
+        few_enough(self.words.len().saturating_mul(ends.len()).saturating_sub(1))?;
         let len = |words: &[Vec<Token<'a>>]| words.iter().map(Vec::len).sum::<usize>();
         let copied = if ends.len() > 1 { len(&self.words).saturating_mul(ends.len()) } else { 0 };
         let work =

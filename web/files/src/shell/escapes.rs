@@ -5,7 +5,7 @@
 pub enum Escapes {
     /// `echo -e` and `%b`: an octal number begins with 0, and `\c` ends the text.
     Echo,
-    /// `echo` in the sh of Debian, which also knows no `\x` and `\u`.
+    /// `echo` in sh, without `-e`. That of Debian takes escapes and that of Alpine does not, so only `\n`, `\r`, `\t` and `\\` count.
     Sh,
     /// `$'…'`, the format of `printf`, awk and tr.
     C,
@@ -28,10 +28,11 @@ fn escape(text: &str, kind: Escapes) -> Option<(Vec<u8>, &str)> {
     let rest = &text[letter.len_utf8()..];
     let byte = |(code, rest): (u32, _)| (vec![code as u8], rest);
     match letter {
-        '0' if kind != Escapes::C => number(text, 8, 4).map(byte),
-        '0'..='7' if kind != Escapes::Echo => number(text, 8, 3).map(byte),
-        'x' if kind != Escapes::Sh => number(rest, 16, 2).map(byte),
-        'u' | 'U' if kind != Escapes::Sh => {
+        _ if kind == Escapes::Sh && !"nrt\\".contains(letter) => None,
+        '0' if kind == Escapes::Echo => number(text, 8, 4).map(byte),
+        '0'..='7' if kind == Escapes::C => number(text, 8, 3).map(byte),
+        'x' => number(rest, 16, 2).map(byte),
+        'u' | 'U' => {
             let (code, rest) = number(rest, 16, if letter == 'u' { 4 } else { 8 })?;
             Some((char::from_u32(code)?.to_string().into_bytes(), rest))
         }
@@ -50,7 +51,7 @@ pub fn unescaped(mut text: &str, kind: Escapes) -> String {
         out.extend(before.as_bytes());
         let (bytes, rest) = match escape(after, kind) {
             Some(found) => found,
-            None if kind != Escapes::C && after.starts_with('c') => (Vec::new(), ""),
+            None if kind == Escapes::Echo && after.starts_with('c') => (Vec::new(), ""),
             None => (vec![b'\\'], after),
         };
         out.extend(bytes);

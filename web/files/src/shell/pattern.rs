@@ -15,9 +15,11 @@ pub fn glob_source(pattern: &str) -> String {
     let (mut out, mut chars) = (String::from("(?s)"), pattern.chars());
     // How often each open group may come.
     let mut groups = Vec::new();
+    // In `*(` without a `)`, the bracket is text.
+    let has_end = pattern.contains(')');
     while let Some(c) = chars.next() {
         match (c, bracket(chars.as_str())) {
-            ('@' | '?' | '*' | '+', _) if chars.as_str().starts_with('(') => {
+            ('@' | '?' | '*' | '+', _) if chars.as_str().starts_with('(') && has_end => {
                 chars.next();
                 groups.push((c != '@').then_some(c));
                 out += "(?:";

@@ -6,7 +6,7 @@ use super::pattern::lines;
 use std::cmp::Ordering;
 
 /// How many `-k` a command can have.
-const KEYS_MAX: usize = 8;
+const KEYS_MAX: usize = 4;
 
 /// What lines are compared by.
 struct Key {

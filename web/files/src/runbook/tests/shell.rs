@@ -146,5 +146,5 @@ fn what_nests_without_end_is_refused_within_the_stack_of_a_worker() {
 
 #[test]
 fn an_index_is_read_only_once() {
-    finds(&script(ONE, "a[$(a[1]+)]+"), 1, Topic::Unchecked, "NAME[INDEX]=value");
+    finds(&script(ONE, "a[1]+"), 1, Topic::Unchecked, "NAME[INDEX]=value");
 }

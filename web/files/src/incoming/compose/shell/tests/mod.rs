@@ -84,6 +84,12 @@ fn a_sed_that_is_understood_in_part_gives_the_known_lines() {
 }
 
 #[test]
+fn echo_in_sh_keeps_the_backslashes_of_a_password() {
+    let text = after(r"echo 'port 1\nrequirepass a\c\1\x41' > /f").read("/f");
+    assert_eq!(text.as_deref(), Some("port 1\nrequirepass a\\c\\1\\x41\n"));
+}
+
+#[test]
 fn a_log_that_is_followed_is_not_asked_for() {
     assert!(after("redis-server --daemonize yes; tail -f /lost").missing_files.is_empty());
 }
