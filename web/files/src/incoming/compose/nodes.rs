@@ -3,7 +3,7 @@
 use super::super::conf::Conf;
 use super::super::keys::KeySet;
 use super::super::note::Note;
-use super::super::recognise::Incoming;
+use super::super::recognise::{Incoming, Kind};
 use super::super::sentinels::Source;
 use super::super::servers::{Missing, Servers, pick};
 use super::super::words;
@@ -65,7 +65,7 @@ pub(super) fn offers(
         }
         links(&selection.services, &mut servers);
         if let Some(cluster) = clusters.get(at) {
-            form(cluster, &names, &mut servers);
+            form(cluster, &names, saved_view(cluster, &nodes, incoming), &mut servers);
         }
         servers.connect(Source::Compose);
         servers.notes.extend(project.notes.iter().cloned());
@@ -117,10 +117,21 @@ fn add(node: &Node<'_>, keys: Option<KeySet>, path: &str, servers: &mut Servers)
     server.name.clone()
 }
 
-fn form(cluster: &Cluster, names: &BTreeMap<usize, String>, servers: &mut Servers) {
+/// The name of a nodes.conf that was brought and that a node of the cluster would read.
+fn saved_view<'a>(cluster: &Cluster, nodes: &[Node<'_>], incoming: &'a Incoming) -> Option<&'a str> {
+    let is_read =
+        |name: &&str| cluster.members.iter().any(|&at| nodes[at].config.cluster_config_file == *name);
+    incoming.of_kind(&Kind::NodesConf).map(|file| words::file_name(file.path())).find(is_read)
+}
+
+fn form(cluster: &Cluster, names: &BTreeMap<usize, String>, view: Option<&str>, servers: &mut Servers) {
     let members: Vec<String> = cluster.members.iter().filter_map(|at| names.get(at)).cloned().collect();
     servers.form(&members, cluster.replicas.unwrap_or(usize::from(members.len() >= 6)));
-    if cluster.replicas.is_none() && members.len() > 1 {
+    if let Some(view) = view {
+        servers.notes.push(Note::Say(format!(
+            "With Docker, nodes that find their {view} come back with their ids and slots. Here the cluster is formed anew; to keep them, choose the offer that begins with `nodes.conf`."
+        )));
+    } else if cluster.replicas.is_none() && members.len() > 1 {
         let text = "With Docker you form the cluster yourself, with `redis-cli --cluster create`. Here it is formed.";
         servers.notes.push(Note::Say(text.into()));
     }

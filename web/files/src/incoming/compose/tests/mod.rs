@@ -228,3 +228,23 @@ fn the_data_of_a_cluster_that_is_formed_anew_goes_to_its_slots() {
         ready.images.values().all(|files| files.contains_key("dump.rdb") && files.contains_key("nodes.conf"))
     );
 }
+
+#[test]
+fn a_cluster_with_its_nodes_conf_is_not_said_to_be_unformed() {
+    let node = |n: u16| {
+        format!(
+            "  r{n}:\n    image: redis\n    command: redis-server --cluster-enabled yes\n    volumes: [\"./data{n}:/data\"]\n"
+        )
+    };
+    let text = format!("services:\n{}{}", node(1), node(2));
+    let view = format!(
+        "{} 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-99\n{} 10.0.0.2:6379@16379 master - 0 0 2 connected 100-16383\n\
+         vars currentEpoch 2 lastVoteEpoch 0\n",
+        "a".repeat(40),
+        "b".repeat(40)
+    );
+    let all = offers(&[("compose.yml", &text), ("data1/nodes.conf", &view)]);
+    let said = said(all.iter().find(|servers| servers.from == "compose.yml").unwrap());
+    assert!(said.contains("formed anew") && !said.contains("yourself"), "{said}");
+    assert!(all.iter().any(|servers| servers.from.starts_with("nodes.conf")), "{all:?}");
+}
