@@ -257,6 +257,28 @@ fn a_snapshot_beside_the_old_data_takes_its_place_when_it_is_whole() {
     assert!(log("Swapping active DB with loaded DB"));
 }
 
+/// The master is no user of its replica, so what the default user may do there does not matter.
+#[test]
+fn a_replica_obeys_its_master_whatever_the_default_user_may_do() {
+    let conf = "user default off\nuser admin on >pw ~* &* +@all\nmasteruser admin\nmasterauth pw";
+    let mut world = pair_with(conf, 100);
+    let [master, replica] = ["A1", "A2"].map(|name| world.terminal(Target::Node(name.into())).unwrap());
+    for terminal in [master, replica] {
+        assert_eq!(say_one(&mut world, terminal, "AUTH admin pw"), "OK");
+    }
+    let follow = format!("REPLICAOF {} 7001", world.setup().nodes[0].ip);
+    assert_eq!(say_one(&mut world, replica, &follow), "OK");
+    for (city, when) in [("Oslo", "after a snapshot"), ("Rome", "after a partial resynchronisation")] {
+        world.run_for(2 * SECOND);
+        assert_eq!(say_one(&mut world, master, &format!("SET city {city}")), "OK");
+        world.run_for(SECOND / 10);
+        assert_eq!(say_one(&mut world, replica, "GET city"), format!("\"{city}\""), "{when}");
+        assert_eq!(say_one(&mut world, replica, "CLIENT KILL USER default"), "(integer) 0");
+        assert_eq!(say_one(&mut world, replica, "CLIENT KILL TYPE master"), "(integer) 1");
+    }
+    assert_eq!(say_one(&mut world, replica, "ACL LOG"), "(empty array)");
+}
+
 /// What the master sends waits for the end of a busy script, instead of being answered with `-BUSY` and lost.
 #[test]
 fn the_stream_waits_for_a_busy_script() {

@@ -780,7 +780,7 @@ impl Node {
         let id = self.new_client(conn, Listener::Client, peer, String::new());
         if let Some(client) = self.clients.get_mut(&id) {
             client.role = Role::Master;
-            client.authenticated = true;
+            (client.authenticated, client.user) = (true, None);
             client.db = db;
         }
         if let Some(link) = &mut self.repl.master {
