@@ -126,3 +126,29 @@ fn a_cut_of_the_power_at_a_byte_keeps_the_commands_up_to_it() {
         assert_eq!(say_one(&mut world, terminal, "LLEN list"), format!("(integer) {kept}"), "{line}");
     }
 }
+
+/// Limits are for clients. What an append-only file has was accepted once, perhaps under another configuration.
+#[test]
+fn an_append_only_file_is_held_to_no_limit_of_clients() {
+    let mut world = alone("appendonly yes\nproto-max-bulk-len 1mb\nmin-replicas-to-write 1");
+    let commands: [&[&str]; 6] = [
+        &["SETRANGE", "a", "2000000", "x"],
+        &["APPEND", "a", "y"],
+        &["SETBIT", "b", "16000000", "1"],
+        &["BITFIELD", "c", "SET", "u8", "16000000", "1"],
+        &["EVAL", "redis.call('set', 'd', '1')", "0"],
+        &["EVAL", "#!lua\nredis.call('set', 'e', '1')", "0"],
+    ];
+    let bulk = |word: &&str| format!("${}\r\n{word}\r\n", word.len());
+    let array =
+        |words: &[&str]| format!("*{}\r\n", words.len()) + &words.iter().map(bulk).collect::<String>();
+    let body = commands.map(array).concat().into_bytes().into();
+    act(&mut world, Fault::Kill { node: "A1".into() }.now());
+    let path = "appendonlydir/appendonly.aof.1.incr.aof".into();
+    act(&mut world, Action::Upload { node: "A1".into(), path, body });
+    act(&mut world, Action::Start { node: "A1".into() });
+    world.run_for(2 * SECOND);
+    let terminal = node_terminal(&mut world);
+    let lens = ["a", "b", "c", "d", "e"].map(|key| say_one(&mut world, terminal, &format!("STRLEN {key}")));
+    assert_eq!(lens, [2_000_002, 2_000_001, 2_000_001, 1, 1].map(|len| format!("(integer) {len}")));
+}

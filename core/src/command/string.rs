@@ -67,8 +67,7 @@ pub(super) fn reply_string(exec: &mut Exec<'_>, value: &StrValue) {
 
 /// The length limit that the sender is held to (`mustObeyClient`: a master and the append-only file are not).
 pub(super) fn string_len_max(exec: &Exec<'_>) -> u64 {
-    let obeyed = exec.client().is_none_or(|client| client.is_master());
-    let len_max = if obeyed { STRING_LEN_MAX } else { exec.config().proto_max_bulk_len };
+    let len_max = if exec.must_obey() { STRING_LEN_MAX } else { exec.config().proto_max_bulk_len };
     len_max.clamp(0, isize::MAX as i64) as u64
 }
 

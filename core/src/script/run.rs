@@ -177,7 +177,9 @@ impl Node {
             if reads_only {
                 return Err(Error::fixed("Can not execute a script with write flag using *_ro command."));
             }
-            self.check_good_replicas()?;
+            if !is_obeyed {
+                self.check_good_replicas()?;
+            }
         }
         if self.is_short_of_memory() && flags & (flags::ALLOW_OOM | flags::NO_WRITES) == 0 {
             return Err(Error::fixed(
@@ -564,8 +566,8 @@ impl Node {
         if running.reads_only && (writes || command.has(command_flags::MAY_REPLICATE)) {
             return refused("Write commands are not allowed from read-only scripts.");
         }
-        if writes && !wrote {
-            if self.is_replica() && self.config.replica_read_only && !is_obeyed {
+        if writes && !wrote && !is_obeyed {
+            if self.is_replica() && self.config.replica_read_only {
                 return refused("-READONLY You can't write against a read only replica.");
             }
             self.check_disk_errors().map_err(|error| error.0.into_owned())?;
