@@ -302,3 +302,15 @@ fn too_many_tracked_keys_are_forgotten_ever_faster() {
     world.run_for(SECOND);
     assert_eq!(figure(&world, "tracking_total_keys"), 10.0);
 }
+
+#[test]
+fn a_timeout_closes_an_idle_client_and_no_monitor() {
+    let mut world = alone("timeout 1");
+    let [idle, monitor] = [(); 2].map(|()| node_terminal(&mut world));
+    assert_eq!(say_one(&mut world, idle, "CLIENT SETNAME idle"), "OK");
+    world.type_line(monitor, "MONITOR").unwrap();
+    world.run_for(4 * SECOND);
+    let asks = node_terminal(&mut world);
+    let clients = say_one(&mut world, asks, "CLIENT LIST");
+    assert!(clients.contains("flags=O") && !clients.contains("name=idle"), "{clients}");
+}

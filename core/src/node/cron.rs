@@ -111,6 +111,7 @@ impl Node {
                 matches!(client.role, Role::Normal)
                     && client.blocked.is_none()
                     && !client.subscribed()
+                    && !client.monitor
                     && now_s - client.last_interaction_s > limit_s
             })
             .map(|client| client.id)

@@ -278,8 +278,9 @@ impl Node {
         self.stats.count_error(b"ERR");
         error.write_reply(reply);
         let text = error.log_text();
-        let who = if is_master { "master" } else { "client" };
-        self.log(LogLevel::Verbose, format!("Protocol error ({text}) from {who}: id={id} addr={peer}"));
+        let (level, who) =
+            if is_master { (LogLevel::Warning, "master") } else { (LogLevel::Verbose, "client") };
+        self.log(level, format!("Protocol error ({text}) from {who}: id={id} addr={peer}"));
     }
 
     /// Notes that a client's reply buffer has something to send at the end of this turn.
