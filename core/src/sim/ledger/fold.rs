@@ -42,12 +42,38 @@ fn way(route: &Route) -> Way {
     (route.hops.iter().map(|hop| hop.pos).collect(), route.settled)
 }
 
+/// The writes of a line, as one count for each key at each anchor.
+///
+/// They are counted as they come. A list of all would take megabytes in one piece, and WebAssembly's memory would grow by that for good.
+#[derive(Default)]
+struct Counts(BTreeMap<(i64, KeyId), Write>);
+
+impl Counts {
+    fn add(&mut self, write: Write) {
+        let kept = self.0.entry((write.at, write.key)).or_insert(Write { count: 0, ..write });
+        (kept.count, kept.at_us) = (kept.count + write.count, kept.at_us.max(write.at_us));
+    }
+
+    fn into_block(mut self, line: LineId, moves: &Moves) -> Block {
+        if self.0.len() > KEYS_MAX {
+            for write in std::mem::take(&mut self.0).into_values() {
+                let stays = moves.route(Pos { line, at: write.at }, write.key).hops.is_empty();
+                self.add(if stays { Write { key: write.key.any_of_slot(), ..write } } else { write });
+            }
+        }
+        let mut writes: Vec<Write> = self.0.into_values().collect();
+        writes.sort_unstable_by_key(|write| (write.at, write.at_us, write.key));
+        writes.shrink_to_fit();
+        Block { first: writes.first().map_or(0, |write| write.at), writes, ..Block::default() }
+    }
+}
+
 /// What a fold makes of the old writes.
 #[derive(Default)]
 struct Folded {
     /// How many blocks at the front of each line it replaces.
     blocks: BTreeMap<LineId, usize>,
-    kept: BTreeMap<LineId, Vec<Write>>,
+    kept: BTreeMap<LineId, Counts>,
     gone: Vec<Gone>,
     causes: BTreeMap<Pos, Rc<Found>>,
     /// The lines that retire, each with the anchors of its pieces.
@@ -162,7 +188,7 @@ impl<'a> Fold<'a> {
             let number = usize::MAX - self.folded.causes.len();
             self.folded.causes.entry(anchor).or_insert_with(|| Rc::new((number, cause.clone())));
         }
-        self.folded.kept.entry(anchor.line).or_default().push(Write { at: anchor.at, ..*write });
+        self.folded.kept.entry(anchor.line).or_default().add(Write { at: anchor.at, ..*write });
     }
 
     /// Finds the lines that nothing needs any more. Calls still name their places, so each piece says where its writes went.
@@ -186,29 +212,6 @@ impl<'a> Fold<'a> {
             }
         }
     }
-}
-
-/// One count for each key at each anchor, as a block.
-fn counted(mut writes: Vec<Write>, line: LineId, moves: &Moves) -> Block {
-    let count_by_key = |writes: &mut Vec<Write>| {
-        writes.sort_unstable_by_key(|write| (write.at, write.key, write.at_us));
-        writes.dedup_by(|later, kept| {
-            let same = (later.at, later.key) == (kept.at, kept.key);
-            if same {
-                *kept = Write { count: kept.count + later.count, ..*later };
-            }
-            same
-        });
-    };
-    count_by_key(&mut writes);
-    if writes.len() > KEYS_MAX {
-        let stays = |write: &&mut Write| moves.route(Pos { line, at: write.at }, write.key).hops.is_empty();
-        writes.iter_mut().filter(stays).for_each(|write| write.key = write.key.any_of_slot());
-        count_by_key(&mut writes);
-    }
-    writes.sort_unstable_by_key(|write| (write.at, write.at_us, write.key));
-    writes.shrink_to_fit();
-    Block { first: writes.first().map_or(0, |write| write.at), writes, ..Block::default() }
 }
 
 impl Ledger {
@@ -238,7 +241,7 @@ impl Ledger {
         let Folded { blocks, mut kept, gone, causes, retired } = fold.folded;
         let mut counts = 0;
         for (line, replaced) in blocks {
-            let block = kept.remove(&line).map(|writes| counted(writes, line, &self.moves));
+            let block = kept.remove(&line).map(|kept| kept.into_block(line, &self.moves));
             counts += block.as_ref().map_or(0, |block| block.writes.len());
             self.lines.all[line].replace_front(replaced, block);
         }
