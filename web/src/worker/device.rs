@@ -8,8 +8,9 @@ use vitrine_files::incoming::Device;
 /// What checkpoints may take where memory is no concern, in bytes. A tab with six nodes under load is to stay below 400 MB
 /// (`cargo xtask bench day`).
 const PAST_LEN_MAX: u64 = 32 << 20;
-/// In this time a run fills its logs, its tape and its ledger, and checkpoints give half of their memory for that. In virtual microseconds.
-const FILLING_US: u64 = 3_600_000_000;
+/// In this time a run fills its logs and its ledger, and checkpoints give half of their memory for that. They must not give it later:
+/// WebAssembly's memory stays as large as it has ever been. In virtual microseconds.
+const FILLING_US: u64 = 1_200_000_000;
 /// They take no more than this part of a tab's memory.
 const PAST_PART: u64 = 24;
 /// What they get on top for each pair of nodes, in bytes: room for two checkpoints of what these know of each other.
