@@ -28,6 +28,28 @@ fn is_judged(pipeline: &Pipeline) -> bool {
     )
 }
 
+/// Whether a command is an `exec` that opens a file for the commands after it. What goes to a log or a device does not matter.
+fn opens_file(command: &Command, target: Option<&str>) -> bool {
+    if command.name() != "exec" || command.words().len() > 1 {
+        return false;
+    }
+    let matters =
+        |path: &str| !["/dev/", "/proc/", "/log/", "/logs/", ".log"].iter().any(|part| path.contains(part));
+    // The parser leaves streams from 3 on out.
+    let mut numbered = command.source.match_indices(['<', '>']).filter_map(|(at, _)| {
+        let path = command.source[at..].trim_start_matches(['<', '>', ' ']).split(' ').next();
+        path.filter(|path| {
+            command.source[..at].ends_with(|c| matches!(c, '3'..='9')) && !path.starts_with('&')
+        })
+    });
+    let reads = |redirect: &Redirect| match redirect {
+        Redirect::To { .. } => false,
+        Redirect::From(path) => matters(literal(path)),
+        Redirect::Text(_) | Redirect::Output(_) => true,
+    };
+    target.is_some_and(matters) || numbered.any(matters) || command.redirects.iter().any(reads)
+}
+
 /// The result of a subshell for the shell around it.
 fn contained(result: Run) -> Run {
     match result {
@@ -225,7 +247,12 @@ trait Commands: Host {
         let input = input.map(|text| std::mem::replace(&mut self.input, text));
         let before = target.is_some().then(|| self.begin_capture());
         let outer = std::mem::replace(&mut self.scope.emptied, emptied);
-        let result = match self.kind(&command.kind).await {
+        let result = if opens_file(command, target.as_ref().map(|(path, _)| path.as_str())) {
+            Err("`exec` keeps no file open here. Write `{ …; } > FILE` or `{ …; } < FILE` around the commands.".into())
+        } else {
+            self.kind(&command.kind).await
+        };
+        let result = match result {
             Err(Halt::Unclear(why)) if target.is_some() => self.unclear_command(command, why),
             other => other,
         };

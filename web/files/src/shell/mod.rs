@@ -34,6 +34,8 @@ mod sed;
 mod sort;
 mod state;
 pub mod syntax;
+#[cfg(test)]
+mod tests;
 mod variables;
 mod word;
 

@@ -1,0 +1,27 @@
+//! What the shell says of itself. Most of its tests are those of its two hosts.
+
+use crate::incoming::{Brought, Offer, recognise};
+
+/// The notes on a container whose start script has this line.
+fn notes(line: &str) -> String {
+    let compose =
+        "services:\n  r:\n    image: redis\n    command: sh /s.sh\n    volumes:\n      - ./s.sh:/s.sh\n";
+    let script = format!("{line}\necho hz 20\nredis-server --port 7000\n");
+    let incoming =
+        recognise(vec![Brought::new("compose.yml", compose), Brought::new("s.sh", script.as_str())]);
+    let Some(Offer::Servers(servers)) = incoming.offers().0.into_iter().next() else { panic!("no servers") };
+    servers.notes.iter().map(ToString::to_string).collect()
+}
+
+#[test]
+fn exec_with_a_file_for_the_following_commands_is_named_unless_it_is_a_log() {
+    for line in ["exec > /c.conf", "exec 3>&1 1>>/c.conf", "exec 3> /c.conf", "exec < /s.sh", "exec 4</s.sh"]
+    {
+        assert!(notes(line).contains(&format!("has `{line}`, which is not understood")), "{line}");
+    }
+    for line in
+        ["exec 2>&1", "exec 3>&1", "exec >/dev/null", "exec >> /var/log/start 2>&1", "exec > start.log"]
+    {
+        assert!(!notes(line).contains("exec"), "{line}");
+    }
+}
