@@ -9,10 +9,15 @@ use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::ui::{Act, Done, Make, Once, value_of};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::line_of;
 use yew::prelude::*;
+
+/// How many pairs of nodes with moving slots are named, and how many slots of each.
+const WAYS_MAX: usize = 4;
+const SLOTS_NAMED_MAX: usize = 3;
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -128,7 +133,7 @@ pub fn SlotMap(props: &Props) -> Html {
                 Move::None if text.is_empty() && !busy => html! { <p class="empty">{ "Press a slot, drag a rectangle (with a finger, start sideways), or type ranges. Then choose a target. The commands appear in both nodes' terminals." }</p> },
                 _ => Html::default(),
             } }
-            if !moving.is_empty() { <p class="note">{ format!("Moving: {}", ways(moving).join(", ")) }</p> }
+            if !moving.is_empty() { <p class="note">{ format!("Moving: {}", ways(moving).join("; ")) }</p> }
             </div>
         </div>
     }
@@ -158,21 +163,33 @@ fn said(progress: &Progress) -> String {
     )
 }
 
-/// Slots on their way in words: each once, though both ends tell of it.
+/// Slots on their way in words, those between the same nodes together. Each counts once, though both ends tell of it.
 fn ways(moving: &[Moving]) -> Vec<String> {
-    let both =
-        |one: &Moving| moving.iter().any(|m| m.slot == one.slot && m.end != one.end && m.node == one.other);
-    let way = |m: &Moving| {
-        let (slot, (from, to)) = (m.slot, m.way());
-        match m.end {
-            MoveSide::Migrating => Some(format!("{slot} from {from} to {to}")),
-            MoveSide::Importing if both(m) => None,
-            MoveSide::Importing => {
-                Some(format!("{slot} from {from} to {to}, but {from} is not migrating it"))
-            }
+    let migrating: BTreeSet<(u16, &str)> =
+        moving.iter().filter(|m| m.end == MoveSide::Migrating).map(|m| (m.slot, m.node.as_str())).collect();
+    let mut groups: BTreeMap<((&str, &str), bool), Vec<u16>> = BTreeMap::new();
+    for m in moving {
+        let only_imports = m.end == MoveSide::Importing;
+        if !(only_imports && migrating.contains(&(m.slot, m.other.as_str()))) {
+            groups.entry((m.way(), only_imports)).or_default().push(m.slot);
         }
-    };
-    moving.iter().filter_map(way).collect()
+    }
+    let mut said = Vec::new();
+    for (&((from, to), only_imports), slots) in groups.iter().take(WAYS_MAX) {
+        let some: Vec<String> = slots.iter().take(SLOTS_NAMED_MAX).map(u16::to_string).collect();
+        let (which, them) = match slots.len() {
+            1 => (some.concat(), "it"),
+            len => {
+                let more = if len > some.len() { ", …" } else { "" };
+                (format!("{} slots ({}{more})", words::thousands(len as u64), some.join(", ")), "them")
+            }
+        };
+        let but = if only_imports { format!(", but {from} is not migrating {them}") } else { String::new() };
+        said.push(format!("{which} from {from} to {to}{but}"));
+    }
+    let rest: usize = groups.values().skip(WAYS_MAX).map(Vec::len).sum();
+    said.extend((rest > 0).then(|| format!("and {}", words::count(rest, "more slot", "more slots"))));
+    said
 }
 
 /// What tells the world of a cluster from another: what was chosen and said in one means nothing in the next.
@@ -188,5 +205,27 @@ pub fn window(cluster: Shared<Cluster>, playing: bool, beat: u64, act: &Callback
             <SlotMap {key} {cluster} {playing} {beat} act={act.clone()} />
             <p class="empty">{ "Colour shows the owner. The stronger the colour, the more keys. Hatched slots are moving." }</p>
         </crate::shell::dialog::Dialog>
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn importing(slot: u16, node: &str) -> Moving {
+        Moving { slot, end: MoveSide::Importing, node: node.into(), other: "B1".into() }
+    }
+
+    #[test]
+    fn many_moving_slots_make_a_short_sentence() {
+        let migrating = Moving { slot: 7, end: MoveSide::Migrating, node: "B1".into(), other: "A1".into() };
+        assert_eq!(ways(&[importing(7, "A1"), migrating]), ["7 from B1 to A1"]);
+        let many: Vec<Moving> = (0..100).map(|n| importing(5000 + 2 * n, "A1")).collect();
+        assert_eq!(
+            ways(&many),
+            ["100 slots (5000, 5002, 5004, …) from B1 to A1, but B1 is not migrating them"]
+        );
+        let scattered: Vec<Moving> = (0..100).map(|n| importing(n, &format!("N{n}"))).collect();
+        assert_eq!(ways(&scattered)[4..], ["and 96\u{a0}more slots"]);
     }
 }
