@@ -96,6 +96,35 @@ fn reason(cluster: &Cluster, loss: &ZoneLoss) -> String {
     }
 }
 
+/// The end of the verdict when each loss is survived, and whether it warns. Nodes in no zone were taken to outlive every loss.
+fn why_survived(cluster: &Cluster, kind: &str) -> (String, bool) {
+    let is_placed = |at: usize| cluster.zones.iter().any(|zone| zone.nodes.contains(&(at as u32)));
+    let unplaced: Vec<(usize, &Node)> = cluster.present().filter(|&(at, _)| !is_placed(at)).collect();
+    let all = names(cluster, unplaced.iter().map(|&(at, _)| at as u32));
+    let condition = match unplaced.len() {
+        0 => return (": each master has a replica elsewhere, and enough voters are left.".into(), false),
+        1 => format!(", if {all} is elsewhere: it has no {kind}."),
+        _ => format!(", if {all} are elsewhere: they have no {kind}."),
+    };
+    let has_data = |at: usize| {
+        cluster.is_outside()
+            || cluster.claims.iter().any(|claim| claim.accepted && usize::from(claim.node) == at)
+    };
+    let has_replica = |at: usize| {
+        cluster
+            .present()
+            .any(|(_, node)| node.process.is_up() && node.replica_of.map(usize::from) == Some(at))
+    };
+    let masters = unplaced.iter().filter(|(_, node)| node.master && node.process.is_up());
+    let lone: Vec<u32> =
+        masters.filter(|&&(at, _)| has_data(at) && !has_replica(at)).map(|&(at, _)| at as u32).collect();
+    if lone.is_empty() {
+        return (condition, false);
+    }
+    let have = if lone.len() == 1 { "has" } else { "have" };
+    (format!("{condition} {} {have} no replica.", names(cluster, lone.into_iter())), true)
+}
+
 /// Which zones the cluster cannot lose now, and whether there is such a one. None without zones, and while no node runs.
 pub fn verdict(cluster: &Cluster) -> Option<(String, bool)> {
     let all = || cluster.zones.iter().zip(&cluster.zone_losses);
@@ -105,12 +134,8 @@ pub fn verdict(cluster: &Cluster) -> Option<(String, bool)> {
     let out = all().find(|(zone, _)| is_out(cluster, zone));
     let Some(&(first, loss)) = fatal.first() else {
         let any = if out.is_some() { "one more" } else { "any one" };
-        return Some((
-            format!(
-                "{whole} can lose {any} {kind}: each master has a replica elsewhere, and enough voters are left."
-            ),
-            false,
-        ));
+        let (why, is_harm) = why_survived(cluster, kind);
+        return Some((format!("{whole} can lose {any} {kind}{why}"), is_harm));
     };
     if let Some((zone, loss)) = fatal.iter().find(|(zone, _)| is_out(cluster, zone)) {
         let why = reason(cluster, loss);
@@ -123,4 +148,42 @@ pub fn verdict(cluster: &Cluster) -> Option<(String, bool)> {
         _ => format!("{kind} {}{now}. If {} fails, {why}", names.join(" or "), first.name),
     };
     Some((format!("{whole} cannot lose {which}."), true))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Six nodes with zones that can each be lost.
+    fn zoned(zones: &[&[u32]]) -> Cluster {
+        let zone = |nodes: &&[u32]| Zone { name: "a".into(), is_machine: false, nodes: nodes.to_vec() };
+        let (replaced, orphaned) = (vec![(0, 3)], Vec::new());
+        let loss = ZoneLoss {
+            voters: Voters::Masters,
+            of: 3,
+            left: 2,
+            needed: 2,
+            replaced,
+            orphaned,
+            needs_all_slots: true,
+        };
+        let mut six = Cluster::six();
+        six.nodes.iter_mut().for_each(|node| node.id.clone_from(&node.name));
+        Cluster { zones: zones.iter().map(zone).collect(), zone_losses: vec![loss; zones.len()], ..six }
+    }
+
+    #[test]
+    fn nodes_without_a_zone_are_not_vouched_for() {
+        let mut cluster = zoned(&[&[0, 4]]);
+        (cluster.nodes[2].process, cluster.claims[2].node) = (Process::Removed, 5);
+        (cluster.nodes[5].master, cluster.nodes[5].replica_of) = (true, None);
+        let (text, is_harm) = verdict(&cluster).unwrap();
+        assert!(is_harm && text.ends_with("C2 has no replica.") && !text.contains("each master"), "{text}");
+        let (text, is_harm) = verdict(&zoned(&[&[0, 5], &[3, 1]])).unwrap();
+        assert_eq!(text, "The cluster can lose any one zone, if C1 and B2 are elsewhere: they have no zone.");
+        assert!(!is_harm);
+        assert!(
+            verdict(&zoned(&[&[0, 5], &[3, 1], &[4, 2]])).unwrap().0.contains("each master has a replica")
+        );
+    }
 }
