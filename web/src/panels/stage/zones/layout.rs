@@ -15,6 +15,18 @@ const ROW_MAX: f64 = 110.0;
 /// The room for the words beside a node.
 const WORDS: f64 = 104.0;
 
+/// From the rim of a dot to its name, past its rings.
+pub const NAME_GAP: f64 = 10.0;
+
+/// How large discs of a radius are drawn.
+fn size_of_discs(r: f64) -> Size {
+    match r {
+        20.0.. => Size::L,
+        14.0.. => Size::M,
+        _ => Size::S,
+    }
+}
+
 /// The nodes of each shard, and last the Sentinels.
 pub fn rows(cluster: &Cluster) -> Vec<Vec<usize>> {
     let mut rows: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
@@ -40,6 +52,8 @@ pub struct Plan {
     pub seats: Vec<Seat>,
     /// For each node, the width for words at its right; 0 where there is no room.
     pub words: Vec<f64>,
+    /// For each node, the width for its name at its right, if it is a dot without words; else 0.
+    pub names: Vec<f64>,
     pub size: Size,
 }
 
@@ -70,6 +84,7 @@ impl Plan {
         let r = (row_height / 2.0 - 9.0).min(width / most as f64 / 2.0 - 8.0).clamp(6.0, 26.0);
         let (mut seats, mut words) =
             (vec![Seat::none(NOWHERE); cluster.nodes.len()], vec![0.0; cluster.nodes.len()]);
+        let (size, mut names) = (size_of_discs(r), words.clone());
         let y = |row: usize| room.top + HEAD + (row as f64 + 0.5) * row_height;
         for (row, at) in (0..rows.len()).flat_map(|row| (0..count).map(move |at| (row, at))) {
             let nodes = cell(&rows[row], at);
@@ -91,14 +106,42 @@ impl Plan {
                 };
                 words[node] =
                     if beside > 0.0 { columns[at].x + (place + 1) as f64 * each - x - r - 20.0 } else { 0.0 };
+                if size == Size::S && beside == 0.0 {
+                    names[node] = (each / 2.0 - seats[node].r - NAME_GAP - 2.0).max(0.0);
+                }
             }
         }
-        let size = match r {
-            20.0.. => Size::L,
-            14.0.. => Size::M,
-            _ => Size::S,
-        };
         let rows = rows.into_iter().enumerate().map(|(row, nodes)| (nodes, y(row))).collect();
-        Plan { columns, rows, row_height, has_feet, seats, words, size }
+        Plan { columns, rows, row_height, has_feet, seats, words, names, size }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::panels::stage::scene::Foot;
+    use crate::panels::stage::scene::draw::SANS;
+    use crate::protocol::model::{Node, Scene};
+    use vitrine_core::sim::zones::Zone;
+
+    #[test]
+    fn dots_on_a_low_stage_have_room_for_their_names() {
+        let zone = |nodes: &[u32]| Zone { name: "a".into(), is_machine: false, nodes: nodes.to_vec() };
+        let mut cluster =
+            Cluster { zones: vec![zone(&[0, 5, 6]), zone(&[3, 1, 7]), zone(&[4, 2])], ..Cluster::six() };
+        cluster.nodes.extend([Node::sample("redis-8", 3, None), Node::sample("redis-7", 3, Some(6))]);
+        let room = Room {
+            scene: Scene::Zones,
+            narrow: true,
+            width: 640.0,
+            height: 250.0,
+            top: 10.0,
+            bottom: 196.0,
+            foot: Foot::Low,
+            files: false,
+        };
+        let plan = Plan::of(&room, &cluster);
+        assert_eq!(plan.size, Size::S);
+        assert!(plan.names.iter().all(|&width| width >= 7.0 * SANS), "{:?}", plan.names);
     }
 }

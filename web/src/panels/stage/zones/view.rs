@@ -1,6 +1,6 @@
 //! Draws the columns, the rows and the words beside the nodes.
 
-use super::layout::{FOOT, Plan};
+use super::layout::{FOOT, NAME_GAP, Plan};
 use super::words::{self, title};
 use crate::panels::faults::menu;
 use crate::panels::stage::Props;
@@ -8,7 +8,7 @@ use crate::panels::stage::scene::draw::{self, Line, Rect, SANS, fitting, left, l
 use crate::panels::stage::scene::{self, Drawn, NOWHERE, Room};
 use crate::panels::stage::shown::{Detail, Shown};
 use crate::protocol::model::{Cluster, LinkState, NodeIndex};
-use crate::shared::geometry::Layout;
+use crate::shared::geometry::{Layout, Size};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
 use crate::shared::words::ranges;
@@ -22,7 +22,7 @@ pub fn drawn(props: &Props, room: &Room, shown: Shown) -> Drawn {
     let beside = |(at, &width): (usize, &f64)| {
         let seat = &plan.seats[at];
         let place = |dy: f64| (seat.at.x + seat.r + 16.0, seat.at.y + dy);
-        let lines = label(props, at, &names[at]);
+        let lines = label(props, at, &names[at], plan.size);
         // The row's line runs between the first and the second.
         let each = lines
             .iter()
@@ -33,7 +33,7 @@ pub fn drawn(props: &Props, room: &Room, shown: Shown) -> Drawn {
     let picture = html! { <>
         <g>{ for plan.columns.iter().enumerate().map(|(at, &area)| column(props, at, area, plan.has_feet && foretells)) }</g>
         <g>{ for plan.rows.iter().map(|(nodes, y)| row(cluster, &plan, nodes, *y, !room.narrow)) }</g>
-        <g>{ for plan.words.iter().enumerate().filter_map(beside) }</g>
+        <g>{ for plan.words.iter().enumerate().filter_map(beside) }{ names_of_dots(cluster, &plan) }</g>
     </> };
     let spoken = cluster.zones.iter().map(|zone| {
         let names: Vec<&str> =
@@ -51,6 +51,20 @@ pub fn drawn(props: &Props, room: &Room, shown: Shown) -> Drawn {
         command: false,
         layout: Shared::new(Layout { size: plan.size, ..room.layout(plan.seats, NOWHERE) }),
     }
+}
+
+/// The names of nodes that are too small to have them inside. They stand above the row's line.
+fn names_of_dots(cluster: &Cluster, plan: &Plan) -> Html {
+    let named = || plan.names.iter().enumerate().filter(|(_, width)| **width >= 2.0 * SANS);
+    let Some(letters) = named().map(|(_, width)| (width / SANS) as usize).min() else {
+        return Html::default();
+    };
+    let names = short_names::of_nodes(cluster, letters.max(3));
+    let name = |(at, _): (usize, &f64)| {
+        let seat = &plan.seats[at];
+        left("sc--strong", seat.at.x + seat.r + NAME_GAP, seat.at.y - 4.0, names[at].clone())
+    };
+    named().map(name).collect()
 }
 
 fn fit(wordings: &[String], width: f64) -> String {
@@ -149,11 +163,13 @@ fn shard_title(cluster: &Cluster, nodes: &[usize]) -> String {
 }
 
 /// The two most telling things about a node.
-fn label(props: &Props, at: usize, name: &str) -> Vec<Line> {
+fn label(props: &Props, at: usize, name: &str, size: Size) -> Vec<Line> {
     let (cluster, node) = (&*props.cluster, &props.cluster.nodes[at]);
-    // A disc has room for four letters.
-    let mut lines: Vec<Line> =
-        (node.name.chars().count() > 4).then(|| ("sc--strong", name.to_owned())).into_iter().collect();
+    // A disc has room for four letters, and a dot for none.
+    let mut lines: Vec<Line> = (size == Size::S || node.name.chars().count() > 4)
+        .then(|| ("sc--strong", name.to_owned()))
+        .into_iter()
+        .collect();
     lines.extend(scene::trouble(props, at));
     if !node.process.is_up() {
         lines.extend(node.master.then(|| ("sc--dim", "was master".to_owned())));
