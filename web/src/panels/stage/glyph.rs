@@ -5,7 +5,7 @@ use super::labels;
 use super::nodes::Context;
 use super::shown::Detail;
 use crate::protocol::model::{ActiveFault, Belief, Cluster, LinkState, Node, NodeIndex, Process};
-use crate::shared::geometry::{Form, Point, Seat, Size, arc_path};
+use crate::shared::geometry::{Form, PlacedLabel, Point, Seat, Size, arc_path};
 use crate::shared::words;
 use yew::prelude::*;
 
@@ -141,13 +141,15 @@ pub fn badge(n: &Node, jury: &Jury, seat: &Seat, fault: Option<&str>) -> Html {
     }
 }
 
-pub fn label(lines: &[labels::LabelLine], x: &Context, jury: bool) -> Html {
+/// The lines beside a node, clear of the labels that are `placed`. It adds itself to them.
+pub fn label(lines: &[labels::LabelLine], x: &Context, jury: bool, placed: &mut Vec<PlacedLabel>) -> Html {
     if lines.is_empty() {
         return Html::default();
     }
     let letters = lines.iter().map(|line| line.text.chars().count()).max().unwrap_or(0);
     let (spot, room) =
-        x.layout.label(x.index, (lines.len(), letters), jury || x.candidate().is_some(), x.cards);
+        x.layout.label(x.index, (lines.len(), letters), jury || x.candidate().is_some(), x.cards, placed);
+    placed.push(PlacedLabel { spot, lines: room, letters });
     let lines = &lines[..room];
     let ballots = x.candidate().filter(|c| (1..=12).contains(&c.needed));
     let below = spot.y + crate::shared::geometry::LINE * (lines.len() as f64 - 1.0) + 8.0;

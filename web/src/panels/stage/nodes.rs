@@ -6,7 +6,7 @@ use super::shown::{Detail, Shown};
 use super::{glyph, labels, large};
 use crate::panels::faults::menu;
 use crate::protocol::model::{Candidate, Cluster, NodeIndex, Process};
-use crate::shared::geometry::{Form, Layout, Seat, Size};
+use crate::shared::geometry::{Form, Layout, PlacedLabel, Seat, Size};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::{Act, Armed, MenuTarget, focus, shard_class};
@@ -89,13 +89,20 @@ pub fn Nodes(props: &Props) -> Html {
     };
     let all = || (0..props.cluster.nodes.len()).filter(|&i| props.layout.seats[i].is_taken()).map(context);
     let is_large = props.labelled && props.layout.large && !props.layout.form.is_compact();
+    // Replicas stand outside, so their labels choose first.
+    let mut order: Vec<Context> = all().collect();
+    order.sort_by_key(|x| props.layout.seats[x.index].on_ring);
+    let mut placed = Vec::new();
+    let mut drawn: Vec<(usize, Html)> =
+        order.into_iter().map(|x| (x.index, node(x, props.labelled && !is_large, &mut placed))).collect();
+    drawn.sort_by_key(|(index, _)| *index);
     html! { <>
-        { for all().map(|context| node(context, props.labelled && !is_large)) }
+        { for drawn.into_iter().map(|(_, node)| node) }
         if is_large { { large::view(&all().collect::<Vec<_>>()) } }
     </> }
 }
 
-fn node(x: Context, labelled: bool) -> Html {
+fn node(x: Context, labelled: bool, placed: &mut Vec<PlacedLabel>) -> Html {
     let (n, seat) = (&x.cluster.nodes[x.index], &x.layout.seats[x.index]);
     let jury =
         if x.shown.has(Detail::Votes) { glyph::jury(x.cluster, x.index) } else { glyph::Jury::default() };
@@ -107,7 +114,7 @@ fn node(x: Context, labelled: bool) -> Html {
         (true, false) => {
             let mut lines = labels::lines(&x, &jury);
             lines.truncate(x.layout.lines_max(x.index));
-            glyph::label(&lines, &x, asked)
+            glyph::label(&lines, &x, asked, placed)
         }
     };
     let off = x.armed.is_some_and(|a| !a.row.fits_node(x.cluster, x.index));

@@ -16,6 +16,14 @@ pub struct LabelSpot {
     pub anchor: &'static str,
 }
 
+/// A label that has its place, with the number of its lines and the letters of the longest.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct PlacedLabel {
+    pub spot: LabelSpot,
+    pub lines: usize,
+    pub letters: usize,
+}
+
 /// How far apart a label's lines are.
 pub const LINE: f64 = 14.0;
 
@@ -82,9 +90,18 @@ impl LabelSpot {
 
     /// Whether lines of so many letters would lie on the usual label of a master.
     fn covers(&self, master: &LabelSpot, lines: usize, letters: usize) -> bool {
-        let (wide, its_wide) = (letters as f64 * LETTER, "master · e1".chars().count() as f64 * LETTER);
-        let ((top, low), (its_top, its_low)) = (self.span(lines), master.span(3));
-        let (left, its_left) = (self.left(wide), master.left(its_wide));
+        self.lies_on(
+            &PlacedLabel { spot: *master, lines: 3, letters: "master · e1".chars().count() },
+            lines,
+            letters,
+        )
+    }
+
+    /// Whether lines of so many letters would lie on another label.
+    pub(super) fn lies_on(&self, other: &PlacedLabel, lines: usize, letters: usize) -> bool {
+        let (wide, its_wide) = (letters as f64 * LETTER, other.letters as f64 * LETTER);
+        let ((top, low), (its_top, its_low)) = (self.span(lines), other.spot.span(other.lines));
+        let (left, its_left) = (self.left(wide), other.spot.left(its_wide));
         left < its_left + its_wide && its_left < left + wide && top < its_low && its_top < low
     }
 
@@ -128,17 +145,18 @@ impl Layout {
 
     /// The place of a label beside a node, clear of all discs and of what lies over the stage as far as there is one: where [`label_spot`]
     /// has it, a little above or below, at its corner, beside the replica under it, outside all of them, right below or above. Where every place
-    /// meets a disc, it has fewer lines: gives how many. There are so many `cards` of clients.
+    /// meets a disc, it has fewer lines: gives how many. There are so many `cards` of clients, and other labels are `placed` already.
     pub fn label(
         &self,
         index: usize,
         (lines, letters): (usize, usize),
         jury: bool,
         cards: usize,
+        placed: &[PlacedLabel],
     ) -> (LabelSpot, usize) {
         let mut lines = lines;
         loop {
-            let spot = self.label_of(index, (lines, letters), jury, cards);
+            let spot = self.label_of(index, (lines, letters), jury, cards, placed);
             let in_bay = self.seats[index].in_bay;
             if lines < 2 || in_bay || !self.seats.iter().any(|s| spot.hits(s, lines, letters)) {
                 return (spot, lines);
@@ -153,6 +171,7 @@ impl Layout {
         (lines, letters): (usize, usize),
         jury: bool,
         cards: usize,
+        placed: &[PlacedLabel],
     ) -> LabelSpot {
         let seat = &self.seats[index];
         let mut usual = label_spot(seat, lines, jury);
@@ -201,6 +220,7 @@ impl Layout {
             (
                 discs,
                 spot.hidden(lines, letters),
+                placed.iter().filter(|other| spot.lies_on(other, lines, letters)).count(),
                 cards.iter().filter(|card| spot.meets(card, lines, letters)).count(),
                 masters().filter(covers).count(),
                 self.seats.iter().filter(|seat| spot.hits_tag(seat, lines, letters)).count(),

@@ -12,7 +12,7 @@ mod layout;
 mod ways;
 
 pub use forms::Form;
-pub use labels::LINE;
+pub use labels::{LINE, PlacedLabel};
 pub use layout::{CARD_HEIGHT, Layout, Seat, Size, WALL_WIDTH, main_group};
 
 use crate::protocol::model::{Claim, SLOTS};

@@ -94,7 +94,7 @@ fn labels_lie_on_no_disc() {
             {
                 let lines = lines.min(l.lines_max(index));
                 for cards in [0, 2] {
-                    let (spot, room) = l.label(index, (lines, letters), true, cards);
+                    let (spot, room) = l.label(index, (lines, letters), true, cards, &[]);
                     let hit = l.seats.iter().position(|seat| spot.hits(seat, lines, letters));
                     let seen = format!("{} nodes, {index}, {letters} letters: {spot:?}", l.seats.len());
                     assert_eq!((hit, room), (None, lines), "{seen}");
@@ -109,9 +109,9 @@ fn a_label_has_fewer_lines_rather_than_lying_on_a_disc() {
     let mut c = trios(8);
     c.groups = vec![(4..24).collect(), (0..4).collect()];
     let l = Layout::of(&c);
-    let whole = l.label_of(6, (3, 22), true, 0);
+    let whole = l.label_of(6, (3, 22), true, 0, &[]);
     assert!(l.seats.iter().any(|seat| whole.hits(seat, 3, 22)), "{whole:?}: there is no room for it");
-    let (spot, room) = l.label(6, (3, 22), true, 0);
+    let (spot, room) = l.label(6, (3, 22), true, 0, &[]);
     assert_eq!(room, 2);
     assert!(!l.seats.iter().any(|seat| spot.hits(seat, room, 22)), "{spot:?}");
 }
@@ -126,7 +126,7 @@ fn labels_lie_under_nothing_that_stands_around_the_ring() {
         for index in (0..l.seats.len()).filter(|&index| !l.seats[index].in_bay) {
             for (lines, letters, jury) in [(2, 13, false), (3, 12, false), (3, 16, false), (2, 19, true)] {
                 let lines = lines.min(l.lines_max(index));
-                let (spot, lines) = l.label(index, (lines, letters), jury, 2);
+                let (spot, lines) = l.label(index, (lines, letters), jury, 2, &[]);
                 let seen = format!("{} nodes, {index}, {lines} lines: {spot:?}", l.seats.len());
                 assert!(!spot.hidden(lines, letters), "{seen} lies under the buttons or the legend");
                 // Of twelve nodes, those at the lower left have no other place.
@@ -200,7 +200,7 @@ fn labels_lie_on_no_tag() {
         let l = Layout::in_form(&Cluster::six(), form);
         for index in 0..6 {
             for (lines, letters) in [(1, 10), (2, 19)] {
-                let (spot, lines) = l.label(index, (lines, letters), false, 0);
+                let (spot, lines) = l.label(index, (lines, letters), false, 0, &[]);
                 assert!(
                     !l.seats.iter().any(|seat| spot.hits_tag(seat, lines, letters)),
                     "{form:?}, {index}: {spot:?}"
@@ -208,4 +208,18 @@ fn labels_lie_on_no_tag() {
             }
         }
     }
+}
+
+#[test]
+fn the_labels_of_a_new_shard_do_not_meet() {
+    let mut c = Cluster::six();
+    c.nodes.extend([Node::sample("redis-8", 3, None), Node::sample("redis-7", 3, Some(6))]);
+    c.claims.push(Claim { start: 15010, end: 15027, node: 6, epoch: 2, accepted: true, served: true });
+    let l = Layout::in_form(&c, Form::Words);
+    let (spot, lines) = l.label(7, (2, 15), false, 1, &[]);
+    let replica = PlacedLabel { spot, lines, letters: 15 };
+    assert!(l.label(6, (1, 7), false, 1, &[]).0.lies_on(&replica, 1, 7), "by itself it takes the same place");
+    let (master, _) = l.label(6, (1, 7), false, 1, &[replica]);
+    assert!(!master.lies_on(&replica, 1, 7), "{replica:?} {master:?}");
+    assert!(l.seats.iter().all(|seat| !master.hits(seat, 1, 7)), "{master:?}");
 }
