@@ -5,6 +5,7 @@ pub mod glossary;
 pub mod hex;
 pub mod join_names;
 pub mod new_cluster;
+pub mod secrets;
 pub mod seeds;
 pub mod short_names;
 pub mod snapshot;

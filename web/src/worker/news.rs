@@ -3,6 +3,7 @@
 //! That is every mark on the tape, and a few things that have no mark. What all nodes find out one after the other counts once.
 
 use crate::protocol::model::TapeItem;
+use crate::shared::secrets::masked;
 use std::collections::BTreeSet;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::fault::Action;
@@ -57,7 +58,9 @@ impl News {
     /// Takes in a change that may have no mark. `by_id` finds a node by its cluster id.
     pub fn follow(&mut self, world: &World, change: &TapeChange, by_id: impl Fn(&str) -> Option<u32>) {
         let text = match (&change.what, change.node) {
-            (TapeKind::Action { action: action @ Action::TypeLine { .. } }, _) => Some(action_words(action)),
+            (TapeKind::Action { action: Action::TypeLine { terminal, line } }, _) => {
+                Some(action_words(&Action::TypeLine { terminal: *terminal, line: masked(line) }))
+            }
             (TapeKind::Process { life: Life::Exited { .. } | Life::Refused { .. } }, Some(node)) => {
                 Some(format!("{} has exited", name(world, node)))
             }

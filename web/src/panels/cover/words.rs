@@ -2,6 +2,7 @@
 
 use crate::protocol::cover::{Cover, Happening, Outline, Watching};
 use crate::protocol::model::TapeMark;
+use crate::shared::secrets::{is_login, masked};
 use crate::shared::words::{amount, shortened};
 use vitrine_core::sim::fault::{Action, Fault, Shape};
 use vitrine_core::sim::trace::explain::action_words;
@@ -16,15 +17,20 @@ const CLAUSE_LETTERS: usize = 90;
 const FIRST_WORDS: [&str; 9] =
     ["the", "nothing", "everything", "message", "messages", "segments", "bits", "connections", "slots"];
 
+/// What is said of AUTH. A story begins with it only if nothing else was typed.
+const LOGS_IN: &str = "Somebody logs in";
+
 /// An action as a sentence in the present tense, without its full stop.
 pub fn clause(action: &Action) -> String {
     let text = match action {
         Action::Fault { fault, .. } => fault_clause(fault),
+        Action::TypeLine { line, .. } if is_login(line) => LOGS_IN.to_owned(),
         Action::TypeLine { line, .. } => {
-            format!("Somebody types `{}`", shortened(line.trim(), COMMAND_LETTERS).replace('`', "'"))
+            format!("Somebody types `{}`", shortened(&masked(line.trim()), COMMAND_LETTERS).replace('`', "'"))
         }
         Action::Send { bytes, .. } => {
-            let commands = vitrine_core::resp::show_requests(bytes).join("; ");
+            let commands = vitrine_core::resp::show_requests(bytes);
+            let commands = commands.iter().map(|line| masked(line)).collect::<Vec<_>>().join("; ");
             format!("A client sends `{}`", shortened(&commands, COMMAND_LETTERS).replace('`', "'"))
         }
         Action::StartWorkload { workload, .. } => {
@@ -92,14 +98,16 @@ pub fn story(outline: &Outline) -> String {
 /// The faults of a run, or else its commands, in no more than `room` sentences.
 fn causes(outline: &Outline, room: usize) -> Vec<String> {
     let mut faults = Vec::new();
-    let mut command = None;
+    let mut commands = Vec::new();
     for moment in &outline.moments {
         match &moment.what {
             Happening::Fault(mark, text) => faults.push((*mark, text.clone())),
-            Happening::Command(text) => command = command.or(Some(text)),
+            Happening::Command(text) => commands.push(text),
             _ => {}
         }
     }
+    let skipped = commands.iter().position(|text| *text != LOGS_IN).unwrap_or(0);
+    let (command, later) = (commands.get(skipped).copied(), outline.commands.saturating_sub(skipped + 1));
     // The faults that have a mark of their own are the grave ones.
     let gravest = faults.iter().min_by_key(|(mark, _)| matches!(mark, TapeMark::Other(_)));
     let repeats = faults.windows(2).any(|pair| pair[0] == pair[1]);
@@ -108,8 +116,8 @@ fn causes(outline: &Outline, room: usize) -> Vec<String> {
             vec![format!("{text}, as one of {}", amount(outline.faults as u64, "fault", "faults"))]
         }
         (Some(_), _) => faults.into_iter().map(|(_, text)| text).collect(),
-        (None, Some(text)) if outline.commands > 1 => {
-            let more = amount(outline.commands as u64 - 1, "more command follows", "more commands follow");
+        (None, Some(text)) if later > 0 => {
+            let more = amount(later as u64, "more command follows", "more commands follow");
             vec![format!("{text}, and {more}")]
         }
         (None, command) => command.cloned().into_iter().collect(),
@@ -206,5 +214,25 @@ mod tests {
             ["1 second", "23 seconds", "3 minutes", "10 hours"]
         );
         assert_eq!([6_600_000, 3_723_000_000].map(position), ["0:07", "1:02:03"]);
+    }
+
+    #[test]
+    fn a_story_skips_logins_and_has_no_password() {
+        let typed = |lines: &[&str]| {
+            let moment = |line: &&str| {
+                let action = Action::TypeLine { terminal: 0, line: (*line).into() };
+                Moment { at_us: 0, what: Happening::Command(clause(&action)) }
+            };
+            story(&Outline {
+                moments: lines.iter().map(moment).collect(),
+                commands: lines.len(),
+                ..Outline::default()
+            })
+        };
+        assert_eq!(typed(&["AUTH admin hunter2"]), "Somebody logs in.");
+        assert_eq!(typed(&["auth hunter2", "GET a"]), "Somebody types `GET a`.");
+        assert_eq!(typed(&["CONFIG SET masterauth hunter2"]), "Somebody types `CONFIG SET masterauth ***`.");
+        let bytes = b"*2\r\n$4\r\nAUTH\r\n$7\r\nhunter2\r\n".to_vec();
+        assert_eq!(clause(&Action::Send { client: 0, bytes }), "A client sends `AUTH ***`");
     }
 }

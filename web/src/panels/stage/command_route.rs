@@ -2,6 +2,7 @@
 //! the terminal does.
 
 use crate::protocol::{TermEntry, TermKind};
+use crate::shared::secrets::masked;
 
 /// How many letters of a command the stage has room for, with the ellipsis.
 const WORDS_LEN_MAX: usize = 20;
@@ -99,7 +100,7 @@ fn begin(prompt: &str, line: &str) -> Option<Route> {
     let addr = prompt.split(['>', '[', '(']).next();
     let addr = addr.filter(|addr| *addr == "not connected" || (addr.len() > 1 && addr.contains(':')))?;
     let mut words = String::new();
-    for word in line.split_whitespace() {
+    for word in masked(line).split_whitespace() {
         let gap = usize::from(!words.is_empty());
         let room = WORDS_LEN_MAX.saturating_sub(words.chars().count() + gap);
         if room < 2 {
@@ -266,5 +267,12 @@ mod tests {
         let refused = entry(TermKind::Error, "*** ERROR: Invalid configuration", None);
         assert_eq!(ended("redis-cli --cluster create", &[refused]), (Some(CommandEnd::Refused), None));
         assert_eq!(ended("shutdown nosave", &[]), (Some(CommandEnd::Replied), None));
+    }
+
+    #[test]
+    fn the_stage_shows_no_password() {
+        let shown = |line| begin("10.0.0.1:7001>", line).unwrap().words;
+        assert_eq!(shown("AUTH admin hunter2"), "AUTH ***");
+        assert!(shown("redis-cli -a \"hunter2\" --cluster check x").starts_with("redis-cli -a ***"));
     }
 }
