@@ -1,5 +1,6 @@
 //! What the page and the worker say of files that were brought: dropped on the page, or chosen in a field.
 
+use super::model::NodeIndex;
 use serde::{Deserialize, Serialize};
 
 /// How far the worker is with the files.
@@ -32,6 +33,8 @@ pub struct Usable {
     pub servers: Vec<String>,
     /// The path of their data, if there is that of one server.
     pub data: Option<String>,
+    /// How many keys of that data belong to each master of the cluster, by the master's place. Empty until they are counted.
+    pub keys_of: Vec<(NodeIndex, u64)>,
     /// The name of the file, if there is only one.
     pub file: Option<String>,
 }

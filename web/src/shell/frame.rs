@@ -28,8 +28,8 @@ use crate::panels::stage::plate::Plate;
 use crate::panels::tape::view as tape;
 use crate::panels::terminal;
 use crate::panels::why::view as why;
-use crate::panels::workload::form::password_of;
 use crate::protocol::lesson::TaskState;
+use crate::protocol::model::Logins;
 use crate::protocol::model::Phase;
 use crate::shell::app::App;
 use crate::shell::notice::Notice;
@@ -57,7 +57,7 @@ pub fn view(app: &App, act: &Callback<Act>) -> Html {
                 None => html! { <inspector::Inspector cluster={app.world.cluster.clone()} selected={app.selection.node} pane={app.selection.pane}
                     beat={app.clock.beat} playing={app.clock.playing} slots={app.overlays.slot_map} act={act.clone()} /> },
             } }
-            <ledger::Ledger cluster={app.world.roster.clone()} password={password(app)} tray={app.overlays.tray} storage={app.storage.clone()} beat={app.clock.beat} act={act.clone()} />
+            <ledger::Ledger cluster={app.world.roster.clone()} logins={logins(app)} tray={app.overlays.tray} storage={app.storage.clone()} beat={app.clock.beat} act={act.clone()} />
             <terminal::Terminal cluster={app.world.roster.clone()} tabs={terminal::Tabs::of(&app.terminals.tabs)} tab={app.terminals.current} selected={app.selection.node}
                 enabled={app.world.boot.is_some() && app.stopped().is_none()} runs={app.clock.runs()} code_open={app.tool_is_open(Tool::Code)} beat={app.clock.beat} act={act.clone()} />
             <tape::TapeView cluster={app.world.roster.clone()} tape={app.tape.recorded.clone()} future={app.tape.future.clone()}
@@ -80,8 +80,8 @@ pub fn view(app: &App, act: &Callback<Act>) -> Html {
         { match app.overlays.sheet {
             Some(Sheet::Topology) => html! { <Topology act={act.clone()} /> },
             Some(Sheet::Files) => html! { <FilesSheet state={app.files.state.clone()} cluster={app.world.roster.clone()}
-                selected={app.selection.node} password={password(app)} act={act.clone()} /> },
-            Some(Sheet::AddNodes(like)) => html! { <AddNodes cluster={app.world.roster.clone()} {like} password={password(app)} act={act.clone()} /> },
+                selected={app.selection.node} logins={logins(app)} act={act.clone()} /> },
+            Some(Sheet::AddNodes(like)) => html! { <AddNodes cluster={app.world.roster.clone()} {like} logins={logins(app)} act={act.clone()} /> },
             Some(Sheet::Zones) => html! { <ZonesSheet cluster={app.world.roster.clone()} act={act.clone()} /> },
             Some(Sheet::Help) => html! { <help::Help shortcuts={app.view.shortcuts} act={act.clone()} /> },
             Some(Sheet::Share) => html! { <Share lesson={app.lessons.open.as_ref().map(|open| open.of.clone())} act={act.clone()} /> },
@@ -170,11 +170,11 @@ fn card(app: &App, act: &Callback<Act>) -> Html {
     talk={app.lessons.talk} edits={app.lessons.edits} cluster={app.world.roster.clone()} act={act.clone()} /> }
 }
 
-/// What clients have to say first in this world, once somebody looks at what they do or opens a dialog.
-fn password(app: &App) -> AttrValue {
+/// How to log in in this world, once somebody looks at what they do or opens a dialog.
+fn logins(app: &App) -> Logins {
     let boot =
         app.world.boot_now.as_ref().filter(|_| app.overlays.tray.is_some() || app.overlays.sheet.is_some());
-    boot.map_or_else(String::new, |boot| password_of(&boot.nodes)).into()
+    boot.map_or_else(Logins::default, |boot| Logins::of(&boot.nodes))
 }
 
 /// What was opened, as long as nothing has happened in it.

@@ -5,16 +5,18 @@
 use crate::protocol::files::{
     DataSeen, FileSeen, FilesState, OfferSeen, Outlook, Plan, Reading, Usable, Use,
 };
+use crate::protocol::model::Claim;
 use crate::shared::words;
 use crate::worker::device;
 use crate::worker::engine::Engine;
-use std::collections::BTreeSet;
+use crate::worker::logins::{hint, logins_in};
+use crate::worker::memory::Memory;
+use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::{Action, World};
 use vitrine_files::incoming::{
     Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Obstacle, Offer,
     OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
 };
-use vitrine_files::login::password_in;
 
 /// Why nothing can be made of files that were put away.
 pub const GONE: &str = "These files are not there any more. Drop them again.";
@@ -33,6 +35,8 @@ pub struct BroughtFiles {
     offers: Vec<Offer>,
     survey: Option<Survey>,
     report: Report,
+    /// Who serves which slots in the world that runs.
+    claims: Vec<Claim>,
     build: Option<Making>,
     /// The wall clock when they were brought, in microseconds since the Unix epoch.
     wall_us: u64,
@@ -84,6 +88,7 @@ impl BroughtFiles {
             offers,
             survey,
             report,
+            claims: Vec::new(),
             build: None,
             wall_us,
             state,
@@ -105,7 +110,24 @@ impl BroughtFiles {
             servers: servers.into_iter().map(|server| server.name).collect(),
             data: self.only_data().map(|set| set.path().to_owned()),
             file: self.only.as_ref().and_then(|file| file.path().rsplit('/').next()).map(str::to_owned),
+            keys_of: Vec::new(),
         };
+        self.claims = Memory::cluster(world).claims;
+        self.count_by_master();
+    }
+
+    /// Finds out whose slots the keys are in.
+    fn count_by_master(&mut self) {
+        if self.state.usable.data.is_none() {
+            return;
+        }
+        let mut keys = BTreeMap::new();
+        for claim in self.claims.iter().filter(|claim| claim.accepted) {
+            let in_range: u64 = self.report.slots.range(claim.start..=claim.end).map(|(_, keys)| keys).sum();
+            *keys.entry(claim.node).or_insert(0) += in_range;
+        }
+        self.state.usable.keys_of = keys.into_iter().filter(|&(_, keys)| keys > 0).collect();
+        self.changed = true;
     }
 
     /// Begins to read what a running world is to take.
@@ -209,6 +231,7 @@ impl BroughtFiles {
         };
         self.report = survey.report().clone();
         self.survey = None;
+        self.count_by_master();
         self.state.reading = None;
         match progress {
             Ok(_) => self.state.data = Some(data_seen(&self.report)),
@@ -260,12 +283,11 @@ fn choice_of(plan: Plan) -> Choice {
 fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
     let Ready { setup, images, notes, zones } = ready;
     let nodes = words::count(setup.nodes.len(), "node", "nodes");
-    let password = (setup.nodes.iter())
-        .find_map(|node| password_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned()))
-        .map(|password| format!("The nodes have a password: type AUTH {password} first."));
+    let login = (setup.nodes.iter())
+        .find_map(|node| hint(&logins_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned())));
     let mut engine = Engine::restore_as(setup, 0, &images, wall_us, 0)?;
     engine.put_in_zones(zones)?;
-    let notes = notes.iter().map(ToString::to_string).chain(password);
+    let notes = notes.iter().map(ToString::to_string).chain(login);
     engine.is_of_files(format!("From {from}: {nodes}."), notes);
     Ok(engine)
 }

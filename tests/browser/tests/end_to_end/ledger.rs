@@ -114,7 +114,7 @@ async fn a_field_says_what_is_wrong_with_it_and_the_form_holds_every_word_of_a_l
     page.fill("#workload-f1", "a1").await;
     page.until("the node is known", &wrong("did you mean `A1`?")).await;
     page.fill("#workload-f1", "A1").await;
-    page.fill("#workload-f17", "my load").await;
+    page.fill("#workload-f19", "my load").await;
     page.click("#workload-start").await;
     let row = "document.querySelector('#workloads tbody tr td')?.textContent";
     page.until("a name with a blank is one", &format!("{row} === 'my load' || null")).await;

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 use vitrine_core::persist::rdb::{RdbLeftOut, RdbLeftOutKey};
 use vitrine_core::store::HashSeed;
-use vitrine_core::store::slot::hash_tag;
+use vitrine_core::store::slot::{hash_tag, key_slot};
 use vitrine_core::store::{Object, Set, Zset};
 
 /// How many of the biggest keys are listed.
@@ -87,6 +87,8 @@ pub struct Report {
     pub types: BTreeMap<&'static str, TypeCount>,
     /// Keys by database.
     pub databases: BTreeMap<usize, u64>,
+    /// Keys by the slot that they have in a cluster.
+    pub slots: BTreeMap<u16, u64>,
     /// How many keys expire.
     pub expiring: u64,
     /// How many of those have expired already, and will be gone.
@@ -224,6 +226,7 @@ impl Survey {
         let of_type = report.types.entry(kind).or_default();
         (of_type.keys, of_type.bytes) = (of_type.keys + 1, of_type.bytes + bytes);
         *report.databases.entry(db).or_default() += 1;
+        *report.slots.entry(key_slot(&name)).or_default() += 1;
         report.expiring += u64::from(expire_at_ms.is_some());
         report.expired += u64::from(expire_at_ms.is_some_and(|at| at < self.now_ms));
         if report.biggest.len() < BIG_KEYS || report.biggest.last().is_some_and(|last| last.bytes < bytes) {

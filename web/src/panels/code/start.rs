@@ -1,7 +1,6 @@
 //! The code that a visitor starts with: a counter that fits the world, with its addresses and its password.
 
-use crate::panels::workload::form::password_of;
-use crate::protocol::model::{Boot, Cluster, Node, Watchers};
+use crate::protocol::model::{Boot, Cluster, Login, Logins, Node, Watchers};
 
 /// How many addresses a client is given.
 const SEEDS_MAX: usize = 3;
@@ -47,19 +46,21 @@ pub fn seeds(cluster: &Cluster) -> String {
     format!("const seeds = [{}];", addresses.join(", "))
 }
 
-/// The password of the Sentinels, or of all other nodes; empty for none.
-pub fn password(cluster: &Cluster, boot: Option<&Boot>, of_sentinels: bool) -> String {
+/// The login for the Sentinels, or for all other nodes.
+pub fn login(cluster: &Cluster, boot: Option<&Boot>, of_sentinels: bool) -> Login {
     let nodes = cluster.nodes.iter().zip(boot.into_iter().flat_map(|boot| &boot.nodes));
-    password_of(nodes.filter(|(node, _)| node.is_sentinel() == of_sentinels).map(|(_, node)| node))
+    Logins::of(nodes.filter(|(node, _)| node.is_sentinel() == of_sentinels).map(|(_, node)| node)).client
 }
 
 /// The starting code.
 pub fn code(cluster: &Cluster, boot: Option<&Boot>) -> String {
-    let option = |name: &str, of_sentinels| match password(cluster, boot, of_sentinels) {
-        none if none.is_empty() => none,
-        password => format!(", {name}: {}", literal(&password)),
+    let option = |names: [&str; 2], of_sentinels| -> String {
+        let Login { user, password } = login(cluster, boot, of_sentinels);
+        let given = names.into_iter().zip([user, password]).filter(|(_, value)| !value.is_empty());
+        given.map(|(name, value)| format!(", {name}: {}", literal(&value))).collect::<Vec<_>>().concat()
     };
-    let options = format!("socketTimeout: 2000, connectTimeout: 2000{}", option("password", false));
+    let options =
+        format!("socketTimeout: 2000, connectTimeout: 2000{}", option(["username", "password"], false));
     let (import, client) = match Kind::of(cluster) {
         Kind::Cluster => (
             "{ Cluster }",
@@ -72,7 +73,7 @@ pub fn code(cluster: &Cluster, boot: Option<&Boot>) -> String {
             let each = |node| format!("\n  {{ {} }},", host_and_port(node));
             let all: String = cluster.sentinels().take(SEEDS_MAX).map(each).collect();
             let name = literal(Watchers::of(cluster).map_or("mymaster", |all| &all.first.1.name));
-            let own = option("sentinelPassword", true);
+            let own = option(["sentinelUsername", "sentinelPassword"], true);
             let client =
                 format!("const redis = new Redis({{ sentinels, name: {name}{own},\n  {options} }});");
             ("Redis", format!("const sentinels = [{all}\n];\n{client}{ON_ERROR}"))

@@ -178,7 +178,7 @@ fn notes(props: &Props, text: &UseReducerHandle<Text>, app: Option<&App>, outcom
         let (to, code) = (text.dispatcher(), Rc::<str>::from(&*app.code));
         Callback::from(move |_| to.dispatch(Change::Chosen(code.clone(), None)))
     });
-    let has_password = || !start::password(&props.cluster, props.boot.as_deref(), false).is_empty();
+    let has_password = || !start::login(&props.cluster, props.boot.as_deref(), false).is_empty();
     let advice = match text.example {
         Some(example) => Some(example.advice(&props.cluster, has_password())),
         None => examples::advice_for_start(&props.cluster).filter(|_| text.is_start() && !props.is_led),

@@ -1,4 +1,5 @@
 //! Files that were brought to the page.
 
+pub mod restore;
 mod running;
 pub mod view;

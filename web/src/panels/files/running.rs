@@ -1,10 +1,11 @@
 //! The part of the dialog for files that takes them into the world that runs, in place of making another one.
 
+use super::restore;
 use crate::panels::nodes::join::{self, Join};
 use crate::panels::share::view::ask;
 use crate::protocol::ToHost;
 use crate::protocol::files::{Usable, Use};
-use crate::protocol::model::{Cluster, NodeIndex};
+use crate::protocol::model::{Cluster, Logins, NodeIndex};
 use crate::shared::join_names::spell;
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::{Act, value_of};
@@ -17,8 +18,10 @@ pub struct Props {
     pub cluster: Shared<Cluster>,
     /// The node that is offered first.
     pub selected: Option<NodeIndex>,
-    /// What redis-cli has to log in with; empty for nothing.
-    pub password: AttrValue,
+    /// The logins that are offered first.
+    pub logins: Logins,
+    /// Whether the keys are still being counted.
+    pub counts: bool,
     /// Whether files are being read for a world.
     pub busy: bool,
     pub act: Callback<Act>,
@@ -26,6 +29,8 @@ pub struct Props {
 
 /// A button that takes the files in, closes the dialog, and runs these lines. What goes wrong, the worker says in the dialog.
 fn button(props: &Props, id: &'static str, says: String, how: Use, then: String) -> Html {
+    // Which shard the data belongs to is not known before its keys are counted.
+    let waits = props.counts && !props.cluster.is_outside() && matches!(how, Use::Restore { .. });
     let act = props.act.clone();
     let onclick = Callback::from(move |_: MouseEvent| {
         let (how, then, done) = (how.clone(), then.clone(), act.clone());
@@ -39,7 +44,7 @@ fn button(props: &Props, id: &'static str, says: String, how: Use, then: String)
             },
         );
     });
-    html! { <button type="button" class="btn" {id} disabled={props.busy} {onclick}>{ says }</button> }
+    html! { <button type="button" class="btn" {id} disabled={props.busy || waits} {onclick}>{ says }</button> }
 }
 
 /// Where a node looks for a file of this name.
@@ -52,22 +57,22 @@ pub fn IntoRunning(props: &Props) -> Html {
     let Props { usable, cluster, .. } = props;
     let (then, chosen, typed) =
         (use_state(|| Join::No), use_state(|| None::<String>), use_state(|| None::<String>));
-    let first = props
-        .selected
-        .and_then(|node| cluster.nodes.get(usize::from(node)))
-        .or(cluster.present().next().map(|(_, node)| node));
+    let logins = use_state(|| props.logins.clone());
+    let first = restore::offered(usable, cluster, props.selected);
     let Some(first) = first.filter(|_| *usable != Usable::default()) else { return Html::default() };
     let node = Option::clone(&chosen).unwrap_or_else(|| first.name.clone());
     let path = Option::clone(&typed).or(usable.file.clone().map(usual_path));
     let choose = Callback::from(move |event: Event| chosen.set(Some(value_of(&event))));
     let oninput = Callback::from(move |event: InputEvent| typed.set(Some(value_of(&event))));
-    let joining = then.lines(cluster, &usable.servers, &props.password).join("\n");
+    let joining = then.lines(cluster, &usable.servers, &logins).join("\n");
     html! {
         <details class="files__r" id="files-running" open={props.selected.is_some()}>
             <summary>{ "Or use this in the cluster that runs" }</summary>
             if !usable.servers.is_empty() {
-                <div class="wl__f">{ join::choice(cluster, &then) }</div>
-                <div class="row">{ button(props, "files-add", format!("Add {}", spell(&usable.servers)), Use::Add, joining) }</div>
+                <div class="wl__f">{ join::fields(cluster, &then, &logins) }</div>
+                if let Some(why) = then.obstacle(&logins) { <p class="note note--alert" role="alert" id="files-login">{ why }</p> } else {
+                    <div class="row">{ button(props, "files-add", format!("Add {}", spell(&usable.servers)), Use::Add, joining) }</div>
+                }
             }
             if usable.data.is_some() || path.is_some() {
                 <div class="wl__f"><label><span>{ "Node" }</span><select id="files-node" onchange={choose}>
@@ -77,6 +82,7 @@ pub fn IntoRunning(props: &Props) -> Html {
                 </div>
             }
             if usable.data.is_some() {
+                if let Some(warning) = restore::warning(usable, cluster, &node) { <p class="note note--alert" role="alert" id="files-foreign">{ warning }</p> }
                 <div class="row">{ button(props, "files-restore", format!("Restore the shard of {node}"), Use::Restore { node: node.clone() }, String::new()) }
                     <span class="dim">{ "Stops its nodes, gives the master this data in place of its own, and starts them." }</span></div>
             }

@@ -4,6 +4,7 @@ use super::running::IntoRunning;
 use crate::panels::share::view::ask;
 use crate::protocol::ToHost;
 use crate::protocol::files::{DataSeen, FilesState, OfferSeen, Outlook, Plan, Reading};
+use crate::protocol::model::Logins;
 use crate::protocol::model::{Cluster, NodeIndex};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
@@ -67,7 +68,7 @@ pub struct Props {
     /// The world that runs, its selected node, and what redis-cli logs in with there.
     pub cluster: Shared<Cluster>,
     pub selected: Option<NodeIndex>,
-    pub password: AttrValue,
+    pub logins: Logins,
     pub act: Callback<Act>,
 }
 
@@ -109,7 +110,7 @@ pub fn FilesSheet(props: &Props) -> Html {
                     Some(OfferSeen::Servers { missing, notes, .. }) => servers(missing, notes),
                     _ => Html::default(),
                 } }
-                <IntoRunning usable={state.usable.clone()} cluster={props.cluster.clone()} selected={props.selected} password={props.password.clone()}
+                <IntoRunning usable={state.usable.clone()} cluster={props.cluster.clone()} selected={props.selected} logins={props.logins.clone()} counts={reads_data}
                     busy={state.reading.is_some_and(|reading| reading.makes)} act={props.act.clone()} />
                 <div class="sheet__f">
                     if let Some(reading) = state.reading { { progress(reading) } }

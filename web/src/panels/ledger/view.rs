@@ -10,6 +10,7 @@ use crate::panels::charts::view::{Charts, spark};
 use crate::panels::workload::view::Workloads;
 use crate::protocol::Storage;
 use crate::protocol::model::Cluster;
+use crate::protocol::model::Logins;
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::use_answer;
@@ -25,8 +26,8 @@ const PITCH: usize = 4;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub cluster: Shared<Cluster>,
-    /// What clients of this world have to say first; empty for nothing, and while the tray is closed.
-    pub password: AttrValue,
+    /// How to log in in this world; empty while the tray is closed.
+    pub logins: Logins,
     pub tray: Option<Tab>,
     pub storage: Option<Storage>,
     pub beat: u64,
@@ -105,7 +106,7 @@ pub fn Ledger(props: &Props) -> Html {
                 { kept(props.storage.as_ref()) }
             </div>
             if let Some(tab) = tab {
-                <Tray {tab} cluster={props.cluster.clone()} password={props.password.clone()} beat={props.beat} open={open.clone()} act={act.clone()} />
+                <Tray {tab} cluster={props.cluster.clone()} logins={props.logins.clone()} beat={props.beat} open={open.clone()} act={act.clone()} />
             }
         </section>
     }
@@ -154,7 +155,7 @@ fn ribbon(counts: &Counts) -> Html {
 struct TrayProps {
     tab: Tab,
     cluster: Shared<Cluster>,
-    password: AttrValue,
+    logins: Logins,
     beat: u64,
     open: Callback<Option<Tab>>,
     act: Callback<Act>,
@@ -195,7 +196,7 @@ fn Tray(props: &TrayProps) -> Html {
             <div class="tray__in" role="tabpanel" id="tray-panel" tabindex="0" aria-labelledby={format!("tray-{at}")}>
                 { match props.tab {
                     Tab::Charts => html! { <Charts cluster={props.cluster.clone()} beat={props.beat} act={props.act.clone()} /> },
-                    Tab::Workloads => html! { <Workloads key={&*props.password} cluster={props.cluster.clone()} password={props.password.clone()} beat={props.beat} act={props.act.clone()} /> },
+                    Tab::Workloads => html! { <Workloads key={props.logins.client.auth().unwrap_or_default()} cluster={props.cluster.clone()} login={props.logins.client.clone()} beat={props.beat} act={props.act.clone()} /> },
                     Tab::Writes(class) => html! { <Writes key={at} {class} beat={props.beat} act={props.act.clone()} /> },
                 } }
             </div>

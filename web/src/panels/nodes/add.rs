@@ -1,7 +1,7 @@
 //! The dialog that adds nodes to the world that runs.
 
 use super::join::{self, Join};
-use crate::protocol::model::{Cluster, NodeIndex};
+use crate::protocol::model::{Cluster, Logins, NodeIndex};
 use crate::shared::snapshot::Shared;
 use crate::shell::dialog::Dialog;
 use crate::shell::ui::{Act, run_line, value_of};
@@ -16,8 +16,8 @@ pub struct Props {
     pub cluster: Shared<Cluster>,
     /// The node whose configuration is offered first.
     pub like: Option<NodeIndex>,
-    /// What redis-cli has to log in with; empty for nothing.
-    pub password: AttrValue,
+    /// The logins that are offered first.
+    pub logins: Logins,
     pub act: Callback<Act>,
 }
 
@@ -103,6 +103,7 @@ fn place(address: &str) -> Result<(Option<String>, Option<u16>), String> {
 pub fn AddNodes(props: &Props) -> Html {
     let form = use_state(|| Form::new(&props.cluster, props.like));
     let (then, wrong) = (use_state(|| Join::No), use_state(String::new));
+    let logins = use_state(|| props.logins.clone());
     let set = |field: fn(&mut Form) -> &mut String| {
         let form = form.clone();
         Callback::from(move |event: Event| {
@@ -120,10 +121,11 @@ pub fn AddNodes(props: &Props) -> Html {
     };
     let add = {
         let (form, wrong, act) = (form.clone(), wrong.clone(), props.act.clone());
-        let then = then.lines(&props.cluster, &list(&form.names), &props.password).join("\n");
+        let obstacle = then.obstacle(&logins);
+        let then = then.lines(&props.cluster, &list(&form.names), &logins).join("\n");
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let lines = match form.lines() {
+            let lines = match obstacle.map_or_else(|| form.lines(), |why| Err(why.to_owned())) {
                 Ok(lines) => lines.join("\n"),
                 Err(why) => return wrong.set(why),
             };
@@ -146,7 +148,7 @@ pub fn AddNodes(props: &Props) -> Html {
                     <label><span>{ "redis.conf" }</span><select id="nodes-like" onchange={set(|form| &mut form.like)}>
                         { for props.cluster.present().map(|(_, node)| model(&node.name)) }
                         <option value="" selected={form.like.is_empty()}>{ "Only the lines below" }</option></select></label>
-                    { join::choice(&props.cluster, &then) }
+                    { join::fields(&props.cluster, &then, &logins) }
                 </div>
                 <label class="topo__t nodes__conf"><span>{ if form.like.is_empty() { "Its lines" } else { "Further lines for it" } }</span>
                     <textarea id="nodes-conf" rows="3" spellcheck="false" placeholder="maxmemory 1gb" value={form.conf.clone()}

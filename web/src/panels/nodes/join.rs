@@ -1,8 +1,7 @@
 //! What new nodes do once they run, and the lines for it. These are the commands that an operator would type.
 
 use crate::panels::faults::name_in_line;
-use crate::protocol::model::{Belief, Cluster, Node};
-use crate::shared::words::cli_word;
+use crate::protocol::model::{Belief, Cluster, Login, Logins, Node};
 use crate::shell::ui::value_of;
 use yew::prelude::*;
 
@@ -39,30 +38,44 @@ impl Join {
         all
     }
 
+    /// Why nodes cannot join with these logins. It is asked before they are added.
+    pub fn obstacle(&self, logins: &Logins) -> Option<&'static str> {
+        (*self != Join::No && logins.is_needed && logins.operator.is_empty()).then_some(
+            "The nodes need a login, and their files show no password of a user who may manage them. Type a user and a password.",
+        )
+    }
+
     /// The lines for nodes that were just added to this cluster. Each waits for what the one before has begun.
-    pub fn lines(&self, cluster: &Cluster, names: &[String], password: &str) -> Vec<String> {
+    pub fn lines(&self, cluster: &Cluster, names: &[String], logins: &Logins) -> Vec<String> {
         let entry = masters(cluster)
             .find(|(_, node)| !matches!(self, Join::Replicas(master) if *master != node.name));
         let (Some((at, entry)), Some(first), false) = (entry, names.first(), *self == Join::No) else {
             return Vec::new();
         };
-        let (entry, password) = (&entry.name, (!password.is_empty()).then(|| cli_word(password, false)));
+        let entry = &entry.name;
         if cluster.is_outside() {
-            return names.iter().flat_map(|name| follow(name, entry, password.as_deref())).collect();
+            return names.iter().flat_map(|name| follow(name, entry, logins)).collect();
         }
-        let login = password.map_or(String::new(), |password| format!(" -a {password}"));
-        let cli = format!("cluster> redis-cli{login} --cluster");
+        let cli = format!("cluster> {} --cluster", logins.operator.cli());
         let is_member = |(other, node): &(usize, &Node)| {
             node.process.is_up() && cluster.beliefs.get(at, *other) != Some(Belief::Unknown)
         };
         let members = cluster.present().filter(is_member).count();
         let mut lines = Vec::new();
         for (before, name) in names.iter().enumerate() {
-            let role = match self {
-                Join::Replicas(master) => format!(" --cluster-slave --cluster-master-id $id({master})"),
-                _ if before > 0 => format!(" --cluster-slave --cluster-master-id $id({first})"),
-                _ => String::new(),
+            let master = match self {
+                Join::Replicas(master) => Some(master),
+                _ => (before > 0).then_some(first),
             };
+            let role = master.map_or_else(String::new, |master| {
+                format!(" --cluster-slave --cluster-master-id $id({master})")
+            });
+            // A replica meets its own master. Of one without slots it may hear too late otherwise: redis-cli does not wait for that.
+            let entry = master.unwrap_or(entry);
+            if before == 1 && entry == first {
+                // redis-cli adds no node while the new master has not heard of all slots.
+                lines.push(format!("expect cluster ok on {} within 60s", name_in_line(first)));
+            }
             lines.push(format!("expect role {} master within 60s", name_in_line(name)));
             lines.push(format!("{cli} add-node $addr({name}) $addr({entry}){role}"));
             lines.push("expect reply like \"*added correctly*\" within 60s".to_owned());
@@ -82,18 +95,49 @@ impl Join {
 }
 
 /// Outside of a cluster: a server becomes a replica.
-fn follow(name: &str, master: &str, password: Option<&str>) -> Vec<String> {
+fn follow(name: &str, master: &str, logins: &Logins) -> Vec<String> {
     let say = |command: String| format!("say {} {command}", name_in_line(name));
-    let login = password
-        .into_iter()
-        .flat_map(|password| [format!("AUTH {password}"), format!("CONFIG SET masterauth {password}")]);
+    let at_master = logins.replica.for_replica().or_else(|| logins.operator.for_replica());
+    let login = logins.operator.auth().into_iter().chain(at_master);
     let commands =
         login.chain([format!("REPLICAOF $ip({master}) $port({master})"), "CONFIG REWRITE".to_owned()]);
     commands.map(say).collect()
 }
 
-/// The list to choose from.
-pub fn choice(cluster: &Cluster, chosen: &UseStateHandle<Join>) -> Html {
+/// What to do about an expectation that has failed so, if the nodes have refused a login.
+pub fn advice(failure: &str) -> Option<&'static str> {
+    let is_refused = ["NOAUTH", "WRONGPASS", "NOPERM"].iter().any(|code| failure.contains(code));
+    is_refused.then_some(
+        "The nodes have refused the login. redis-cli --cluster takes one as --user NAME -a PASSWORD. \
+         If new nodes could not join, type :remove-node NAME for each, and add them again with a user who may run CLUSTER.",
+    )
+}
+
+/// The fields for the user and the password that new nodes join with.
+fn login_fields(logins: &UseStateHandle<Logins>) -> Html {
+    let set = |field: fn(&mut Login) -> &mut String| {
+        let logins = logins.clone();
+        Callback::from(move |event: InputEvent| {
+            let mut new = Logins::clone(&logins);
+            *field(&mut new.operator) = value_of(&event);
+            logins.set(new);
+        })
+    };
+    let Login { user, password } = logins.operator.clone();
+    html! { <>
+        <label><span>{ "Log in as" }</span><input id="nodes-user" value={user} placeholder="default"
+            oninput={set(|login| &mut login.user)} spellcheck="false" autocomplete="off" /></label>
+        <label><span>{ "Password" }</span><input id="nodes-password" type="password" value={password} placeholder="none"
+            oninput={set(|login| &mut login.password)} autocomplete="off" /></label>
+    </> }
+}
+
+/// The list to choose from, and the login for what is chosen.
+pub fn fields(cluster: &Cluster, chosen: &UseStateHandle<Join>, logins: &UseStateHandle<Logins>) -> Html {
+    html! { <>{ choice(cluster, chosen) }if **chosen != Join::No { { login_fields(logins) } }</> }
+}
+
+fn choice(cluster: &Cluster, chosen: &UseStateHandle<Join>) -> Html {
     let choices = Join::choices(cluster);
     let options: Html = choices
         .iter()

@@ -1,7 +1,10 @@
 //! The form that makes a `workload` line, as data: its fields, what people want to see first, the line of what is in it, the form of
 //! a line, and what is wrong with it.
 
-use crate::protocol::model::BootNode;
+use crate::panels::faults::quote;
+use crate::protocol::model::Login;
+use crate::shared::secrets::MASK;
+use crate::shared::words::split_args;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Names, line_of, parse_line, show_name};
 
@@ -20,7 +23,7 @@ pub struct Field(
 );
 
 /// The fields, in the order in which the language writes what they are.
-pub static FIELDS: [Field; 17] = [
+pub static FIELDS: [Field; 19] = [
     Field("Clients", "clients", "10", "How many applications talk to the cluster", &[]),
     Field(
         "Seeds",
@@ -94,17 +97,26 @@ pub static FIELDS: [Field; 17] = [
     Field("Timeout", "timeout", "1s", "How long to wait for a reply before giving up", &[]),
     Field("Retries", "retries", "16", "How often to retry an operation that was certainly not executed", &[]),
     Field("Total", "operations", "no limit", "Stop after this many operations", &[]),
+    Field("User", "user", "default", "The user of the ACL that clients log in as", &[]),
+    Field("Password", "password", "none", "With a password, every connection begins with AUTH", &[]),
     Field(
         "More",
         "",
         "nothing",
-        "Other options: think 5ms (in place of a rate), prefix user:, channels 5, backoff 10ms, long-tail 64B to 64KiB (in place of values), user shop, password abc123 (AUTH on every connection)",
+        "Other options: think 5ms (in place of a rate), prefix user:, channels 5, backoff 10ms, long-tail 64B to 64KiB (in place of values)",
         &[],
     ),
 ];
 
 /// The words of the last field, which takes what no other has.
-const MORE: [&str; 7] = ["think", "prefix", "channels", "backoff", "long-tail", "user", "password"];
+const MORE: [&str; 5] = ["think", "prefix", "channels", "backoff", "long-tail"];
+/// The places of the two fields that take any text. The line has it in quotes.
+const USER: usize = 16;
+pub const PASSWORD: usize = 17;
+
+fn is_text(field: usize) -> bool {
+    [USER, PASSWORD].contains(&field)
+}
 
 /// What people want to see first: the name of the workload, what it is, and values of fields by their place.
 pub type Preset = (&'static str, &'static str, &'static [(usize, &'static str)]);
@@ -158,9 +170,10 @@ fn field_of(word: &str) -> Option<usize> {
     FIELDS.iter().position(has).or_else(more).filter(|_| letter)
 }
 
-/// The password that clients of a world need, by the first of its nodes that has one; empty if they need none.
-pub fn password_of<'a>(nodes: impl IntoIterator<Item = &'a BootNode>) -> String {
-    nodes.into_iter().find_map(|node| node.password.clone()).unwrap_or_default()
+/// What a word of a line says, without its quotes.
+fn unquoted(word: &str) -> String {
+    let read = split_args(word).ok().filter(|_| word.starts_with('"'));
+    read.map_or_else(|| word.to_owned(), |words| String::from_utf8_lossy(&words.concat()).into_owned())
 }
 
 /// The line that ends a workload.
@@ -169,16 +182,15 @@ pub fn stop(name: &str) -> String {
 }
 
 impl Form {
-    /// One of [`PRESETS`], in a world whose clients need this password; empty for none.
-    pub fn preset(index: usize, password: &str) -> Form {
+    /// One of [`PRESETS`], in a world whose clients need this login.
+    pub fn preset(index: usize, login: &Login) -> Form {
         let (name, _, set) = PRESETS[index];
         let mut form = Form::new(name);
         for &(field, value) in set {
             form.values[field] = value.to_owned();
         }
-        if !password.is_empty() {
-            form.values[FIELDS.len() - 1] = format!("password {}", crate::panels::faults::quote(password));
-        }
+        form.values[USER].clone_from(&login.user);
+        form.values[PASSWORD].clone_from(&login.password);
         form
     }
 
@@ -191,6 +203,10 @@ impl Form {
         let mut form = Form::new(name);
         let mut at = FIELDS.len() - 1;
         for word in words(line.strip_prefix(&form.line()).unwrap_or(line)) {
+            if is_text(at) && form.values[at].is_empty() {
+                form.values[at] = unquoted(word);
+                continue;
+            }
             let field = field_of(word);
             at = field.unwrap_or(at);
             if field.is_none() || FIELDS[at].1 != word {
@@ -204,14 +220,21 @@ impl Form {
     /// The line that starts the workload.
     pub fn line(&self) -> String {
         let mut out = format!("workload {}", show_name(self.name.trim()));
-        for (Field(_, word, ..), value) in FIELDS.iter().zip(&self.values) {
-            let value = value.trim();
+        for (at, (Field(_, word, ..), value)) in FIELDS.iter().zip(&self.values).enumerate() {
+            let value = if is_text(at) && !value.is_empty() { quote(value) } else { value.trim().to_owned() };
             if !value.is_empty() {
                 let blank = if word.is_empty() { "" } else { " " };
                 out += &format!(" {word}{blank}{value}");
             }
         }
         out
+    }
+
+    /// The line as the page shows it, without the password. None if it has no password.
+    pub fn masked_line(&self) -> Option<String> {
+        let mut shown = self.clone();
+        let password = std::mem::replace(&mut shown.values[PASSWORD], MASK.to_owned());
+        (!password.is_empty()).then(|| shown.line())
     }
 
     /// What is wrong with it in a world of these nodes, in a sentence, and which field is to be mended, by its place (the name's is
@@ -237,7 +260,7 @@ impl Form {
     /// Whether its line can be run, and says nothing beside what the one field has that there is.
     fn fits(&self, only: Option<usize>, nodes: &[String]) -> Result<(), String> {
         let value = only.map_or("", |at| self.values[at].trim());
-        if words(value).any(|word| word.starts_with('#')) {
+        if !only.is_some_and(is_text) && words(value).any(|word| word.starts_with('#')) {
             return Err("text after a # is a comment and has no effect; remove it".into());
         }
         let command = parse_line(&self.line()).map_err(|e| match (e.expected.as_slice(), e.suggestion) {
@@ -265,6 +288,7 @@ impl Form {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::model::{BootNode, Logins};
     use vitrine_core::sim::scenario::{Part, table};
 
     #[test]
@@ -274,7 +298,7 @@ mod tests {
         assert_eq!(form.line(), made);
         assert_eq!((form.values[0].as_str(), form.values[1].as_str()), ("12", "A2 B1"));
         for preset in 0..PRESETS.len() {
-            let form = Form::preset(preset, "");
+            let form = Form::preset(preset, &Login::default());
             assert_eq!(Form::of(&form.name, &form.line()), form);
         }
     }
@@ -327,7 +351,7 @@ mod tests {
     fn what_is_wrong_is_said_of_its_field() {
         let nodes = ["A1", "B1"].map(String::from);
         let wrong = |field: &str, value: &str| {
-            let mut form = Form::preset(0, "");
+            let mut form = Form::preset(0, &Login::default());
             let at = FIELDS.iter().position(|f| f.0 == field);
             match at {
                 Some(at) => form.values[at] = value.into(),
@@ -354,13 +378,13 @@ mod tests {
             (wrong("Name", "my load"), wrong("Keys", " 10 "), wrong("Seeds", "B1 A1")),
             (None, None, None)
         );
-        let mut form = Form::preset(0, "");
+        let mut form = Form::preset(0, &Login::default());
         form.values[5] = "1MB".into();
         form.values[0] = "10000".into();
         let (place, why) = form.wrong(&nodes).unwrap();
         assert!(place.is_none() && why.contains("under way at once"), "{why}");
         // A rate, and a time to think in its place.
-        let mut both = Form::preset(0, "");
+        let mut both = Form::preset(0, &Login::default());
         both.values[FIELDS.len() - 1] = "think 5ms".into();
         let (place, why) = both.wrong(&nodes).unwrap();
         assert!(place.is_none() && why.contains("`think` does not fit here: another field"), "{why}");
@@ -376,14 +400,29 @@ mod tests {
             name: "A1".into(),
             addr: "10.0.0.1:6379".into(),
             conf: String::new(),
-            password: password.map(Into::into),
+            logins: password.map_or_else(Logins::default, Logins::with_password),
         };
-        assert_eq!(password_of(&[node(None), node(None)]), "");
-        let own = password_of(&[node(None), node(Some("abc 123")), node(Some("other"))]);
-        assert_eq!(own, "abc 123");
+        assert!(Logins::of(&[node(None), node(None)]).client.is_empty());
+        let own = Logins::of(&[node(None), node(Some("abc 123")), node(Some("other"))]).client;
+        assert_eq!(own.password, "abc 123");
         let form = Form::preset(0, &own);
         assert_eq!(form.line(), "workload load rate 1000 reads 0% password \"abc 123\"");
+        assert_eq!(form.masked_line().unwrap(), "workload load rate 1000 reads 0% password \"***\"");
         assert_eq!(form.wrong(&[]), None);
         assert_eq!(Form::of("load", &form.line()), form);
+    }
+
+    #[test]
+    fn a_user_and_a_password_have_fields_that_take_any_text() {
+        let at = |name| FIELDS.iter().position(|field| field.0 == name).expect(name);
+        for password in ["keys", "#a \"b\" \\ é", "rate 5"] {
+            let mut form = Form::new("load");
+            (form.values[at("User")], form.values[at("Password")]) = ("user".into(), password.into());
+            assert_eq!(form.wrong(&[]), None, "{password}");
+            let action = action(&form.line());
+            let Action::StartWorkload { workload, .. } = &action else { panic!("{action:?}") };
+            assert_eq!((workload.user.as_str(), workload.password.as_str()), ("user", password));
+            assert_eq!(Form::of("load", &line_of(&action)), form);
+        }
     }
 }

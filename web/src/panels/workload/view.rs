@@ -1,8 +1,8 @@
 //! Workloads: a form that makes a `workload` line and shows it before it is run, and what those that run come to.
 
-use super::form::{FIELDS, Field, Form, PRESETS, stop};
+use super::form::{FIELDS, Field, Form, PASSWORD, PRESETS, stop};
 use super::question::{self, State, Workload};
-use crate::protocol::model::Cluster;
+use crate::protocol::model::{Cluster, Login};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
@@ -14,15 +14,15 @@ use yew::prelude::*;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub cluster: Shared<Cluster>,
-    /// What clients of this world have to say first; empty for nothing.
-    pub password: AttrValue,
+    /// What clients of this world log in with.
+    pub login: Login,
     pub beat: u64,
     pub act: Callback<Act>,
 }
 
 #[component]
 pub fn Workloads(props: &Props) -> Html {
-    let form = use_state(|| Form::preset(0, &props.password));
+    let form = use_state(|| Form::preset(0, &props.login));
     let told = use_answer(Some(question::Workloads), props.beat, &props.act);
     let workloads = known(&told).map_or(&[][..], Vec::as_slice);
     // What the engine had against the line; what can be known before is said as it is typed.
@@ -85,15 +85,15 @@ pub fn Workloads(props: &Props) -> Html {
         <form class="wl" onsubmit={start}>
             <div class="wl__p" role="group" aria-label="Ready-made workloads">
                 { for PRESETS.iter().enumerate().map(|(i, (_, title, _))| {
-                    let password = props.password.clone();
-                    html! { <button type="button" class="btn btn--sm" onclick={fill.reform(move |_| Form::preset(i, &password))}>{ *title }</button> }
+                    let login = props.login.clone();
+                    html! { <button type="button" class="btn btn--sm" onclick={fill.reform(move |_| Form::preset(i, &login))}>{ *title }</button> }
                 }) }</div>
             <div class="wl__f">
                 { field(NAME, &form.name, FIELDS.len(), said(FIELDS.len()), &change) }
                 { for FIELDS.iter().zip(&form.values).enumerate().map(|(i, (of, value))| field(*of, value, i, said(i), &change)) }
             </div>
             if !whole.is_empty() { <p class="al" role="alert" id="workload-wrong">{ whole }</p> }
-            <div class="wl__go"><code id="workload-line">{ format!(":{line}") }</code>
+            <div class="wl__go"><code id="workload-line">{ format!(":{}", form.masked_line().unwrap_or(line)) }</code>
                 <button class="btn" id="workload-start" disabled={nodes.is_empty()}>{ if running { "Restart" } else { "Start" } }</button></div>
         </form>
         { table(workloads, &fill, &props.act) }
@@ -118,7 +118,7 @@ fn field(
     html! {
         <label {title}><span>{ name }</span>
             if choices.is_empty() {
-                <input id={id(i)} value={value.to_owned()} placeholder={usual} aria-invalid={bad}
+                <input id={id(i)} type={if i == PASSWORD { "password" } else { "text" }} autocomplete="off" value={value.to_owned()} placeholder={usual} aria-invalid={bad}
                     oninput={change.reform(move |e: InputEvent| (i, value_of(&e)))} />
             } else {
                 <select id={id(i)} aria-invalid={bad} onchange={change.reform(move |e: Event| (i, value_of(&e)))}>
@@ -167,7 +167,7 @@ fn row(workload: &Workload, edit: &Callback<Form>, act: &Callback<Act>) -> Html 
         words::thousands(workload.acknowledged),
         kinds(&workload.errors),
         kinds(&workload.retried),
-        line.clone(),
+        Form::of(name, line).masked_line().unwrap_or_else(|| line.clone()),
     ];
     let (end, filled) = (stop(name), Form::of(name, line));
     html! {

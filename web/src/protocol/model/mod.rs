@@ -6,12 +6,14 @@
 //! All times are virtual microseconds since the start of the world unless a name says otherwise.
 
 mod cluster;
+mod login;
 mod node;
 mod packets;
 mod tape;
 mod watch;
 
 pub use cluster::{ActiveFault, Claim, Cluster, Scene, by_shard};
+pub use login::{Login, Logins};
 pub use node::{Belief, Candidate, Disk, GREY, Hold, LinkState, Node, Process};
 pub use packets::{Kind, Message, Traffic};
 pub use tape::{LaneState, TapeItem, TapeMark};
@@ -57,8 +59,8 @@ pub struct BootNode {
     pub addr: String,
     /// The text of redis.conf that the node was started with.
     pub conf: String,
-    /// The password of its default user, if its files show one.
-    pub password: Option<String>,
+    /// How to log in there, as far as its files tell.
+    pub logins: Logins,
 }
 
 /// What changed since the last one. At most one per display frame.

@@ -3,9 +3,11 @@
 
 use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
 use crate::protocol::Answer;
+use crate::worker::logins::logins_of;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::fault::Action;
-use vitrine_core::sim::scenario::{Command, Whom, parse_line};
+use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
+use vitrine_core::sim::slot_move::Login;
 use vitrine_core::sim::terminal::{TermKind, TermLine};
 
 /// A line that was typed into a terminal and has no reply yet.
@@ -41,8 +43,9 @@ impl AwaitedReply {
 impl Engine {
     /// Runs a line such as `A1> SET a 1` and shows it as every line; the answer comes with the reply, or at the end of `move-slots`.
     pub(super) fn edit(&mut self, id: u32, line: &str) {
-        if let Ok(Command::Act(Action::MoveSlots { .. })) = parse_line(line) {
-            match self.line(CLUSTER_TAB, line) {
+        if let Ok(Command::Act(Action::MoveSlots { slots, to, login })) = parse_line(line) {
+            let login = login.or_else(|| self.login_to_move(&to));
+            match self.line(CLUSTER_TAB, &line_of(&Action::MoveSlots { slots, to, login })) {
                 Ok(_) => self.move_shown.asked = Some(id),
                 Err(why) => self.answer(id, Err(why)),
             }
@@ -60,6 +63,16 @@ impl Engine {
         }
     }
 
+    /// What a move of slots to a node has to log in with. By itself it knows only `requirepass`.
+    fn login_to_move(&self, to: &str) -> Option<Login> {
+        let world = self.world();
+        let login = logins_of(world, world.node_index(to)?).operator;
+        let usual = world.node(to)?.config().requirepass.as_deref().unwrap_or_default();
+        let is_usual = login.user.is_empty() && login.password.as_bytes() == usual;
+        (!is_usual && !login.is_empty())
+            .then(|| Login { user: login.name().to_owned(), password: login.password.clone() })
+    }
+
     /// A terminal printed something.
     pub(super) fn hear_edits(&mut self, terminal: u32, line: &TermLine) {
         let mut ended = None;
@@ -71,7 +84,12 @@ impl Engine {
         });
         if let Some((id, reply)) = ended {
             let refused = !matches!(&reply, Ok(value) if value.as_error().is_none());
-            self.answer(id, if refused { Err(line.text.clone()) } else { Ok(Answer::Done) });
+            let advice = if line.text.contains("NOAUTH") {
+                " Type AUTH in this node's tab of the terminal first."
+            } else {
+                ""
+            };
+            self.answer(id, if refused { Err(format!("{}{advice}", line.text)) } else { Ok(Answer::Done) });
         }
     }
 

@@ -36,6 +36,7 @@ use crate::worker::engine::pace::Pace;
 use crate::worker::engine::readiness::Readiness;
 use crate::worker::engine::terminals::Terminals;
 use crate::worker::engine::travel::{FastForward, TAKEN_AWAY};
+use crate::worker::logins::logins_of;
 use crate::worker::memory::Memory;
 use crate::worker::scripts::Scripts;
 use serde_bytes::ByteBuf;
@@ -44,7 +45,6 @@ use vitrine_core::sim::scenario::Scenario;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::world::World;
-use vitrine_files::login::password_of;
 
 /// Files by node and path.
 pub type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
@@ -178,7 +178,7 @@ impl Engine {
                     name: n.name.clone(),
                     addr: format!("{}:{}", v.ip, v.port),
                     conf: conf(&n.name, &n.conf),
-                    password: password_of(self.world(), index),
+                    logins: logins_of(self.world(), index),
                 }
             };
         setup.nodes.iter().zip(&entries).zip(0..).map(node).collect()

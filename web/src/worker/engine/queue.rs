@@ -5,6 +5,7 @@
 //! So does a line for redis-cli in a text that was pasted into a terminal, until it is answered.
 
 use super::Engine;
+use crate::panels::nodes::join;
 use crate::protocol::{TermEntry, TermKind};
 use std::collections::VecDeque;
 use vitrine_core::sim::scenario::{Command, PREFIX, parse_line};
@@ -165,7 +166,12 @@ impl Engine {
                     let stops = rest > 0 && !queue.by_hand;
                     let lines = if rest == 1 { "line was" } else { "lines were" };
                     let text = if stops { format!("{why}; {rest} more {lines} skipped") } else { why };
-                    self.print(queue.tab, vec![TermEntry::own(TermKind::Error, text)]);
+                    let advice =
+                        join::advice(&text).map(|advice| TermEntry::own(TermKind::Note, advice.into()));
+                    self.print(
+                        queue.tab,
+                        [TermEntry::own(TermKind::Error, text)].into_iter().chain(advice).collect(),
+                    );
                     if stops {
                         continue;
                     }

@@ -12,6 +12,10 @@ use vitrine_core::sim::scenario::{Command, Console, PREFIX, Whom, expand, parse_
 use vitrine_core::sim::terminal;
 use vitrine_core::sim::terminal::TermLine;
 
+/// What is said when a node that a redirect leads to asks for a login.
+const LOG_IN_AGAIN: &str =
+    "A redirect opens a new connection, which is not logged in. Type AUTH again, then repeat the command.";
+
 pub(super) struct Terminals {
     /// Who types: the terminals of the tabs.
     pub console: Console,
@@ -25,6 +29,8 @@ pub(super) struct Terminals {
     busy: BTreeSet<u16>,
     /// While the past is played: how many actions the world had when the tabs last looked for their terminals.
     resumed_at: Option<usize>,
+    /// Whether the last command of the first tab was redirected.
+    was_redirected: bool,
     /// Up to this instant the terminals have said why manual failovers wait.
     pub explained_us: u64,
 }
@@ -38,6 +44,7 @@ impl Terminals {
             each: None,
             busy: BTreeSet::new(),
             resumed_at: None,
+            was_redirected: false,
             explained_us: 0,
         }
     }
@@ -45,6 +52,20 @@ impl Terminals {
     /// Whether the last reply in a tab acknowledged a write.
     pub fn wrote(&self, tab: u16) -> bool {
         self.wrote.get(&tab) == Some(&true)
+    }
+
+    /// Follows what the first tab prints. Gives whether a command has lost its login to a redirect.
+    fn loses_login(&mut self, lines: &[TermLine]) -> bool {
+        let mut is_lost = false;
+        for line in lines {
+            match line.kind {
+                terminal::TermKind::Input => self.was_redirected = false,
+                terminal::TermKind::Redirect => self.was_redirected = line.text.contains("Redirected"),
+                terminal::TermKind::Error => is_lost |= self.was_redirected && line.text.contains("NOAUTH"),
+                _ => {}
+            }
+        }
+        is_lost
     }
 
     fn follow_writes(&mut self, tab: u16, lines: &[TermLine]) {
@@ -206,7 +227,9 @@ impl Engine {
             }
             self.terminals.follow_writes(tab, &lines);
             copies.extend(self.copies_for_each(tab, &lines));
-            self.show(tab, terminal, lines.into_iter().map(entry).collect());
+            let loses_login = tab == CLUSTER_TAB && self.terminals.loses_login(&lines);
+            let advice = loses_login.then(|| TermEntry::own(TermKind::Note, LOG_IN_AGAIN.into()));
+            self.show(tab, terminal, lines.into_iter().map(entry).chain(advice).collect());
         }
         if let Some(tab) = self.terminals.each.filter(|_| !copies.is_empty()) {
             copies.sort_by_key(|(at_us, _)| *at_us);

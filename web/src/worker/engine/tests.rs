@@ -10,6 +10,7 @@ mod foot;
 mod judge;
 mod lesson;
 mod load;
+mod logins;
 mod long_run;
 mod news;
 mod paces;

@@ -8,9 +8,10 @@ use crate::panels::messages::view::{arrival, sentence};
 use crate::panels::stage::client_cards::Client;
 use crate::panels::stage::wall;
 use crate::panels::stage::zones::words::title;
-use crate::protocol::model::{ActiveFault, Belief, Cluster, LinkState, Node, NodeIndex, Process};
+use crate::protocol::model::{ActiveFault, Belief, Boot, Cluster, LinkState, Node, NodeIndex, Process};
 use crate::shared::words;
 use crate::shell::ui::{Act, MenuTarget, Sheet};
+use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use yew::prelude::*;
 
 /// How many messages are listed at the most; the first to arrive come first.
@@ -57,7 +58,26 @@ pub enum Todo {
     Act(fn() -> Act),
 }
 
+/// A line that types into a node's terminal, with the login that the node's files show.
+fn with_login(line: &str, boot: &Boot) -> Option<String> {
+    let Ok(Command::Say { whom: Whom::Node(name), line: command }) = parse_line(line) else { return None };
+    let login = &boot.nodes.iter().rfind(|node| node.name == name)?.logins.operator;
+    let say = |line: String| Command::Say { whom: Whom::Node(name.clone()), line }.to_string();
+    let auth = login.auth()?;
+    Some(match command.strip_prefix("redis-cli ") {
+        Some(options) => say(format!("{} {options}", login.cli())),
+        None => format!("{}\n{line}", say(auth)),
+    })
+}
+
 impl Todo {
+    /// The same, but its commands for nodes log in first.
+    pub fn logged_in(self, boot: Option<&Boot>) -> Todo {
+        let (Todo::Line(lines), Some(boot)) = (&self, boot) else { return self };
+        let each = lines.lines().map(|line| with_login(line, boot).unwrap_or_else(|| line.to_owned()));
+        Todo::Line(each.collect::<Vec<_>>().join("\n"))
+    }
+
     /// Does it; another menu opens at the same place.
     pub fn go(self, act: &Callback<Act>, (x, y): (i32, i32)) {
         act.emit(Act::CloseMenu);

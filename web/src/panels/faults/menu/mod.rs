@@ -215,7 +215,7 @@ fn entry(
         }
         MenuItem::Do(symbol, text, todo) => {
             let code = if let Todo::Line(line) = &todo { line.clone() } else { String::new() };
-            let act = act.clone();
+            let (act, todo) = (act.clone(), todo.logged_in(props.boot.as_deref()));
             let onclick = Callback::from(move |_: MouseEvent| todo.clone().go(&act, at));
             (symbol, text, code, None, false, onclick)
         }

@@ -5,9 +5,9 @@ use super::files::{bring, open};
 use super::*;
 use crate::panels::lesson::text::Lesson;
 use crate::panels::nodes::join::Join;
-use crate::panels::workload::form::password_of;
 use crate::protocol::files::Use;
 use crate::protocol::model::LaneState;
+use crate::protocol::model::Logins;
 use crate::storage::records::{Meta, Stored};
 use crate::worker::files::FilesProgress;
 use std::collections::BTreeMap;
@@ -41,7 +41,7 @@ fn backup() -> Vec<(String, Vec<u8>)> {
     world.durable_images().into_iter().flat_map(of_node).collect()
 }
 
-fn holds(engine: &mut Engine, condition: &str) {
+pub(super) fn holds(engine: &mut Engine, condition: &str) {
     let Ok(Command::Expect(expect)) = parse_line(&format!("expect {condition}")) else {
         panic!("{condition}")
     };
@@ -52,7 +52,7 @@ fn holds(engine: &mut Engine, condition: &str) {
     assert_eq!(expect.what.holds(engine.world()), Ok(()), "{condition}");
 }
 
-fn opened() -> Engine {
+pub(super) fn opened() -> Engine {
     let files = backup();
     let files: Vec<(&str, &[u8])> = files.iter().map(|(path, bytes)| (path.as_str(), &bytes[..])).collect();
     let mut engine = open(&mut bring(&files).0).unwrap();
@@ -61,7 +61,7 @@ fn opened() -> Engine {
     engine
 }
 
-fn take(engine: &mut Engine, files: &[(&str, &[u8])], how: Use) {
+pub(super) fn take(engine: &mut Engine, files: &[(&str, &[u8])], how: Use) {
     let (mut files, _) = bring(files);
     files.use_in(1, &how, engine.world()).unwrap();
     loop {
@@ -99,7 +99,8 @@ fn dropped_servers_join_as_a_shard_and_get_slots() {
     let mut engine = opened();
     let conf = |port| format!("port {port}\ncluster-enabled yes\nrequirepass hunter2\nmasterauth hunter2\n");
     let names = ["new-1".to_owned(), "new-2".to_owned()];
-    let then = Join::Shard { slots: true }.lines(&engine.state().cluster, &names, "hunter2");
+    let then =
+        Join::Shard { slots: true }.lines(&engine.state().cluster, &names, &Logins::with_password("hunter2"));
     take(
         &mut engine,
         &[("new-1/redis.conf", conf(7010).as_bytes()), ("new-2/redis.conf", conf(7011).as_bytes())],
@@ -329,9 +330,9 @@ fn nodes_join_where_only_an_aclfile_has_the_password() {
     ];
     let mut engine = open(&mut bring(&files).0).unwrap();
     started(&mut engine);
-    assert!(printed(&mut engine).concat().contains("type AUTH hunter2 first"));
-    let (cluster, password) = (engine.state().cluster, password_of(&engine.boot().nodes));
-    let then = Join::Replicas(cluster.nodes[0].name.clone()).lines(&cluster, &["new".into()], &password);
+    assert!(printed(&mut engine).concat().contains("type AUTH PASSWORD first"));
+    let (cluster, logins) = (engine.state().cluster, Logins::of(&engine.boot().nodes));
+    let then = Join::Replicas(cluster.nodes[0].name.clone()).lines(&cluster, &["new".into()], &logins);
     line(&mut engine, &format!("add-node new\nrun for 1s\n{}", then.join("\n"))).unwrap();
     holds(&mut engine, "link new up");
 }

@@ -1,0 +1,51 @@
+//! Which shard dropped data belongs to, and what it means to restore another one with it.
+
+use crate::protocol::files::Usable;
+use crate::protocol::model::{Cluster, Node, NodeIndex};
+use crate::shared::join_names::spell;
+use crate::shared::words::{amount, thousands};
+
+/// The master of a node's shard.
+fn master_of(cluster: &Cluster, node: NodeIndex) -> NodeIndex {
+    cluster.nodes.get(usize::from(node)).and_then(|node| node.replica_of).unwrap_or(node)
+}
+
+/// The node that is offered first: the selected one if its shard has keys in the data, or else the master that has most.
+pub fn offered<'a>(usable: &Usable, cluster: &'a Cluster, selected: Option<NodeIndex>) -> Option<&'a Node> {
+    let has_keys = |node: &NodeIndex| {
+        usable.keys_of.iter().any(|&(owner, _)| master_of(cluster, owner) == master_of(cluster, *node))
+    };
+    let most = usable
+        .keys_of
+        .iter()
+        .rev()
+        .max_by_key(|(_, keys)| *keys)
+        .map(|&(owner, _)| master_of(cluster, owner));
+    let node = selected.filter(has_keys).or(most).or(selected);
+    node.and_then(|node| cluster.nodes.get(usize::from(node)))
+        .or(cluster.present().next().map(|(_, node)| node))
+}
+
+/// What to know before the shard of a node gets the data, if that has keys of other shards.
+pub fn warning(usable: &Usable, cluster: &Cluster, node: &str) -> Option<String> {
+    let own = master_of(cluster, cluster.present().find(|(_, it)| it.name == node)?.0 as NodeIndex);
+    let owners = usable.keys_of.iter().map(|&(owner, keys)| (master_of(cluster, owner), keys));
+    let others: Vec<(NodeIndex, u64)> = owners.filter(|&(owner, _)| owner != own).collect();
+    let names: Vec<String> = others
+        .iter()
+        .filter_map(|&(owner, _)| Some(cluster.nodes.get(usize::from(owner))?.name.clone()))
+        .collect();
+    let all: u64 = usable.keys_of.iter().map(|(_, keys)| keys).sum();
+    let foreign: u64 = others.iter().map(|(_, keys)| keys).sum();
+    let advice = match &names[..] {
+        [] => return None,
+        [owner] if foreign == all => format!("Choose {owner}."),
+        _ => "Press Open to spread them over a new cluster.".to_owned(),
+    };
+    Some(format!(
+        "The shard of {node} does not serve the slots of {} of the {}. They belong to {}, so clients will not find them. {advice}",
+        thousands(foreign),
+        amount(all, "key", "keys"),
+        spell(&names)
+    ))
+}
