@@ -4,6 +4,7 @@ mod begin;
 mod code;
 mod cover;
 mod crowd;
+mod drafts;
 mod examples;
 mod files;
 mod foot;

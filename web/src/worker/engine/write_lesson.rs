@@ -1,10 +1,12 @@
 //! A lesson made of a run: each thing that was done becomes a step with its button, and with checks of what came of it.
 
+mod joining;
 mod steps;
 
 use super::Engine;
 use super::lines::in_short;
 use crate::panels::lesson::text::TEXT_LEN_MAX;
+use crate::shared::secrets::{MASK, masked};
 use crate::shared::words::{bytes, split_args};
 use std::collections::BTreeMap;
 use steps::Step;
@@ -28,6 +30,10 @@ struct Moment {
     lines: Vec<Command>,
     at_us: u64,
     until_us: u64,
+    /// The terminal in which the last line starts `redis-cli --cluster`, if it does.
+    tool: Option<u32>,
+    /// Whether the next moment begins with that tool.
+    is_before_tool: bool,
 }
 
 impl Engine {
@@ -63,13 +69,20 @@ impl Engine {
             "# What I did\n\nSay here in a few words what this shows, and how long it takes.\n\n```vitrine\n{}\n{formed}{whole}```\n",
             head.trim_end()
         );
+        let first_ids = before.as_ref().map(joining::ids).unwrap_or_default();
         let mut room = STEPS_MAX;
         for mut moment in moments {
-            let after = self.timeline().world_at(branch, moment.until_us).ok();
+            let mut after = self.timeline().world_at(branch, moment.until_us).ok();
+            if let Some(after) = after.as_mut().filter(|_| moment.is_before_tool) {
+                // The tool may have waited for an event of the very instant in which it began.
+                after.run_for(1);
+            }
             let mut found = Vec::new();
             if let (Some(before), Some(after)) = (&before, &after) {
                 moment.lines = steps::with_each(&moment.lines, before, after);
-                found = checks(&moment, before, after);
+                joining::name_ids(&mut moment.lines, &first_ids, before, after);
+                found = joining::waits(&moment, before, after);
+                found.extend(checks(&moment, before, after));
             }
             for step in steps::split(&moment.lines, found).into_iter().take(room) {
                 text.push_str(&step_text(&step));
@@ -108,13 +121,25 @@ impl Engine {
             let action =
                 stand_in.as_mut().map_or(Ok(Some(action.clone())), |it| it.action(action, *at_us))?;
             let Some(line) = action.as_ref().and_then(line) else { continue };
+            let tool = action.as_ref().and_then(joining::tool_terminal);
+            // The tool needs what came before it, however soon it follows.
+            let together_us = if tool.is_some() { 1 } else { TOGETHER_US };
             match moments.last_mut() {
-                Some(last) if at_us - last.at_us < TOGETHER_US => last.lines.push(line),
+                Some(last) if at_us - last.at_us < together_us => {
+                    last.lines.push(line);
+                    last.tool = tool;
+                }
                 last => {
                     if let Some(last) = last {
-                        last.until_us = at_us - 1;
+                        (last.until_us, last.is_before_tool) = (at_us - 1, tool.is_some());
                     }
-                    moments.push(Moment { lines: vec![line], at_us: *at_us, until_us: self.now_us() });
+                    moments.push(Moment {
+                        lines: vec![line],
+                        at_us: *at_us,
+                        until_us: self.now_us(),
+                        tool,
+                        is_before_tool: false,
+                    });
                 }
             }
         }
@@ -122,9 +147,28 @@ impl Engine {
     }
 }
 
+/// A line for a title: without passwords, and without a configuration, which may have some.
+fn without_secrets(line: &Command) -> Command {
+    let mut line = line.clone();
+    match &mut line {
+        Command::Say { line, .. } => *line = masked(line),
+        Command::Act(Action::StartWorkload { workload, .. }) if !workload.password.is_empty() => {
+            workload.password = MASK.to_owned()
+        }
+        Command::Act(Action::MoveSlots { login, .. }) => *login = None,
+        Command::Act(Action::AddNode { node }) => node.conf = None,
+        Command::Act(Action::Restart { conf: Some(conf), .. } | Action::WriteConf { conf, .. }) => {
+            *conf = "…".to_owned()
+        }
+        _ => {}
+    }
+    line
+}
+
 /// A step as the lesson has it.
 fn step_text(step: &Step) -> String {
-    let title = in_short(&step.lines[0]).unwrap_or_else(|| step.lines[0].to_string());
+    let first = without_secrets(&step.lines[0]);
+    let title = in_short(&first).unwrap_or_else(|| first.to_string());
     let title: String = title.chars().take(TITLE_LEN_MAX).collect();
     let title = title.strip_prefix("cluster> ").unwrap_or(&title);
     let checks = step.checks.iter().map(|expect| Command::Expect(expect.clone()).to_string());
@@ -148,6 +192,11 @@ fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
         for master in [true, false] {
             found.push(expect(Condition::Role { node: node.clone(), master }, true));
         }
+    }
+    for new in after.node_entries().iter().skip(before.node_entries().len()) {
+        found.extend(
+            [true, false].map(|master| expect(Condition::Role { node: new.name.clone(), master }, true)),
+        );
     }
     for line in &moment.lines {
         // Not `moved`: that still holds from an earlier move.

@@ -1,0 +1,104 @@
+//! What a draft needs where nodes join or leave. The run has only what was typed: not what it waited for, and ids in place of `$id(D1)`.
+
+use super::Moment;
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Compare, Condition, Expect, expand};
+use vitrine_core::sim::world::World;
+
+/// How long gossip and `redis-cli --cluster` may take longer than they did in the run, in seconds.
+const PATIENCE_S: u64 = 60;
+/// For how many new nodes a step waits.
+const NEWCOMERS_MAX: usize = 3;
+
+/// The ids of the nodes, each with its node's name.
+pub type Ids = BTreeMap<String, String>;
+
+/// The ids that `$id(…)` gives in a world.
+pub fn ids(world: &World) -> Ids {
+    let of = |name: String| Some((expand(world, &format!("$id({name})")).ok()?, name));
+    world.node_entries().into_iter().filter_map(|entry| of(entry.name)).collect()
+}
+
+/// Writes `$id(D1)` in place of an id, because a node that is added gets another id in each run. One of the `first` ids is the same in
+/// each run. It stays if its node does not run, because `$id` fails once all have forgotten that node.
+pub fn name_ids(lines: &mut [Command], first: &Ids, before: &World, after: &World) {
+    let mut all = ids(before);
+    // `$id` of a node that was there before may give a new id afterwards.
+    all.extend(ids(after).into_iter().filter(|(_, name)| before.node_index(name).is_none()));
+    all.retain(|id, name| before.node(name).is_some() || !first.contains_key(id));
+    for line in lines {
+        let Command::Say { line, .. } = line else { continue };
+        for (id, name) in &all {
+            *line = line.replace(id.as_str(), &format!("$id({name})"));
+        }
+    }
+}
+
+/// The terminal in which an action starts `redis-cli --cluster`, if it does.
+pub fn tool_terminal(action: &Action) -> Option<u32> {
+    let Action::TypeLine { terminal, line } = action else { return None };
+    matches!(line.split_whitespace().next(), Some("redis-cli" | "--cluster")).then_some(*terminal)
+}
+
+/// For each node of a cluster that runs, the addresses in its list.
+fn lists(world: &World) -> BTreeMap<String, BTreeSet<(String, u16)>> {
+    let of = |name: String| {
+        let view = world.node(&name)?.cluster_view()?;
+        Some((
+            name,
+            view.nodes.into_iter().filter(|node| !node.myself).map(|node| (node.ip, node.port)).collect(),
+        ))
+    };
+    world.node_entries().into_iter().filter_map(|entry| of(entry.name)).collect()
+}
+
+/// That the nodes which have joined are known as well as they were in the run. All others get known to them too, and need no check.
+fn newcomers(before: &World, after: &World) -> Vec<Condition> {
+    let (old, new) = (lists(before), lists(after));
+    let mut met = Vec::new();
+    for entry in after.node_entries() {
+        let address = (entry.ip.clone(), entry.port);
+        let knowing: Vec<&String> =
+            new.iter().filter(|(_, list)| list.contains(&address)).map(|(name, _)| name).collect();
+        if knowing.iter().any(|name| old.get(*name).is_some_and(|list| !list.contains(&address))) {
+            let knew = old.values().filter(|list| list.contains(&address)).count();
+            met.push((
+                knew,
+                Condition::Known { node: entry.name, compare: Compare::AtLeast, count: knowing.len() as u64 },
+            ));
+        }
+    }
+    let fewest = met.iter().map(|(knew, _)| *knew).min();
+    met.into_iter()
+        .filter(|(knew, _)| Some(*knew) == fewest)
+        .map(|(_, known)| known)
+        .take(NEWCOMERS_MAX)
+        .collect()
+}
+
+/// That the cluster has become ok: on all nodes or, while others have yet to join, on the new ones.
+fn agreement(before: &World, after: &World) -> Vec<Condition> {
+    let became_ok = |node: Option<String>| {
+        Some(Condition::Cluster { ok: true, node })
+            .filter(|ok| ok.holds(before).is_err() && ok.holds(after).is_ok())
+    };
+    let each = after.node_entries().into_iter().filter_map(|entry| became_ok(Some(entry.name)));
+    became_ok(None).map_or_else(|| each.take(NEWCOMERS_MAX).collect(), |all| vec![all])
+}
+
+/// What the next step must wait for: the end of the tool, the gossip about new nodes, and their agreement on the slots.
+pub fn waits(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
+    let has_worked = |terminal: u32| {
+        !after.terminal_busy(terminal)
+            && after.terminal_answer(terminal).is_some_and(|answer| !answer.error && !answer.text.is_empty())
+    };
+    let mut all: Vec<Condition> =
+        moment.tool.is_some_and(has_worked).then_some(Condition::Ok).into_iter().collect();
+    all.extend(newcomers(before, after));
+    if moment.is_before_tool {
+        all.extend(agreement(before, after));
+    }
+    let within_us = Some(((moment.until_us - moment.at_us) / 1_000_000 + PATIENCE_S) * 1_000_000);
+    all.into_iter().map(|what| Expect { what, within_us, for_us: None }).collect()
+}
