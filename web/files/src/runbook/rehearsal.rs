@@ -72,6 +72,8 @@ pub struct Rehearsal {
     control: Rc<Control>,
     /// The line that runs; 0 before the first and after the last.
     pub line: u32,
+    /// The function and its line that run for `line`, if there are any.
+    pub within: Option<(String, u32)>,
     lines: BTreeMap<u32, Line>,
     /// Each with the nodes that [`WHO`] stands for.
     findings: Vec<(Finding, Vec<String>)>,
@@ -113,6 +115,7 @@ impl Rehearsal {
             world,
             control,
             line: 0,
+            within: None,
             lines: BTreeMap::new(),
             findings: Vec::new(),
             remarks: Vec::new(),
@@ -188,7 +191,15 @@ impl Rehearsal {
 
     /// A finding of the present line.
     pub fn find(&mut self, level: Level, topic: Topic, text: impl Into<String>, advice: impl Into<String>) {
-        self.find_at(self.line, level, topic, text, advice);
+        self.find_at(self.line, level, topic, self.located(text.into()), advice);
+    }
+
+    /// The text of a finding of the present line, with the place in a function that it comes from.
+    pub fn located(&self, text: String) -> String {
+        match &self.within {
+            Some((function, line)) => format!("{text} (in `{}`, line {line})", clipped(function, 1)),
+            None => text,
+        }
     }
 
     /// A finding of any line.
@@ -345,6 +356,7 @@ impl Rehearsal {
             return Ok(());
         }
         self.enter(0);
+        self.within = None;
         let detection_us = self.detection_us();
         // A machine that reboots, or a fault with a time, ends by itself.
         let ends = self.world.active_faults().into_iter().filter_map(|fault| fault.until_us);

@@ -123,7 +123,9 @@ pub trait Flow: Host {
             let Some(body) = self.scope.functions.get(name).cloned() else { return self.program(args).await };
             let arguments = std::mem::replace(&mut self.scope.arguments, args[1..].to_vec());
             self.locals.push(Vec::new());
+            self.begin_call(name, &body);
             let result = self.command(&body).await;
+            self.end_call(matches!(result, Ok(_) | Err(Halt::Return(_))));
             let replaced = self.locals.pop().unwrap_or_default();
             self.scope.put_back(replaced);
             self.scope.arguments = arguments;

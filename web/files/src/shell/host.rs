@@ -113,6 +113,12 @@ pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
     /// A command of this line begins.
     fn enter(&mut self, _line: u32) {}
 
+    /// The present line calls a function.
+    fn begin_call(&mut self, _name: &str, _body: &Command) {}
+
+    /// The function ends. Unless it `has_returned`, the shell leaves the calling command too.
+    fn end_call(&mut self, _has_returned: bool) {}
+
     /// The virtual time, in microseconds.
     fn now_us(&self) -> u64 {
         0

@@ -1,18 +1,19 @@
 //! What is wrong with the servers after the last line. What was wrong before the first is not blamed on the runbook.
 
+use super::inherited::served_slots;
 use super::seen::{Seen, setting};
 use super::{Aspect, NewId};
 use crate::runbook::rehearsal::{Rehearsal, WHO};
 use crate::runbook::words::{count, names, ranges, short_id, time, verb};
 use crate::runbook::{Finding, Level, Topic};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use vitrine_core::config::Config;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::setup::CONF_PATH;
 
 /// How many nodes are asked which nodes they know. In a cluster of a thousand, all lists together have a million entries.
 const VIEWS_MAX: usize = 100;
-const SLOTS: u64 = 16_384;
+pub(super) const SLOTS: u64 = 16_384;
 
 /// For each id, the running nodes that list it beside their own.
 type Lists = BTreeMap<String, Vec<u32>>;
@@ -244,21 +245,13 @@ impl Rehearsal {
             .filter(|(_, seen)| seen.is_ready && seen.open_slots > 0)
             .map(|(node, _)| node)
             .collect();
-        let views = open.iter().filter_map(|&node| self.world.node_at(node)?.cluster_glance());
-        let slots: BTreeSet<u32> = views
-            .flat_map(|view| [view.migrating, view.importing].concat())
-            .map(|(slot, _)| slot.into())
-            .collect();
         if !open.is_empty() {
-            let text = format!("Slots are left open on {}: {}.", self.names_of(&open), ranges(slots));
+            let text =
+                format!("Slots are left open on {}: {}.", self.names_of(&open), ranges(self.open_slots()));
             let advice = "Move their keys and end with `CLUSTER SETSLOT … NODE` on both masters, or run `redis-cli --cluster fix`.";
             found.push(finding(last_line(Aspect::OpenSlots), Level::Error, Topic::Slots, text, advice));
         }
-        let served: u64 = self
-            .all()
-            .filter(|(_, seen)| seen.is_ready && seen.runs() && !seen.is_replica)
-            .map(|(_, seen)| seen.slots)
-            .sum();
+        let served = served_slots(&self.judge.nodes);
         let down: Vec<u32> = self
             .all()
             .filter(|(_, seen)| seen.is_ready && seen.slots > 0 && !seen.serves)
@@ -327,31 +320,6 @@ impl Rehearsal {
                 let advice = "Send `CONFIG REWRITE` after the change, or change redis.conf too.";
                 self.find_on(Some(node), finding(line, Level::Warning, Topic::Config, text, advice));
             }
-        }
-    }
-
-    /// The ledger does not know keys that came with files, and FLUSHALL loses no write.
-    fn missing_keys(&mut self) {
-        let total = |nodes: &[Seen]| {
-            nodes.iter().filter(|seen| seen.is_ready && seen.is_master()).map(|seen| seen.keys).sum::<u64>()
-        };
-        let (before, now) = (total(&self.judge.first), total(&self.judge.nodes));
-        let has_dropped =
-            |(node, seen): &(u32, &Seen)| seen.is_master() && self.judge.cause(*node, Aspect::Keys) > 0;
-        let line = self.all().find(has_dropped).map(|(node, _)| self.judge.cause(node, Aspect::Keys));
-        if let Some(line) = line.filter(|_| now < before - before / 10) {
-            let text = format!(
-                "The masters have {}. Before the first line they had {}.",
-                count(now, "key", "keys"),
-                crate::numbers::thousands(before)
-            );
-            self.find_at(
-                line,
-                Level::Warning,
-                Topic::Lost,
-                text,
-                "If you did not mean to delete them, look at this line.",
-            );
         }
     }
 }

@@ -33,6 +33,7 @@ impl Rehearsal {
             }
         }
         self.judge.nodes = now;
+        self.follow_keys(&before);
         self.follow_failovers();
     }
 

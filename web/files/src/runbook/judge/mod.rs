@@ -1,10 +1,13 @@
 //! Finds what went wrong, from the state of the world: `events` while the lines run, `ending` after them, `clients` from the load and the ledger.
+//! `data` follows keys, and `inherited` knows what `--cluster check` would have said before the first line.
 //! `logins` takes clients out that the servers refuse from the start. `advice` has the usual causes of error replies.
 
 pub mod advice;
 mod clients;
+mod data;
 mod ending;
 mod events;
+mod inherited;
 mod logins;
 mod seen;
 
@@ -13,7 +16,7 @@ pub use clients::LONG_WAIT_US;
 use super::rehearsal::Rehearsal;
 use super::{Clients, Run, SECOND_US};
 use seen::Seen;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a node can change, to find the line that did it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -60,6 +63,9 @@ pub struct Judge {
     first: Vec<Seen>,
     /// What was wrong before the first line.
     known_troubles: Vec<String>,
+    /// The slots that were open then.
+    first_open: BTreeSet<u32>,
+    data: data::Data,
     /// The line that changed something last.
     causes: BTreeMap<(u32, Aspect), u32>,
     /// Numbers that changed during a line, by line, aspect and node: the first value and the last.
@@ -94,8 +100,13 @@ impl Rehearsal {
     /// From now on what happens counts. `before` is what the clients noticed so far.
     pub fn begin_judging(&mut self, before: Clients) {
         let nodes = std::mem::take(&mut self.judge.nodes);
-        let clients_failed_before = before.errors > 0 || before.operations == 0;
+        // Clients that wait for a slot without a master may not have failed yet.
+        let lacks_slots =
+            nodes.iter().any(|seen| !seen.id.is_empty()) && inherited::served_slots(&nodes) < ending::SLOTS;
+        let clients_failed_before = before.errors > 0 || before.operations == 0 || lacks_slots;
         self.judge = Judge { first: nodes.clone(), nodes, clients_failed_before, ..Judge::default() };
+        self.judge.data = data::Data::of(&self.world, &self.judge.nodes);
+        self.judge.first_open = self.open_slots();
         self.judge.known_troubles = self.troubles().into_iter().map(|trouble| trouble.text).collect();
         self.remarks.extend(
             self.judge.known_troubles.iter().take(5).map(|text| format!("Before the first line: {text}")),

@@ -57,13 +57,13 @@ impl Shell {
         match name {
             "cd" => self.scope.folder = self.full_path(first),
             "trap" if args.iter().skip(1).any(|signal| signal == "EXIT" || signal == "0") => {
-                self.at_exit = (first != "-").then(|| (self.rehearsal.line, first.to_owned()));
+                self.at_exit = (first != "-").then(|| (self.line(), first.to_owned()));
             }
             "trap" => self.rehearsal.say("Only a trap on EXIT runs here.", 1),
             "alias" => {
                 let (name, text) = first.split_once('=').ok_or("Write `alias NAME='COMMAND'`.")?;
                 let command = if text.starts_with(&format!("{name} ")) { "command " } else { "" };
-                let mut list = parse_within(&format!("{{ {command}{text} \"$@\"; }}"), self.rehearsal.line);
+                let mut list = parse_within(&format!("{{ {command}{text} \"$@\"; }}"), self.line());
                 let body = list.pop().and_then(|mut statement| statement.first.commands.pop());
                 self.scope.functions.extend(body.map(|body| (name.to_owned(), body.into())));
             }
@@ -99,7 +99,7 @@ impl Shell {
         let mut scope = self.scope.clone();
         scope.arguments = options.rest.iter().skip(if options.has("c") { 2 } else { 1 }).cloned().collect();
         scope.exits_on_error = options.has("e");
-        self.subshell(scope, &parse_within(&script, self.rehearsal.line)).await
+        self.subshell(scope, &parse_within(&script, self.line())).await
     }
 
     /// A program that runs another one.

@@ -9,7 +9,7 @@ use crate::runbook::words::{file_name, time};
 use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
 use crate::shell::filters::filter;
 use crate::shell::options::Options;
-use crate::shell::syntax::{Kind, is_name_char};
+use crate::shell::syntax::{Command, Kind, is_name_char};
 use crate::shell::{Builtins, Dialect, Host, within_limit};
 use vitrine_core::sim::scenario::expand;
 
@@ -156,11 +156,26 @@ impl Host for Shell {
     }
 
     fn line(&self) -> u32 {
-        self.rehearsal.line
+        self.calls.line
     }
 
     fn enter(&mut self, line: u32) {
-        self.rehearsal.enter(line);
+        self.calls.line = line;
+        self.rehearsal.enter(self.calls.shown());
+        self.rehearsal.within = self.calls.within();
+        // It was reached, even if another line gets its results.
+        self.rehearsal.notes(line);
+    }
+
+    fn begin_call(&mut self, name: &str, body: &Command) {
+        self.calls.begin(name, body.line);
+    }
+
+    fn end_call(&mut self, has_returned: bool) {
+        let line = self.calls.end();
+        if has_returned {
+            self.enter(line);
+        }
     }
 
     fn now_us(&self) -> u64 {
@@ -172,7 +187,7 @@ impl Host for Shell {
         if idle_us <= WAIT_US_MAX || self.deadline_us.is_some() {
             return Ok(());
         }
-        self.rehearsal.enter(line);
+        self.enter(line);
         let text = format!("This loop still waits after {}, so the script hangs here.", time(WAIT_US_MAX));
         let advice = "Look at the last reply. Lines of INFO end with `\\r`: take it away with `tr -d '\\r'` before you compare. \
                       Give the loop a limit, so that it fails with a message.";

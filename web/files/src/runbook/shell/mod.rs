@@ -1,6 +1,7 @@
 //! Runs a runbook in [`crate::shell`], with the programs of [`super::tools`] in place of real ones.
 
 mod builtins;
+mod calls;
 mod host;
 
 pub use crate::shell::filters::FILTERS;
@@ -12,7 +13,8 @@ use super::rehearsal::Rehearsal;
 use super::tools::{Connections, Files, Place};
 use super::{Halt, Level, Pace, Report, Run, SECOND_US, Topic};
 use crate::shell::syntax::Statement;
-use crate::shell::{Flow, State};
+use crate::shell::{Flow, Host, State};
+use calls::Calls;
 use std::ops::{Deref, DerefMut};
 
 /// How long a person takes from one line to the next, in virtual microseconds.
@@ -37,6 +39,9 @@ pub struct Shell {
     deadline_us: Option<u64>,
     /// The script of `trap … EXIT`, with its line.
     at_exit: Option<(u32, String)>,
+    calls: Calls,
+    /// The line of the last `redis-cli --cluster …`, if it failed only because of what was wrong before the first line.
+    pub inherited_failure: Option<u32>,
     commands: u32,
     /// What the present command has done so far, in bytes of text.
     work: usize,
@@ -81,12 +86,15 @@ impl Shell {
             files: Files::default(),
             deadline_us: None,
             at_exit: None,
+            calls: Calls::default(),
+            inherited_failure: None,
             commands: 0,
             work: 0,
         }
     }
 
     async fn run_all(&mut self, statements: &[Statement]) -> Run<()> {
+        self.calls = Calls::of(statements);
         self.rehearsal.warm_up().await?;
         for (at, statement) in statements.iter().enumerate() {
             let (next, began_us) = (statements.get(at + 1), self.rehearsal.now_us());
@@ -107,7 +115,9 @@ impl Shell {
             }
         }
         let Some((line, script)) = self.at_exit.take() else { return Ok(()) };
-        self.rehearsal.enter(line);
+        self.enter(line);
+        let at_us = self.rehearsal.elapsed_us();
+        self.rehearsal.notes(line).at_us = at_us;
         match self.script(&script).await {
             Err(over @ Halt::Over(_)) => Err(over),
             _ => Ok(()),
@@ -124,7 +134,14 @@ impl Shell {
     }
 
     fn ended_early(&mut self, status: i32, has_more: bool) {
-        if status != 0 {
+        if status != 0 && self.inherited_failure == Some(self.rehearsal.line) {
+            self.rehearsal.find(
+                Level::Unchecked,
+                Topic::Script,
+                "The script ends here because of what was wrong before the first line.",
+                "Repair the cluster first, and check again.",
+            );
+        } else if status != 0 {
             let text = format!("The script ends here with status {status}.");
             let advice = if has_more {
                 "The lines after it did not run. Fix what failed, and check again."

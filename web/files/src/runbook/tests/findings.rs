@@ -121,7 +121,7 @@ fn lost_writes_have_the_cause_from_the_ledger() {
         &script(ONE, "redis-cli -p 7001 FLUSHALL\n:workload load stop"),
         1,
         Topic::Lost,
-        "Before the first line they had",
+        "This line destroys",
     );
 }
 
@@ -150,4 +150,22 @@ fn a_promoted_replica_beside_its_old_master_is_found() {
         script("nodes M R\nconf R add \"replicaof 10.0.0.1 7001\"", "redis-cli -h R REPLICAOF NO ONE");
     finds(&report, 1, Topic::Replication, "M and R are both masters");
     finds(&report, 1, Topic::Config, "`replicaof` is not in the redis.conf of R");
+}
+
+#[test]
+fn a_cluster_check_is_not_blamed_for_what_was_wrong_before() {
+    let check = "redis-cli --cluster check A1:7001";
+    let open = format!("{SIX}\nrun for 1s\nB1> CLUSTER SETSLOT 7 IMPORTING $id(A1)\nrun for 1s");
+    let off = format!("{SIX}\nrun for 3s\nkill B2");
+    let uncovered = format!("{SIX}\nrun for 3s\nkill B2\nkill B1");
+    for servers in [&open, &off, &uncovered] {
+        let report = script(servers, &format!("redis-cli -h A1 config rewrite\n{check}"));
+        assert_eq!(finds(&report, 2, Topic::Reply, "before the first line"), Level::Note);
+        assert!(report.ok);
+    }
+    let report = script(&open, &format!("redis-cli -h C1 CLUSTER SETSLOT 8 IMPORTING $id(A1)\n{check}"));
+    assert_eq!(finds(&report, 2, Topic::Reply, "importing state 8"), Level::Error);
+    let report = script(&open, &format!("set -e\n{check}\necho next"));
+    assert_eq!(finds(&report, 2, Topic::Script, "before the first line"), Level::Unchecked);
+    assert_eq!(finds(&script(&off, "redis-cli --cluster check B2:7005"), 1, Topic::Reply, ""), Level::Error);
 }

@@ -1,6 +1,9 @@
-//! Runbooks on small worlds: `findings` has the mistakes, `reading` the forms of text, `shell` the language, `machines` what is done to hosts.
+//! Runbooks on small worlds: `findings` has the mistakes, `data` the lost keys, `reading` the forms of text, `shell` and `functions` the language,
+//! `machines` what is done to hosts.
 
+mod data;
 mod findings;
+mod functions;
 mod machines;
 mod reading;
 mod shell;

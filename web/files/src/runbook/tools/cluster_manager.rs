@@ -88,25 +88,41 @@ impl Shell {
         if !matches!(verb.as_str(), "check" | "info") {
             self.rehearsal.step();
         }
-        let (output, errors) = self.converse(&session, line_of(&words)).await?;
+        if verb == "call" {
+            self.rehearsal.begin_writing(&[&args.join(" ").to_lowercase()]);
+        }
+        let result = self.converse(&session, line_of(&words)).await;
+        self.rehearsal.end_writing();
+        let (output, errors) = result?;
         self.rehearsal.say(&tail(&output, 4), 4);
         self.connections.answer = Answer { text: output.clone(), error: !errors.is_empty() };
-        self.rehearsal.look();
         if verb == "call" {
             self.judge_call(&output, &args[at + 3..]);
         }
+        self.judge_complaints(&verb, session.node, &errors);
+        // A reshard prints a line for each slot.
+        self.print_reply(&tail(&output, 4000)).map(|_| i32::from(!errors.is_empty()))
+    }
+
+    /// Makes a finding of the tool's errors. A tool that only looks is not blamed for what was wrong before the first line.
+    fn judge_complaints(&mut self, verb: &str, asked: u32, errors: &[String]) {
+        let is_inherited = |error: &&String| {
+            matches!(verb, "check" | "info")
+                && error.trim().lines().all(|line| self.rehearsal.is_inherited(line, asked))
+        };
+        let (old, new): (Vec<&String>, Vec<&String>) = errors.iter().partition(is_inherited);
+        self.inherited_failure = (new.is_empty() && !old.is_empty()).then_some(self.rehearsal.line);
+        let (level, errors, opening) = if new.is_empty() {
+            (Level::Note, old, "This was so before the first line. ")
+        } else {
+            (Level::Error, new, "")
+        };
         // A script that waits for a good cluster expects `check` to fail meanwhile.
         if let Some(error) = errors.first().filter(|_| self.conditions + self.excuses == 0) {
             let advice = errors.iter().map(|error| advice::on_error(error)).find(|advice| !advice.is_empty());
-            self.rehearsal.find(
-                Level::Error,
-                Topic::Reply,
-                format!("redis-cli says: {}", clipped(error, 2)),
-                advice.unwrap_or_default(),
-            );
+            let text = format!("{opening}redis-cli says: {}", clipped(error, 2));
+            self.rehearsal.find(level, Topic::Reply, text, advice.unwrap_or_default());
         }
-        // A reshard prints a line for each slot.
-        self.print_reply(&tail(&output, 4000)).map(|_| i32::from(!errors.is_empty()))
     }
 
     /// Runs the tool to its end. Gives its output, and the errors in it.

@@ -60,7 +60,7 @@ impl Shell {
         }
         let script =
             if command.is_empty() { self.input.take().unwrap_or_default() } else { command.join(" ") };
-        self.subshell(Scope::at(place), &parse_within(&script, self.rehearsal.line)).await
+        self.subshell(Scope::at(place), &parse_within(&script, self.line())).await
     }
 
     /// `docker exec` and `kubectl exec`.

@@ -92,7 +92,9 @@ fn changes_something(words: &[&str]) -> bool {
             Resolved::Command(command) => command.has(flags::WRITE | flags::ADMIN),
             _ => false,
         };
-    is_changing && !words.iter().take(2).any(|word| LOOKING.split(' ').any(|looking| looking == *word))
+    let runs_more = matches!(words[0], "eval" | "evalsha" | "fcall" | "exec");
+    (is_changing || runs_more)
+        && !words.iter().take(2).any(|word| LOOKING.split(' ').any(|looking| looking == *word))
 }
 
 /// Whether a command is one that loops repeat until a node is there.
@@ -201,9 +203,10 @@ impl Shell {
         let (args, is_step) = (self.with_addresses(args, &words), changes_something(&words));
         if is_step {
             self.rehearsal.step();
+            self.rehearsal.begin_writing(&words);
         }
         let was_behind = self.rehearsal.is_behind(session.node);
-        let reply = self.exchange(session, &args).await?;
+        let reply = self.exchange(session, &args).await.inspect_err(|_| self.rehearsal.end_writing())?;
         let shown = if reply.shown.is_empty() { "(no reply)" } else { &reply.shown };
         let name = self.rehearsal.name(session.node);
         self.rehearsal.say(&format!("{name}: {shown}"), if self.is_captured() { 1 } else { 8 });
@@ -216,7 +219,7 @@ impl Shell {
             self.judge_error(session.node, &reply.shown, &words);
         }
         if is_step {
-            self.rehearsal.look();
+            self.rehearsal.end_writing();
         }
         Ok(reply)
     }
@@ -280,6 +283,7 @@ impl Shell {
             Some(_) => format!("redis-cli could not connect to {WHO}."),
             None => format!("{WHO} answered: {error}"),
         };
+        let text = self.rehearsal.located(text);
         let level = if is_harmless { Level::Warning } else { Level::Error };
         self.rehearsal.find_on(
             Some(node),

@@ -1,0 +1,244 @@
+//! Finds keys that a runbook destroys wholesale.
+//!
+//! The ledger does not know keys that came with files, and FLUSHALL loses no write. Counting keys does not help either, because the clients
+//! fill a node again. So a sample of the keys from before the first line is followed from master to master. A key is gone when no master has
+//! it any more. It is back when a master starts with it, or a command of the runbook brings it, but not when a client writes it anew.
+
+use super::Aspect;
+use super::seen::Seen;
+use crate::runbook::rehearsal::Rehearsal;
+use crate::runbook::words::{count, names, ranges, verb};
+use crate::runbook::{Level, Topic};
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::sim::world::World;
+use vitrine_core::store::Db;
+
+/// How many keys of each database of each master are followed: the most, and the least when there are very many databases.
+const SAMPLE_MAX: usize = 64;
+const SAMPLE_MIN: usize = 8;
+/// About how many are followed in all.
+const FOLLOWED_MAX: usize = 4096;
+/// How many bytes tell two values apart.
+const COMPARED_LEN: usize = 256;
+/// To delete fewer keys than this by their names is ordinary work.
+const MANY: usize = 10;
+
+/// A command of the runbook that can change keys.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Writing {
+    Flush,
+    Other,
+}
+
+/// How a key went.
+#[derive(Clone, Copy)]
+struct Loss {
+    line: u32,
+    /// How many keys its database had before.
+    had: usize,
+    /// It was not deleted by its name, or was one of many.
+    is_wholesale: bool,
+}
+
+/// A key that is followed.
+struct Key {
+    name: Vec<u8>,
+    db: usize,
+    /// The master that has it, or had it last.
+    node: u32,
+    /// It was there at the last look. Clients may delete it and write it again.
+    is_there: bool,
+    /// When it expires, in Unix milliseconds.
+    expires_ms: Option<i64>,
+    loss: Option<Loss>,
+    /// What clients have written in its place after the loss, as [`beginning`] gives it.
+    substitute: Option<Vec<u8>>,
+}
+
+/// The sample of keys.
+#[derive(Default)]
+pub struct Data {
+    keys: Vec<Key>,
+    /// How many keys each database of each node had when the node was last ready.
+    lens: BTreeMap<u32, Vec<usize>>,
+    /// The command that is on its way.
+    writing: Option<Writing>,
+}
+
+fn databases(world: &World, node: u32) -> &[Db] {
+    world.node_at(node).map_or(&[], |server| server.databases())
+}
+
+/// The first bytes of a key's value, if the node has the key. They are empty if the value is no string.
+fn beginning(world: &World, node: u32, key: &Key) -> Option<Vec<u8>> {
+    let text = databases(world, node).get(key.db)?.get(&key.name)?.as_str();
+    Some(
+        text.map_or_else(Vec::new, |text| text.with(|bytes| bytes[..bytes.len().min(COMPARED_LEN)].to_vec())),
+    )
+}
+
+/// Whether a node has keys in its own right, and not as a copy.
+fn owns_keys(seen: &Seen) -> bool {
+    seen.is_ready && seen.has_data && !seen.is_replica
+}
+
+impl Data {
+    /// Takes the sample. Keys on a node without slots are leftovers that no client can read.
+    pub fn of(world: &World, nodes: &[Seen]) -> Data {
+        let masters = (0..).zip(nodes).filter(|(_, seen)| seen.is_ready && seen.is_master());
+        let all = masters.flat_map(|(node, _)| {
+            databases(world, node).iter().enumerate().map(move |(db, keys)| (node, db, keys))
+        });
+        let all: Vec<(u32, usize, &Db)> = all.filter(|(.., keys)| !keys.is_empty()).collect();
+        let size = (FOLLOWED_MAX / all.len().max(1)).clamp(SAMPLE_MIN, SAMPLE_MAX);
+        let mut data = Data::default();
+        for (node, db, keys) in all {
+            data.keys.extend(keys.iter().step_by(keys.len().div_ceil(size)).map(|(name, _, expires_ms)| {
+                Key {
+                    name: name.as_slice().to_vec(),
+                    db,
+                    node,
+                    is_there: true,
+                    expires_ms,
+                    loss: None,
+                    substitute: None,
+                }
+            }));
+        }
+        data.count(world, nodes);
+        data
+    }
+
+    fn count(&mut self, world: &World, nodes: &[Seen]) {
+        for (node, _) in (0..).zip(nodes).filter(|(_, seen)| seen.is_ready) {
+            self.lens.insert(node, databases(world, node).iter().map(Db::len).collect());
+        }
+    }
+}
+
+impl Rehearsal {
+    /// What happens to keys until [`Rehearsal::end_writing`] is the work of this command, which is in small letters.
+    pub fn begin_writing(&mut self, words: &[&str]) {
+        let flushes = words.iter().any(|word| word.contains("flushall") || word.contains("flushdb"));
+        self.judge.data.writing = Some(if flushes { Writing::Flush } else { Writing::Other });
+    }
+
+    /// The command is over. It looks at what has changed.
+    pub fn end_writing(&mut self) {
+        self.look();
+        self.judge.data.writing = None;
+    }
+
+    /// Looks for the keys. `before` are the nodes at the last look.
+    pub(super) fn follow_keys(&mut self, before: &[Seen]) {
+        let (mut keys, now) = (std::mem::take(&mut self.judge.data.keys), &self.judge.nodes);
+        let owners: Vec<u32> =
+            (0..).zip(now).filter(|(_, seen)| owns_keys(seen)).map(|(node, _)| node).collect();
+        let may_restore = |node: &u32| {
+            let now = &now[*node as usize];
+            before.get(*node as usize).is_none_or(|before| {
+                !owns_keys(before)
+                    || before.starts != now.starts
+                    || (self.judge.data.writing.is_some() && now.keys > before.keys)
+            })
+        };
+        let restoring: Vec<u32> = owners.iter().copied().filter(may_restore).collect();
+        for key in &mut keys {
+            let holding = |node: u32| {
+                let db = databases(&self.world, node).get(key.db).filter(|db| db.contains(&key.name))?;
+                Some((node, db.get_expire(&key.name)))
+            };
+            let home = &now[key.node as usize];
+            let at_home = holding(key.node).filter(|_| key.loss.is_none());
+            let others = if key.is_there { &owners } else { &restoring };
+            let found =
+                at_home.filter(|_| owns_keys(home)).or_else(|| others.iter().copied().find_map(holding));
+            if let Some((node, expires_ms)) = found {
+                if key.substitute.is_none() || key.substitute != beginning(&self.world, node, key) {
+                    (key.expires_ms, key.is_there, key.loss, key.substitute) = (expires_ms, true, None, None);
+                }
+                key.node = node;
+            } else if key.loss.is_some() {
+                key.substitute = beginning(&self.world, key.node, key).or(key.substitute.take());
+            } else if key.is_there && home.is_ready && at_home.is_none() {
+                (key.loss, key.is_there) = (self.loss_of(key, &before[key.node as usize], home), false);
+            }
+        }
+        self.judge.data.keys = keys;
+        self.judge.data.count(&self.world, &self.judge.nodes);
+    }
+
+    /// A key has left its node. It is no loss if it has expired, has a new name or database, or was deleted by a client.
+    fn loss_of(&self, key: &Key, before: &Seen, now: &Seen) -> Option<Loss> {
+        let (data, wall_ms) = (&self.judge.data, (self.world.setup().wall_us + self.now_us()) / 1000);
+        let had = *data.lens.get(&key.node)?.get(key.db)?;
+        let has = databases(&self.world, key.node).get(key.db).map_or(0, Db::len);
+        if key.expires_ms.is_some_and(|at_ms| at_ms <= wall_ms as i64) {
+            return None;
+        }
+        let (line, is_wholesale) = match data.writing {
+            _ if now.is_replica => (self.judge.cause(key.node, Aspect::Role), true),
+            _ if !before.is_ready || before.starts != now.starts => (self.last_step().1, true),
+            _ if now.keys >= before.keys => return None,
+            Some(writing) => (self.last_step().1, writing == Writing::Flush || had >= MANY),
+            None if had >= MANY && has < had / 2 => (self.last_step().1, true),
+            None => return None,
+        };
+        Some(Loss { line, had, is_wholesale })
+    }
+
+    /// Warns of each line after which at least half of a database is gone for good.
+    pub(super) fn missing_keys(&mut self) {
+        let mut all = BTreeMap::<(u32, usize), Vec<Option<Loss>>>::new();
+        for key in self.judge.data.keys.iter().filter(|key| key.is_there || key.loss.is_some()) {
+            all.entry((key.node, key.db)).or_default().push(key.loss);
+        }
+        let mut lines = BTreeMap::<u32, Damage>::new();
+        for ((node, db), keys) in all {
+            let losses: Vec<Loss> = keys.iter().flatten().copied().collect();
+            let of_line = |line: u32| losses.iter().filter(move |loss| loss.line == line);
+            let worst = losses
+                .iter()
+                .filter(|loss| loss.is_wholesale)
+                .max_by_key(|loss| (of_line(loss.line).count(), loss.had));
+            if let Some(worst) = worst.filter(|_| 2 * losses.len() >= keys.len()) {
+                let damage = lines.entry(worst.line).or_default();
+                damage.nodes.insert(node);
+                damage.databases.insert(db as u32);
+                damage.had += worst.had as u64;
+                damage.is_partial |= losses.len() < keys.len();
+            }
+        }
+        for (line, damage) in lines {
+            let advice = "If they are needed, first let another master take them over, or send `BGSAVE` and copy the dump to another \
+                          place. A replica is no backup: it loses them too. To empty a node of a cluster, move its slots away.";
+            self.find_at(line, Level::Warning, Topic::Lost, self.sentence_on(&damage), advice);
+        }
+    }
+
+    fn sentence_on(&self, damage: &Damage) -> String {
+        let nodes: Vec<String> = damage.nodes.iter().map(|&node| self.name(node)).collect();
+        let numbers: Vec<u32> = damage.databases.iter().copied().collect();
+        let place = match numbers[..] {
+            [0] => String::new(),
+            _ => format!(" in {} {}", verb(&numbers, "database", "databases"), ranges(numbers.clone())),
+        };
+        format!(
+            "{} had {}{place}. This line destroys {}, and the runbook does not bring it back.",
+            names(&nodes),
+            count(damage.had, "key", "keys"),
+            if damage.is_partial { "much of this data" } else { "this data" }
+        )
+    }
+}
+
+/// What one line has destroyed.
+#[derive(Default)]
+struct Damage {
+    nodes: BTreeSet<u32>,
+    databases: BTreeSet<u32>,
+    /// How many keys these databases had.
+    had: u64,
+    /// Some of the keys are left.
+    is_partial: bool,
+}

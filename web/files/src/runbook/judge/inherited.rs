@@ -1,0 +1,50 @@
+//! Tells which complaints of `redis-cli --cluster check` were true before the first line.
+
+use super::seen::Seen;
+use crate::runbook::rehearsal::Rehearsal;
+use std::collections::BTreeSet;
+
+/// How many slots have a master that runs.
+pub(super) fn served_slots(nodes: &[Seen]) -> u64 {
+    nodes.iter().filter(|seen| seen.is_ready && seen.runs() && !seen.is_replica).map(|seen| seen.slots).sum()
+}
+
+impl Rehearsal {
+    /// The slots that a node is moving in or out.
+    pub(super) fn open_slots(&self) -> BTreeSet<u32> {
+        let open = (0..).zip(&self.judge.nodes).filter(|(_, seen)| seen.is_ready && seen.open_slots > 0);
+        let views = open.filter_map(|(node, _)| self.world.node_at(node)?.cluster_glance());
+        views
+            .flat_map(|view| [view.migrating, view.importing].concat())
+            .map(|(slot, _)| slot.into())
+            .collect()
+    }
+
+    /// Whether the runbook has no part in a complaint. `asked` is the node that the check was sent to.
+    pub fn is_inherited(&self, complaint: &str, asked: u32) -> bool {
+        let judge = &self.judge;
+        if complaint.contains("has slots in") || complaint.contains("slots are open") {
+            let slots = complaint.trim_end().trim_end_matches('.').rsplit(' ').next().unwrap_or_default();
+            return slots
+                .split(',')
+                .all(|slot| slot.parse::<u32>().is_ok_and(|slot| judge.first_open.contains(&slot)));
+        }
+        if complaint.contains("slots are covered") {
+            let before = served_slots(&judge.first);
+            return before < super::ending::SLOTS && served_slots(&judge.nodes) >= before;
+        }
+        if complaint.contains("don't agree") {
+            return self.last_step().1 == 0;
+        }
+        let is_still_off = |node: u32, first: &Seen, now: &Seen| {
+            node != asked && !first.runs() && !now.runs() && first.starts == now.starts
+        };
+        (0..).zip(judge.first.iter().zip(&judge.nodes)).any(|(node, (first, now))| {
+            is_still_off(node, first, now)
+                && self.world.node_entry(node).is_some_and(|entry| {
+                    let address = format!("{}:{}", entry.ip, entry.port);
+                    complaint.split_whitespace().any(|word| word.trim_end_matches(':') == address)
+                })
+        })
+    }
+}

@@ -1,0 +1,80 @@
+//! Runbooks that destroy data, and those that only seem to.
+
+use super::*;
+
+/// Its clients write each key again within a few seconds.
+const BUSY: &str = "nodes A1\nworkload app rate 200 keys 40\nrun for 2s";
+
+/// The lines that are warned of lost keys.
+fn warned(report: &Report) -> Vec<u32> {
+    assert!(report.complete);
+    let lost = report.findings.iter().filter(|it| it.topic == Topic::Lost && it.level == Level::Warning);
+    lost.map(|finding| finding.line).collect()
+}
+
+#[test]
+fn a_shard_that_is_flushed_is_found_although_clients_fill_it_again() {
+    let report = script(SHOP, "redis-cli -h C1 -a s3cret flushall\nsleep 10");
+    assert_eq!(report.headline, "The runbook works, with 1 warning.");
+    finds(&report, 1, Topic::Lost, "C1 had");
+    finds(&report, 1, Topic::Lost, "`BGSAVE`");
+    let report = script(SIX, "redis-cli --cluster call A1:7001 flushall --cluster-only-masters");
+    finds(&report, 1, Topic::Lost, "A1, B1 and C1 had");
+}
+
+#[test]
+fn every_way_to_destroy_the_keys_is_found() {
+    for command in [
+        "redis-cli -h A1 flushdb async",
+        "redis-cli -h A1 eval \"redis.call('flushall')\" 0",
+        "redis-cli -h A1 --scan | xargs redis-cli -h A1 del",
+        "redis-cli -h A1 --scan | xargs -n1 redis-cli -h A1 unlink",
+        "docker kill A1; ssh A1 'rm -rf /data/*'; docker start A1",
+    ] {
+        let report = script(BUSY, &format!("redis-cli -h A1 set a 1\n{command}\nredis-cli -h A1 set b 1"));
+        assert_eq!(warned(&report), [2], "{command}");
+    }
+    let refilled = "redis-cli -h A1 flushall\nsleep 3\nredis-cli -h A1 set a 1\ndocker restart A1";
+    assert_eq!(warned(&script(BUSY, refilled)), [1]);
+    let small = format!("{BUSY}\nA1> SELECT 3\nA1> MSET a 1 b 2\nrun for 1s");
+    finds(&script(&small, "redis-cli -h A1 -n 3 flushdb"), 1, Topic::Lost, "A1 had 2 keys in database 3");
+    assert_eq!(warned(&script(&small, "redis-cli -h A1 -n 3 del a b")), [0; 0]);
+    let again = "redis-cli -h A1 -n 3 flushdb\nredis-cli -h A1 -n 3 mset a 1 b 2";
+    assert_eq!(warned(&script(&small, again)), [0; 0]);
+}
+
+#[test]
+fn a_master_that_follows_an_empty_one_loses_its_keys() {
+    let servers =
+        "nodes M E\nconf all add \"repl-diskless-sync-delay 1\"\nrun for 1s\nE> MSET a 1 b 2\nrun for 1s";
+    let report = script(servers, "redis-cli -h E replicaof 10.0.0.1 7001\nredis-cli -h E config rewrite");
+    assert_eq!(finds(&report, 1, Topic::Lost, "This line destroys"), Level::Warning);
+}
+
+#[test]
+fn keys_that_come_back_or_live_on_elsewhere_are_not_lost() {
+    let restored = "ssh A1\nredis-cli save\ncp /data/dump.rdb /backup/\nredis-cli flushall\nsleep 1\nsystemctl stop redis\n\
+                    cp /backup/dump.rdb /data/dump.rdb\nsystemctl start redis";
+    let pair =
+        "nodes M R\nconf all add \"repl-diskless-sync-delay 0\"\nconf R add \"replicaof 10.0.0.1 7001\"";
+    let renamed = "for key in $(redis-cli -h A1 --scan); do redis-cli -h A1 rename $key old:$key; done";
+    for (servers, text) in [
+        (BUSY, restored),
+        (BUSY, renamed),
+        (BUSY, "redis-cli -h A1 swapdb 0 1"),
+        (pair, "redis-cli -h R replicaof no one\nredis-cli -h M flushall"),
+        (
+            SIX,
+            "redis-cli -h A2 cluster failover\nsleep 2\nredis-cli -h A1 cluster reset hard\nredis-cli -h A1 flushall",
+        ),
+    ] {
+        assert_eq!(warned(&script(servers, text)), [0; 0], "{text}");
+    }
+}
+
+#[test]
+fn keys_that_expire_are_not_lost() {
+    let fill = "A1> EVAL \"for n = 1, 500 do redis.call('set', n, 1, 'ex', 5) end\" 0";
+    let report = script(&format!("{BUSY}\n{fill}\nrun for 1s"), "docker stop A1\nsleep 4\ndocker start A1");
+    assert_eq!(warned(&report), [0; 0]);
+}
