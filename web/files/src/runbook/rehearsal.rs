@@ -304,10 +304,11 @@ impl Rehearsal {
         self.count_operations();
         self.lines.clear();
         let is_own = !self.running_workloads().is_empty();
-        self.start_load()?;
+        let load = self.start_load()?;
         let refusals = self.refusals();
         self.pass(WARM_UP_US).await?;
         let refused = self.stop_refused(&refusals)?;
+        self.remarks.extend((!self.running_workloads().is_empty()).then_some(load));
         if !refused.is_empty() {
             self.pass(WARM_UP_US).await?;
             self.count_operations();
@@ -322,11 +323,11 @@ impl Rehearsal {
         Ok(())
     }
 
-    fn start_load(&mut self) -> Run<()> {
+    /// Starts a workload unless one runs. Gives the remark that says what the load is.
+    fn start_load(&mut self) -> Run<String> {
         let running = self.running_workloads();
         if !running.is_empty() {
-            self.remarks.push(format!("The load was your own: {}.", names(&running)));
-            return Ok(());
+            return Ok(format!("The load was your own: {}.", names(&running)));
         }
         let mut nodes: Vec<u32> = (0..self.world.setup().nodes.len() as u32).collect();
         // A Sentinel may have another password than the servers.
@@ -338,15 +339,15 @@ impl Rehearsal {
             password: password.unwrap_or_default(),
             ..Workload::default()
         };
-        self.remarks.push(format!(
+        let remark = format!(
             "The load was {} clients with {LOAD_RATE} operations a second, half of them writes. They try a refused command again, and give up a silent one after {}.",
             workload.clients,
             time(u64::from(workload.timeout_ms) * 1000)
-        ));
+        );
         let starts = ["load", "runbook-load"]
             .map(|name| Action::StartWorkload { name: name.into(), workload: Box::new(workload.clone()) });
         let is_free = self.world.can(&starts[0]).is_ok();
-        self.act(starts[usize::from(!is_free)].clone()).map(drop)
+        self.act(starts[usize::from(!is_free)].clone()).map(|_| remark)
     }
 
     /// Lets time pass after the last line, until nothing changes any more.

@@ -195,6 +195,7 @@ fn a_load_that_cannot_log_in_is_no_step_and_its_errors_are_not_the_runbooks() {
         assert_eq!(report.headline, "The check is incomplete: clients could not log in.");
         assert_eq!((report.clients, report.findings.len()), (Clients::default(), 1));
         finds(&report, 0, Topic::Clients, "without load");
+        assert!(!report.to_string().contains("The load was"), "{report}");
         finds(&report, 0, Topic::Clients, "user NAME password SECRET");
         assert!(!report.to_string().contains("errors"));
     }
