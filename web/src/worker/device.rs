@@ -8,9 +8,9 @@ use vitrine_files::incoming::Device;
 /// What checkpoints may take where memory is no concern, in bytes. A tab with six nodes under load is to stay below 400 MB
 /// (`cargo xtask bench day`).
 const PAST_LEN_MAX: u64 = 32 << 20;
-/// In this time a run fills its logs and its ledger, and checkpoints give half of their memory for that. They must not give it later:
+/// In this time a run fills its logs and its ledger, and checkpoints give three quarters of their memory for that. They must not give it later:
 /// WebAssembly's memory stays as large as it has ever been. In virtual microseconds.
-const FILLING_US: u64 = 1_200_000_000;
+const FILLING_US: u64 = 1_500_000_000;
 /// They take no more than this part of a tab's memory.
 const PAST_PART: u64 = 24;
 /// What they get on top for each pair of nodes, in bytes: room for two checkpoints of what these know of each other.
@@ -38,7 +38,7 @@ pub fn limits(world: &World) -> Limits {
     let logs = world.durable_paths().filter(|(_, path)| path.ends_with(".incr.aof"));
     let logs_len: u64 = logs.filter_map(|(node, path)| world.durable_len(node, path)).sum();
     let age_us = world.now_us().saturating_sub(world.setup().start_us).min(FILLING_US);
-    let taken = logs_len / LOG_PART + PAST_LEN_MAX / 2 * age_us / FILLING_US;
+    let taken = logs_len / LOG_PART + PAST_LEN_MAX / 4 * 3 * age_us / FILLING_US;
     let left = PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MAX / 4);
     let wanted = left + nodes.pow(2) * PAIR_LEN;
     let usual = Limits::default();

@@ -24,15 +24,15 @@ fn long_files_take_their_memory_from_the_past() {
 }
 
 #[test]
-fn a_long_run_takes_half_of_the_past_and_no_more() {
+fn a_long_run_takes_three_quarters_of_the_past_and_no_more() {
     let mut engine = formed(1);
     line(&mut engine, "blackout").unwrap();
-    let mebibytes = [0, 600, 600, 80_000].map(|seconds| {
+    let mebibytes = [0, 740, 760, 80_000].map(|seconds| {
         engine.time.run_for(seconds * 1_000_000);
         pass(&mut engine, 1_000_000);
         engine.timeline().limits().checkpoints_len_max >> 20
     });
-    assert_eq!(mebibytes, [32, 24, 16, 16]);
+    assert_eq!(mebibytes, [32, 20, 8, 8]);
 }
 
 #[test]
