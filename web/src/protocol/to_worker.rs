@@ -199,6 +199,8 @@ pub enum ToEngine {
         id: u32,
         /// The lesson's text.
         text: String,
+        /// Whether the visitor is asked to run code that they have not agreed to. Otherwise the playing ends there, with nothing.
+        may_ask: bool,
     },
     /// Try a lesson at a reader's pace, typed, and with lines left out: answered by [`super::Answer::Said`], with a line for each finding.
     /// The next `Rehearse` calls it off, and it is answered with nothing.

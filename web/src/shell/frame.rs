@@ -53,7 +53,7 @@ pub fn view(app: &App, act: &Callback<Act>) -> Html {
             <ContextProvider<Setting> context={Setting { large: app.lessons.talk, size: None }}>{ stage(app, act) }</ContextProvider<Setting>>
             { panel_tabs::view(app, act) }
             { match app.lessons.open.as_ref().filter(|_| app.lessons.edits) {
-                Some(open) => html! { <Editor of={open.of.clone()} shown={open.shown} act={act.clone()} /> },
+                Some(open) => html! { <Editor of={open.of.clone()} shown={open.shown} code_waits={app.code_waits.is_some()} act={act.clone()} /> },
                 None => html! { <inspector::Inspector cluster={app.world.cluster.clone()} selected={app.selection.node} pane={app.selection.pane}
                     beat={app.clock.beat} playing={app.clock.playing} slots={app.overlays.slot_map} act={act.clone()} /> },
             } }

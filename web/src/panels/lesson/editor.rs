@@ -16,6 +16,8 @@ pub struct Props {
     pub of: LessonText,
     /// The step that is read: a new beginning comes to it again.
     pub shown: usize,
+    /// Whether code waits for the author to run it.
+    pub code_waits: bool,
     pub act: Callback<Act>,
 }
 
@@ -38,7 +40,7 @@ fn findings(
     refusal: &str,
     rehearsal: Option<Vec<String>>,
     paces: &Paces,
-    lesson: &Lesson,
+    props: &Props,
 ) -> (bool, Vec<String>) {
     let state = match (rehearsal, paces) {
         _ if !refusal.is_empty() => return (true, vec![refusal.to_owned()]),
@@ -49,9 +51,12 @@ fn findings(
         }
         (_, Paces::Trying) => "Trying it with 0, 8, 30 and 120 seconds before each line, and in other ways …",
         (Some(_), Paces::NotTried) => "Its own lines reach its end.",
+        (None, Paces::NotTried) if props.code_waits => {
+            "Its lines wait for its code. Press Run in the Code panel."
+        }
         (None, Paces::NotTried) => "Playing its lines …",
     };
-    (false, std::iter::once(state.to_owned()).chain(when_judged(lesson)).collect())
+    (false, std::iter::once(state.to_owned()).chain(when_judged(&props.of.lesson)).collect())
 }
 
 /// Selects a line of the text, from 1, and brings it into view.
@@ -88,9 +93,9 @@ pub fn Editor(props: &Props) -> Html {
     let act = &props.act;
     let text = use_state(|| props.of.text.to_string());
     let wrong = use_state(String::new);
-    let rehearsal = use_rehearsal(&props.of, act);
+    let rehearsal = use_rehearsal(&props.of, true, act);
     let (paces, try_paces) = use_paces(&props.of, act);
-    let (is_wrong, mut said) = findings(&wrong, rehearsal, &paces, &props.of.lesson);
+    let (is_wrong, mut said) = findings(&wrong, rehearsal, &paces, props);
     // Another world begins only when the author wants it.
     let running = use_state(|| props.of.lesson.clone());
     if (&running.world.setup, &running.world.steps)

@@ -25,7 +25,7 @@ fn size(lesson: &Lesson) -> String {
 #[component]
 pub fn Offer(props: &Props) -> Html {
     let act = &props.act;
-    let rehearsal = use_rehearsal(&props.of, act);
+    let rehearsal = use_rehearsal(&props.of, false, act);
     let of = props.of.clone();
     let begin = act
         .reform(move |_: MouseEvent| Act::Lesson(LessonAct::Begin { of: of.clone(), step: 0, own: false }));

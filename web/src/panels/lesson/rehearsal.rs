@@ -50,9 +50,10 @@ fn use_missing_pictures(of: &LessonText, act: &Callback<Act>) -> Vec<String> {
     (*missing).clone()
 }
 
-/// The mistakes of a lesson, each with its line. None while its own lines are played.
+/// The mistakes of a lesson, each with its line. None while its own lines are played. Unless it `may_ask`, they are played only
+/// up to code that the visitor has not agreed to.
 #[hook]
-pub fn use_rehearsal(of: &LessonText, act: &Callback<Act>) -> Option<Vec<String>> {
+pub fn use_rehearsal(of: &LessonText, may_ask: bool, act: &Callback<Act>) -> Option<Vec<String>> {
     let said = use_state(|| None::<(LessonText, Vec<String>)>);
     let missing = use_missing_pictures(of, act);
     let (act, result) = (act.clone(), said.setter());
@@ -60,7 +61,7 @@ pub fn use_rehearsal(of: &LessonText, act: &Callback<Act>) -> Option<Vec<String>
         let (of, text) = (of.clone(), of.text.to_string());
         ask(
             &act,
-            move |id| ToEngine::Rehearse { id, text },
+            move |id| ToEngine::Rehearse { id, text, may_ask },
             move |answer| result.set(Some((of, lines(answer)))),
         );
     });

@@ -158,6 +158,13 @@ pub fn take_waiting() -> Option<WaitingCode> {
     STATE.with_borrow_mut(|state| state.waiting.take())
 }
 
+/// Does some work that the visitor has not asked for. Gives whether it came to code that may not run yet; they are not told of that code.
+pub fn would_ask(work: impl FnOnce()) -> bool {
+    let before = take_waiting();
+    work();
+    STATE.with_borrow_mut(|state| std::mem::replace(&mut state.waiting, before).is_some())
+}
+
 /// Does some work that goes on while `has_time`, but no longer than until a world has to wait for the runner. Gives whether there is more to
 /// do at once: waiting is not, because the runner's reply begins the next slice.
 pub fn until_stalled(has_time: &dyn Fn() -> bool, work: impl FnOnce(&dyn Fn() -> bool) -> bool) -> bool {

@@ -7,6 +7,7 @@ use super::{Engine, begin};
 use crate::panels::lesson::mistakes;
 use crate::panels::lesson::text::Lesson;
 use crate::protocol::{Answer, FromWorker};
+use crate::worker::code;
 use vitrine_core::sim::scenario::Player;
 use vitrine_files::runbook::{self, Check, Progress};
 
@@ -21,8 +22,12 @@ pub(super) struct Job {
 
 enum JobKind {
     Scenario(Box<Player>),
-    /// A lesson on its way to its end, with the likely cause in case it does not get there.
-    Lesson(Box<Engine>, Option<String>),
+    /// A lesson on its way to its end, with the likely cause in case it does not get there, and whether the visitor may be asked to run its code.
+    Lesson {
+        engine: Box<Engine>,
+        cause: Option<String>,
+        may_ask: bool,
+    },
     /// A lesson that is tried as people do it.
     Trial(Box<Trial>),
     /// The check of a runbook, with the progress that the page was told last.
@@ -65,7 +70,7 @@ impl Job {
             JobKind::Trial(trial) => {
                 trial.go_on(has_time).then(|| Ok(Answer::Said(trial.findings.join("\n"))))
             }
-            JobKind::Lesson(engine, cause) => loop {
+            JobKind::Lesson { engine, cause, may_ask } => loop {
                 if let Some(result) = engine.lesson_arrived() {
                     return Some(Ok(Answer::Said(
                         result.err().map(|why| cause.take().unwrap_or(why)).unwrap_or_default(),
@@ -79,7 +84,11 @@ impl Job {
                 if !has_time() {
                     return None;
                 }
-                engine.go_on_alone();
+                if *may_ask {
+                    engine.go_on_alone();
+                } else if code::would_ask(|| engine.go_on_alone()) {
+                    return Some(Ok(Answer::Said(String::new())));
+                }
             },
         }
     }
@@ -89,7 +98,7 @@ impl Job {
 ///
 /// # Errors
 /// The mistakes that can be found without playing, a line for each.
-fn rehearsal(text: &str) -> Result<JobKind, String> {
+fn rehearsal(text: &str, may_ask: bool) -> Result<JobKind, String> {
     let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
     let found = mistakes::in_text(text).into_iter().chain(confs::in_world(&lesson, text));
     let found: Vec<String> = found.map(|problem| problem.to_string()).collect();
@@ -97,20 +106,21 @@ fn rehearsal(text: &str) -> Result<JobKind, String> {
         return Err(found.join("\n"));
     }
     let cause = confs::in_lines(&lesson, text).map(|problem| problem.to_string());
-    Ok(JobKind::Lesson(Box::new(Engine::of_lesson(lesson.clone(), lesson.steps.len())?), cause))
+    let engine = Box::new(Engine::of_lesson(lesson.clone(), lesson.steps.len())?);
+    Ok(JobKind::Lesson { engine, cause, may_ask })
 }
 
 impl Engine {
     /// Tries whether a lesson can be done to its end as it says. A newer text takes the place of one that is still being tried.
-    pub(super) fn rehearse(&mut self, id: u32, text: &str) {
-        let is_lesson = |job: &Job| matches!(job.what, JobKind::Lesson(..) | JobKind::Trial(_));
+    pub(super) fn rehearse(&mut self, id: u32, text: &str, may_ask: bool) {
+        let is_lesson = |job: &Job| matches!(job.what, JobKind::Lesson { .. } | JobKind::Trial(_));
         let (olds, others): (Vec<Job>, Vec<Job>) =
             std::mem::take(&mut self.jobs).into_iter().partition(is_lesson);
         self.jobs = others.into();
         for old in olds {
             self.answer(old.id, Ok(Answer::Said(String::new())));
         }
-        match rehearsal(text) {
+        match rehearsal(text, may_ask) {
             Ok(what) => self.jobs.push_back(Job { id, what }),
             Err(why) => self.answer(id, Ok(Answer::Said(why))),
         }

@@ -269,7 +269,7 @@ impl Engine {
             ToEngine::CheckRunbook { id, text, pace } => self.check_runbook(id, &text, pace),
             ToEngine::StopRunbook => self.jobs.iter().for_each(jobs::Job::stop_runbook),
             ToEngine::RunbookExample { id } => self.runbook_example(id),
-            ToEngine::Rehearse { id, text } => self.rehearse(id, &text),
+            ToEngine::Rehearse { id, text, may_ask } => self.rehearse(id, &text, may_ask),
             ToEngine::TryLesson { id, text } => self.try_lesson(id, &text),
             ToEngine::WriteLesson { id, generated } => {
                 self.answer(id, self.write_lesson(generated).map(Answer::Said))

@@ -125,13 +125,29 @@ fn code_that_the_visitor_types_needs_no_other_leave() {
     );
 }
 
+const LESSON_WITH_CODE: &str = "# T\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## One\n\n```vitrine\ncode shop <<JS\nconsole.log(1)\nJS\n\
+                expect code shop prints 1 within 1s\n```\n\n## Two\n\n```vitrine\nkill A1\n```\n";
+
+#[test]
+fn a_lesson_that_is_only_offered_does_not_ask_for_its_code() {
+    for may_ask in [true, false] {
+        code::ask_first();
+        let mut engine = formed(1);
+        engine.handle(ToEngine::Rehearse { id: 9, text: LESSON_WITH_CODE.into(), may_ask });
+        let mut looks = (0..1_000).map(|_| {
+            let has_looked = std::cell::Cell::new(false);
+            engine.play_jobs(&|| !has_looked.replace(true))
+        });
+        let has_ended = looks.any(|has_job| !has_job);
+        assert_eq!((code::take_waiting().is_some(), has_ended), (may_ask, !may_ask));
+    }
+}
+
 #[test]
 fn a_strangers_lesson_runs_its_code_by_a_press_and_not_on_the_way_to_a_step() {
-    let text = "# T\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## One\n\n```vitrine\ncode shop <<JS\nconsole.log(1)\nJS\n\
-                expect code shop prints 1 within 1s\n```\n\n## Two\n\n```vitrine\nkill A1\n```\n";
     let open = |step| {
         code::ask_first();
-        match formed(1).handle(ToEngine::Lesson { id: 1, text: text.into(), step, own: false }) {
+        match formed(1).handle(ToEngine::Lesson { id: 1, text: LESSON_WITH_CODE.into(), step, own: false }) {
             Flow::Lesson { engine, .. } => engine,
             Flow::Done => panic!("the lesson has no world"),
         }

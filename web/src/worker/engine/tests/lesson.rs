@@ -106,7 +106,7 @@ fn a_step_begins_again_with_and_without_its_past() {
 fn a_check_that_cannot_hold_is_found_with_its_line() {
     let mut engine = Engine::new(1).unwrap();
     let said = |engine: &mut Engine, text: &str| {
-        engine.handle(ToEngine::Rehearse { id: 9, text: text.into() });
+        engine.handle(ToEngine::Rehearse { id: 9, text: text.into(), may_ask: true });
         let tick = std::cell::Cell::new(0.0);
         let clock = || {
             tick.set(tick.get() + 0.01);
