@@ -150,3 +150,29 @@ fn a_workload_logs_in_as_a_user_of_the_aclfile() {
          expect workload good acknowledged 20\nexpect workload astray errors 20\nexpect workload stranger errors 20\n",
     ));
 }
+
+/// Rules as applications have them. Neither allows ROLE, and the second does not allow CLUSTER SLOTS.
+const APPLICATION_USERS: &str = "conf all add \"user shop on >s ~* +@all -@dangerous\"\n\
+    conf all add \"user cart on >c ~* +@read +@write\"";
+
+#[test]
+fn a_user_who_may_not_run_role_finds_the_master_and_its_successor() {
+    for login in ["user shop password s", "user cart password c"] {
+        replays(&plays(&format!(
+            "nodes A1 A2\n{APPLICATION_USERS}\nrun for 1s\nA2> REPLICAOF 10.0.0.1 7001\nexpect ok\nrun for 8s\n\
+             workload before operations 20 reads 0% seeds A2 A1 {login}\nrun for 5s\nexpect workload before acknowledged 20\n\
+             kill A1\nA2> REPLICAOF NO ONE\nexpect ok\n\
+             workload after operations 20 reads 0% seeds A1 A2 {login}\nrun for 10s\nexpect workload after acknowledged 20\n"
+        )));
+    }
+}
+
+#[test]
+fn a_user_who_may_not_ask_for_the_slots_is_told_so() {
+    let world = plays(&format!(
+        "cluster shards 3 replicas 0\n{APPLICATION_USERS}\nformed\n\
+         workload shop operations 20 user shop password s\nworkload cart operations 20 user cart password c\n\
+         run for 10s\nexpect workload shop acknowledged 20\n"
+    ));
+    assert_eq!(world.workload_stats("cart").unwrap().errors.get("NOPERM"), Some(&20));
+}

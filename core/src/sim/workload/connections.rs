@@ -26,7 +26,7 @@ pub(crate) struct LoadConn {
 pub(super) enum Await {
     /// AUTH and READONLY.
     Nothing,
-    /// CLUSTER SLOTS, ROLE, or the question to a Sentinel.
+    /// CLUSTER SLOTS, ROLE, HELLO, or the question to a Sentinel.
     Map,
     /// A command of this operation.
     Op(u32),

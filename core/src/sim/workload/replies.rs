@@ -22,6 +22,15 @@ const CODE_LEN_MAX: usize = 32;
 const MOVED_MAX: usize = 64;
 /// The code of the error that answers AUTH with another password than the node's.
 const WRONG: &str = "WRONGPASS";
+/// The code of the error for a command that the user may not run.
+const FORBIDDEN: &str = "NOPERM";
+
+/// Whether this is a reply to HELLO in which a field has this value.
+fn says(reply: &Value, field: &str, value: &str) -> bool {
+    let wanted = [Some(field.as_bytes()), Some(value.as_bytes())];
+    let mut pairs = reply.as_array().unwrap_or_default().chunks_exact(2);
+    pairs.any(|pair| [pair[0].as_bytes(), pair[1].as_bytes()] == wanted)
+}
 
 /// The first word of an error.
 fn code(error: &[u8]) -> &str {
@@ -325,6 +334,9 @@ impl Load {
         if let Some(error) = reply.as_error() {
             return match code(error) {
                 why @ ("NOAUTH" | WRONG) => self.refused(io, client, why.into()),
+                FORBIDDEN if self.sentinel(from).is_some() => self.refused(io, client, FORBIDDEN.into()),
+                // ROLE is among the dangerous commands, which few applications may run. Every user may run HELLO.
+                FORBIDDEN => self.ask(io, client, from, &[b"HELLO"]),
                 _ if error.ends_with(b"cluster support disabled") => self.ask(io, client, from, &[b"ROLE"]),
                 _ => self.refresh_failed(io, client),
             };
@@ -332,9 +344,14 @@ impl Load {
         if self.sentinel(from).is_some() {
             return self.sentinel_reply(io, client, from, reply);
         }
+        // Only CLUSTER SLOTS gives the map of a cluster.
+        if says(reply, "mode", "cluster") {
+            return self.refused(io, client, FORBIDDEN.into());
+        }
         let (replicas, asks_sentinels) = (self.workload.read_from_replicas, self.sentinels().is_some());
         let map = SlotMap::read(reply, from, &mut self.directory)
-            .or_else(|| SlotMap::of_role(reply, from, replicas, &mut self.directory, io.net));
+            .or_else(|| SlotMap::of_role(reply, from, replicas, &mut self.directory, io.net))
+            .or_else(|| says(reply, "role", "master").then(|| SlotMap::of_server(from)));
         let Some(map) = map else { return self.refresh_failed(io, client) };
         if let Some(master) = map.master().filter(|&master| master != from) {
             if asks_sentinels || !self.ask_master(io, client, master) {
