@@ -6,4 +6,5 @@ pub mod numbers;
 pub mod outgoing;
 mod path;
 pub mod runbook;
+pub mod secrets;
 mod shell;

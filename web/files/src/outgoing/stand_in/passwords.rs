@@ -1,22 +1,9 @@
 //! Gives each password another one: `password-1`, `password-2` … So logins that worked still work, and those that failed still fail.
 
-use sha2::{Digest, Sha256};
+use crate::secrets::{Secret, hash_of, secrets};
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::config::text::{quote, split_args};
-use vitrine_core::resp::{Decoder, encode_command};
-
-/// The words that a password follows, in a configuration, in CONFIG SET or in the options of redis-cli.
-const BEFORE_PASSWORD: [&str; 9] = [
-    "requirepass",
-    "masterauth",
-    "primaryauth",
-    "sentinel-pass",
-    "tls-key-file-pass",
-    "tls-client-key-file-pass",
-    "-a",
-    "--pass",
-    "--cluster-from-pass",
-];
+use vitrine_core::resp::{encode_command, split_requests};
 
 #[derive(Default)]
 pub(super) struct Passwords {
@@ -26,28 +13,16 @@ pub(super) struct Passwords {
     known: BTreeSet<String>,
 }
 
-fn hash_of(password: &[u8]) -> String {
-    Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// Where the passwords stand among the words of a command or of a line of a configuration. Rules of an ACL are not among them.
-fn places(words: &[Vec<u8>]) -> Vec<usize> {
-    let is = |at: usize, word: &str| words.get(at).is_some_and(|it| it.eq_ignore_ascii_case(word.as_bytes()));
-    // redis-cli takes a count before a command.
-    let first = usize::from(words.first().is_some_and(|word| word.iter().all(u8::is_ascii_digit)));
-    let after = |at: usize| match () {
-        () if at == first && is(at, "auth") => Some(words.len() - 1).filter(|&last| last > at),
-        () if BEFORE_PASSWORD.iter().any(|word| is(at, word)) => Some(at + 1),
-        () if is(first, "hello") && is(at, "auth") => Some(at + 2),
-        () if is(first, "migrate") && is(at, "auth") => Some(at + 1),
-        () if is(first, "migrate") && is(at, "auth2") => Some(at + 2),
-        // The line of a file has the master's name between them, and SENTINEL SET has it before.
-        () if is(first, "sentinel") && is(at, "auth-pass") => Some(if at == 1 { 3 } else { at + 1 }),
-        () => None,
+/// A password as JavaScript may spell it, unless that is how it is: with escapes in a string, and percent-encoded in a URL.
+fn spellings(password: &str) -> impl Iterator<Item = String> {
+    let escaped = |quote: char| password.replace('\\', "\\\\").replace(quote, &format!("\\{quote}"));
+    let encoded = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.!~*'()".contains(&byte) {
+        true => char::from(byte).to_string(),
+        false => format!("%{byte:02X}"),
     };
-    let mut places: Vec<usize> = (0..words.len()).filter_map(after).filter(|&at| at < words.len()).collect();
-    places.dedup();
-    places
+    [escaped('"'), escaped('\''), password.bytes().map(encoded).collect()]
+        .into_iter()
+        .filter(move |it| it != password)
 }
 
 impl Passwords {
@@ -65,27 +40,26 @@ impl Passwords {
         self.of_hash(hash_of(password))
     }
 
-    fn in_words(&mut self, words: &mut [Vec<u8>]) {
-        let is = |at: usize, word: &[u8]| words.get(at).is_some_and(|it| it.eq_ignore_ascii_case(word));
-        let rules = if is(0, b"user") {
-            2
-        } else if is(0, b"acl") && is(1, b"setuser") {
-            3
-        } else {
-            words.len()
+    /// A rule of an ACL with the new password in full, also in place of a hash.
+    fn in_rule(&mut self, rule: &[u8]) -> String {
+        let sign = if matches!(rule[0], b'>' | b'#') { '>' } else { '<' };
+        let password = match rule[0] {
+            b'>' | b'<' => self.instead_of(&rule[1..]),
+            _ => self.of_hash(String::from_utf8_lossy(&rule[1..]).to_ascii_lowercase()),
         };
-        for at in places(words) {
-            words[at] = self.instead_of(&words[at]).into_bytes();
-        }
-        for rule in words.iter_mut().skip(rules) {
-            let hash = |hash: &[u8]| String::from_utf8_lossy(hash).to_ascii_lowercase();
-            *rule = match rule.split_first() {
-                Some((b'>', password)) => format!(">{}", self.instead_of(password)).into_bytes(),
-                Some((b'<', password)) => format!("<{}", self.instead_of(password)).into_bytes(),
-                Some((b'#', rest)) => format!(">{}", self.of_hash(hash(rest))).into_bytes(),
-                Some((b'!', rest)) => format!("<{}", self.of_hash(hash(rest))).into_bytes(),
-                _ => continue,
-            };
+        format!("{sign}{password}")
+    }
+
+    fn in_words(&mut self, words: &mut [Vec<u8>]) {
+        for (secret, word) in secrets(words).into_iter().zip(words) {
+            match secret {
+                Some(Secret::Password(place)) => {
+                    let new = self.instead_of(&word[place.clone()]);
+                    word.splice(place, new.into_bytes());
+                }
+                Some(Secret::Rule) => *word = self.in_rule(word).into_bytes(),
+                Some(Secret::User) | None => {}
+            }
         }
     }
 
@@ -123,27 +97,29 @@ impl Passwords {
         text.lines().enumerate().filter(is_kept).map(|(_, line)| self.in_line(line) + "\n").collect()
     }
 
-    /// Commands in RESP. Bytes that are no whole commands stay as they are.
+    /// Commands in RESP or inline. Those without a password stay as they are, and so do bytes that are no whole command.
     pub fn in_requests(&mut self, bytes: &[u8]) -> Vec<u8> {
-        let mut decoder = Decoder::new();
-        decoder.feed(bytes);
-        let (mut old, mut new) = (Vec::new(), Vec::new());
-        while let Ok(Some(request)) = decoder.next() {
-            let words = request.as_array().unwrap_or_default().iter().filter_map(|word| word.as_bytes());
-            let mut words: Vec<Vec<u8>> = words.map(<[u8]>::to_vec).collect();
-            encode_command(&mut old, &words);
+        let (mut new, mut rest) = (Vec::new(), bytes);
+        for (len, old) in split_requests(bytes) {
+            let request;
+            (request, rest) = rest.split_at(len);
+            let mut words = old.clone();
             self.in_words(&mut words);
-            encode_command(&mut new, &words);
+            if words == old { new.extend(request) } else { encode_command(&mut new, &words) }
         }
-        if old == bytes { new } else { bytes.to_vec() }
+        new.extend(rest);
+        new
     }
 
     /// JavaScript. A password is found where it is a whole string, or stands in a URL.
     pub fn in_code(&self, code: &str) -> String {
         const EDGES: [char; 5] = ['"', '\'', '`', ':', '@'];
         let mut code = code.to_owned();
-        for old in self.known.iter().filter(|old| old.contains(EDGES)) {
-            code = code.replace(old, self.by_hash.get(&hash_of(old.as_bytes())).map_or("", String::as_str));
+        for old in &self.known {
+            let new = self.by_hash.get(&hash_of(old.as_bytes())).map_or("", String::as_str);
+            for spelled in spellings(old).chain(old.contains(EDGES).then(|| old.clone())) {
+                code = code.replace(&spelled, new);
+            }
         }
         let (mut out, mut at) = (String::new(), 0);
         for piece in code.split_inclusive(EDGES) {
@@ -183,6 +159,20 @@ mod tests {
             ("SENTINEL SET m auth-pass two", "SENTINEL SET m auth-pass password-2"),
             ("MIGRATE h 1 k 0 5 AUTH2 shop two", "MIGRATE h 1 k 0 5 AUTH2 shop password-2"),
             ("ACL SETUSER x <two >three", "ACL SETUSER x <password-2 >password-3"),
+            ("redis-cli -u redis://shop:two@h:1 PING", "redis-cli -u redis://shop:password-2@h:1 PING"),
+            ("SET url rediss://two@h", "SET url rediss://password-2@h"),
+            ("redis-cli -p 7001 auth two", "redis-cli -p 7001 auth password-2"),
+            ("--cluster call h:1 ACL SETUSER x >two", "--cluster call h:1 ACL SETUSER x >password-2"),
+            ("AUTH two two two", "AUTH password-2 password-2 password-2"),
+            ("CONFIG GET masterauth hz", "CONFIG GET masterauth hz"),
+            ("--cluster call h:1 CONFIG GET hz -a two", "--cluster call h:1 CONFIG GET hz -a password-2"),
+            ("redis-cli -h sentinel AUTH two", "redis-cli -h sentinel AUTH password-2"),
+            ("MIGRATE h 1 '' 0 5 AUTH two KEYS a b", "MIGRATE h 1 \"\" 0 5 AUTH password-2 KEYS a b"),
+            ("MIGRATE h 1 k 0 5 AUTH shop two", "MIGRATE h 1 k 0 5 AUTH shop password-2"),
+            ("HELLO 3 AUTH shop two SETNAME me", "HELLO 3 AUTH shop password-2 SETNAME me"),
+            ("SENTINEL auth-pass two", "SENTINEL auth-pass password-2"),
+            ("REDISCLI_AUTH=two redis-cli PING", "REDISCLI_AUTH=password-2 redis-cli PING"),
+            ("ACL SETUSER x 'on >two'", "ACL SETUSER x password-4"),
             ("SET  two \"x y\"", "SET  two \"x y\""),
         ] {
             assert_eq!(passwords.in_line(old), new);
@@ -194,6 +184,20 @@ mod tests {
         assert_eq!(
             passwords.in_code("f('two', \"redis://shop:two@h\", twofold)"),
             "f('password-2', \"redis://shop:password-2@h\", twofold)"
+        );
+    }
+
+    #[test]
+    fn a_password_is_found_however_it_is_spelled() {
+        let mut passwords = Passwords::default();
+        passwords.in_conf("requirepass 'p@s\\\"s'");
+        assert_eq!(
+            passwords.in_code(r#"f("p@s\\\"s", 'p@s\\"s', 'redis://:p%40s%5C%22s@h')"#),
+            "f(\"password-1\", 'password-1', 'redis://:password-1@h')"
+        );
+        assert_eq!(
+            passwords.in_requests(b"PING\r\n\r\nauth two\r\n*1"),
+            b"PING\r\n\r\n*2\r\n$4\r\nauth\r\n$10\r\npassword-2\r\n*1"
         );
     }
 

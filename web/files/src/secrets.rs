@@ -1,0 +1,108 @@
+//! Where passwords stand among the words of a command, of a call of redis-cli, or of a line of a configuration.
+
+use sha2::{Digest, Sha256};
+use std::ops::Range;
+
+/// The settings that a password follows.
+const SETTINGS: [&str; 7] = [
+    "requirepass",
+    "masterauth",
+    "primaryauth",
+    "auth-pass",
+    "sentinel-pass",
+    "tls-key-file-pass",
+    "tls-client-key-file-pass",
+];
+/// The options of redis-cli that a password follows.
+const OPTIONS: [&str; 3] = ["-a", "--pass", "--cluster-from-pass"];
+/// The commands that can have a password.
+const COMMANDS: [&str; 6] = ["auth", "hello", "migrate", "config", "sentinel", "acl"];
+
+/// What a word is that belongs to a login.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Secret {
+    /// The name of a user, before a password.
+    User,
+    /// These bytes of it are a password: all of them, or a part of a URL.
+    Password(Range<usize>),
+    /// A rule of an ACL. A password or its hash follows its first byte.
+    Rule,
+}
+
+/// A password as an ACL keeps it.
+pub(crate) fn hash_of(password: &[u8]) -> String {
+    Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn is_at(words: &[Vec<u8>], at: usize, names: &[&str]) -> bool {
+    words.get(at).is_some_and(|word| names.iter().any(|name| word.eq_ignore_ascii_case(name.as_bytes())))
+}
+
+/// Where the name of the command stands: redis-cli takes a count before it.
+pub fn command_at(words: &[Vec<u8>]) -> usize {
+    usize::from(words.len() > 1 && words[0].iter().all(u8::is_ascii_digit))
+}
+
+/// Where one of the [`COMMANDS`] stands among the options of redis-cli, or after `--cluster call`.
+fn command_in_call(words: &[Vec<u8>]) -> Option<usize> {
+    let tool = words.iter().position(|word| word.ends_with(b"-cli") || word == b"--cluster")?;
+    let takes_value = |at| is_at(words, at, &OPTIONS) || is_at(words, at, &["-h", "--user"]);
+    (tool + 1..words.len()).find(|&at| is_at(words, at, &COMMANDS) && !takes_value(at - 1))
+}
+
+/// Where a password stands in `redis://user:password@host` or `REDISCLI_AUTH=password`.
+fn password_in(word: &[u8]) -> Option<Range<usize>> {
+    let after = |before: &str| {
+        let at = word.windows(before.len()).position(|it| it.eq_ignore_ascii_case(before.as_bytes()));
+        at.map(|at| at + before.len())
+    };
+    let Some(start) = ["redis://", "rediss://", "valkey://", "valkeys://"].into_iter().find_map(after) else {
+        return Some(after("REDISCLI_AUTH=")?..word.len());
+    };
+    let login = &word[start..];
+    let login = &login[..login.iter().rposition(|&byte| byte == b'@')?];
+    // Without a colon, redis-cli takes all of it for the password.
+    let user_len = login.iter().position(|&byte| byte == b':').map_or(0, |colon| colon + 1);
+    Some(start + user_len..start + login.len())
+}
+
+/// The words of a login that begins at `start`: a password, or a user and a password. Of more words, any may be the password.
+fn mark_login(words: &[Vec<u8>], start: usize, ends_before: &[&str], found: &mut [Option<Secret>]) {
+    let end = (start + 1..words.len()).find(|&at| is_at(words, at, ends_before)).unwrap_or(words.len());
+    for at in start..end {
+        let is_user = at == start && end == start + 2;
+        found[at] = Some(if is_user { Secret::User } else { Secret::Password(0..words[at].len()) });
+    }
+}
+
+/// For each word, what it is if it belongs to a login. In doubt a word is a password, because a line with a mistake has one too.
+pub fn secrets(words: &[Vec<u8>]) -> Vec<Option<Secret>> {
+    let is = |at: usize, names: &[&str]| is_at(words, at, names);
+    let own = command_at(words);
+    let first = if is(own, &COMMANDS) { own } else { command_in_call(words).unwrap_or(own) };
+    let only_reads = is(first, &["config"]) && is(first + 1, &["get"]);
+    // The line of a file has the master's name before the password, and SENTINEL SET has it before `auth-pass`.
+    let master_at = (is(first + 1, &["auth-pass"]) && words.len() > first + 3).then_some(first + 2);
+    let secret = |(at, word): (usize, &Vec<u8>)| {
+        let follows = |names: &[&str]| at > 0 && is(at - 1, names);
+        let is_setting = (follows(&SETTINGS) && !only_reads) || master_at.is_some_and(|name| at > name);
+        let is_rules = at > first && is(first, &["acl", "user"]);
+        // A shell makes one word of several rules if their variable is in quotes.
+        let hides_rule = is_rules && word.windows(2).any(|pair| pair == b" >");
+        if follows(&OPTIONS) || (is_setting && Some(at) != master_at) || hides_rule {
+            Some(Secret::Password(0..word.len()))
+        } else if is_rules && word.first().is_some_and(|sign| b"><#!".contains(sign)) {
+            Some(Secret::Rule)
+        } else {
+            password_in(word).map(Secret::Password)
+        }
+    };
+    let mut found: Vec<Option<Secret>> = words.iter().enumerate().map(secret).collect();
+    let has_login = is(first, &["auth", "hello", "migrate"]);
+    if let Some(at) = (first..words.len()).find(|&at| has_login && is(at, &["auth", "auth2"])) {
+        let ends = ["keys", "copy", "replace", "setname"];
+        let ends_before = if at == first { &OPTIONS[..] } else { &ends[..] };
+        mark_login(words, at + 1, ends_before, &mut found);
+    }
+    found
+}
