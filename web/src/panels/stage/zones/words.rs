@@ -51,17 +51,18 @@ fn left(loss: &ZoneLoss) -> String {
     format!("{} of {}", loss.left, amount(loss.of as u64, one, many))
 }
 
-/// What comes of a loss, in a few words.
-fn outcome(cluster: &Cluster, loss: &ZoneLoss) -> String {
-    let takers = names(cluster, loss.replaced.iter().map(|&(_, replica)| replica));
+/// What comes of the loss of a zone, in a few words. A takeover for a master that is down elsewhere does not come of it.
+fn outcome(cluster: &Cluster, zone: &Zone, loss: &ZoneLoss) -> String {
+    let own: Vec<_> = loss.replaced.iter().filter(|(master, _)| zone.nodes.contains(master)).collect();
+    let takers = names(cluster, own.iter().map(|&&(_, replica)| replica));
     let lost = names(cluster, loss.orphaned.iter().copied());
     match loss.voters {
         Voters::Masters if !loss.has_vote() => "no vote, all stops".into(),
         _ if !loss.orphaned.is_empty() => format!("no copy of {lost}"),
-        _ if loss.replaced.is_empty() => "no master is lost".into(),
+        Voters::Sentinels if !loss.is_survived() => "no vote, no master".into(),
+        _ if own.is_empty() => "no master is lost".into(),
         Voters::Nobody => format!("promote {takers} by hand"),
-        _ if !loss.has_vote() => "no vote, no master".into(),
-        _ if loss.replaced.len() == 1 => format!("{takers} takes over"),
+        _ if own.len() == 1 => format!("{takers} takes over"),
         _ => format!("{takers} take over"),
     }
 }
@@ -70,7 +71,7 @@ fn outcome(cluster: &Cluster, loss: &ZoneLoss) -> String {
 pub fn foot(cluster: &Cluster, at: usize) -> Option<[Vec<String>; 2]> {
     let (zone, loss) = (&cluster.zones[at], cluster.zone_losses.get(at)?);
     let (outcome, left) =
-        (outcome(cluster, loss), Some(left(loss)).filter(|_| loss.voters != Voters::Nobody));
+        (outcome(cluster, zone, loss), Some(left(loss)).filter(|_| loss.voters != Voters::Nobody));
     if is_out(cluster, zone) {
         return Some([vec![left.map_or("Without it:".into(), |left| format!("{left} left"))], vec![outcome]]);
     }
@@ -170,6 +171,13 @@ mod tests {
         let mut six = Cluster::six();
         six.nodes.iter_mut().for_each(|node| node.id.clone_from(&node.name));
         Cluster { zones: zones.iter().map(zone).collect(), zone_losses: vec![loss; zones.len()], ..six }
+    }
+
+    #[test]
+    fn a_foot_names_only_the_takeover_for_its_own_master() {
+        let cluster = zoned(&[&[0, 5], &[4]]);
+        let outcome = |at| foot(&cluster, at).unwrap()[1].last().cloned().unwrap();
+        assert_eq!([0, 1].map(outcome), ["A2 takes over", "no master is lost"]);
     }
 
     #[test]
