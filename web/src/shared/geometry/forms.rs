@@ -25,7 +25,7 @@ const SMALL_STEP: f64 = 62.0;
 impl Form {
     /// The form for a box of this size in pixels. `everything` says whether all numbers and tools are wanted.
     pub fn of((width, height): (f64, f64), everything: bool) -> Form {
-        if everything && width >= 560.0 && height >= 280.0 {
+        if everything && width >= 560.0 && height >= 320.0 {
             Form::Full
         } else if width >= 600.0 && height >= 380.0 {
             Form::Words

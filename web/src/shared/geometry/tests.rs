@@ -164,6 +164,8 @@ fn the_box_chooses_the_form() {
         [(600.0, 380.0), (599.0, 900.0), (900.0, 196.0), (900.0, 195.0)].map(|size| Form::of(size, false));
     assert_eq!(forms, [Form::Words, Form::Small, Form::Small, Form::Row]);
     assert_eq!(Form::of((640.0, 450.0), true), Form::Full);
+    // A window of 1280x720 with the ledger's drawer open: the full form's labels would be 6 pixels high.
+    assert_eq!(Form::of((640.0, 292.0), true), Form::Small);
 }
 
 #[test]
