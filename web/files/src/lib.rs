@@ -4,7 +4,7 @@ pub mod incoming;
 pub mod login;
 pub mod numbers;
 pub mod outgoing;
-mod path;
+pub mod path;
 pub mod runbook;
 pub mod secrets;
 mod shell;

@@ -174,7 +174,7 @@ fn card(app: &App, act: &Callback<Act>) -> Html {
 fn logins(app: &App) -> Logins {
     let boot =
         app.world.boot_now.as_ref().filter(|_| app.overlays.tray.is_some() || app.overlays.sheet.is_some());
-    boot.map_or_else(Logins::default, |boot| Logins::of(&boot.nodes))
+    boot.map(|boot| boot.logins()).unwrap_or_default()
 }
 
 /// What was opened, as long as nothing has happened in it.

@@ -9,7 +9,6 @@ use crate::protocol::model::Claim;
 use crate::shared::words;
 use crate::worker::device;
 use crate::worker::engine::Engine;
-use crate::worker::logins::{hint, logins_in};
 use crate::worker::memory::Memory;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::{Action, World};
@@ -17,6 +16,8 @@ use vitrine_files::incoming::{
     Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Obstacle, Offer,
     OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
 };
+use vitrine_files::login::logins_in;
+use vitrine_files::path::file_name;
 
 /// Why nothing can be made of files that were put away.
 pub const GONE: &str = "These files are not there any more. Drop them again.";
@@ -109,7 +110,7 @@ impl BroughtFiles {
         self.state.usable = Usable {
             servers: servers.into_iter().map(|server| server.name).collect(),
             data: self.only_data().map(|set| set.path().to_owned()),
-            file: self.only.as_ref().and_then(|file| file.path().rsplit('/').next()).map(str::to_owned),
+            file: self.only.as_ref().map(|file| file_name(file.path()).to_owned()),
             keys_of: Vec::new(),
         };
         self.claims = Memory::cluster(world).claims;
@@ -284,7 +285,7 @@ fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
     let Ready { setup, images, notes, zones } = ready;
     let nodes = words::count(setup.nodes.len(), "node", "nodes");
     let login = (setup.nodes.iter())
-        .find_map(|node| hint(&logins_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned())));
+        .find_map(|node| logins_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned()).hint());
     let mut engine = Engine::restore_as(setup, 0, &images, wall_us, 0)?;
     engine.put_in_zones(zones)?;
     let notes = notes.iter().map(ToString::to_string).chain(login);

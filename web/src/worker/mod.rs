@@ -11,7 +11,6 @@ mod dropped_file;
 pub mod engine;
 pub mod files;
 mod host;
-pub mod logins;
 pub mod memory;
 pub mod news;
 pub mod scripts;

@@ -1,6 +1,6 @@
 //! A runbook to try the check with, fitted to the servers that are open.
 
-use crate::login::password_of;
+use crate::login::{Login, logins_of};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 
@@ -25,12 +25,15 @@ pub fn example(world: &World) -> String {
         .min();
     let server = pair.map_or(0, |(master, _)| master);
     let config = world.node_at(server as u32).map(|server| server.config());
-    let password = password_of(world, server as u32);
-    let login =
-        password.map_or_else(String::new, |password| format!("export REDISCLI_AUTH={}\n", quoted(&password)));
+    let Login { user, password } = logins_of(world, server as u32).operator;
+    let login = if password.is_empty() {
+        String::new()
+    } else {
+        format!("export REDISCLI_AUTH={}\n", quoted(&password))
+    };
     let master = &nodes[server];
     let restart = format!("ssh {} sudo systemctl restart redis@{}", master.ip, master.port);
-    match pair.filter(|_| config.is_some_and(|config| config.cluster_enabled)) {
+    let text = match pair.filter(|_| config.is_some_and(|config| config.cluster_enabled)) {
         Some((_, replica)) => {
             let is_member = |at: &usize| {
                 *at != server
@@ -61,5 +64,11 @@ pub fn example(world: &World) -> String {
              redis-cli $MASTER CONFIG GET maxmemory\n",
             options(master)
         ),
+    };
+    // redis-cli has no variable for the user.
+    if user.is_empty() {
+        text
+    } else {
+        text.replace("redis-cli ", &format!("redis-cli --user {} ", quoted(&user)))
     }
 }

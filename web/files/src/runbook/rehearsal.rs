@@ -6,7 +6,7 @@ use super::words::{clipped, count, names, time};
 use super::{
     Clients, Finding, Halt, Level, Line, LineState, Progress, Report, Run, SECOND_US, TITLE, Topic, Verdict,
 };
-use crate::login::password_of;
+use crate::login::{Login, logins_of};
 use crate::outgoing::StandIn;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -332,11 +332,13 @@ impl Rehearsal {
         let mut nodes: Vec<u32> = (0..self.world.setup().nodes.len() as u32).collect();
         // A Sentinel may have another password than the servers.
         nodes.sort_by_key(|&node| !self.world.program_of(node).is_some_and(|kind| kind.holds_data()));
-        let password = nodes.into_iter().find_map(|node| password_of(&self.world, node));
+        let mut logins = nodes.into_iter().map(|node| logins_of(&self.world, node).client);
+        let Login { user, password } = logins.find(|login| !login.is_empty()).unwrap_or_default();
         let workload = Workload {
             pace: Pace::Open { per_second: LOAD_RATE },
             keys: Keys { count: 1000, prefix: "runbook:".into(), ..Keys::default() },
-            password: password.unwrap_or_default(),
+            user,
+            password,
             ..Workload::default()
         };
         let remark = format!(

@@ -49,7 +49,8 @@ pub fn seeds(cluster: &Cluster) -> String {
 /// The login for the Sentinels, or for all other nodes.
 pub fn login(cluster: &Cluster, boot: Option<&Boot>, of_sentinels: bool) -> Login {
     let nodes = cluster.nodes.iter().zip(boot.into_iter().flat_map(|boot| &boot.nodes));
-    Logins::of(nodes.filter(|(node, _)| node.is_sentinel() == of_sentinels).map(|(_, node)| node)).client
+    Logins::first(nodes.filter(|(node, _)| node.is_sentinel() == of_sentinels).map(|(_, node)| &node.logins))
+        .client
 }
 
 /// The starting code.

@@ -288,7 +288,7 @@ impl Form {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::{BootNode, Logins};
+    use crate::protocol::model::Logins;
     use vitrine_core::sim::scenario::{Part, table};
 
     #[test]
@@ -396,14 +396,9 @@ mod tests {
     /// What is loaded at once by its button: the password stands in the nodes' files.
     #[test]
     fn a_world_with_a_password_has_it_in_the_form() {
-        let node = |password: Option<&str>| BootNode {
-            name: "A1".into(),
-            addr: "10.0.0.1:6379".into(),
-            conf: String::new(),
-            logins: password.map_or_else(Logins::default, Logins::with_password),
-        };
-        assert!(Logins::of(&[node(None), node(None)]).client.is_empty());
-        let own = Logins::of(&[node(None), node(Some("abc 123")), node(Some("other"))]).client;
+        let node = |password: Option<&str>| password.map_or_else(Logins::default, Logins::with_password);
+        assert!(Logins::first(&[node(None), node(None)]).client.is_empty());
+        let own = Logins::first(&[node(None), node(Some("abc 123")), node(Some("other"))]).client;
         assert_eq!(own.password, "abc 123");
         let form = Form::preset(0, &own);
         assert_eq!(form.line(), "workload load rate 1000 reads 0% password \"abc 123\"");

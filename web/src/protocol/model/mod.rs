@@ -6,18 +6,17 @@
 //! All times are virtual microseconds since the start of the world unless a name says otherwise.
 
 mod cluster;
-mod login;
 mod node;
 mod packets;
 mod tape;
 mod watch;
 
 pub use cluster::{ActiveFault, Claim, Cluster, Scene, by_shard};
-pub use login::{Login, Logins};
 pub use node::{Belief, Candidate, Disk, GREY, Hold, LinkState, Node, Process};
 pub use packets::{Kind, Message, Traffic};
 pub use tape::{LaneState, TapeItem, TapeMark};
 pub use vitrine_core::store::slot::SLOTS;
+pub use vitrine_files::login::{Login, Logins};
 pub use watch::{Attempt, Contender, Decider, Step, Verdict, Watch, Watchers};
 
 use crate::protocol::cover::Cover;
@@ -48,6 +47,13 @@ pub struct Boot {
     pub start_us: u64,
     /// One entry per node.
     pub nodes: Vec<BootNode>,
+}
+
+impl Boot {
+    /// The logins of the first node that needs or has one.
+    pub fn logins(&self) -> Logins {
+        Logins::first(self.nodes.iter().map(|node| &node.logins))
+    }
 }
 
 /// What holds for a node as long as the world lives.

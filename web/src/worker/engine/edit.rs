@@ -3,12 +3,12 @@
 
 use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
 use crate::protocol::Answer;
-use crate::worker::logins::logins_of;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
 use vitrine_core::sim::slot_move::Login;
 use vitrine_core::sim::terminal::{TermKind, TermLine};
+use vitrine_files::login::logins_of;
 
 /// A line that was typed into a terminal and has no reply yet.
 pub struct AwaitedReply {

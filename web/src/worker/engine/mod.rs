@@ -36,7 +36,6 @@ use crate::worker::engine::pace::Pace;
 use crate::worker::engine::readiness::Readiness;
 use crate::worker::engine::terminals::Terminals;
 use crate::worker::engine::travel::{FastForward, TAKEN_AWAY};
-use crate::worker::logins::logins_of;
 use crate::worker::memory::Memory;
 use crate::worker::scripts::Scripts;
 use serde_bytes::ByteBuf;
@@ -45,6 +44,7 @@ use vitrine_core::sim::scenario::Scenario;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::world::World;
+use vitrine_files::login::logins_of;
 
 /// Files by node and path.
 pub type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;

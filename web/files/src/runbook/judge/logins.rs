@@ -64,7 +64,7 @@ impl Rehearsal {
                 true => (format!("The clients of `{name}`"), format!("Type `:workload {name} stop`.")),
                 false => (
                     "The clients".into(),
-                    "The check knows no password that works for the default user.".into(),
+                    "The check found no login in your files that works for the keys `runbook:*`.".into(),
                 ),
             };
             let text =

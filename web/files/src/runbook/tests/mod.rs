@@ -101,6 +101,17 @@ fn the_example_fits_the_servers_that_are_open() {
 }
 
 #[test]
+fn the_example_logs_in_as_a_named_user_if_the_default_user_is_off() {
+    let users = "conf all add \"user default off\"\nconf all add \"user ops on >pw ~* &* +@all\"\n\
+                 conf all add \"masteruser ops\"\nconf all add \"masterauth pw\"";
+    let cluster = SIX.replace("formed", &format!("{users}\nformed\nrun for 1s"));
+    for (lines, topic) in [(cluster, Topic::OldId), (format!("{ONE}\n{users}"), Topic::Config)] {
+        let report = script(&lines, &example(&world(&lines)));
+        assert!(report.complete && report.findings.iter().any(|finding| finding.topic == topic), "{report}");
+    }
+}
+
+#[test]
 fn a_check_leaves_the_world_as_it_is_and_becomes_a_scenario_that_plays_the_same() {
     let mut own = world(&format!("{SIX}\nrun for 3s\ncluster> SET a 1\nexpect ok"));
     let mut untouched = own.clone();
@@ -187,8 +198,16 @@ fn a_password_that_stands_only_in_an_aclfile_is_found() {
 }
 
 #[test]
+fn the_load_logs_in_as_a_named_user_if_the_default_user_is_off() {
+    let users = "conf all add \"user default off\"\nconf all add \"user shop on >pw ~* +@all -@admin\"";
+    let report = script(&format!("{ONE}\n{users}"), "sleep 1");
+    assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
+}
+
+#[test]
 fn a_load_that_cannot_log_in_is_no_step_and_its_errors_are_not_the_runbooks() {
-    let users = "conf all add \"user default off\"\nconf all add \"user shop on >pw ~* +@all\"";
+    // The hash of `pw`.
+    let users = "conf all add \"user default off\"\nconf all add \"user shop on #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* +@all\"";
     for nodes in [ONE, "cluster shards 3 replicas 0"] {
         let formed = if nodes == ONE { "" } else { "formed" };
         let report = script(&format!("{nodes}\n{users}\n{formed}"), "sleep 2");

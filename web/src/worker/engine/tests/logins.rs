@@ -38,7 +38,7 @@ fn opened(default: &str) -> Engine {
 fn a_shard_joins_where_the_default_user_is_off() {
     let mut engine = opened("off");
     holds(&mut engine, "whole");
-    let (cluster, logins) = (engine.state().cluster, Logins::of(&engine.boot().nodes));
+    let (cluster, logins) = (engine.state().cluster, engine.boot().logins());
     let then = Join::Shard { slots: false }.lines(&cluster, &["D1".into(), "D2".into()], &logins);
     line(&mut engine, &format!("add-node D1 like A1\nadd-node D2 like A1\n{}", then.join("\n"))).unwrap();
     holds(&mut engine, "role D2 replica");
@@ -118,7 +118,7 @@ fn a_server_follows_with_the_user_of_the_replicas() {
     let mut engine =
         open(&mut bring(&[("cache/redis.conf", conf), ("cache/users.acl", users.as_bytes())]).0).unwrap();
     started(&mut engine);
-    let (cluster, logins) = (engine.state().cluster, Logins::of(&engine.boot().nodes));
+    let (cluster, logins) = (engine.state().cluster, engine.boot().logins());
     let how = Join::Replicas(cluster.nodes[0].name.clone());
     assert!(
         how.obstacle(&logins).is_none()

@@ -1,14 +1,18 @@
 //! Users and passwords with which the page logs in for the visitor.
 
-use super::BootNode;
-use crate::shared::words::cli_word;
+mod read;
+
+pub use read::{logins_in, logins_of};
+
 use serde::{Deserialize, Serialize};
+use vitrine_core::config::text::quote;
 
 /// A user and a password. Both are empty where nobody has to log in.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Login {
     /// Empty for the default user.
     pub user: String,
+    /// In full, not as a hash.
     pub password: String,
 }
 
@@ -50,9 +54,9 @@ impl Login {
     }
 }
 
-/// A word for redis-cli. Quotes around it are part of a password, so they are escaped too.
+/// A word for a terminal, in which a dollar sign would name a node.
 fn word(text: &str) -> String {
-    cli_word(&vitrine_core::config::text::quote(text.as_bytes()), false)
+    quote(text.as_bytes()).replace('$', "\\x24")
 }
 
 /// How a node lets somebody in, as far as its files tell.
@@ -60,9 +64,9 @@ fn word(text: &str) -> String {
 pub struct Logins {
     /// Whether a new connection has to log in. If the files have only hashes, the logins are empty all the same.
     pub is_needed: bool,
-    /// For reading and writing keys: the default user, or else the operator.
+    /// For reading and writing keys: the default user if it may, or else the one with most rights.
     pub client: Login,
-    /// For managing the servers: the default user, or else the one with most rights.
+    /// For managing the servers: the same among the users who may do that.
     pub operator: Login,
     /// What the node logs in with at a master: `masteruser` and `masterauth`.
     pub replica: Login,
@@ -70,15 +74,29 @@ pub struct Logins {
 
 impl Logins {
     /// Those of the first node that needs or has a login.
-    pub fn of<'a>(nodes: impl IntoIterator<Item = &'a BootNode>) -> Logins {
-        let mut all = nodes.into_iter().map(|node| &node.logins);
+    pub fn first<'a>(of_nodes: impl IntoIterator<Item = &'a Logins>) -> Logins {
+        let mut all = of_nodes.into_iter();
         all.find(|logins| logins.is_needed || !logins.operator.is_empty()).cloned().unwrap_or_default()
     }
 
     /// Those of nodes that have only a `requirepass`.
-    #[cfg(test)]
-    pub(crate) fn with_password(password: &str) -> Logins {
+    pub fn with_password(password: &str) -> Logins {
         let login = Login::with_password(password);
         Logins { is_needed: true, client: login.clone(), operator: login, replica: Login::default() }
+    }
+
+    /// How to log in at the terminals, if that is needed. It has no password, because the page may be on a projector.
+    pub fn hint(&self) -> Option<String> {
+        let auth = match self.client.user.as_str() {
+            _ if self.client.is_empty() => "AUTH USER PASSWORD".to_owned(),
+            "" => "AUTH PASSWORD".to_owned(),
+            user => format!("AUTH {user} PASSWORD"),
+        };
+        self.is_needed.then(|| {
+            format!(
+                "The nodes need a login: type {auth} first, with the password from your files. \
+                 It lasts until the terminal turns to another node. :each> {auth} logs in all nodes' own tabs, which stay with their nodes."
+            )
+        })
     }
 }
