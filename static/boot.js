@@ -75,18 +75,27 @@ self.engine = () => {
 /** How long the page has the machine to itself before its files are kept, in milliseconds. */
 const KEEP_AFTER_MS = 2000;
 
+/** The page's service worker, once it is active. */
+async function serviceWorker() {
+  const { controller } = navigator.serviceWorker;
+  // Just after Chromium has started, `register` can take a minute although the worker is there already.
+  if (controller?.scriptURL === address("service-worker.js")) return controller;
+  const registration = await navigator.serviceWorker.register("service-worker.js");
+  const worker = registration.active ?? registration.waiting ?? registration.installing;
+  while (worker.state !== "activated") {
+    if (worker.state === "redundant") throw new Error("the service worker did not start");
+    await new Promise((changed) => worker.addEventListener("statechange", changed, { once: true }));
+  }
+  return worker;
+}
+
 /** Has static/service-worker.js keep the page for use offline. `data-offline` on the root element then says "kept" or "not kept". */
 async function keepOffline(event) {
   // Only a published page names a release, and plain http has no service workers.
   const release = document.querySelector("meta[name=vitrine-release]")?.content;
   if (!release || !("serviceWorker" in navigator)) return;
   const ask = async () => {
-    const registration = await navigator.serviceWorker.register("service-worker.js");
-    const worker = registration.active ?? registration.waiting ?? registration.installing;
-    while (worker.state !== "activated") {
-      if (worker.state === "redundant") throw new Error("the service worker did not start");
-      await new Promise((changed) => worker.addEventListener("statechange", changed, { once: true }));
-    }
+    const worker = await serviceWorker();
     // Some of these came before the service worker was there, such as the lesson of the link.
     const used = performance.getEntriesByType("resource").filter(({ name, responseStatus }) => name.startsWith(`${location.origin}/`) && responseStatus !== 404);
     const isInstalled = event?.type === "appinstalled" || matchMedia("(display-mode: standalone)").matches;

@@ -141,6 +141,15 @@ async function hasCode(release) {
   return Boolean(first && (await copyIn(release, address(first))));
 }
 
+/** The addresses of the lessons that are kept with another text than their release has. */
+async function editsIn(release) {
+  const edits = [];
+  for (const [name, text] of Object.entries((await contentsOf(release))?.texts ?? {})) {
+    if ((await (await copyIn(release, address(name)))?.text()) !== text) edits.push(address(name));
+  }
+  return edits;
+}
+
 /** Makes the release that the server has now the current one, or fails and leaves the current one as it is. */
 async function update(pageUrl) {
   const page = await download(withoutQuery(pageUrl), SILENCE_MS_MAX, "no-cache");
@@ -154,6 +163,7 @@ async function update(pageUrl) {
       await store(release, [release, ...files, ...((await hasCode(now.current)) ? code : [])]);
       const cache = await open(release);
       await Promise.all(Object.entries(texts).map(([name, text]) => cache.put(address(name), textResponse(name, text))));
+      await Promise.allSettled((await editsIn(now.current)).map((url) => keepEdited(release, url)));
     }
     await (await open(release)).put(SCOPE, unaddressed(page.response));
   } catch (cause) {
@@ -253,6 +263,8 @@ async function answerFile(event) {
   const hasStandIn = copy ?? (await copyOf(request.url.replace(/\.[a-z]{2}\.md$/, ".md")));
   const file = await download(request, hasStandIn ? WAIT_MS_MAX : SILENCE_MS_MAX).catch(() => {});
   if (!file || file.response.status >= 500) return copy ?? file?.response ?? Response.error();
+  // A release stays whole while its files are being uploaded.
+  if (builtIn && !(await isFile(file))) return copy;
   const isInDoubt = builtIn ? (await builtIn.text()) !== (await file.body.text()) : copy && !(await isFile(file));
   if (isInDoubt) {
     // A teacher has changed the file, or the server has another release, or the answer is not the server's.

@@ -313,8 +313,53 @@ async fn an_edit_of_a_built_in_lesson_is_kept_at_the_first_visit() {
     shows(page, "Keys, my way").await;
     assert_eq!(offline(page).await, "kept");
     drop(host);
-    let kept = page.js("fetch('lessons/keys.md').then(response => response.text())").await;
-    assert_eq!(kept, lesson("Keys, my way"));
+    assert_eq!(text_of(page, "keys").await, lesson("Keys, my way"));
     page.console().await; // It has the requests that failed.
+    browser.close().await;
+}
+
+/// The text of a built-in lesson, as the page gets it.
+async fn text_of(page: &Page, lesson: &str) -> Value {
+    page.js(&format!("fetch('lessons/{lesson}.md').then(response => response.text())")).await
+}
+
+#[tokio::test]
+async fn an_update_keeps_an_edit_and_a_lesson_that_is_not_uploaded_yet() {
+    let site = copy_of_the_page();
+    let host = serve(site.path(), 0);
+    let bench = Bench::at(format!("http://127.0.0.1:{}/", host.port()));
+    let browser = bench.open().await;
+    let page = &browser.page;
+    assert_eq!(offline(page).await, "kept");
+    let edit = lesson("Gossip, my way");
+    fs::write(site.path().join("lessons/gossip.md"), &edit).unwrap();
+    assert_eq!(text_of(page, "gossip").await, edit);
+    let kept =
+        "caches.match('lessons/gossip.md').then(copy => copy.text()).then(text => text.includes('my way'))";
+    page.until("the edit is kept", kept).await;
+
+    release_next(site.path());
+    fs::remove_file(site.path().join("lessons/keys.md")).unwrap();
+    page.goto(&bench.free_play()).await;
+    assert_eq!(offline(page).await, "kept");
+    assert_eq!(is_next(page).await, json!([true, true]), "the release brings the missing lesson");
+    drop(host);
+    assert_eq!(is_next(page).await, json!([true, true]));
+    assert_eq!(text_of(page, "gossip").await, edit);
+    page.console().await; // It has the requests that failed.
+    browser.close().await;
+}
+
+#[tokio::test]
+async fn a_page_that_has_its_service_worker_does_not_wait_to_register_it() {
+    let site = copy_of_the_page();
+    let host = serve(site.path(), 0);
+    let browser = Bench::at(format!("http://127.0.0.1:{}/", host.port())).open().await;
+    let page = &browser.page;
+    assert_eq!(offline(page).await, "kept");
+    page.js("void (navigator.serviceWorker.register = () => new Promise(() => {}))").await;
+    page.js("delete document.documentElement.dataset.offline").await;
+    page.js("dispatchEvent(new Event('appinstalled'))").await;
+    assert_eq!(offline(page).await, "kept");
     browser.close().await;
 }
