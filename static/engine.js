@@ -13,7 +13,7 @@ function codePort(page) {
   let supervisor = null;
   port1.onmessage = async ({ data }) => {
     supervisor ??= import("./code-runner.js").then(({ supervise }) => supervise(page), () => null);
-    const text = "The files that run your code could not be loaded. Check the connection, and reload the page.";
+    const text = "The files that run your code could not be loaded. The connection is down, or the server has a newer version. Reload the page.";
     const reply = await (await supervisor)?.ask(data);
     port1.postMessage(reply ?? JSON.stringify({ key: JSON.parse(data).key, answer: `error 0 0 "${text}"` }));
   };

@@ -61,7 +61,7 @@ export class Supervisor {
       const start = async () => void (this.#worker ??= await this.platform.start());
       for (const result of await Promise.allSettled([...reads, start()])) {
         if (result.status === "fulfilled") continue;
-        throw new Error(`The files that run your code could not be loaded (${result.reason}). Check the connection, and reload the page.`);
+        throw new Error(`The files that run your code could not be loaded (${result.reason}). The connection is down, or the server has a newer version. Reload the page.`);
       }
       for (const name of names) this.#sent.add(name);
     }

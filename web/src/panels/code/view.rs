@@ -165,7 +165,7 @@ fn stand_in(loaded: &Loaded, text: &UseReducerHandle<Text>, locked: bool) -> Htm
             html! { <pre tabindex="0" role="group" aria-label="JavaScript. The editor is loading.">{ &*text.now }</pre> }
         }
         Loaded::Failed => html! { <>
-            <p class="code__error" role="alert">{ "The editor and the examples could not be loaded. Check the connection, and reload the page. \
+            <p class="code__error" role="alert">{ "The editor and the examples could not be loaded. The connection is down, or the server has a newer version. Reload the page. \
                 Until then you can use this plain field." }</p>
             <textarea aria-label="JavaScript" spellcheck="false" autocapitalize="off" readonly={locked} value={text.now.to_string()} oninput={typed} />
         </> },
