@@ -125,3 +125,29 @@ fn when_memory_is_short_the_far_past_pays_and_the_near_past_stays_near() {
     timeline.go_to(100 * SECOND);
     assert_eq!(timeline.world().hash(), hash);
 }
+
+/// Six nodes under load, with memory for three checkpoints beside the first.
+fn with_room_for_three() -> Timeline {
+    let limits = Limits { replay_steps: 4000, ..Limits::default() };
+    let mut timeline = Timeline::with_limits(World::new(Setup::six_nodes(2)).unwrap(), limits);
+    timeline.run_until(8 * SECOND);
+    run(&mut timeline, "workload app rate 500 keys 1000 reads 0%");
+    timeline.run_for(8 * SECOND);
+    let before = timeline.view();
+    timeline.run_for(8 * SECOND);
+    let after = timeline.view();
+    let made = after.branches[0].checkpoints_us.len() - before.branches[0].checkpoints_us.len();
+    timeline.limit_checkpoints((after.checkpoints_len - before.checkpoints_len) / made * 7 / 2);
+    timeline
+}
+
+#[test]
+fn the_last_moments_keep_their_checkpoint_when_only_a_few_fit() {
+    let mut timeline = with_room_for_three();
+    for _ in 0..100 {
+        timeline.run_for(SECOND / 3);
+        let (kept, now_us) = (&timeline.view().branches[0].checkpoints_us, timeline.world().now_us());
+        let from_us = kept.iter().rfind(|&&kept_us| kept_us < now_us - SECOND / 2).unwrap();
+        assert!(now_us - from_us < 2 * SECOND, "half a second before {now_us}: {kept:?}");
+    }
+}

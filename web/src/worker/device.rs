@@ -8,7 +8,9 @@ use vitrine_files::incoming::Device;
 /// What checkpoints may take where memory is no concern, in bytes. A tab with six nodes under load is to stay below 400 MB
 /// (`cargo xtask bench day`).
 const PAST_LEN_MAX: u64 = 32 << 20;
-/// In this time a run fills its logs and its ledger, and checkpoints give three quarters of their memory for that. They must not give it later:
+/// What they keep of it in a long run: room for two of six nodes under load. With one, going back a second may play the whole run.
+const PAST_LEN_MIN: u64 = 14 << 20;
+/// In this time a run fills its logs and its ledger, and checkpoints give the rest of their memory for that. They must not give it later:
 /// WebAssembly's memory stays as large as it has ever been. In virtual microseconds.
 const FILLING_US: u64 = 1_500_000_000;
 /// They take no more than this part of a tab's memory.
@@ -32,14 +34,15 @@ pub fn get() -> Device {
     DEVICE.get()
 }
 
-/// What time travel may cost in a world. A long run and long append-only files take their memory from the past, up to three quarters of it.
-pub fn limits(world: &World) -> Limits {
+/// What time travel may cost in a world. A long run and long append-only files take their memory from the past, until somebody goes there.
+pub fn limits(world: &World, has_travelled: bool) -> Limits {
     let nodes = world.setup().nodes.len() as u64;
     let logs = world.durable_paths().filter(|(_, path)| path.ends_with(".incr.aof"));
     let logs_len: u64 = logs.filter_map(|(node, path)| world.durable_len(node, path)).sum();
     let age_us = world.now_us().saturating_sub(world.setup().start_us).min(FILLING_US);
-    let taken = logs_len / LOG_PART + PAST_LEN_MAX / 4 * 3 * age_us / FILLING_US;
-    let left = PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MAX / 4);
+    let taken = logs_len / LOG_PART + (PAST_LEN_MAX - PAST_LEN_MIN) * age_us / FILLING_US;
+    let left =
+        if has_travelled { PAST_LEN_MAX } else { PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MIN) };
     let wanted = left + nodes.pow(2) * PAIR_LEN;
     let usual = Limits::default();
     let len_max = wanted.min(get().tab_bytes / PAST_PART).min(usual.checkpoints_len_max as u64);

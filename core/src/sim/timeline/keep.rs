@@ -3,7 +3,8 @@
 //! Two neighbours may be apart by a quarter of their distance from the present state, but never by more than
 //! [`Limits::replay_steps`](super::Limits): so there are a few dozen near by, and one each `replay_steps` far away. When they take too much memory, those go first
 //! whose going lengthens the shortest way the least. Once that would make ways twice as long as they may be, the far past pays: its checkpoints
-//! are made slim, and the gaps grow with their distance.
+//! are made slim, and the gaps grow with their distance. The one that serves the last few seconds goes after all others: people mostly go back
+//! a little, and without it the whole run would be played for that.
 //!
 //! What a travel leaves just behind itself is for the next steps back and soon goes, so it is no more than a copy of the world: to pack it and
 //! to unpack it again would take longer than to play the way. All others are packed ([`pack`](super::pack)), and none goes because such
@@ -154,9 +155,12 @@ impl Timeline {
         let nodes = self.world.nodes().flatten().filter(|_| self.world.is_under_load());
         let keys: usize = nodes.flat_map(|node| &node.dbs).map(Db::len).sum();
         let least = (self.limits.replay_steps / NEW_PER_REPLAY).max(1);
-        // One action can make several steps, so the limit is not used up.
-        let most = self.limits.replay_steps - self.limits.replay_steps / 16;
-        (keys as u64 * STEPS_PER_KEY).clamp(least, most)
+        (keys as u64 * STEPS_PER_KEY).clamp(least, self.spacing_max())
+    }
+
+    /// One action can make several steps, so the limit is not used up.
+    fn spacing_max(&self) -> u64 {
+        self.limits.replay_steps - self.limits.replay_steps / 16
     }
 
     /// Whether a single checkpoint of so many nodes would be more than all checkpoints may take: it would be made, which doubles what
@@ -192,13 +196,18 @@ impl Timeline {
     }
 
     /// Keeps the present state, and lets others go for it.
-    pub(super) fn keep_checkpoint(&mut self, step: u64) {
+    pub(super) fn keep_checkpoint(&mut self) {
+        self.add_checkpoint();
+        self.thin();
+    }
+
+    /// Keeps the present state, even if that takes too much memory.
+    pub(super) fn add_checkpoint(&mut self) {
         if self.too_many() && !self.branches[&0].checkpoints.is_empty() {
             return;
         }
         self.put(false);
-        (self.tried, self.spacing) = (step, self.spacing());
-        self.thin();
+        (self.tried, self.spacing) = (self.world.steps(), self.spacing());
     }
 
     /// The last checkpoint of a branch, or of those it came from, before a place: whose it is, and its step.
@@ -305,7 +314,8 @@ impl Timeline {
     /// The checkpoint whose going leaves the smallest gap, in proportion to what it may be. The first of all
     /// stays, and the last of the present branch.
     fn least_useful(&self, here: u64, lineage: &BTreeMap<BranchId, u64>) -> Option<(BranchId, u64)> {
-        let mut best: Option<((bool, u64), BranchId, u64)> = None;
+        let mut best: Option<((bool, bool, u64), BranchId, u64)> = None;
+        let for_near_past = self.nearest(self.current, Stop::Step(here.saturating_sub(self.spacing_max())));
         for (&id, branch) in &self.branches {
             let own_until = lineage.get(&id).copied();
             let (all, packed) = (branch.steps(false), branch.steps(true));
@@ -333,7 +343,8 @@ impl Timeline {
                 } else {
                     self.gap_max(distance)
                 };
-                let cost = (is_long, gap.saturating_mul(1 << 16) / allowed);
+                let cost =
+                    (for_near_past == Some((id, step)), is_long, gap.saturating_mul(1 << 16) / allowed);
                 if best.is_none_or(|(least, ..)| cost < least) {
                     best = Some((cost, id, step));
                 }

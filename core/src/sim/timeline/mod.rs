@@ -117,7 +117,6 @@ impl Timeline {
     /// The same with limits of one's own.
     pub fn with_limits(world: World, limits: Limits) -> Timeline {
         let limits = Limits { replay_steps: limits.replay_steps.max(1), ..limits };
-        let here = place(&world);
         let branch = Branch::new("main".to_string(), None, &world);
         let mut timeline = Timeline {
             records: world.trace().capacity(),
@@ -134,7 +133,7 @@ impl Timeline {
             spacing: 1,
             travels: 0,
         };
-        timeline.keep_checkpoint(here.step);
+        timeline.keep_checkpoint();
         timeline
     }
 
@@ -430,7 +429,7 @@ impl Timeline {
         let branch = Branch::new(format!("branch {}", id + 1), Some((self.current, here)), &self.world);
         self.branches.insert(id, branch);
         self.current = id;
-        self.keep_checkpoint(here.step);
+        self.keep_checkpoint();
         Ok(())
     }
 
@@ -446,7 +445,7 @@ impl Timeline {
             }
         }
         if here.step >= self.next_checkpoint_due() {
-            self.keep_checkpoint(here.step);
+            self.keep_checkpoint();
         }
     }
 
@@ -464,8 +463,8 @@ impl Timeline {
     /// Puts the world into another place of a run.
     fn travel(&mut self, branch: BranchId, stop: Stop) {
         if !self.in_the_past() {
-            // So that the way back to the end is short.
-            self.keep_checkpoint(self.world.steps());
+            // So that the way back to the end is short. None goes for it yet, because this travel may start from any.
+            self.add_checkpoint();
         }
         let here = self.here();
         let ahead = match stop {

@@ -7,6 +7,7 @@ use crate::protocol::model;
 use crate::protocol::model::Time;
 use crate::protocol::{Answer, FromWorker};
 use crate::shared::words;
+use crate::worker::device;
 use crate::worker::memory::Memory;
 use crate::worker::scripts::Answered;
 use vitrine_core::sim::scenario::{Command, Whom};
@@ -245,6 +246,7 @@ impl Engine {
     ) -> T {
         self.end_fast_forward(Err("You went to another time.".into()));
         self.play(false);
+        self.time.limit_checkpoints(device::limits(self.world(), true).checkpoints_len_max);
         let before = self.time.travels();
         let gone = go(&mut self.time);
         if self.time.travels() != before {

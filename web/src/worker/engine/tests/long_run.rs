@@ -24,7 +24,7 @@ fn long_files_take_their_memory_from_the_past() {
 }
 
 #[test]
-fn a_long_run_takes_three_quarters_of_the_past_and_no_more() {
+fn a_long_run_takes_memory_from_the_past_until_somebody_goes_there() {
     let mut engine = formed(1);
     line(&mut engine, "blackout").unwrap();
     let mebibytes = [0, 740, 760, 80_000].map(|seconds| {
@@ -32,7 +32,10 @@ fn a_long_run_takes_three_quarters_of_the_past_and_no_more() {
         pass(&mut engine, 1_000_000);
         engine.timeline().limits().checkpoints_len_max >> 20
     });
-    assert_eq!(mebibytes, [32, 20, 8, 8]);
+    assert_eq!(mebibytes, [32, 23, 14, 14]);
+    line(&mut engine, "goto 81000s").unwrap();
+    pass(&mut engine, 1_000_000);
+    assert_eq!(engine.timeline().limits().checkpoints_len_max >> 20, 32);
 }
 
 #[test]
