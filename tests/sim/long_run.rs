@@ -127,8 +127,8 @@ fn when_memory_is_short_the_far_past_pays_and_the_near_past_stays_near() {
 }
 
 /// Six nodes under load, with memory for three checkpoints beside the first.
-fn with_room_for_three() -> Timeline {
-    let limits = Limits { replay_steps: 4000, ..Limits::default() };
+fn with_room_for_three(replay_steps: u64) -> Timeline {
+    let limits = Limits { replay_steps, ..Limits::default() };
     let mut timeline = Timeline::with_limits(World::new(Setup::six_nodes(2)).unwrap(), limits);
     timeline.run_until(8 * SECOND);
     run(&mut timeline, "workload app rate 500 keys 1000 reads 0%");
@@ -143,11 +143,14 @@ fn with_room_for_three() -> Timeline {
 
 #[test]
 fn the_last_moments_keep_their_checkpoint_when_only_a_few_fit() {
-    let mut timeline = with_room_for_three();
-    for _ in 0..100 {
-        timeline.run_for(SECOND / 3);
-        let (kept, now_us) = (&timeline.view().branches[0].checkpoints_us, timeline.world().now_us());
-        let from_us = kept.iter().rfind(|&&kept_us| kept_us < now_us - SECOND / 2).unwrap();
-        assert!(now_us - from_us < 2 * SECOND, "half a second before {now_us}: {kept:?}");
+    // With the second limit the keys say how far apart checkpoints are made: about two seconds, and less than the limit allows.
+    for (replay_steps, way_us_max) in [(4000, 2 * SECOND), (16_000, 5 * SECOND)] {
+        let mut timeline = with_room_for_three(replay_steps);
+        for _ in 0..100 {
+            timeline.run_for(SECOND / 3);
+            let (kept, now_us) = (&timeline.view().branches[0].checkpoints_us, timeline.world().now_us());
+            let from_us = kept.iter().rfind(|&&kept_us| kept_us < now_us - SECOND / 2).unwrap();
+            assert!(now_us - from_us < way_us_max, "half a second before {now_us}: {kept:?}");
+        }
     }
 }

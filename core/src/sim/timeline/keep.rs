@@ -3,7 +3,7 @@
 //! Two neighbours may be apart by a quarter of their distance from the present state, but never by more than
 //! [`Limits::replay_steps`](super::Limits): so there are a few dozen near by, and one each `replay_steps` far away. When they take too much memory, those go first
 //! whose going lengthens the shortest way the least. Once that would make ways twice as long as they may be, the far past pays: its checkpoints
-//! are made slim, and the gaps grow with their distance. The one that serves the last few seconds goes after all others: people mostly go back
+//! are made slim, and the gaps grow with their distance. The last one before the present goes after all others: people mostly go back
 //! a little, and without it the whole run would be played for that.
 //!
 //! What a travel leaves just behind itself is for the next steps back and soon goes, so it is no more than a copy of the world: to pack it and
@@ -155,12 +155,9 @@ impl Timeline {
         let nodes = self.world.nodes().flatten().filter(|_| self.world.is_under_load());
         let keys: usize = nodes.flat_map(|node| &node.dbs).map(Db::len).sum();
         let least = (self.limits.replay_steps / NEW_PER_REPLAY).max(1);
-        (keys as u64 * STEPS_PER_KEY).clamp(least, self.spacing_max())
-    }
-
-    /// One action can make several steps, so the limit is not used up.
-    fn spacing_max(&self) -> u64 {
-        self.limits.replay_steps - self.limits.replay_steps / 16
+        // One action can make several steps, so the limit is not used up.
+        let most = self.limits.replay_steps - self.limits.replay_steps / 16;
+        (keys as u64 * STEPS_PER_KEY).clamp(least, most)
     }
 
     /// Whether a single checkpoint of so many nodes would be more than all checkpoints may take: it would be made, which doubles what
@@ -315,7 +312,8 @@ impl Timeline {
     /// stays, and the last of the present branch.
     fn least_useful(&self, here: u64, lineage: &BTreeMap<BranchId, u64>) -> Option<(BranchId, u64)> {
         let mut best: Option<((bool, bool, u64), BranchId, u64)> = None;
-        let for_near_past = self.nearest(self.current, Stop::Step(here.saturating_sub(self.spacing_max())));
+        // One may just have been made here, and that is of no use for going back.
+        let for_near_past = self.branches[&self.current].before(here, false).map(|step| (self.current, step));
         for (&id, branch) in &self.branches {
             let own_until = lineage.get(&id).copied();
             let (all, packed) = (branch.steps(false), branch.steps(true));

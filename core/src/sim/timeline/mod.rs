@@ -473,7 +473,7 @@ impl Timeline {
         };
         let nearest = self.nearest(branch, stop);
         if branch != self.current || !ahead || nearest.is_some_and(|(_, step)| step > here.step) {
-            let Some(world) = self.nearest_world(branch, stop) else { return };
+            let Some(world) = self.nearest_world(branch, stop) else { return self.thin() };
             self.world = world;
             self.world.listen_to(self.records, self.filter.clone());
             self.world.s.trace.skip_traffic(self.skips_traffic);

@@ -10,6 +10,7 @@
 //! A node outside of cluster mode has no map to give. Its clients ask it for its ROLE instead, and their map is the master that they find
 //! so, with all slots and, where they read from replicas, the replicas that it names. Nobody sends them elsewhere by MOVED: when a
 //! connection breaks, an answer fails to come or a replica says READONLY, they ask the nodes that they know from their configuration.
+//! A user who is not allowed these questions asks with HELLO, which says only whether that node is a master.
 //!
 //! In a world with Sentinels the clients ask these for the master. If their seeds name Redis servers, each keeps one of those addresses, as
 //! a client without support for Sentinel does.
