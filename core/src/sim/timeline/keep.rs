@@ -49,6 +49,17 @@ pub(super) struct Checkpoint {
     own_len: usize,
 }
 
+/// What it costs to do without a checkpoint. The fields are compared in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Loss {
+    /// It is the last one before the present.
+    is_for_near_past: bool,
+    /// The gap that it leaves is over twice as long as a replay may be.
+    is_long: bool,
+    /// That gap in proportion to what it may be there, in 65,536ths.
+    gap: u64,
+}
+
 /// A run of the world.
 pub(super) struct Branch {
     pub name: String,
@@ -308,10 +319,9 @@ impl Timeline {
         }
     }
 
-    /// The checkpoint whose going leaves the smallest gap, in proportion to what it may be. The first of all
-    /// stays, and the last of the present branch.
+    /// The checkpoint with the smallest [`Loss`]. The first of all stays, and the last of the present branch.
     fn least_useful(&self, here: u64, lineage: &BTreeMap<BranchId, u64>) -> Option<(BranchId, u64)> {
-        let mut best: Option<((bool, bool, u64), BranchId, u64)> = None;
+        let mut best: Option<(Loss, BranchId, u64)> = None;
         // One may just have been made here, and that is of no use for going back.
         let for_near_past = self.branches[&self.current].before(here, false).map(|step| (self.current, step));
         for (&id, branch) in &self.branches {
@@ -341,10 +351,10 @@ impl Timeline {
                 } else {
                     self.gap_max(distance)
                 };
-                let cost =
-                    (for_near_past == Some((id, step)), is_long, gap.saturating_mul(1 << 16) / allowed);
-                if best.is_none_or(|(least, ..)| cost < least) {
-                    best = Some((cost, id, step));
+                let is_for_near_past = for_near_past == Some((id, step));
+                let loss = Loss { is_for_near_past, is_long, gap: gap.saturating_mul(1 << 16) / allowed };
+                if best.is_none_or(|(least, ..)| loss < least) {
+                    best = Some((loss, id, step));
                 }
             }
         }
