@@ -20,7 +20,7 @@ const LISTEN_AGAIN_US: u64 = 1_000_000;
 /// How the clients of a workload find the server for an operation.
 #[derive(Clone, Debug)]
 pub(super) enum Discovery {
-    /// They ask the servers: for CLUSTER SLOTS, or for their ROLE.
+    /// They ask the servers: for CLUSTER SLOTS, or for their role, with ROLE or HELLO.
     Servers,
     /// Each keeps the address of one seed, whatever that server becomes.
     Fixed,

@@ -1,4 +1,4 @@
-//! A client's map of slots: what CLUSTER SLOTS said, or ROLE outside of a cluster, and the nodes that it named.
+//! A client's map of slots: what CLUSTER SLOTS said, or ROLE or HELLO outside of a cluster, and the nodes that it named.
 
 use crate::resp::Value;
 use crate::sim::net::Net;
@@ -75,7 +75,7 @@ struct Range {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SlotMap {
     ranges: Vec<Range>,
-    /// It was made of ROLE: its nodes are in no cluster, and no other than the first takes writes or speaks for all.
+    /// It was made of ROLE or HELLO: its nodes are in no cluster, and no other than the first takes writes or speaks for all.
     pub plain: bool,
 }
 
