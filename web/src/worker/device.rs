@@ -34,16 +34,24 @@ pub fn get() -> Device {
     DEVICE.get()
 }
 
-/// What time travel may cost in a world. A long run and long append-only files take their memory from the past, until somebody goes there.
-pub fn limits(world: &World, has_travelled: bool) -> Limits {
-    let nodes = world.setup().nodes.len() as u64;
+/// What time travel may cost in a world where nobody has gone back. A long run and long append-only files take their memory from the past.
+pub fn limits(world: &World) -> Limits {
     let logs = world.durable_paths().filter(|(_, path)| path.ends_with(".incr.aof"));
     let logs_len: u64 = logs.filter_map(|(node, path)| world.durable_len(node, path)).sum();
     let age_us = world.now_us().saturating_sub(world.setup().start_us).min(FILLING_US);
     let taken = logs_len / LOG_PART + (PAST_LEN_MAX - PAST_LEN_MIN) * age_us / FILLING_US;
-    let left =
-        if has_travelled { PAST_LEN_MAX } else { PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MIN) };
-    let wanted = left + nodes.pow(2) * PAIR_LEN;
+    limits_for(world, PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MIN))
+}
+
+/// What it may cost once somebody goes back: the past has all its memory again.
+pub fn limits_after_travel(world: &World) -> Limits {
+    limits_for(world, PAST_LEN_MAX)
+}
+
+/// The limits for a past of so many bytes, with more for many nodes and less on a small device.
+fn limits_for(world: &World, past_len: u64) -> Limits {
+    let nodes = world.setup().nodes.len() as u64;
+    let wanted = past_len + nodes.pow(2) * PAIR_LEN;
     let usual = Limits::default();
     let len_max = wanted.min(get().tab_bytes / PAST_PART).min(usual.checkpoints_len_max as u64);
     Limits { checkpoints_len_max: len_max as usize, ..usual }

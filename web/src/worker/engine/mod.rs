@@ -121,7 +121,7 @@ impl Engine {
     fn with_gatherer(gatherer: Gatherer, mut world: World, seed: u64, restored: bool) -> Engine {
         Memory::attach(&mut world, gatherer);
         world.run_apps_with(code::runner());
-        let limits = crate::worker::device::limits(&world, false);
+        let limits = crate::worker::device::limits(&world);
         let mut time = Timeline::with_limits(world, limits);
         time.listen(RECORDS);
         time.keep_ledger(true);

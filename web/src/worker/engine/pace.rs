@@ -77,7 +77,8 @@ impl Engine {
     fn limit_past(&mut self) {
         if self.now_us().abs_diff(self.pace.limited_us) >= LIMIT_PERIOD_US {
             self.pace.limited_us = self.now_us();
-            self.time.limit_checkpoints(device::limits(self.world(), self.travels() > 0).checkpoints_len_max);
+            let limits = if self.travels() > 0 { device::limits_after_travel } else { device::limits };
+            self.time.limit_checkpoints(limits(self.world()).checkpoints_len_max);
         }
     }
 

@@ -246,7 +246,7 @@ impl Engine {
     ) -> T {
         self.end_fast_forward(Err("You went to another time.".into()));
         self.play(false);
-        self.time.limit_checkpoints(device::limits(self.world(), true).checkpoints_len_max);
+        self.time.limit_checkpoints(device::limits_after_travel(self.world()).checkpoints_len_max);
         let before = self.time.travels();
         let gone = go(&mut self.time);
         if self.time.travels() != before {
