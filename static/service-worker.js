@@ -263,9 +263,10 @@ async function answerFile(event) {
   const hasStandIn = copy ?? (await copyOf(request.url.replace(/\.[a-z]{2}\.md$/, ".md")));
   const file = await download(request, hasStandIn ? WAIT_MS_MAX : SILENCE_MS_MAX).catch(() => {});
   if (!file || file.response.status >= 500) return copy ?? file?.response ?? Response.error();
+  const isMissing = !(await isFile(file));
   // A release stays whole while its files are being uploaded.
-  if (builtIn && !(await isFile(file))) return copy;
-  const isInDoubt = builtIn ? (await builtIn.text()) !== (await file.body.text()) : copy && !(await isFile(file));
+  if (builtIn && isMissing) return copy;
+  const isInDoubt = builtIn ? (await builtIn.text()) !== (await file.body.text()) : copy && isMissing;
   if (isInDoubt) {
     // A teacher has changed the file, or the server has another release, or the answer is not the server's.
     const { url } = await clients.get(event.clientId);
