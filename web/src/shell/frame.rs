@@ -79,9 +79,9 @@ pub fn view(app: &App, act: &Callback<Act>) -> Html {
         if app.overlays.slot_map { { slots::window(app.world.cluster.clone(), app.clock.playing, app.clock.beat, act) } }
         { match app.overlays.sheet {
             Some(Sheet::Topology) => html! { <Topology act={act.clone()} /> },
-            Some(Sheet::Files) => html! { <FilesSheet state={app.files.state.clone()} cluster={app.world.roster.clone()}
+            Some(Sheet::Files) => html! { <FilesSheet state={app.files.state.clone()} cluster={app.world.cluster.clone()}
                 selected={app.selection.node} logins={logins(app)} act={act.clone()} /> },
-            Some(Sheet::AddNodes(like)) => html! { <AddNodes cluster={app.world.roster.clone()} {like} logins={logins(app)} act={act.clone()} /> },
+            Some(Sheet::AddNodes(like)) => html! { <AddNodes cluster={app.world.cluster.clone()} {like} logins={logins(app)} act={act.clone()} /> },
             Some(Sheet::Zones) => html! { <ZonesSheet cluster={app.world.roster.clone()} act={act.clone()} /> },
             Some(Sheet::Help) => html! { <help::Help shortcuts={app.view.shortcuts} act={act.clone()} /> },
             Some(Sheet::Share) => html! { <Share lesson={app.lessons.open.as_ref().map(|open| open.of.clone())} act={act.clone()} /> },

@@ -308,6 +308,8 @@ impl Host {
         self.engine = engine;
         self.keeper.replace();
         post(&FromWorker::Boot(Box::new(self.engine.boot())));
+        // The answer closes the dialog. What is pressed next must not be about the nodes of the world before.
+        self.show();
         post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
     }
 

@@ -70,7 +70,7 @@ pub fn IntoRunning(props: &Props) -> Html {
             <summary>{ "Or use this in the cluster that runs" }</summary>
             if !usable.servers.is_empty() {
                 <div class="wl__f">{ join::fields(cluster, &then, &logins) }</div>
-                if let Some(why) = then.obstacle(&logins) { <p class="note note--alert" role="alert" id="files-login">{ why }</p> } else {
+                if let Some(why) = then.obstacle(cluster, &logins) { <p class="note note--alert" role="alert" id="files-login">{ why }</p> } else {
                     <div class="row">{ button(props, "files-add", format!("Add {}", spell(&usable.servers)), Use::Add, joining) }</div>
                 }
             }

@@ -101,27 +101,29 @@ fn place(address: &str) -> Result<(Option<String>, Option<u16>), String> {
 
 #[component]
 pub fn AddNodes(props: &Props) -> Html {
-    let form = use_state(|| Form::new(&props.cluster, props.like));
+    // Until something is typed, the form follows the cluster, which may be starting still.
+    let typed = use_state(|| None);
+    let form = Option::clone(&typed).unwrap_or_else(|| Form::new(&props.cluster, props.like));
     let (then, wrong) = (use_state(|| Join::No), use_state(String::new));
     let logins = use_state(|| props.logins.clone());
     let set = |field: fn(&mut Form) -> &mut String| {
-        let form = form.clone();
+        let (form, typed) = (form.clone(), typed.clone());
         Callback::from(move |event: Event| {
-            let mut new = Form::clone(&form);
+            let mut new = form.clone();
             *field(&mut new) = value_of(&event);
-            form.set(new);
+            typed.set(Some(new));
         })
     };
     let text = |id: &'static str,
                 name: &'static str,
                 hint: &'static str,
                 field: fn(&mut Form) -> &mut String| {
-        let (value, oninput) = (field(&mut Form::clone(&form)).clone(), set(field).reform(InputEvent::into));
+        let (value, oninput) = (field(&mut form.clone()).clone(), set(field).reform(InputEvent::into));
         html! { <label><span>{ name }</span><input {id} {value} placeholder={hint} {oninput} spellcheck="false" autocomplete="off" /></label> }
     };
     let add = {
         let (form, wrong, act) = (form.clone(), wrong.clone(), props.act.clone());
-        let obstacle = then.obstacle(&logins);
+        let obstacle = then.obstacle(&props.cluster, &logins);
         let then = then.lines(&props.cluster, &list(&form.names), &logins).join("\n");
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();

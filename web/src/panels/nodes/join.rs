@@ -24,25 +24,38 @@ fn masters(cluster: &Cluster) -> impl Iterator<Item = (usize, &Node)> {
 }
 
 impl Join {
-    /// What there is to choose from in a world, in words.
-    pub fn choices(cluster: &Cluster) -> Vec<(Join, String)> {
-        let mut all = vec![(Join::No, "Nothing: I type the commands".to_owned())];
+    /// What there is to choose from in a world.
+    fn choices(cluster: &Cluster) -> Vec<Join> {
+        let mut all = vec![Join::No];
         if !cluster.is_outside() && masters(cluster).next().is_some() {
-            all.push((Join::Shard { slots: true }, "Join as a new shard, and get slots".to_owned()));
-            all.push((Join::Shard { slots: false }, "Join as a new shard without slots".to_owned()));
+            all.extend([Join::Shard { slots: true }, Join::Shard { slots: false }]);
         }
-        let follow = |(_, master): (usize, &Node)| {
-            (Join::Replicas(master.name.clone()), format!("Become replicas of {}", master.name))
-        };
-        all.extend(masters(cluster).map(follow));
+        all.extend(masters(cluster).map(|(_, master)| Join::Replicas(master.name.clone())));
         all
     }
 
-    /// Why nodes cannot join with these logins. It is asked before they are added.
-    pub fn obstacle(&self, logins: &Logins) -> Option<&'static str> {
-        (*self != Join::No && logins.is_needed && logins.operator.is_empty()).then_some(
-            "The nodes need a login, and their files show no password of a user who may manage them. Type a user and a password.",
-        )
+    /// Its words in the list.
+    fn label(&self) -> String {
+        match self {
+            Join::No => "Nothing: I type the commands".to_owned(),
+            Join::Shard { slots: true } => "Join as a new shard, and get slots".to_owned(),
+            Join::Shard { slots: false } => "Join as a new shard without slots".to_owned(),
+            Join::Replicas(master) => format!("Become replicas of {master}"),
+        }
+    }
+
+    /// Why nodes cannot join this cluster with these logins. It is asked before they are added.
+    pub fn obstacle(&self, cluster: &Cluster, logins: &Logins) -> Option<&'static str> {
+        // Time goes on while the dialog is open.
+        let is_offered = Join::choices(cluster).contains(self);
+        match self {
+            Join::No => None,
+            Join::Shard { .. } if !is_offered => Some("No master with slots runs now. Start one, and then add the nodes."),
+            Join::Replicas(_) if !is_offered => Some("That node no longer serves as a master. Choose another one."),
+            _ => (logins.is_needed && logins.operator.is_empty()).then_some(
+                "The nodes need a login, and their files show no password of a user who may manage them. Type a user and a password.",
+            ),
+        }
     }
 
     /// The lines for nodes that were just added to this cluster. Each waits for what the one before has begun.
@@ -138,15 +151,19 @@ pub fn fields(cluster: &Cluster, chosen: &UseStateHandle<Join>, logins: &UseStat
 }
 
 fn choice(cluster: &Cluster, chosen: &UseStateHandle<Join>) -> Html {
-    let choices = Join::choices(cluster);
+    let mut choices = Join::choices(cluster);
+    if !choices.contains(chosen) {
+        // Otherwise the list would show a choice that nobody made.
+        choices.push(Join::clone(chosen));
+    }
     let options: Html = choices
         .iter()
-        .map(|(join, says)| html! { <option selected={*join == **chosen}>{ says }</option> })
+        .map(|join| html! { <option key={join.label()} selected={*join == **chosen}>{ join.label() }</option> })
         .collect();
     let chosen = chosen.clone();
     let onchange = Callback::from(move |event: Event| {
-        let found = choices.iter().find(|(_, says)| *says == value_of(&event));
-        chosen.set(found.map_or(Join::No, |(join, _)| join.clone()));
+        let found = choices.iter().find(|join| join.label() == value_of(&event));
+        chosen.set(found.cloned().unwrap_or(Join::No));
     });
     html! { <label class="nodes__wide"><span>{ "Then" }</span><select id="nodes-join" {onchange}>{ options }</select></label> }
 }

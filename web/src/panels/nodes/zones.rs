@@ -64,10 +64,13 @@ fn lines(old: &Placing, new: &Placing) -> String {
 #[component]
 pub fn ZonesSheet(props: &Props) -> Html {
     let (cluster, act) = (&props.cluster, &props.act);
-    let (typed, wrong) = (use_state(|| placing(cluster)), use_state(String::new));
+    // Only what was typed is kept: a scenario that plays may move other nodes meanwhile.
+    let (typed, wrong) = (use_state(Placing::new), use_state(String::new));
+    let now = placing(cluster);
     let field = |at: usize| {
         let node = &cluster.nodes[at];
-        let value = typed.get(&node.name)?.clone();
+        let zone = now.get(&node.name)?;
+        let value = typed.get(&node.name).unwrap_or(zone).clone();
         let (typed, name) = (typed.clone(), node.name.clone());
         let oninput = Callback::from(move |event: InputEvent| {
             let mut new = Placing::clone(&typed);
@@ -78,7 +81,7 @@ pub fn ZonesSheet(props: &Props) -> Html {
         <input id={format!("zone-of-{at}")} {value} placeholder="none" {oninput} spellcheck="false" autocomplete="off" /></label> })
     };
     let apply = {
-        let (lines, act, wrong) = (lines(&placing(cluster), &typed), act.clone(), wrong.clone());
+        let (lines, act, wrong) = (lines(&now, &typed), act.clone(), wrong.clone());
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
             let (done, wrong) = (act.clone(), wrong.clone());

@@ -10,7 +10,8 @@ pub struct WorldState {
     /// The same with the nodes that were added since.
     pub boot_now: Option<Shared<Boot>>,
     pub cluster: Shared<Cluster>,
-    /// The cluster as it was when more than numbers changed last: for what shows none, so that it is not drawn anew with every frame.
+    /// The cluster as it was when its nodes, roles, zones or faults changed last: for what needs no more, so that it is not drawn anew with
+    /// every frame. Its numbers, slots and beliefs can be old.
     pub roster: Shared<Cluster>,
     /// Whether the cluster served all slots once since the page was opened.
     was_ready: bool,

@@ -121,8 +121,8 @@ fn a_server_follows_with_the_user_of_the_replicas() {
     let (cluster, logins) = (engine.state().cluster, engine.boot().logins());
     let how = Join::Replicas(cluster.nodes[0].name.clone());
     assert!(
-        how.obstacle(&logins).is_none()
-            && how.obstacle(&Logins { is_needed: true, ..Logins::default() }).is_some()
+        how.obstacle(&cluster, &logins).is_none()
+            && how.obstacle(&cluster, &Logins { is_needed: true, ..Logins::default() }).is_some()
     );
     line(
         &mut engine,
