@@ -97,7 +97,7 @@ impl Page {
         self.js("vitrine.ready()").await;
     }
 
-    /// Looks at the page until `script`, an expression, gives a true value; fails with what it gave last.
+    /// Looks at the page until `script`, an expression, gives a true value, and gives that.
     pub async fn until(&self, what: &str, expression: &str) -> Value {
         let begin = Instant::now();
         loop {
@@ -111,9 +111,15 @@ impl Page {
             if holds {
                 return seen;
             }
-            assert!(begin.elapsed() < PATIENCE, "never came about: {what}");
+            assert!(begin.elapsed() < PATIENCE, "never came about: {what}\n{}", self.last_words().await);
             sleep(Duration::from_millis(50)).await;
         }
+    }
+
+    /// The page's alerts and the end of its terminal. They explain a failure that cannot be repeated.
+    pub async fn last_words(&self) -> String {
+        let said = "[...document.querySelectorAll('[role=alert], #term-out')].map(part => part.innerText.slice(-2000)).join('\\n')";
+        self.try_js(said).await.ok().and_then(|said| Some(said.as_str()?.to_owned())).unwrap_or_default()
     }
 
     /// An element that must be there.
@@ -205,6 +211,13 @@ impl Page {
     /// Puts a text into a field in the place of what stands there, or chooses an option, as doing it and leaving the field does.
     pub async fn fill(&self, css: &str, text: &str) {
         self.find(css).await;
+        // Setting a list to an option that it lacks gives no error, and chooses nothing.
+        let takes_it = format!(
+            "[...document.querySelector({0}).options ?? [{{ value: {1} }}]].some(option => option.value === {1})",
+            json!(css),
+            json!(text)
+        );
+        self.until(&format!("{css} offers {text}"), &takes_it).await;
         let put = format!(
             "(() => {{ const field = document.querySelector({}); \
              Object.getOwnPropertyDescriptor(Object.getPrototypeOf(field), 'value').set.call(field, {}); \

@@ -8,10 +8,18 @@ use serde_json::json;
 use vitrine_browser_tests::browser::Bench;
 use vitrine_browser_tests::page::Page;
 
+/// How long things may take, in virtual seconds. A rebalance takes 40, and how long that is on the clock depends on the machine.
+const PATIENCE_S: u32 = 300;
+
 /// Lets virtual time pass until something holds of `nodes`.
 async fn run_until(page: &Page, what: &str, holds: &str) {
     let look = format!("vitrine.run({{ forUs: 1e6 }}).then(() => vitrine.nodes()).then(nodes => {holds})");
-    page.until(what, &look).await;
+    for _ in 0..PATIENCE_S {
+        if page.js(&look).await == true {
+            return;
+        }
+    }
+    panic!("not within {PATIENCE_S} virtual seconds: {what}\n{}", page.last_words().await);
 }
 
 #[tokio::test]
@@ -43,6 +51,90 @@ async fn nodes_and_zones_are_set_on_the_page_and_survive_a_reload() {
     assert_eq!(names, json!("A1,A2,A3,B1,C1,C2"));
     page.line("crash zone a").await;
     run_until(page, "its three nodes are off", "nodes.filter(n => n.process !== 'up').length === 3").await;
+    browser.close().await;
+}
+
+/// Opens a world of these servers. What the worker says after its answer is held back until `hearAgain()`, as on a slow machine.
+async fn open_and_hear_no_more(page: &Page, nodes: &str) {
+    let open = format!(
+        "{{ let worker; const post = Worker.prototype.postMessage; \
+         Worker.prototype.postMessage = function (...what) {{ worker = this; post.apply(this, what); }}; \
+         await vitrine.open({}); \
+         const [hear, held] = [worker.onmessage, []]; \
+         worker.onmessage = message => held.push(message); \
+         window.hearAgain = () => {{ worker.onmessage = hear; held.forEach(message => hear(message)); }}; }}",
+        json!(format!("vitrine 1\nnodes {nodes}\n"))
+    );
+    page.js(&format!("(async () => {open})()")).await;
+}
+
+#[tokio::test]
+async fn the_dialog_for_new_nodes_follows_the_cluster_until_something_is_typed() {
+    let bench = Bench::new().await;
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    open_and_hear_no_more(page, "north south").await;
+    page.press("#open-add-nodes").await;
+    page.until("the new world is offered", "document.getElementById('nodes-like')?.value === 'north'").await;
+    page.js("hearAgain()").await;
+
+    let names = "document.getElementById('nodes-names').value";
+    page.js("vitrine.open('vitrine 1\\nnodes north new1\\n')").await;
+    page.until("a free name is offered", &format!("{names} === 'new2'")).await;
+    page.fill("#nodes-names", "west").await;
+    page.line("add-node new2").await;
+    page.until("it is listed", "document.getElementById('nodes-like').textContent.includes('new2')").await;
+    assert_eq!(page.js(names).await, "west");
+    browser.close().await;
+}
+
+#[tokio::test]
+async fn what_happens_behind_a_dialog_is_neither_undone_nor_overlooked() {
+    let bench = Bench::new().await;
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    page.js("vitrine.pause()").await;
+    page.press("#open-zones").await;
+    page.fill("#zone-of-0", "a").await;
+    page.line("zone b B1").await;
+    page.until("the dialog shows it", "document.getElementById('zone-of-1').value === 'b'").await;
+    page.press("#zones-apply").await;
+    run_until(page, "both hold", "vitrine.cluster().then(c => c.zones.map(z => z.name).join() === 'a,b')")
+        .await;
+
+    page.press("#open-add-nodes").await;
+    page.fill("#nodes-join", "Become replicas of A1").await;
+    page.line("kill A1").await;
+    page.find(".node--killed #node-A1").await;
+    page.press("#nodes-add").await;
+    assert!(page.text("#nodes-wrong").await.contains("no longer serves as a master"));
+    assert_eq!(page.js("document.getElementById('nodes-join').value").await, "Become replicas of A1");
+    assert_eq!(page.js("vitrine.nodes().then(nodes => nodes.length)").await, 6);
+    browser.close().await;
+}
+
+#[tokio::test]
+async fn a_master_that_has_just_got_its_first_slot_can_get_replicas() {
+    let bench = Bench::new().await;
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    page.press("#open-add-nodes").await;
+    page.fill("#nodes-names", "D1").await;
+    page.fill("#nodes-join", "Join as a new shard without slots").await;
+    page.press("#nodes-add").await;
+    let is_known = "vitrine.line('expect known D1 6').then(() => true, () => false)";
+    run_until(page, "all know D1", is_known).await;
+    page.line("move-slots 0 to D1").await;
+    run_until(page, "it has the slot", "vitrine.cluster().then(c => c.claims.some(k => k.node === 6))").await;
+
+    page.press("#open-add-nodes").await;
+    page.fill("#nodes-names", "D2").await;
+    page.fill("#nodes-join", "Become replicas of D1").await;
+    page.press("#nodes-add").await;
+    run_until(page, "D2 follows", "nodes.some(n => n.name === 'D2' && n.replicaOf === 'D1')").await;
     browser.close().await;
 }
 

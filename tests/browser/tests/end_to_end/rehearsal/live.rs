@@ -117,6 +117,21 @@ async fn rehearse(page: &Page, backup: &[u8], runbook: &str) -> String {
     page.js("saved[0].text()").await.as_str().unwrap().to_owned()
 }
 
+/// Plays a scenario and gives its hash. With a rebalance in it, a busy machine can take longer than WebDriver lets a script run.
+async fn hash_of(page: &Page, scenario: &str) -> String {
+    let keep = "hash => window.played = { hash }, why => window.played = { why: String(why) }";
+    page.js(&format!("void vitrine.runScenario({}).then({keep})", json!(scenario))).await;
+    let begun = Instant::now();
+    loop {
+        let played = page.js("window.played").await;
+        if !played.is_null() {
+            return played["hash"].as_str().unwrap_or_else(|| panic!("{played}")).to_owned();
+        }
+        assert!(begun.elapsed() < 5 * PATIENCE, "the scenario does not end");
+        tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+}
+
 /// The second browser is Firefox, and the gate runs modules of this name where that is installed.
 mod firefox {
     use super::*;
@@ -141,15 +156,14 @@ mod firefox {
         let bench = Bench::new().await;
         let first = bench.open().await;
         let scenario = rehearse(&first.page, &backup.finish().unwrap().into_inner(), &runbook).await;
-        let play = format!("vitrine.runScenario({})", json!(scenario));
-        let hash = first.page.js(&play).await;
+        let hash = hash_of(&first.page, &scenario).await;
         first.close().await;
 
         let bench = Bench::new().await.using(Kind::Firefox);
         let second = bench.open().await;
         let page = &second.page;
         page.ready().await;
-        assert_eq!(page.js(&play).await, hash);
+        assert_eq!(hash_of(page, &scenario).await, hash);
         page.js(&format!("vitrine.open({})", json!(scenario))).await;
         run_until(
             page,
