@@ -125,6 +125,11 @@ impl Db {
         self.expires.get(key).copied()
     }
 
+    /// The digest of a key's value, as DEBUG DIGEST-VALUE has it; zeros if there is no such key.
+    pub fn value_digest(&self, key: &[u8]) -> [u8; 20] {
+        super::digest::value_digest(self, key)
+    }
+
     /// Sets when a key expires, in milliseconds since the Unix epoch; false if there is no such key.
     pub fn set_expire(&mut self, key: &[u8], at_ms: i64) -> bool {
         let Some((stored, entry)) = self.keys.get_key_value_mut(key) else { return false };

@@ -18,7 +18,7 @@ const SAMPLE_MAX: usize = 64;
 const SAMPLE_MIN: usize = 8;
 /// About how many are followed in all.
 const FOLLOWED_MAX: usize = 4096;
-/// How many bytes tell two values apart.
+/// How many bytes tell two strings apart.
 const COMPARED_LEN: usize = 256;
 /// To delete fewer keys than this by their names is ordinary work.
 const MANY: usize = 10;
@@ -51,7 +51,7 @@ struct Key {
     /// When it expires, in Unix milliseconds.
     expires_ms: Option<i64>,
     loss: Option<Loss>,
-    /// What clients have written in its place after the loss, as [`beginning`] gives it.
+    /// What clients have written in its place after the loss, as [`fingerprint`] gives it.
     substitute: Option<Vec<u8>>,
 }
 
@@ -69,12 +69,13 @@ fn databases(world: &World, node: u32) -> &[Db] {
     world.node_at(node).map_or(&[], |server| server.databases())
 }
 
-/// The first bytes of a key's value, if the node has the key. They are empty if the value is no string.
-fn beginning(world: &World, node: u32, key: &Key) -> Option<Vec<u8>> {
-    let text = databases(world, node).get(key.db)?.get(&key.name)?.as_str();
-    Some(
-        text.map_or_else(Vec::new, |text| text.with(|bytes| bytes[..bytes.len().min(COMPARED_LEN)].to_vec())),
-    )
+/// What tells a key's value from others, if the node has the key: the first bytes of a string, or the digest of a collection.
+fn fingerprint(world: &World, node: u32, key: &Key) -> Option<Vec<u8>> {
+    let db = databases(world, node).get(key.db)?;
+    Some(match db.get(&key.name)?.as_str() {
+        Some(text) => text.with(|bytes| bytes[..bytes.len().min(COMPARED_LEN)].to_vec()),
+        None => db.value_digest(&key.name).to_vec(),
+    })
 }
 
 /// Whether a node has keys in its own right, and not as a copy.
@@ -154,12 +155,12 @@ impl Rehearsal {
             let found =
                 at_home.filter(|_| owns_keys(home)).or_else(|| others.iter().copied().find_map(holding));
             if let Some((node, expires_ms)) = found {
-                if key.substitute.is_none() || key.substitute != beginning(&self.world, node, key) {
+                if key.substitute.is_none() || key.substitute != fingerprint(&self.world, node, key) {
                     (key.expires_ms, key.is_there, key.loss, key.substitute) = (expires_ms, true, None, None);
                 }
                 key.node = node;
             } else if key.loss.is_some() {
-                key.substitute = beginning(&self.world, key.node, key).or(key.substitute.take());
+                key.substitute = fingerprint(&self.world, key.node, key).or(key.substitute.take());
             } else if key.is_there && home.is_ready && at_home.is_none() {
                 (key.loss, key.is_there) = (self.loss_of(key, &before[key.node as usize], home), false);
             }

@@ -73,6 +73,18 @@ fn keys_that_come_back_or_live_on_elsewhere_are_not_lost() {
 }
 
 #[test]
+fn keys_of_every_type_are_told_from_what_clients_write_in_their_place() {
+    let lose = "ssh A1\nredis-cli save\ncp /data/dump.rdb /backup/\nredis-cli flushall\nsleep 3\nsystemctl stop redis";
+    for kind in ["hashes", "lists", "sets"] {
+        let servers =
+            format!("nodes A1\nworkload app rate 200 keys 20 reads 0% strings 0 {kind} 1\nrun for 3s");
+        let restored = format!("{lose}\ncp /backup/dump.rdb /data/dump.rdb\nsystemctl start redis");
+        assert_eq!(warned(&script(&servers, &restored)), [0; 0], "{kind}");
+        assert_eq!(warned(&script(&servers, &format!("{lose}\nsystemctl start redis"))), [4], "{kind}");
+    }
+}
+
+#[test]
 fn keys_that_expire_are_not_lost() {
     let fill = "A1> EVAL \"for n = 1, 500 do redis.call('set', n, 1, 'ex', 5) end\" 0";
     let report = script(&format!("{BUSY}\n{fill}\nrun for 1s"), "docker stop A1\nsleep 4\ndocker start A1");
