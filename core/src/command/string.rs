@@ -36,10 +36,6 @@ pub(crate) const HANDLERS: Handlers = &[
     ("substr", getrange),
 ];
 
-/// The longest string that even a master or an append-only file may make, in bytes; everybody else is held to
-/// `proto-max-bulk-len`.
-const STRING_LEN_MAX: i64 = i32::MAX as i64;
-
 /// The string at `key` for reading; a copy costs a reference count.
 pub(super) fn read_string(exec: &mut Exec<'_>, key: &[u8]) -> Result<Option<StrValue>, Error> {
     match exec.read(key) {
@@ -67,7 +63,8 @@ pub(super) fn reply_string(exec: &mut Exec<'_>, value: &StrValue) {
 
 /// The length limit that the sender is held to (`mustObeyClient`: a master and the append-only file are not).
 pub(super) fn string_len_max(exec: &Exec<'_>) -> u64 {
-    let len_max = if exec.must_obey() { STRING_LEN_MAX } else { exec.config().proto_max_bulk_len };
+    let config = exec.config();
+    let len_max = if exec.must_obey() { config.string_len_max() as i64 } else { config.proto_max_bulk_len };
     len_max.clamp(0, isize::MAX as i64) as u64
 }
 

@@ -201,7 +201,15 @@ impl ConfigFiles for NoFiles {
     }
 }
 
+/// Strings of up to so many bytes load on every target: it is what a 32-bit address space can hold.
+pub(crate) const STRING_LEN_MAX: usize = i32::MAX as usize;
+
 impl Config {
+    /// The longest string that files and a master may bring, in bytes. Whatever clients may store must load again.
+    pub(crate) fn string_len_max(&self) -> usize {
+        self.proto_max_bulk_len.clamp(STRING_LEN_MAX as i64, isize::MAX as i64) as usize
+    }
+
     /// Reads the text of a redis.conf that includes no other file.
     ///
     /// # Errors

@@ -100,7 +100,7 @@ impl Node {
         };
         self.loads.direct = Some(Box::new(DirectLoad {
             conn,
-            reader: RdbReader::new(options, self.limits.clone()),
+            reader: RdbReader::new(options, self.limits.clone()).with_string_len_max(config.string_len_max()),
             aside: swaps.then(|| self.dbs.iter().map(Db::empty_like).collect()),
             serves: swaps && same_history,
             libraries: Vec::new(),

@@ -384,7 +384,9 @@ impl Loader {
     }
 
     fn rdb_reader(&self, options: RdbReadOptions) -> RdbReader {
-        RdbReader::new(options, self.limits.clone()).with_version_max(self.config.rdb_version_max as u16)
+        RdbReader::new(options, self.limits.clone())
+            .with_version_max(self.config.rdb_version_max as u16)
+            .with_string_len_max(self.config.string_len_max())
     }
 
     fn read_failed(&mut self, error: DiskError, out: &mut Outbox) {
@@ -674,7 +676,7 @@ impl Loader {
             reader.feed(&head);
             file.parser = Parser::Rdb(Box::new(reader));
         } else {
-            let mut reader = Reader::new(0);
+            let mut reader = Reader::new(0).with_string_len_max(self.config.string_len_max());
             reader.feed(&head);
             file.parser = Parser::Commands(reader);
             self.items.push_back(LoadItem::CommandsBegin);
@@ -712,7 +714,7 @@ impl Loader {
         if *file.name == *self.config.appendfilename {
             out.notice("Reading the remaining AOF tail...");
         }
-        let mut reader = Reader::new(rdb.offset());
+        let mut reader = Reader::new(rdb.offset()).with_string_len_max(self.config.string_len_max());
         reader.feed(&rdb.take_rest());
         file.parser = Parser::Commands(reader);
         self.items.push_back(LoadItem::CommandsBegin);

@@ -257,3 +257,19 @@ fn preambles_of_other_versions() {
     assert_eq!(ran.loaded.unwrap().not_whole, [Rc::<str>::from("appendonlydir/base.rdb")]);
     assert!(ran.disk.logs.iter().any(|line| line.ends_with("the module or type: ReJSON-RL (1 key)")));
 }
+
+/// The files name a string of 3 GiB and end there, so a loader that takes the length finds them cut short.
+#[test]
+#[cfg(target_pointer_width = "64")]
+fn strings_load_that_are_as_long_as_clients_may_make_them() {
+    for (proto_max_bulk_len, is_taken) in [(512 << 20, false), (3 << 30, true)] {
+        let mut disk = TestDisk::default();
+        disk.files.insert("dump.rdb".into(), b"REDIS0010\x00\x01k\x80\xc0\x00\x00\x00".to_vec());
+        let logs = run(Config { proto_max_bulk_len, ..Config::default() }, disk).disk.logs;
+        assert_eq!(!logs.concat().contains("failed allocating 3221225472 bytes"), is_taken, "{logs:?}");
+
+        let disk = multipart(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3221225472\r\n");
+        let ran = run(Config { proto_max_bulk_len, ..aof_config() }, disk);
+        assert_eq!(ran.loaded.is_some(), is_taken, "{:?}", ran.disk.logs);
+    }
+}

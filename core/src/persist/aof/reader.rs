@@ -3,11 +3,13 @@
 //! The format is the one of encode.rs, but what Redis accepts is a little wider, since it reads lines with `fgets` and
 //! numbers with `atoi`: the same files load here, and the same ones count as cut short or as malformed.
 
+use crate::config::STRING_LEN_MAX;
+
 /// The longest line, as the size of Redis's buffer less its closing NUL (`AOF_ANNOTATION_LINE_MAX_LEN`).
 const LINE_LEN_MAX: usize = 1023;
 
-/// The longest argument in bytes, and the most arguments: what a 32-bit address space can hold, on every target.
-const LEN_MAX: i64 = i32::MAX as i64;
+/// The most arguments of a command.
+const COUNT_MAX: i64 = i32::MAX as i64;
 
 /// Why a file cannot be read on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,7 +24,7 @@ pub enum ReadError {
 pub type Command = Vec<Vec<u8>>;
 
 /// The reader. Feed it, then take commands until there are none, and so on.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Reader {
     buf: Vec<u8>,
     /// How much of `buf` is consumed.
@@ -36,12 +38,35 @@ pub struct Reader {
     /// The position just after the last whole command.
     valid_up_to: u64,
     is_torn: bool,
+    /// The longest argument that it reads, in bytes.
+    string_len_max: usize,
+}
+
+impl Default for Reader {
+    fn default() -> Reader {
+        Reader::new(0)
+    }
 }
 
 impl Reader {
     /// A reader whose first byte stands at `offset` in the file.
     pub fn new(offset: u64) -> Reader {
-        Reader { base: offset, valid_up_to: offset, ..Reader::default() }
+        Reader {
+            buf: Vec::new(),
+            at: 0,
+            base: offset,
+            ended: false,
+            args: Vec::new(),
+            missing: 0,
+            valid_up_to: offset,
+            is_torn: false,
+            string_len_max: STRING_LEN_MAX,
+        }
+    }
+
+    /// The same reader for arguments of up to so many bytes.
+    pub(crate) fn with_string_len_max(self, string_len_max: usize) -> Reader {
+        Reader { string_len_max, ..self }
     }
 
     /// More bytes of the file.
@@ -102,7 +127,7 @@ impl Reader {
                 [b'*'] => return Err(ReadError::Truncated),
                 [b'*', count @ ..] => {
                     let count = leading_integer(count);
-                    if !(1..=LEN_MAX).contains(&count) {
+                    if !(1..=COUNT_MAX).contains(&count) {
                         return Err(ReadError::Format);
                     }
                     self.missing = count as usize;
@@ -116,7 +141,7 @@ impl Reader {
             let Some(line) = self.line() else { return short };
             let [b'$', len @ ..] = line else { return Err(ReadError::Format) };
             let len = leading_integer(len);
-            if !(0..=LEN_MAX).contains(&len) {
+            if !(0..=self.string_len_max as i64).contains(&len) {
                 return Err(ReadError::Format);
             }
             let len = len as usize + 2;

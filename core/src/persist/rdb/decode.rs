@@ -9,6 +9,7 @@ use super::packed::{Entry, read_ziplist, read_zipmap};
 use super::templates::Templates;
 use super::value::{Value, unknown};
 use super::{NODE_PACKED, NODE_PLAIN, VERSION, VERSION_MIN_VALKEY, length, stream, value_type};
+use crate::config::STRING_LEN_MAX;
 use crate::persist::lzf;
 use crate::store::float::strtod;
 use crate::store::intset::Intset;
@@ -20,9 +21,6 @@ use crate::store::ranktree::RankTree;
 use crate::store::{Dict, Hash, Limits, List, Listpack, Object, Set, Str, Zset};
 use std::borrow::Cow;
 use std::rc::Rc;
-
-/// The longest string in bytes: what a 32-bit address space can hold, on every target.
-const STRING_LEN_MAX: u64 = i32::MAX as u64;
 
 /// Why a value could not be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,17 +50,24 @@ pub struct Cursor<'a> {
     at: usize,
     /// The version of the format, which says what some types mean.
     version: u16,
+    /// The longest string that it reads, in bytes.
+    string_len_max: usize,
 }
 
 impl<'a> Cursor<'a> {
     /// At the beginning.
     pub fn new(bytes: &'a [u8]) -> Cursor<'a> {
-        Cursor { bytes, at: 0, version: VERSION }
+        Cursor { bytes, at: 0, version: VERSION, string_len_max: STRING_LEN_MAX }
     }
 
     /// The same in this version of the format.
     pub(super) fn in_version(self, version: u16) -> Cursor<'a> {
         Cursor { version, ..self }
+    }
+
+    /// The same for strings of up to so many bytes.
+    pub(super) fn with_string_len_max(self, string_len_max: usize) -> Cursor<'a> {
+        Cursor { string_len_max, ..self }
     }
 
     pub(super) fn version(&self) -> u16 {
@@ -129,6 +134,15 @@ impl<'a> Cursor<'a> {
         Ok(self.length_or_encoding()?.0)
     }
 
+    fn string_length(&mut self) -> Result<usize, DecodeError> {
+        let len = self.length()?;
+        self.checked_len(len)
+    }
+
+    fn checked_len(&self, len: u64) -> Result<usize, DecodeError> {
+        if len > self.string_len_max as u64 { Err(DecodeError::TooLong(len)) } else { Ok(len as usize) }
+    }
+
     /// A string.
     ///
     /// # Errors
@@ -136,7 +150,7 @@ impl<'a> Cursor<'a> {
     pub fn string(&mut self) -> Result<Cow<'a, [u8]>, DecodeError> {
         let (len, encoded) = self.length_or_encoding()?;
         if !encoded {
-            return Ok(Cow::Borrowed(self.take(checked_len(len)?)?));
+            return Ok(Cow::Borrowed(self.take(self.checked_len(len)?)?));
         }
         let encoding = u8::try_from(len).unwrap_or(u8::MAX);
         let value = match encoding {
@@ -144,8 +158,8 @@ impl<'a> Cursor<'a> {
             length::INT_16 => i64::from(i16::from_le_bytes(self.array()?)),
             length::INT_32 => i64::from(i32::from_le_bytes(self.array()?)),
             length::LZF => {
-                let short_len = checked_len(self.length()?)?;
-                let len = checked_len(self.length()?)?;
+                let short_len = self.string_length()?;
+                let len = self.string_length()?;
                 let short = self.take(short_len)?;
                 return match lzf::decompress(short, len) {
                     Some(text) => Ok(Cow::Owned(text)),
@@ -163,9 +177,9 @@ impl<'a> Cursor<'a> {
     /// Passes over a string.
     pub(super) fn skip_string(&mut self) -> Result<(), DecodeError> {
         let len = match self.length_or_encoding()? {
-            (len, false) => checked_len(len)?,
+            (len, false) => self.checked_len(len)?,
             (encoding, true) if encoding == u64::from(length::LZF) => {
-                let len = checked_len(self.length()?)?;
+                let len = self.string_length()?;
                 self.length()?;
                 len
             }
@@ -321,10 +335,6 @@ fn string_object(text: Cow<'_, [u8]>) -> Object {
         Cow::Owned(bytes) if bytes.len() >= 1 << 20 => Object::Str(StrValue::plain(bytes.into())),
         text => Object::string(&text),
     }
-}
-
-fn checked_len(len: u64) -> Result<usize, DecodeError> {
-    if len > STRING_LEN_MAX { Err(DecodeError::TooLong(len)) } else { Ok(len as usize) }
 }
 
 fn push_entry(pack: &mut Listpack, entry: Entry<'_>) -> Result<(), Malformed> {

@@ -8,6 +8,7 @@ use super::decode::{Cursor, DecodeError, module_name, no_module};
 use super::templates::{self, Templates};
 use super::value::Value;
 use super::{RdbLeftOut, RdbOrigin, RdbProduct, VERSION, VERSION_MAX, modules, opcode};
+use crate::config::STRING_LEN_MAX;
 use crate::host::Now;
 use crate::persist::aof::reader::leading_integer;
 use crate::persist::crc64::Crc64;
@@ -102,6 +103,7 @@ pub struct RdbReader {
     ended: bool,
     state: State,
     version_max: u16,
+    string_len_max: usize,
     origin: RdbOrigin,
     left_out: RdbLeftOut,
     templates: Templates,
@@ -144,6 +146,7 @@ impl RdbReader {
             ended: false,
             state: State::Header,
             version_max: VERSION_MAX,
+            string_len_max: STRING_LEN_MAX,
             origin: RdbOrigin::default(),
             left_out: RdbLeftOut::default(),
             templates: Templates::default(),
@@ -160,6 +163,12 @@ impl RdbReader {
     /// The same reader, which refuses later versions than this (`rdb-version-max`). With 10 or less it refuses data of modules too.
     pub fn with_version_max(mut self, version: u16) -> RdbReader {
         self.version_max = version;
+        self
+    }
+
+    /// The same reader for strings of up to so many bytes.
+    pub(crate) fn with_string_len_max(mut self, len_max: usize) -> RdbReader {
+        self.string_len_max = len_max;
         self
     }
 
@@ -223,7 +232,9 @@ impl RdbReader {
             if self.state == State::Over || (unread < self.wanted && !self.ended) {
                 return Ok(None);
             }
-            let mut cursor = Cursor::new(&self.buf[self.at..]).in_version(self.origin.format);
+            let mut cursor = Cursor::new(&self.buf[self.at..])
+                .in_version(self.origin.format)
+                .with_string_len_max(self.string_len_max);
             let record = match self.record(&mut cursor) {
                 Ok(record) => record,
                 Err(DecodeError::More(_)) if self.ended => return Err(RdbError::ShortRead),
