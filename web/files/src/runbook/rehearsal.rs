@@ -26,7 +26,7 @@ const TIME_US_MAX: u64 = 3600 * SECOND_US;
 /// How many events happen before the page gets its turn.
 const EVENTS_PER_TURN: u64 = 128;
 /// How long the clients work before the first line, in virtual microseconds.
-const WARM_UP_US: u64 = 2 * SECOND_US;
+pub(super) const WARM_UP_US: u64 = 2 * SECOND_US;
 /// How long a world that is not ready is waited for before that.
 const READY_US_MAX: u64 = 30 * SECOND_US;
 /// How long the end of a fault is waited for after the last line.

@@ -6,7 +6,7 @@
 
 use super::Aspect;
 use super::seen::Seen;
-use crate::runbook::rehearsal::Rehearsal;
+use crate::runbook::rehearsal::{Rehearsal, WARM_UP_US};
 use crate::runbook::words::{count, names, ranges, verb};
 use crate::runbook::{Level, Topic};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +20,8 @@ const SAMPLE_MIN: usize = 8;
 const FOLLOWED_MAX: usize = 4096;
 /// How many bytes tell two strings apart.
 const COMPARED_LEN: usize = 256;
+/// Between two looks, clients should write no more than this part of the keys.
+const UNSEEN_PART: usize = 10;
 /// To delete fewer keys than this by their names is ordinary work.
 const MANY: usize = 10;
 
@@ -53,6 +55,8 @@ struct Key {
     loss: Option<Loss>,
     /// What clients have written in its place after the loss, as [`fingerprint`] gives it.
     substitute: Option<Vec<u8>>,
+    /// Replicas that were in sync while it had a substitute, and have run since. To promote one brings nothing back.
+    copies_of_substitute: BTreeSet<u32>,
 }
 
 /// The sample of keys.
@@ -63,6 +67,9 @@ pub struct Data {
     lens: BTreeMap<u32, Vec<usize>>,
     /// The command that is on its way.
     writing: Option<Writing>,
+    /// The longest time between two looks in which clients write only a few of the keys, in virtual microseconds. What they write
+    /// unseen around a restart or a failover passes for restored.
+    pub look_us: Option<u64>,
 }
 
 fn databases(world: &World, node: u32) -> &[Db] {
@@ -84,15 +91,18 @@ fn owns_keys(seen: &Seen) -> bool {
 }
 
 impl Data {
-    /// Takes the sample. Keys on a node without slots are leftovers that no client can read.
-    pub fn of(world: &World, nodes: &[Seen]) -> Data {
+    /// Takes the sample. Keys on a node without slots are leftovers that no client can read. Clients have done so many
+    /// `operations` in the warm-up.
+    pub fn of(world: &World, nodes: &[Seen], operations: u64) -> Data {
         let masters = (0..).zip(nodes).filter(|(_, seen)| seen.is_ready && seen.is_master());
         let all = masters.flat_map(|(node, _)| {
             databases(world, node).iter().enumerate().map(move |(db, keys)| (node, db, keys))
         });
         let all: Vec<(u32, usize, &Db)> = all.filter(|(.., keys)| !keys.is_empty()).collect();
         let size = (FOLLOWED_MAX / all.len().max(1)).clamp(SAMPLE_MIN, SAMPLE_MAX);
-        let mut data = Data::default();
+        let unseen = all.iter().map(|(.., keys)| keys.len()).sum::<usize>().div_ceil(UNSEEN_PART) as u64;
+        let look_us = (WARM_UP_US * unseen).checked_div(operations).filter(|_| unseen > 0);
+        let mut data = Data { look_us, ..Data::default() };
         for (node, db, keys) in all {
             data.keys.extend(keys.iter().step_by(keys.len().div_ceil(size)).map(|(name, _, expires_ms)| {
                 Key {
@@ -103,6 +113,7 @@ impl Data {
                     expires_ms,
                     loss: None,
                     substitute: None,
+                    copies_of_substitute: BTreeSet::new(),
                 }
             }));
         }
@@ -144,7 +155,10 @@ impl Rehearsal {
             })
         };
         let restoring: Vec<u32> = owners.iter().copied().filter(may_restore).collect();
+        let has_run_on =
+            |node: &u32| before.get(*node as usize).is_some_and(|it| it.starts == now[*node as usize].starts);
         for key in &mut keys {
+            key.copies_of_substitute.retain(has_run_on);
             let holding = |node: u32| {
                 let db = databases(&self.world, node).get(key.db).filter(|db| db.contains(&key.name))?;
                 Some((node, db.get_expire(&key.name)))
@@ -155,12 +169,19 @@ impl Rehearsal {
             let found =
                 at_home.filter(|_| owns_keys(home)).or_else(|| others.iter().copied().find_map(holding));
             if let Some((node, expires_ms)) = found {
-                if key.substitute.is_none() || key.substitute != fingerprint(&self.world, node, key) {
+                let is_copy = key.copies_of_substitute.remove(&node);
+                if key.substitute.is_none()
+                    || (!is_copy && key.substitute != fingerprint(&self.world, node, key))
+                {
+                    key.copies_of_substitute.clear();
                     (key.expires_ms, key.is_there, key.loss, key.substitute) = (expires_ms, true, None, None);
                 }
                 key.node = node;
             } else if key.loss.is_some() {
                 key.substitute = fingerprint(&self.world, key.node, key).or(key.substitute.take());
+                let follows = |(_, seen): &(u32, &Seen)| seen.in_sync && seen.master == Some(key.node);
+                let replicas = (0..).zip(now).filter(follows).filter(|_| key.substitute.is_some());
+                key.copies_of_substitute.extend(replicas.map(|(node, _)| node));
             } else if key.is_there && home.is_ready && at_home.is_none() {
                 (key.loss, key.is_there) = (self.loss_of(key, &before[key.node as usize], home), false);
             }

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::Life;
 
-/// How long is between two looks at a few nodes, in virtual microseconds. Many nodes are looked at less often.
+/// The longest time between two looks at a few nodes, in virtual microseconds. Many nodes are looked at less often.
 const LOOK_US: u64 = 100_000;
 /// Redis gives a manual failover up after 5 s (`CLUSTER_MF_TIMEOUT`). A forced one needs a little more.
 const FAILOVER_US_MAX: u64 = 6 * SECOND_US;
@@ -22,7 +22,8 @@ impl Rehearsal {
         let before = self.judge.nodes.clone();
         let now: Vec<Seen> =
             (0..).map_while(|node| Seen::of(&self.world, node, before.get(node as usize))).collect();
-        self.judge.next_look_us = self.now_us() + LOOK_US.max(now.len() as u64 * 2000);
+        let look_us = self.judge.data.look_us.map_or(LOOK_US, |wanted| wanted.min(LOOK_US));
+        self.judge.next_look_us = self.now_us() + look_us.max(now.len() as u64 * 2000);
         for (node, now) in (0..).zip(&now) {
             match before.get(node as usize) {
                 Some(before) => {

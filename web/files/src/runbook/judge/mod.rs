@@ -105,7 +105,7 @@ impl Rehearsal {
             nodes.iter().any(|seen| !seen.id.is_empty()) && inherited::served_slots(&nodes) < ending::SLOTS;
         let clients_failed_before = before.errors > 0 || before.operations == 0 || lacks_slots;
         self.judge = Judge { first: nodes.clone(), nodes, clients_failed_before, ..Judge::default() };
-        self.judge.data = data::Data::of(&self.world, &self.judge.nodes);
+        self.judge.data = data::Data::of(&self.world, &self.judge.nodes, before.operations);
         self.judge.first_open = self.open_slots();
         self.judge.known_troubles = self.troubles().into_iter().map(|trouble| trouble.text).collect();
         self.remarks.extend(

@@ -85,6 +85,24 @@ fn keys_of_every_type_are_told_from_what_clients_write_in_their_place() {
 }
 
 #[test]
+fn what_clients_write_around_a_restart_or_a_failover_restores_nothing() {
+    for kind in ["strings 1", "strings 0 hashes 1"] {
+        let load = format!("workload app rate 400 keys 40 reads 0% {kind}\nrun for 3s");
+        let logged = format!("nodes A1\nconf all add \"appendonly yes\"\n{load}");
+        for (servers, then) in [
+            (&logged, "docker restart A1"),
+            (&logged, "docker kill A1\ndocker start A1"),
+            (&logged, "docker stop A1\nsleep 3\ndocker start A1"),
+            (&format!("{SIX}\n{load}"), "redis-cli -h A2 cluster failover"),
+            (&format!("{SIX}\n{load}"), "docker kill A1\nsleep 5\ndocker start A1"),
+        ] {
+            let text = format!("redis-cli -h A1 flushall\nsleep 3\n{then}\nsleep 3");
+            assert_eq!(warned(&script(servers, &text)), [1], "{kind}: {then}");
+        }
+    }
+}
+
+#[test]
 fn keys_that_expire_are_not_lost() {
     let fill = "A1> EVAL \"for n = 1, 500 do redis.call('set', n, 1, 'ex', 5) end\" 0";
     let report = script(&format!("{BUSY}\n{fill}\nrun for 1s"), "docker stop A1\nsleep 4\ndocker start A1");
