@@ -31,6 +31,7 @@ mod panel_tabs;
 pub mod preferences;
 mod pressing;
 pub mod run_line;
+pub mod select;
 pub mod shortcuts;
 pub mod skips;
 pub mod state;

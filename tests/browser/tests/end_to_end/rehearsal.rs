@@ -4,6 +4,7 @@
 mod live;
 
 use crate::opening::{DUMP, drop_files};
+use fantoccini::key::Key;
 use serde_json::json;
 use vitrine_browser_tests::browser::Bench;
 use vitrine_browser_tests::page::Page;
@@ -100,18 +101,30 @@ async fn what_happens_behind_a_dialog_is_neither_undone_nor_overlooked() {
     page.fill("#zone-of-0", "a").await;
     page.line("zone b B1").await;
     page.until("the dialog shows it", "document.getElementById('zone-of-1').value === 'b'").await;
+    page.js("document.getElementById('zone-of-1').focus()").await;
+    page.line("remove-node C2").await;
+    page.until("its field is gone", "!document.getElementById('zone-of-5')").await;
+    assert_eq!(page.js("document.activeElement.id").await, "zone-of-1", "typing goes on in B1's field");
     page.press("#zones-apply").await;
     run_until(page, "both hold", "vitrine.cluster().then(c => c.zones.map(z => z.name).join() === 'a,b')")
         .await;
 
     page.press("#open-add-nodes").await;
+    for like in ["C1", "A2"] {
+        page.fill("#nodes-like", like).await;
+    }
+    page.line("remove-node C1").await;
+    page.until("it is not listed", "!document.getElementById('nodes-like').textContent.includes('C1')").await;
+    page.until("the choice is shown", "document.getElementById('nodes-like').value === 'A2'").await;
     page.fill("#nodes-join", "Become replicas of A1").await;
     page.line("kill A1").await;
     page.find(".node--killed #node-A1").await;
     page.press("#nodes-add").await;
-    assert!(page.text("#nodes-wrong").await.contains("no longer serves as a master"));
+    assert!(page.text("#nodes-wrong").await.contains("A1 no longer serves as a master"));
     assert_eq!(page.js("document.getElementById('nodes-join').value").await, "Become replicas of A1");
-    assert_eq!(page.js("vitrine.nodes().then(nodes => nodes.length)").await, 6);
+    assert_eq!(page.js("vitrine.nodes().then(nodes => nodes.some(n => n.name === 'D1'))").await, false);
+    page.fill("#nodes-join", "Become replicas of B1").await;
+    page.until("the error is gone", "!document.getElementById('nodes-wrong')").await;
     browser.close().await;
 }
 
@@ -149,6 +162,13 @@ async fn a_dropped_dump_restores_a_server_that_runs() {
     page.command("A1", &["SET", "newer", "1"]).await.unwrap();
     drop_files(page, &[("dump.rdb", DUMP)]).await;
     page.press("#files-running summary").await;
+    page.js("window.submits = 0, addEventListener('submit', () => submits++, true), document.getElementById('files-path').focus()").await;
+    page.key(Key::Enter).await;
+    assert_eq!(
+        page.js("[submits, document.activeElement.id]").await,
+        json!([0, "files-path"]),
+        "Enter does not press Open"
+    );
     page.press("#files-restore").await;
     run_until(page, "it has the dump's keys", "nodes[0].keys > 20").await;
     page.js("vitrine.run()").await;

@@ -6,6 +6,7 @@ use super::question::{Callers, Lanes, Neighbours, Window};
 use super::{Picked, lanes, words};
 use crate::panels::stage::{Props, fit, large};
 use crate::shell::asking::{Told, known, use_answer};
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, value_of};
 use std::cmp::Reverse;
 use vitrine_core::sim::calls::{Caller, CallerKind};
@@ -178,10 +179,10 @@ fn bar(props: &Props, calls: &Calls, go: &Callback<u64>, open: &Callback<u64>) -
     html! {
         <div class="calls__bar">
             if callers.len() > 1 {
-                <select id="caller" aria-label="Client" onchange={if_any(&calls.choose, |event: Event| value_of(&event).parse().ok())}>
+                <Select id="caller" label="Client" value={calls.client.to_string()} onchange={if_any(&calls.choose, |event: Event| value_of(&event).parse().ok())}>
                     { for callers.iter().map(|caller| html! {
-                        <option value={caller.client.to_string()} selected={caller.client == calls.client}>{ words::of_caller(caller) }</option> }) }
-                </select>
+                        <option value={caller.client.to_string()}>{ words::of_caller(caller) }</option> }) }
+                </Select>
             }
             <p id="call-counts" class={picked.map(|_| "sr")}>{ window.map(words::counts).unwrap_or_default() }</p>
             <p id="call-picked" class={picked.is_none().then_some("sr")} role="status">{ picked.map(words::of_call).unwrap_or_default() }</p>

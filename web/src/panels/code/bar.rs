@@ -6,6 +6,7 @@ use super::question::{Apps, State};
 use super::text::{Change, Text, draft_name};
 use crate::protocol::model::Cluster;
 use crate::shared::snapshot::Shared;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, run_line, value_of};
 use std::rc::Rc;
 use vitrine_core::sim::scenario::{quote, show_name};
@@ -139,41 +140,16 @@ pub fn menu(
             text.dispatch(Change::Chosen(code.clone(), *example));
         }
     });
-    html! { <Choice id="code-examples" label="Examples and drafts" value={at.map(|i| i.to_string()).unwrap_or_default()} {choose}>{ list }</Choice> }
+    let onchange = choose.reform(|event: Event| value_of(&event));
+    html! { <Select id="code-examples" label="Examples and drafts" value={at.map(|i| i.to_string()).unwrap_or_default()} {onchange}>{ list }</Select> }
 }
 
 /// The choice among several apps.
 pub fn chooser(apps: Option<&Apps>, choose: Callback<String>) -> Html {
     let Some(apps) = apps.filter(|apps| apps.names.len() > 1) else { return Html::default() };
     html! {
-        <Choice id="code-app" label="App" value={apps.name_to_run.clone()} {choose}>
+        <Select id="code-app" label="App" value={apps.name_to_run.clone()} onchange={choose.reform(|event: Event| value_of(&event))}>
             { for apps.names.iter().map(|name| html! { <option key={name.as_str()} value={name.clone()}>{ name }</option> }) }
-        </Choice>
-    }
-}
-
-#[derive(PartialEq, Properties)]
-struct ChoiceProps {
-    id: &'static str,
-    label: &'static str,
-    value: String,
-    choose: Callback<String>,
-    children: Html,
-}
-
-/// A list that shows `value`. Once somebody has chosen in a list, it ignores which option is marked as selected.
-#[component]
-fn Choice(props: &ChoiceProps) -> Html {
-    let list = use_node_ref();
-    use_effect_with((props.value.clone(), props.children.clone()), {
-        let list = list.clone();
-        move |(value, _)| {
-            if let Some(list) = list.get() {
-                let _ = js_sys::Reflect::set(&list, &"value".into(), &value.into());
-            }
-        }
-    });
-    html! {
-        <select id={props.id} ref={list} aria-label={props.label} onchange={props.choose.reform(|e: Event| value_of(&e))}>{ props.children.clone() }</select>
+        </Select>
     }
 }

@@ -11,6 +11,7 @@ use crate::shared::words;
 use crate::shell::asking::ask_once;
 use crate::shell::dialog::Dialog;
 use crate::shell::field::Field;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, run_line, shard_class, value_of};
 use std::rc::Rc;
 use vitrine_core::store::float::of_decimal;
@@ -110,8 +111,8 @@ pub fn Compare(props: &Props) -> Html {
         })
     };
     let run_list = |chosen: u32, label: &'static str, onchange: Callback<Event>| {
-        html! { <select aria-label={label} {onchange}>{ for props.time.runs.iter().map(|r| html! {
-        <option value={r.number.to_string()} selected={r.number == chosen}>{ format!("run {}", r.number) }</option> }) }</select> }
+        html! { <Select {label} value={chosen.to_string()} {onchange}>{ for props.time.runs.iter().map(|r| html! {
+        <option value={r.number.to_string()}>{ format!("run {}", r.number) }</option> }) }</Select> }
     };
     html! {
         <Dialog title="Compare two runs" class="cmp" close={act.reform(|()| Act::Compare(false))}>

@@ -2,35 +2,9 @@
 
 use super::On;
 use crate::protocol::model::{Cluster, NodeIndex, by_shard};
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, Armed, shard_class, value_of};
-use wasm_bindgen::JsValue;
 use yew::prelude::*;
-
-#[derive(PartialEq, Properties)]
-struct Props {
-    label: &'static str,
-    /// The value and the text of each entry.
-    entries: Vec<(String, String)>,
-    value: String,
-    onchange: Callback<Event>,
-}
-
-/// A list that follows its value. The attribute `selected` stops doing so once somebody has used the list.
-#[component]
-fn Select(props: &Props) -> Html {
-    let select = use_node_ref();
-    let (element, value) = (select.clone(), JsValue::from(&props.value));
-    use_effect(move || {
-        if let Some(select) = element.get() {
-            let _ = js_sys::Reflect::set(&select, &"value".into(), &value);
-        }
-    });
-    html! {
-        <select aria-label={props.label} onchange={props.onchange.clone()} ref={select}>
-            { for props.entries.iter().map(|(value, text)| html! { <option value={value.clone()}>{ text }</option> }) }
-        </select>
-    }
-}
 
 /// The list for the server, or for the second end of a link if `place` is 1.
 fn list(armed: &Armed, place: usize, c: &Cluster, act: &Callback<Act>) -> Html {
@@ -40,8 +14,8 @@ fn list(armed: &Armed, place: usize, c: &Cluster, act: &Callback<Act>) -> Html {
         .into_iter()
         .filter(|&node| place == 0 || before.first() != Some(&(node as NodeIndex)));
     let all = (place == 1).then(|| (String::new(), "all others".to_owned()));
-    let entries: Vec<_> =
-        all.into_iter().chain(nodes.map(|node| (node.to_string(), c.nodes[node].name.clone()))).collect();
+    let entries = all.into_iter().chain(nodes.map(|node| (node.to_string(), c.nodes[node].name.clone())));
+    let options: Html = entries.map(|(value, text)| html! { <option {value}>{ text }</option> }).collect();
     let onchange = act.reform(move |e: Event| {
         let mut ends = [before.first().copied(), before.get(1).copied()];
         ends[place] = value_of(&e).parse().ok();
@@ -52,7 +26,7 @@ fn list(armed: &Armed, place: usize, c: &Cluster, act: &Callback<Act>) -> Html {
     let hue = chosen.and_then(|node| c.nodes.get(node)).map(|node| shard_class(node.shard));
     let label = if place == 0 { "Server" } else { "Other end of the link" };
     let value = chosen.map(|node| node.to_string()).unwrap_or_default();
-    html! { <span class={classes!("break__pick", hue)}><Select {label} {entries} {value} {onchange} /></span> }
+    html! { <span class={classes!("break__pick", hue)}><Select {label} {value} {onchange}>{ options }</Select></span> }
 }
 
 /// The lists that stand beside the heading.

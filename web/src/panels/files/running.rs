@@ -8,6 +8,7 @@ use crate::protocol::files::{Usable, Use};
 use crate::protocol::model::{Cluster, Logins, NodeIndex};
 use crate::shared::join_names::spell;
 use crate::shared::snapshot::Shared;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, value_of};
 use vitrine_core::sim::setup::CONF_PATH;
 use yew::prelude::*;
@@ -47,6 +48,13 @@ fn button(props: &Props, id: &'static str, says: String, how: Use, then: String)
     html! { <button type="button" class="btn" {id} disabled={props.busy || waits} {onclick}>{ says }</button> }
 }
 
+/// Enter in a field would press the dialog's Open, which replaces the cluster that these fields are about.
+fn no_submit(event: KeyboardEvent) {
+    if event.key() == "Enter" && event.target_dyn_into::<web_sys::HtmlInputElement>().is_some() {
+        event.prevent_default();
+    }
+}
+
 /// Where a node looks for a file of this name.
 fn usual_path(name: String) -> String {
     if ["redis.conf", "sentinel.conf", "valkey.conf"].contains(&&*name) { CONF_PATH.to_owned() } else { name }
@@ -60,7 +68,8 @@ pub fn IntoRunning(props: &Props) -> Html {
     let logins = use_state(|| props.logins.clone());
     let first = restore::offered(usable, cluster, props.selected);
     let Some(first) = first.filter(|_| *usable != Usable::default()) else { return Html::default() };
-    let node = Option::clone(&chosen).unwrap_or_else(|| first.name.clone());
+    let is_present = |name: &String| cluster.present().any(|(_, node)| node.name == *name);
+    let node = Option::clone(&chosen).filter(is_present).unwrap_or_else(|| first.name.clone());
     let path = Option::clone(&typed).or(usable.file.clone().map(usual_path));
     let choose = Callback::from(move |event: Event| chosen.set(Some(value_of(&event))));
     let oninput = Callback::from(move |event: InputEvent| typed.set(Some(value_of(&event))));
@@ -69,15 +78,15 @@ pub fn IntoRunning(props: &Props) -> Html {
         <details class="files__r" id="files-running" open={props.selected.is_some()}>
             <summary>{ "Or use this in the cluster that runs" }</summary>
             if !usable.servers.is_empty() {
-                <div class="wl__f">{ join::fields(cluster, &then, &logins) }</div>
+                <div class="wl__f" onkeydown={no_submit}>{ join::fields(cluster, &then, &logins) }</div>
                 if let Some(why) = then.obstacle(cluster, &logins) { <p class="note note--alert" role="alert" id="files-login">{ why }</p> } else {
                     <div class="row">{ button(props, "files-add", format!("Add {}", spell(&usable.servers)), Use::Add, joining) }</div>
                 }
             }
             if usable.data.is_some() || path.is_some() {
-                <div class="wl__f"><label><span>{ "Node" }</span><select id="files-node" onchange={choose}>
-                    { for cluster.present().map(|(_, it)| html! { <option value={it.name.clone()} selected={it.name == node}>{ &it.name }</option> }) }
-                </select></label>
+                <div class="wl__f" onkeydown={no_submit}><label><span>{ "Node" }</span><Select id="files-node" value={node.clone()} onchange={choose}>
+                    { for cluster.present().map(|(_, it)| html! { <option value={it.name.clone()}>{ &it.name }</option> }) }
+                </Select></label>
                 if let Some(path) = &path { <label><span>{ "Path on its disk" }</span><input id="files-path" value={path.clone()} {oninput} spellcheck="false" /></label> }
                 </div>
             }

@@ -4,7 +4,9 @@ use super::join::{self, Join};
 use crate::protocol::model::{Cluster, Logins, NodeIndex};
 use crate::shared::snapshot::Shared;
 use crate::shell::dialog::Dialog;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, run_line, value_of};
+use std::collections::BTreeSet;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::scenario::line_of;
@@ -44,13 +46,17 @@ impl Form {
         let names = match cluster.is_outside() {
             true => (1..).map(|n| format!("new{n}")).find(is_free),
             false => {
-                let shards = cluster.present().filter(|(_, node)| node.master).count();
-                let mut pairs = (shards..).map(|shard| [1, 2].map(|n| format!("{}{n}", shard_name(shard))));
+                // A master that is down and the replica that has taken over are one shard.
+                let masters = cluster.present().filter(|(_, node)| node.master);
+                let shards: BTreeSet<u16> = masters.map(|(_, node)| node.shard).collect();
+                let mut pairs =
+                    (shards.len()..).map(|shard| [1, 2].map(|n| format!("{}{n}", shard_name(shard))));
                 pairs.find(|pair| pair.iter().all(is_free)).map(|pair| pair.join(" "))
             }
         };
         let first = cluster.present().map(|(_, node)| node).find(|node| node.program.holds_data());
-        let like = like.and_then(|like| cluster.nodes.get(usize::from(like))).or(first);
+        let like = cluster.present().find(|(at, _)| like.map(usize::from) == Some(*at));
+        let like = like.map(|(_, node)| node).or(first);
         let like = like.map(|node| node.name.clone()).unwrap_or_default();
         Form {
             names: names.unwrap_or_default(),
@@ -58,6 +64,20 @@ impl Form {
             addresses: String::new(),
             zones: String::new(),
             conf: String::new(),
+        }
+    }
+
+    /// The form as it is shown. It follows the cluster until something is `typed`, and offers another node in place of a removed one.
+    fn shown(typed: Option<&Form>, cluster: &Cluster, like: Option<NodeIndex>) -> Form {
+        let offered = Form::new(cluster, like);
+        match typed {
+            None => offered,
+            Some(typed)
+                if typed.like.is_empty() || cluster.present().any(|(_, node)| node.name == typed.like) =>
+            {
+                typed.clone()
+            }
+            Some(typed) => Form { like: offered.like, ..typed.clone() },
         }
     }
 
@@ -101,9 +121,8 @@ fn place(address: &str) -> Result<(Option<String>, Option<u16>), String> {
 
 #[component]
 pub fn AddNodes(props: &Props) -> Html {
-    // Until something is typed, the form follows the cluster, which may be starting still.
-    let typed = use_state(|| None);
-    let form = Option::clone(&typed).unwrap_or_else(|| Form::new(&props.cluster, props.like));
+    let typed = use_state(|| None::<Form>);
+    let form = Form::shown(typed.as_ref(), &props.cluster, props.like);
     let (then, wrong) = (use_state(|| Join::No), use_state(String::new));
     let logins = use_state(|| props.logins.clone());
     let set = |field: fn(&mut Form) -> &mut String| {
@@ -127,7 +146,7 @@ pub fn AddNodes(props: &Props) -> Html {
         let then = then.lines(&props.cluster, &list(&form.names), &logins).join("\n");
         Callback::from(move |event: SubmitEvent| {
             event.prevent_default();
-            let lines = match obstacle.map_or_else(|| form.lines(), |why| Err(why.to_owned())) {
+            let lines = match obstacle.clone().map_or_else(|| form.lines(), Err) {
                 Ok(lines) => lines.join("\n"),
                 Err(why) => return wrong.set(why),
             };
@@ -138,18 +157,23 @@ pub fn AddNodes(props: &Props) -> Html {
             });
         })
     };
-    let model = |name: &String| html! { <option value={name.clone()} selected={*name == form.like}>{ format!("A copy of {name}'s") }</option> };
+    let forget_wrong = {
+        let wrong = wrong.clone();
+        Callback::from(move |_: InputEvent| wrong.set(String::new()))
+    };
+    let model =
+        |name: &String| html! { <option value={name.clone()}>{ format!("A copy of {name}'s") }</option> };
     html! {
         <Dialog title="Add nodes" close={props.act.reform(|()| Act::Dialog(None))}>
-            <form class="topo nodes" onsubmit={add}>
+            <form class="topo nodes" onsubmit={add} oninput={forget_wrong}>
                 <p class="sheet__p">{ "They start beside the others, which keep running. To add servers with their own files, drop these on the page." }</p>
                 <div class="wl__f">
                     { text("nodes-names", "Names", "", |form| &mut form.names) }
                     { text("nodes-addresses", "Addresses", "the next free", |form| &mut form.addresses) }
                     { text("nodes-zones", "Zones", "none", |form| &mut form.zones) }
-                    <label><span>{ "redis.conf" }</span><select id="nodes-like" onchange={set(|form| &mut form.like)}>
+                    <label><span>{ "redis.conf" }</span><Select id="nodes-like" value={form.like.clone()} onchange={set(|form| &mut form.like)}>
                         { for props.cluster.present().map(|(_, node)| model(&node.name)) }
-                        <option value="" selected={form.like.is_empty()}>{ "Only the lines below" }</option></select></label>
+                        <option value="">{ "Only the lines below" }</option></Select></label>
                     { join::fields(&props.cluster, &then, &logins) }
                 </div>
                 <label class="topo__t nodes__conf"><span>{ if form.like.is_empty() { "Its lines" } else { "Further lines for it" } }</span>
@@ -165,6 +189,7 @@ pub fn AddNodes(props: &Props) -> Html {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::protocol::model::Process;
 
     #[test]
     fn the_form_gives_a_line_for_each_name() {
@@ -183,5 +208,18 @@ mod tests {
             ["add-node D1 like A1 ip 10.0.5.1 port 7000 zone b", "add-node D2 like A1 port 7100 zone b"]
         );
         assert!(Form { addresses: "10.0.5.1".into(), ..form }.lines().unwrap_err().contains("for each name"));
+    }
+
+    #[test]
+    fn a_failover_changes_no_name_and_a_removed_node_is_not_copied() {
+        let mut cluster = Cluster::six();
+        cluster.nodes.iter_mut().for_each(|node| node.id.clone_from(&node.name));
+        let typed = Form { zones: "b".into(), ..Form::new(&cluster, Some(0)) };
+        (cluster.nodes[0].process, cluster.nodes[3].master) = (Process::Crashed, true);
+        assert_eq!(Form::shown(None, &cluster, None).names, "D1 D2");
+        assert_eq!(Form::shown(Some(&typed), &cluster, Some(0)).like, "A1");
+        cluster.nodes[0].process = Process::Removed;
+        let lines = Form::shown(Some(&typed), &cluster, Some(0)).lines().unwrap();
+        assert_eq!(lines, ["add-node D1 like B1 zone b", "add-node D2 like B1 zone b"]);
     }
 }

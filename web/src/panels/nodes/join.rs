@@ -2,6 +2,7 @@
 
 use crate::panels::faults::name_in_line;
 use crate::protocol::model::{Belief, Cluster, Login, Logins, Node};
+use crate::shell::select::Select;
 use crate::shell::ui::value_of;
 use yew::prelude::*;
 
@@ -45,16 +46,17 @@ impl Join {
     }
 
     /// Why nodes cannot join this cluster with these logins. It is asked before they are added.
-    pub fn obstacle(&self, cluster: &Cluster, logins: &Logins) -> Option<&'static str> {
+    pub fn obstacle(&self, cluster: &Cluster, logins: &Logins) -> Option<String> {
         // Time goes on while the dialog is open.
         let is_offered = Join::choices(cluster).contains(self);
         match self {
             Join::No => None,
-            Join::Shard { .. } if !is_offered => Some("No master with slots runs now. Start one, and then add the nodes."),
-            Join::Replicas(_) if !is_offered => Some("That node no longer serves as a master. Choose another one."),
-            _ => (logins.is_needed && logins.operator.is_empty()).then_some(
-                "The nodes need a login, and their files show no password of a user who may manage them. Type a user and a password.",
+            Join::Shard { .. } if !is_offered => Some("No master with slots runs now. Start one, and then add the nodes.".into()),
+            Join::Replicas(master) if !is_offered => Some(format!("{master} no longer serves as a master. Choose another one.")),
+            _ if logins.is_needed && logins.operator.is_empty() => Some(
+                "The nodes need a login, and their files show no password of a user who may manage them. Type a user and a password.".into(),
             ),
+            _ => None,
         }
     }
 
@@ -153,17 +155,15 @@ pub fn fields(cluster: &Cluster, chosen: &UseStateHandle<Join>, logins: &UseStat
 fn choice(cluster: &Cluster, chosen: &UseStateHandle<Join>) -> Html {
     let mut choices = Join::choices(cluster);
     if !choices.contains(chosen) {
-        // Otherwise the list would show a choice that nobody made.
+        // It stays in the list, and its obstacle says why it cannot be done.
         choices.push(Join::clone(chosen));
     }
-    let options: Html = choices
-        .iter()
-        .map(|join| html! { <option key={join.label()} selected={*join == **chosen}>{ join.label() }</option> })
-        .collect();
-    let chosen = chosen.clone();
+    let options: Html =
+        choices.iter().map(|join| html! { <option value={join.label()}>{ join.label() }</option> }).collect();
+    let (value, chosen) = (chosen.label(), chosen.clone());
     let onchange = Callback::from(move |event: Event| {
         let found = choices.iter().find(|join| join.label() == value_of(&event));
         chosen.set(found.cloned().unwrap_or(Join::No));
     });
-    html! { <label class="nodes__wide"><span>{ "Then" }</span><select id="nodes-join" {onchange}>{ options }</select></label> }
+    html! { <label class="nodes__wide"><span>{ "Then" }</span><Select id="nodes-join" {value} {onchange}>{ options }</Select></label> }
 }

@@ -77,7 +77,7 @@ pub fn ZonesSheet(props: &Props) -> Html {
             new.insert(name.clone(), value_of(&event));
             typed.set(new);
         });
-        Some(html! { <label><span>{ format!("{}, {}", node.name, node.role()) }</span>
+        Some(html! { <label key={at}><span>{ format!("{}, {}", node.name, node.role()) }</span>
         <input id={format!("zone-of-{at}")} {value} placeholder="none" {oninput} spellcheck="false" autocomplete="off" /></label> })
     };
     let apply = {

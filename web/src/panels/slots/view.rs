@@ -8,6 +8,7 @@ use crate::protocol::{Answer, ToEngine};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, Done, Make, Once, value_of};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -118,8 +119,8 @@ pub fn SlotMap(props: &Props) -> Html {
                 moving={moving.iter().map(|m| (m.slot, m.slot)).collect::<Vec<_>>()} chosen={choice.set.clone()} {choose} />
             <div class="keys__f"><label class="field"><span>{ "slots" }</span>
                 <input id="slot-ranges" value={(*text).clone()} placeholder="0-99, 200" spellcheck="false" autocomplete="off" oninput={typed(&text).reform(Event::from)} /></label>
-                <label class="field"><span>{ "to" }</span><select id="slot-target" aria-label="Target" onchange={typed(&target)}>{ for masters.iter().map(|m| html! {
-                    <option value={m.to_string()} selected={*m == to}>{ m.to_string() }</option> }) }</select></label></div>
+                <label class="field"><span>{ "to" }</span><Select id="slot-target" label="Target" value={to.to_owned()} onchange={typed(&target)}>{ for masters.iter().map(|m| html! {
+                    <option value={m.to_string()}>{ m.to_string() }</option> }) }</Select></label></div>
             <div class="row">
                 // One button that is never `disabled`, so that it keeps the focus from the start of a move to after its end.
                 <button class="btn" {id} aria-disabled={onclick.is_none().to_string()} {onclick}>{ label }</button>

@@ -14,6 +14,7 @@ use crate::panels::why::view::About;
 use crate::protocol::model::{Cluster, NodeIndex, Time};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, shard_class, value_of};
 use std::rc::Rc;
 use yew::prelude::*;
@@ -100,9 +101,9 @@ fn runs(time: &Time, act: &Callback<Act>) -> Html {
         None => format!("run {}", run.number),
     };
     html! {
-        <select id="run" aria-label="Run" title="Another run" onchange={choose}>
-            { for time.runs.iter().map(|r| html! { <option value={r.number.to_string()} selected={r.number == time.run}>{ name(r) }</option> }) }
-        </select>
+        <Select id="run" label="Run" value={time.run.to_string()} title="Another run" onchange={choose}>
+            { for time.runs.iter().map(|r| html! { <option value={r.number.to_string()}>{ name(r) }</option> }) }
+        </Select>
     }
 }
 

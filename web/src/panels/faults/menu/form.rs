@@ -5,6 +5,7 @@ use crate::panels::faults::{On, Row, Subject, Takes, name_in_line, quote};
 use crate::protocol::model::{Boot, Cluster};
 use crate::shared::snapshot::Shared;
 use crate::shell::asking::use_answer;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, value_of};
 use std::collections::BTreeMap;
 use yew::prelude::*;
@@ -119,10 +120,10 @@ pub fn Form(props: &Props) -> Html {
             <p class="menu__p">{ row.help }</p>
             if row.on == On::Link && props.subject.b == "*" {
                 <div class="fld"><label for={format!("menu-f{B}")}>{ "To" }</label>
-                <select id={format!("menu-f{B}")} onchange={set.reform(|e: Event| (B, value_of(&e)))}>
-                    <option value="*" selected={subject.b == "*"}>{ "every other host" }</option>
-                    { for others.map(|name| html! { <option value={name.clone()} selected={subject.b == name}>{ name.clone() }</option> }) }
-                </select></div>
+                <Select id={format!("menu-f{B}")} value={subject.b.clone()} onchange={set.reform(|e: Event| (B, value_of(&e)))}>
+                    <option value="*">{ "every other host" }</option>
+                    { for others.map(|name| html! { <option value={name.clone()}>{ name.clone() }</option> }) }
+                </Select></div>
             }
             if row.on == On::Nodes {
                 { field(A, "Nodes", Takes::Any(&[]), "names, with | between groups", &subject.a, &subject, &set) }

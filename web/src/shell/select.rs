@@ -1,0 +1,38 @@
+//! A list to choose from that always shows its value.
+//!
+//! Once somebody has chosen in a plain `<select>`, it ignores which option is marked as `selected`. Use this component wherever the
+//! options or the value can change in another way than by choosing.
+
+use yew::prelude::*;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// The value of the option that is shown. If none has it, the list is blank.
+    pub value: AttrValue,
+    pub onchange: Callback<Event>,
+    #[prop_or_default]
+    pub id: Option<AttrValue>,
+    /// Its name for screen readers, if it has no `<label>`.
+    #[prop_or_default]
+    pub label: Option<AttrValue>,
+    #[prop_or_default]
+    pub title: Option<AttrValue>,
+    /// The options.
+    pub children: Html,
+}
+
+#[component]
+pub fn Select(props: &Props) -> Html {
+    let list = use_node_ref();
+    // Not at every drawing: that would move the mark in a list that is open.
+    use_effect_with((list.clone(), props.value.clone(), props.children.clone()), |(list, value, _)| {
+        if let Some(list) = list.get() {
+            let _ = js_sys::Reflect::set(&list, &"value".into(), &value.as_str().into());
+        }
+    });
+    html! {
+        <select id={props.id.clone()} ref={list} aria-label={props.label.clone()} title={props.title.clone()} onchange={props.onchange.clone()}>
+            { props.children.clone() }
+        </select>
+    }
+}
