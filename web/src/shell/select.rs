@@ -17,6 +17,9 @@ pub struct Props {
     pub label: Option<AttrValue>,
     #[prop_or_default]
     pub title: Option<AttrValue>,
+    /// Whether screen readers are told that the choice is wrong.
+    #[prop_or_default]
+    pub is_invalid: bool,
     /// The options.
     pub children: Html,
 }
@@ -31,7 +34,8 @@ pub fn Select(props: &Props) -> Html {
         }
     });
     html! {
-        <select id={props.id.clone()} ref={list} aria-label={props.label.clone()} title={props.title.clone()} onchange={props.onchange.clone()}>
+        <select id={props.id.clone()} ref={list} aria-label={props.label.clone()} title={props.title.clone()}
+            aria-invalid={props.is_invalid.then_some("true")} onchange={props.onchange.clone()}>
             { props.children.clone() }
         </select>
     }

@@ -3,6 +3,7 @@
 use super::topbar;
 use crate::shared::words;
 use crate::shell::app::App;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, value_of};
 use yew::prelude::*;
 
@@ -28,19 +29,12 @@ struct SpeedProps {
 /// Shows the speed. A press opens the browser's own list, so no speed lies on the way to another.
 #[component]
 fn Speed(props: &SpeedProps) -> Html {
-    let list = use_node_ref();
-    // An option that was chosen once ignores its `selected` attribute, and a line or a key can change the speed too.
-    use_effect_with((list.clone(), props.speed), |(list, speed)| {
-        if let Some(list) = list.get() {
-            let _ = js_sys::Reflect::set(&list, &"value".into(), &speed.to_string().into());
-        }
-    });
     let choose = props.act.reform(|event: Event| topbar::speed_line(value_of(&event).parse().unwrap_or(1.0)));
     html! {
         <div class="pace num"><span aria-hidden="true">{ words::speed(props.speed) }</span>
-            <select id="pace" aria-label="Speed" ref={list} onchange={choose}>
+            <Select id="pace" label="Speed" value={props.speed.to_string()} onchange={choose}>
                 { for SPEEDS.map(|(speed, what)| html! { <option value={speed.to_string()}>{ format!("{} {what}", words::speed(speed)) }</option> }) }
-            </select>
+            </Select>
         </div>
     }
 }

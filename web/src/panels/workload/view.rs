@@ -6,7 +6,7 @@ use crate::protocol::model::{Cluster, Login};
 use crate::shared::snapshot::Shared;
 use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
-use crate::shell::browser::document;
+use crate::shell::select::Select;
 use crate::shell::ui::{Act, focus, run_line, value_of};
 use std::collections::BTreeMap;
 use yew::prelude::*;
@@ -68,14 +68,6 @@ pub fn Workloads(props: &Props) -> Html {
             next
         })
     };
-    // A list in which somebody has chosen no longer heeds which choice is marked.
-    use_effect_with(form.values.clone(), |values| {
-        for (i, value) in values.iter().enumerate() {
-            if let Some(list) = document().get_element_by_id(&id(i)) {
-                let _ = js_sys::Reflect::set(&list, &"value".into(), &value.as_str().into());
-            }
-        }
-    });
     let said = |field: usize| wrong.as_ref().filter(|(at, _)| *at == Some(field)).map(|(_, why)| why.clone());
     let whole = wrong.as_ref().filter(|(at, _)| at.is_none()).map_or(&*refused, |(_, why)| why);
     const NAME: Field =
@@ -121,10 +113,10 @@ fn field(
                 <input id={id(i)} type={if i == PASSWORD { "password" } else { "text" }} autocomplete="off" value={value.to_owned()} placeholder={usual} aria-invalid={bad}
                     oninput={change.reform(move |e: InputEvent| (i, value_of(&e)))} />
             } else {
-                <select id={id(i)} aria-invalid={bad} onchange={change.reform(move |e: Event| (i, value_of(&e)))}>
+                <Select id={id(i)} value={value.to_owned()} is_invalid={wrong.is_some()} onchange={change.reform(move |e: Event| (i, value_of(&e)))}>
                     // What nobody can choose and a line has is there too.
                     { for choices.iter().copied().chain(own).map(|(name, text)| html! {
-                        <option value={text.to_owned()} selected={text == value}>{ name.to_owned() }</option> }) }</select>
+                        <option value={text.to_owned()}>{ name.to_owned() }</option> }) }</Select>
             }
             if let Some(why) = wrong { <small class="al" role="alert">{ why }</small> }</label>
     }
