@@ -37,6 +37,7 @@ cargo xtask <command>
   test [--all | --rest | layer …] [--reuse]
                         the layers lint, native, wasm, page and browser. --all adds, and --rest runs only:
                         examples, firefox, webkit, oldest, systems, wine. --reuse skips what passed on the same files
+                        For CI: --strict fails if a step is not run; --prebuilt tests what `package` built earlier
   format                run rustfmt on every source file
   bench engine [--rounds N] [--quick] [--only TEXT] [--server PATH]
                         vitrine-server's processor time for a request, beside redis-server and valkey-server

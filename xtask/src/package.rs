@@ -50,6 +50,15 @@ pub fn pack(tools: &Tools) -> Result<()> {
     run_step("npm pack", npm)
 }
 
+/// Checks that the page, package/ and the archive exist in `root`.
+pub fn check_built(root: &Path) -> Result<()> {
+    let built = ["dist/index.html", "package", concat!("vitrine-", env!("CARGO_PKG_VERSION"), ".tgz")];
+    match built.iter().find(|path| !root.join(path).exists()) {
+        Some(missing) => bail!("{missing} is missing. Run `cargo xtask package` first, or omit --prebuilt"),
+        None => Ok(()),
+    }
+}
+
 fn npm(tools: &Tools) -> Command {
     tools.wasm_command("npm")
 }

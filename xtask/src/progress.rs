@@ -110,6 +110,10 @@ impl Summary {
         self.rows.iter().filter(|(_, outcome, _)| matches!(outcome, Outcome::Failed(_))).count()
     }
 
+    pub fn has_skipped(&self) -> bool {
+        self.rows.iter().any(|(_, outcome, _)| matches!(outcome, Outcome::Skipped(_)))
+    }
+
     pub fn print(&self) {
         say("");
         let width = self.rows.iter().map(|(name, ..)| name.chars().count()).max().unwrap_or(0);
@@ -136,7 +140,9 @@ mod tests {
         let mut summary = Summary::default();
         summary.push("page", Outcome::Passed, Duration::ZERO);
         summary.push("native", Outcome::Failed("exit status 101".into()), Duration::ZERO);
+        assert!(!summary.has_skipped());
         summary.push("browser", Outcome::Skipped("the page was not built".into()), Duration::ZERO);
+        assert!(summary.has_skipped());
         assert_eq!(summary.failures(), 1);
         assert!(summary.passed("page"));
         assert!(!summary.passed("native") && !summary.passed("browser") && !summary.passed("wasm"));

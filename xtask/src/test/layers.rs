@@ -188,6 +188,10 @@ impl Steps<'_> {
         }
     }
 
+    pub fn prebuilt_page(&mut self) {
+        self.step("page", |_| package::check_built(&paths::root()));
+    }
+
     pub fn chromium(&mut self) {
         self.end_to_end("Chromium", &["--skip", IN_FIREFOX, "--skip", IN_WEBKIT, "--skip", EXAMPLES]);
     }

@@ -6,6 +6,8 @@ mod in_browser;
 mod layers;
 mod reuse;
 mod steps;
+#[cfg(test)]
+mod workflow;
 
 pub use in_browser::{InBrowser, with_browser};
 
@@ -28,11 +30,15 @@ const REST: [&str; 6] = ["examples", "firefox", "webkit", "oldest", "systems", "
 struct Plan<'a> {
     layers: BTreeSet<&'a str>,
     reuse: bool,
+    /// Whether a step that is not run counts as a failure.
+    strict: bool,
+    /// Whether the page and the npm package are already built.
+    prebuilt: bool,
 }
 
 impl<'a> Plan<'a> {
     fn parse(args: &[&'a str]) -> Result<Plan<'a>> {
-        let mut plan = Plan { layers: BTreeSet::new(), reuse: false };
+        let mut plan = Plan { layers: BTreeSet::new(), reuse: false, strict: false, prebuilt: false };
         let known: BTreeSet<&str> = QUICK.into_iter().chain(USUAL).chain(REST).collect();
         for &arg in args {
             match arg {
@@ -40,6 +46,8 @@ impl<'a> Plan<'a> {
                 "--all" => plan.layers.extend(USUAL.into_iter().chain(REST)),
                 "--rest" => plan.layers.extend(REST),
                 "--reuse" => plan.reuse = true,
+                "--strict" => plan.strict = true,
+                "--prebuilt" => plan.prebuilt = true,
                 layer if known.contains(layer) => drop(plan.layers.insert(layer)),
                 _ => bail!(
                     "there is no layer '{arg}': choose from {}, or use quick, --all or --rest",
@@ -103,7 +111,8 @@ pub fn run(args: &[&str]) -> Result<()> {
         );
     };
     let second = |steps: &mut Steps<'_>| {
-        plan.run(steps, &[("page", Steps::page), ("wasm", Steps::wasm), ("wine", Steps::wine)]);
+        let page = if plan.prebuilt { Steps::prebuilt_page } else { Steps::page };
+        plan.run(steps, &[("page", page), ("wasm", Steps::wasm), ("wine", Steps::wine)]);
     };
     let has_first = plan.has_any(&["lint", "unit", "native", "examples", "oldest", "systems"]);
     if has_first && plan.has_any(&["page", "wasm", "wine"]) {
@@ -123,6 +132,7 @@ pub fn run(args: &[&str]) -> Result<()> {
 
     steps.summary.print();
     match steps.summary.failures() {
+        0 if plan.strict && steps.summary.has_skipped() => bail!("--strict: a step was not run: see above"),
         0 => Ok(()),
         1 => bail!("one step failed: see above"),
         failures => bail!("{failures} steps failed: see above"),

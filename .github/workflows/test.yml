@@ -1,0 +1,89 @@
+# Runs all layers of `cargo xtask test --all` in parallel jobs. release.yml calls it too, and publishes the page that it tested.
+name: test
+on:
+  pull_request:
+  push:
+    branches: [main]
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: test-${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+env:
+  # A panic names its file and line without debug information, which is slow to link and fills the cache.
+  CARGO_PROFILE_DEV_DEBUG: 0
+  LANG: C.UTF-8
+
+jobs:
+  test:
+    name: ${{ matrix.layers }}
+    strategy:
+      fail-fast: false
+      matrix:
+        layers: [lint oldest, native, wasm, examples, systems wine]
+    runs-on: ubuntu-24.04
+    container: &debian
+      # xtask installs Firefox, WebKit and Wine only on Debian, and Debian 12 has redis-server 7.0.15.
+      # Rust is pinned so that a new clippy lint cannot fail an unrelated pull request.
+      image: rust:1.95-bookworm
+      # An init process reaps the servers that tests kill. Browsers need more than Docker's 64 MB of shared memory.
+      options: --init --shm-size 2g
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/setup
+        with:
+          cache-key: ${{ matrix.layers }}
+      - run: cargo xtask test --strict ${{ matrix.layers }}
+
+  page:
+    runs-on: ubuntu-24.04
+    container: *debian
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+      - uses: ./.github/actions/setup
+      - run: cargo xtask test --strict page
+      - uses: actions/upload-artifact@v7
+        with:
+          name: page
+          path: |
+            dist
+            package
+            vitrine-*.tgz
+          if-no-files-found: error
+          overwrite: true
+
+  browser:
+    name: ${{ matrix.layers }}
+    needs: page
+    strategy:
+      fail-fast: false
+      matrix:
+        layers: [browser, firefox, webkit]
+    runs-on: ubuntu-24.04
+    container: *debian
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+      # All three compile the same test program, so they share a cache.
+      - uses: ./.github/actions/setup
+      - uses: actions/download-artifact@v8
+        with:
+          name: page
+      # One test installs the npm package from this clone, and a pull request is checked out without a branch.
+      - run: git switch --force-create main
+      - run: cargo xtask test --strict --prebuilt ${{ matrix.layers }}
+
+  # The one status check for branch protection. It always runs, because GitHub counts a skipped check as passed.
+  passed:
+    if: always()
+    needs: [test, page, browser]
+    runs-on: ubuntu-24.04
+    steps:
+      - if: needs.test.result != 'success' || needs.page.result != 'success' || needs.browser.result != 'success'
+        run: exit 1
