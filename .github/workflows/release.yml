@@ -1,5 +1,5 @@
-# Publishes the page on GitHub Pages, and attaches the packages and the servers to a release. Started by hand, it only builds and tests.
-# docs/HOSTING.md
+# Runs all tests, then publishes the page on GitHub Pages and attaches the packages and the servers to a release.
+# Started by hand, it only builds and tests. See docs/HOSTING.md.
 name: release
 on:
   push:
@@ -10,27 +10,8 @@ permissions:
   contents: read
 
 jobs:
-  build:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 22
-      - name: Build the page and the package
-        run: cargo xtask package
-      - name: Pack the page
-        run: cd dist && zip -r ../vitrine-page.zip .
-      - uses: actions/upload-pages-artifact@v3
-        with:
-          path: dist
-      - uses: actions/upload-artifact@v4
-        with:
-          name: packages
-          path: |
-            vitrine-*.tgz
-            vitrine-page.zip
+  test:
+    uses: ./.github/workflows/test.yml
 
   server:
     strategy:
@@ -41,7 +22,7 @@ jobs:
           - { name: macos-arm64, runner: macos-15, target: aarch64-apple-darwin }
           - { name: macos-x64, runner: macos-15-intel, target: x86_64-apple-darwin }
           - { name: windows-x64, runner: windows-2025, target: x86_64-pc-windows-msvc }
-    name: server for ${{ matrix.name }}
+    name: servers for ${{ matrix.name }}
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 90
     defaults:
@@ -51,36 +32,42 @@ jobs:
       CARGO_BUILD_TARGET: ${{ matrix.target }}
       # A new Windows does not have Microsoft's C runtime.
       CARGO_TARGET_X86_64_PC_WINDOWS_MSVC_RUSTFLAGS: -C target-feature=+crt-static
-      ARCHIVE: vitrine-server-${{ matrix.name }}
+      PLATFORM: ${{ matrix.name }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: rustup target add "$CARGO_BUILD_TARGET"
       - if: runner.os == 'Linux'
         run: sudo apt-get update && sudo apt-get install -y musl-tools
       - name: Test the engine and the server
-        run: cargo test --locked --no-fail-fast -p vitrine-core -p vitrine-server
+        run: cargo test --locked --no-fail-fast -p vitrine-node -p vitrine-core -p vitrine-server
       - name: Test the service and start.ps1
         if: runner.os == 'Windows'
         run: |
           cargo test --locked -p vitrine-server --test windows -- --ignored
           cargo test --locked -p vitrine-files --test powershell
-      - name: Build the server, and see that it starts
+      - name: Build both programs
+        run: cargo build --locked --profile dist -p vitrine-server -p vitrine-servers
+      - name: Check that they start, and pack them
         run: |
-          cargo build --locked --release -p vitrine-server
-          "target/$CARGO_BUILD_TARGET/release/vitrine-server" --version
-      - name: Pack it
-        run: |
-          built="target/$CARGO_BUILD_TARGET/release"
-          if [ "$RUNNER_OS" = Windows ]; then
-            cp "$built/vitrine-server.exe" . && 7z a "$ARCHIVE.zip" vitrine-server.exe LICENSE*
-          else
-            cp "$built/vitrine-server" . && tar -czf "$ARCHIVE.tar.gz" vitrine-server LICENSE*
-          fi
-      - uses: actions/upload-artifact@v4
+          mkdir archives
+          for program in vitrine-server vitrine-servers; do
+            built="target/$CARGO_BUILD_TARGET/dist/$program"
+            if [ "$RUNNER_OS" = Windows ]; then
+              cp "$built.exe" .
+              7z a "archives/$program-$PLATFORM.zip" "$program.exe" LICENSE*
+            else
+              cp "$built" .
+              tar -czf "archives/$program-$PLATFORM.tar.gz" "$program" LICENSE*
+            fi
+          done
+          ./vitrine-server --version
+          ./vitrine-servers --help
+      - uses: actions/upload-artifact@v7
         with:
-          name: packages-${{ matrix.name }}
-          path: ${{ env.ARCHIVE }}.*
+          name: servers-${{ matrix.name }}
+          path: archives
           if-no-files-found: error
+          overwrite: true
 
   # What a newcomer does on the other systems. Nothing of it is published.
   xtask:
@@ -91,35 +78,40 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - run: cargo test --locked -p xtask
       - run: cargo xtask package
 
   pages:
     if: github.event_name == 'push'
-    needs: build
+    needs: test
     runs-on: ubuntu-24.04
     permissions:
-      pages: write
-      id-token: write
-    environment:
-      name: github-pages
-      url: ${{ steps.deploy.outputs.page_url }}
+      actions: write
+      contents: read
     steps:
-      - id: deploy
-        uses: actions/deploy-pages@v4
+      - name: Start pages.yml on the default branch
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        run: gh workflow run pages.yml --raw-field "run=$GITHUB_RUN_ID"
 
   attach:
     if: github.event_name == 'push'
-    needs: [build, server]
+    needs: [test, server]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
-          pattern: packages*
+          name: page
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: servers-*
           merge-multiple: true
+      - name: Pack the page
+        run: cd dist && zip -r ../vitrine-page.zip .
       - run: sha256sum vitrine-* > SHA256SUMS
       - name: Attach the packages to the release of this tag
         env:

@@ -121,7 +121,7 @@ fn the_example_in_java_fails_when_a_write_is_lost() {
 fn the_example_in_rust_passes_only_with_a_failover() {
     let folder = TempDir::new().unwrap();
     let here = format!("path = '{}'", root().join("core").display());
-    let needs = example("toml").replace("git = \"URL of this repository\"", &here);
+    let needs = example("toml").replace("path = \"../vitrine/core\"", &here);
     let manifest = format!("[package]\nname = \"example\"\nedition = \"2024\"\n\n{needs}");
     std::fs::write(folder.path().join("Cargo.toml"), manifest).unwrap();
     let code = example("rust");
