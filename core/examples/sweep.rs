@@ -1,6 +1,6 @@
 //! The sweep's driver: seeds on all cores, and what fails made small. `cargo xtask sweep` builds and runs it.
 //!
-//! It stands outside of the engine because it has threads and a clock, which nothing in `core/src` has.
+//! It is a program of its own because it needs threads and a real clock, which the simulator does not use.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

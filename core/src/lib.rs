@@ -22,32 +22,13 @@
 //! [`node::Node`] is one server. It has no clock, thread, socket, file or entropy of its own: a host feeds it
 //! [`host::Input`]s and carries out its [`host::Output`]s. The invariants that hold everywhere stand in ARCHITECTURE.md.
 
-mod acl;
-pub mod cluster;
-pub mod command;
-pub mod command_table;
-pub mod config;
-mod conns;
-pub mod cost;
-pub mod event;
-pub mod exec;
-pub mod host;
-mod lua;
-pub mod node;
-mod note;
-pub mod persist;
-pub mod planted;
-mod propagate;
-pub mod pubsub;
-pub mod replication;
-pub mod resp;
-pub mod rng;
-mod script;
-pub mod sentinel;
 pub mod sim;
-mod start;
-pub mod store;
-mod transaction;
+
+pub use vitrine_node::{
+    cluster, command, command_table, config, cost, event, exec, host, node, persist, planted, pubsub,
+    replication, resp, rng, sentinel, store,
+};
+use vitrine_node::{conns, note};
 
 /// Has `cargo test` run the Rust example of that page.
 #[cfg(doctest)]

@@ -45,6 +45,21 @@ fn a_master_can_fail_at_once() {
 }
 
 #[test]
+fn a_replica_that_stopped_following_is_not_elected() {
+    for (sent, role) in [("PING", "role:master"), ("NOSUCH", "role:slave")] {
+        let mut options = Options::new(Shape::Cluster { shards: 3, replicas: 1 });
+        options.conf = "enable-debug-command yes\n".into();
+        let mut cluster = Testbed::new(&options).unwrap();
+        assert_eq!(run(&mut cluster, Some("A1"), &format!("DEBUG REPLICATE {sent}")), "OK");
+        cluster.run_for(100_000);
+        cluster.line("crash A1").unwrap();
+        cluster.run_for(20_000_000);
+        let info = run(&mut cluster, Some("A2"), "INFO replication");
+        assert!(info.contains(role), "after {sent}: {info}");
+    }
+}
+
+#[test]
 fn sockets_carry_bytes_both_ways() {
     let mut testbed = Testbed::new(&Options::new(Shape::Single)).unwrap();
     let [a, b] = [testbed.connect("redis").unwrap(), testbed.connect("redis").unwrap()];

@@ -47,7 +47,9 @@ fn c_libraries(lock: &str) -> Vec<String> {
 pub fn tests_under_wine(rust: &CrossRust, wine: &Wine) -> Command {
     let mut cargo = rust.cargo("test");
     cargo.args(["--target", WINDOWS_GNU, "--no-fail-fast", "--tests"]);
-    cargo.args(["--package", "vitrine-core", "--package", "vitrine-server", "--package", "vitrine-launch"]);
+    for package in ["vitrine-node", "vitrine-core", "vitrine-server", "vitrine-launch"] {
+        cargo.args(["--package", package]);
+    }
     cargo.env("CARGO_TARGET_X86_64_PC_WINDOWS_GNU_RUNNER", "wine");
     wine.prepare(&mut cargo);
     cargo

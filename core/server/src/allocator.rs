@@ -5,7 +5,7 @@
 
 use mimalloc::sys::mi_option_arena_purge_min_size;
 use std::time::Duration;
-use vitrine_core::host::HostMemory;
+use vitrine_node::host::HostMemory;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -2,7 +2,7 @@
 //!
 //! Options are nothing but further lines of the configuration file, so they are put together into text.
 
-use vitrine_core::config::text::{quote, split_args};
+use vitrine_node::config::text::{quote, split_args};
 
 /// What the command line asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]

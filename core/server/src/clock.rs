@@ -1,7 +1,7 @@
 //! The two clocks of the machine, as the node wants them.
 
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
-use vitrine_core::host::{Now, Stopwatch};
+use vitrine_node::host::{Now, Stopwatch};
 
 /// Reads both clocks; monotonic time begins when it is made.
 #[derive(Clone, Copy, Debug)]

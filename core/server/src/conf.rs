@@ -6,8 +6,8 @@
 
 use crate::system;
 use std::path::{Path, PathBuf};
-use vitrine_core::config::text::{quote, split_args};
-use vitrine_core::config::{Config, ConfigError, ConfigFiles};
+use vitrine_node::config::text::{quote, split_args};
+use vitrine_node::config::{Config, ConfigError, ConfigFiles};
 
 /// Everything the host needs to start a node.
 #[derive(Clone, Debug)]

@@ -18,7 +18,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::JoinHandle;
-use vitrine_core::host::{DiskError, DiskReply, DiskRequest, OpId};
+use vitrine_node::host::{DiskError, DiskReply, DiskRequest, OpId};
 
 /// Appends of at least this many bytes are bulk: the helper thread does them.
 const BULK_LEN_MIN: usize = 64 << 10;

@@ -1,6 +1,6 @@
 //! The native host of a Vitrine node: real TCP and Unix sockets, real files, the real clock.
 //!
-//! It is the same engine that the simulator drives, behind the same boundary ([`vitrine_core::host`]); nothing of Redis is
+//! It is the same engine that the simulator drives, behind the same boundary ([`vitrine_node::host`]); nothing of Redis is
 //! decided here. What this crate is for: real clients, Redis's own test suite, benchmarks against redis-server, and clusters
 //! in which real Redis servers and this one stand side by side.
 //!

@@ -10,8 +10,8 @@ use socket2::{Domain, Protocol, Socket, Type};
 use std::io;
 use std::net::ToSocketAddrs;
 use std::path::PathBuf;
-use vitrine_core::config::Config;
-use vitrine_core::host::{ClientPorts, ListenError, Listener, LogLevel};
+use vitrine_node::config::Config;
+use vitrine_node::host::{ClientPorts, ListenError, Listener, LogLevel};
 
 /// A listening socket.
 enum ListenSocket {

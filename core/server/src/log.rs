@@ -6,8 +6,8 @@ use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::PathBuf;
 use std::rc::Rc;
-use vitrine_core::config::Verbosity;
-use vitrine_core::host::LogLevel;
+use vitrine_node::config::Verbosity;
+use vitrine_node::host::LogLevel;
 
 fn least(verbosity: Verbosity) -> LogLevel {
     match verbosity {

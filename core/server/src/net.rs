@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::io::{self, IoSlice, Read, Write};
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::time::Duration;
-use vitrine_core::host::{ConnId, Input, NetError};
+use vitrine_node::host::{ConnId, Input, NetError};
 
 /// How many pieces of output one system call takes.
 const PIECES_MAX: usize = 64;

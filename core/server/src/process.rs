@@ -9,8 +9,8 @@ use crate::server::Server;
 use crate::system;
 use std::io::{IsTerminal, Read};
 use std::path::PathBuf;
-use vitrine_core::config::{Config, ConfigError, REDIS_VERSION, Verbosity};
-use vitrine_core::host::LogLevel;
+use vitrine_node::config::{Config, ConfigError, REDIS_VERSION, Verbosity};
+use vitrine_node::host::LogLevel;
 
 const USAGE: &str = "Usage: ./redis-server [/path/to/redis.conf] [options] [-]
        ./redis-server - (read config from stdin)

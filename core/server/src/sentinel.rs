@@ -9,9 +9,9 @@ use std::net::ToSocketAddrs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command};
 use std::rc::Rc;
-use vitrine_core::config::ConfigError;
-use vitrine_core::host::{ScriptEnd, ScriptStart, SentinelHost};
-use vitrine_core::sentinel::Sentinel;
+use vitrine_node::config::ConfigError;
+use vitrine_node::host::{ScriptEnd, ScriptStart, SentinelHost};
+use vitrine_node::sentinel::Sentinel;
 
 /// Whether a program of this path is a Sentinel without being told so.
 pub fn is_its_name(program: &str) -> bool {

@@ -28,13 +28,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
-use vitrine_core::config::Config;
-use vitrine_core::event::Event as NodeEvent;
-use vitrine_core::host::{
+use vitrine_node::config::Config;
+use vitrine_node::event::Event as NodeEvent;
+use vitrine_node::host::{
     ClientPorts, ConnId, HostSettings, Input, ListenError, Listener, LogLevel, NetError, OpId, Output,
     TlsLoader,
 };
-use vitrine_core::node::{Node, NodeOptions};
+use vitrine_node::node::{Node, NodeOptions};
 
 const WAKER: Token = Token(0);
 /// Tokens of the signal pipes.

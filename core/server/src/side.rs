@@ -2,7 +2,7 @@
 
 use std::io;
 use std::sync::mpsc::channel;
-use vitrine_core::host::{SideJob, SideThread};
+use vitrine_node::host::{SideJob, SideThread};
 
 /// Starts the thread, which calls `wake` after each job. It ends when the node is dropped.
 pub fn start(wake: impl Fn() + Send + 'static) -> io::Result<SideThread> {

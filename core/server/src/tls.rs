@@ -25,8 +25,8 @@ use rustls::{
 use std::io::{self, IoSlice, Read, Write};
 use std::path::Path;
 use std::sync::Arc;
-use vitrine_core::config::{Config, TlsAuthClients};
-use vitrine_core::host::LogLevel;
+use vitrine_node::config::{Config, TlsAuthClients};
+use vitrine_node::host::LogLevel;
 
 /// Whether anything in a configuration needs TLS.
 pub fn is_wanted(config: &Config) -> bool {

@@ -2,13 +2,13 @@
 
 use std::fs;
 use std::path::Path;
-use vitrine_core::config::directives;
+use vitrine_node::config::directives;
 
 /// The heading of the table of directives that have no effect.
 const HEADING: &str = "## Lines that have no effect";
 
-/// The simulator, and the files that only parse and print directives.
-const NO_READERS: [&str; 4] = ["src/sim", "config/table.rs", "config/special.rs", "config/rewrite.rs"];
+/// The files that only parse and print directives.
+const NO_READERS: [&str; 3] = ["config/table.rs", "config/special.rs", "config/rewrite.rs"];
 
 /// The code that could act on a directive, without tests.
 fn code(folder: &Path, text: &mut String) {
@@ -66,9 +66,9 @@ fn only_a_read_of_the_configuration_counts() {
 fn a_directive_that_nothing_reads_is_documented() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut text = String::new();
-    code(&root.join("core/src"), &mut text);
+    code(&root.join("core/node/src"), &mut text);
     code(&root.join("core/server/src"), &mut text);
-    let config = fs::read_to_string(root.join("core/src/config/mod.rs")).unwrap();
+    let config = fs::read_to_string(root.join("core/node/src/config/mod.rs")).unwrap();
     let methods = statements(config.split("\nimpl Config {").nth(1).unwrap().split("\n}").next().unwrap());
     let docs = fs::read_to_string(root.join("docs/SERVER.md")).unwrap();
     let section = docs.split(HEADING).nth(1).unwrap_or_else(|| panic!("{HEADING} is missing"));

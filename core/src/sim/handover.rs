@@ -9,13 +9,10 @@ use super::net::NetSetup;
 use super::process::Process;
 use super::setup::{CONF_PATH, NodeSetup, Setup};
 use super::world::World;
-use crate::acl::Acl;
 use crate::config::{Config, REWRITE_SIGNATURE, rewrite};
 use crate::host::LogLevel;
 use crate::node::Node;
 use crate::persist::source::DatasetSource;
-use crate::store::Object;
-use std::rc::Rc;
 
 /// How long a node may take to read its files, in virtual microseconds: it reads a gigabyte in less.
 const LOADING_US_MAX: u64 = 600_000_000;
@@ -79,82 +76,36 @@ fn from_files(process: &Process, conf: &str, wall_us: u64) -> Result<Node, Strin
     Err(log.last().map_or_else(|| "it takes too long to read its files".to_owned(), |line| line.text.clone()))
 }
 
-impl Node {
-    /// Has all keys and hash fields that expire do so later by `by_ms` milliseconds.
-    fn move_expiries(&mut self, by_ms: i64) {
-        for db in &mut self.dbs {
-            let expiring: Vec<_> = db.iter().filter_map(|(key, _, at)| Some((key.clone(), at?))).collect();
-            for (key, at_ms) in expiring {
-                db.set_expire(&key, at_ms.saturating_add(by_ms));
-            }
-            let hashes = db.iter().filter_map(|(key, entry, _)| match &entry.object {
-                Object::Hash(hash) if hash.expiring_len() > 0 => Some((key.clone(), Rc::clone(hash))),
-                _ => None,
-            });
-            for (key, hash) in hashes.collect::<Vec<_>>() {
-                for (field, _, at_ms) in hash.iter_expiring() {
-                    if let Some(at_ms) = at_ms {
-                        field.with(|field| {
-                            db.set_field_expire(&key, field, Some(at_ms.saturating_add(by_ms)), &self.limits)
-                        });
-                    }
-                }
-            }
-        }
-    }
-}
-
 impl Handover {
     /// The configuration in force.
     pub fn config(&self) -> &Config {
-        &self.node.config
+        self.node.config()
     }
 
     /// Gives the default user another password, which replicas then send to their masters.
     pub fn set_password(&mut self, password: &str) {
-        let config = Rc::make_mut(&mut self.node.config);
-        config.requirepass = Some(password.into());
-        // With a user of their own, replicas have that one's password.
-        if config.masteruser.is_none() {
-            config.masterauth = Some(password.into());
-        }
-        self.node.acl.follow_requirepass(&self.node.config);
+        self.node.set_default_password(password);
     }
 
     /// Removes the rules that name a command which Redis 7.0 lacks, without allowing anybody more. Gives the users who had such rules.
     pub fn drop_later_rules(&mut self) -> Vec<String> {
-        let mut changed = Vec::new();
-        for (name, before) in self.node.acl.users().clone() {
-            let mut user = (*before).clone();
-            for selector in std::iter::once(&mut user.root).chain(&mut user.selectors) {
-                selector.deny_single_later_commands();
-            }
-            if user != *before {
-                changed.push(String::from_utf8_lossy(&name).into_owned());
-                self.node.acl.set_user(&name, Rc::new(user));
-            }
-        }
-        changed
+        self.node.drop_later_acl_rules()
     }
 
     /// Whether the default user needs no password.
     pub fn lets_everybody_in(&self) -> bool {
-        self.node.acl.default_user().needs_no_password
+        self.node.acl().default_user().needs_no_password
     }
 
     /// redis.conf as CONFIG REWRITE would leave it. Of the users, only those are named whom the rest of it does not imply.
     pub fn redis_conf(&self) -> String {
-        let config = &self.node.config;
-        let implied = Acl::new(&Config { users: Vec::new(), ..Config::clone(config) }).lines();
-        let users: Vec<String> =
-            self.node.acl.file_lines().into_iter().filter(|line| !implied.contains(line)).collect();
-        let text = rewrite(&self.conf, config, &users);
+        let text = rewrite(&self.conf, self.config(), &self.node.explicit_user_lines());
         text.trim_end().trim_end_matches(REWRITE_SIGNATURE).to_owned() + "\n"
     }
 
     /// The file of users, if it has one.
     pub fn acl_file(&self) -> Option<String> {
-        (!self.node.config.aclfile.is_empty()).then(|| self.node.acl.file())
+        (!self.config().aclfile.is_empty()).then(|| self.node.acl().file())
     }
 
     /// What it knows of its cluster, if it is in one.
@@ -169,13 +120,12 @@ impl Handover {
 
     /// Its data as a dump.rdb. It names no place in a replication stream: replicas begin with a full copy of what their master has.
     pub fn dump(&self) -> DatasetSource {
-        DatasetSource::rdb(&self.node.dbs, self.node.rdb_options_without_stream())
+        self.node.export_rdb()
     }
 
     /// Its data as the base of an append-only file, in the form that `aof-use-rdb-preamble` asks for.
     pub fn aof_base(&self) -> DatasetSource {
-        let options = self.node.rdb_options_without_stream();
-        DatasetSource::aof_base(&self.node.dbs, self.node.now, &self.node.config, options)
+        self.node.export_aof_base()
     }
 }
 
@@ -183,6 +133,7 @@ impl Handover {
 mod tests {
     use super::*;
     use crate::sim::fault::Target;
+    use crate::store::Object;
 
     #[test]
     fn what_expires_keeps_the_time_that_it_has_left() {
@@ -199,7 +150,7 @@ mod tests {
         }
         let later_ms = 1_000_000_000;
         let now_us = world.setup().wall_us + world.now_us();
-        let db = |at_us: u64| world.hand_over("A1", at_us).unwrap().node.dbs.swap_remove(0);
+        let db = |at_us: u64| world.hand_over("A1", at_us).unwrap().node.into_databases().swap_remove(0);
         let (now, later) = (db(now_us), db(now_us + later_ms * 1000));
         let field = |db: &crate::store::Db| match db.get(b"h") {
             Some(Object::Hash(hash)) => hash.expire_at(b"f").unwrap(),

@@ -107,7 +107,7 @@ pub(crate) fn disagreement<'a>(procs: &[Process], node: impl Fn(u32) -> Option<&
             return Some(format!("{sentinel} finds {} down, or is replacing it", name(master)));
         }
         let follows = |server: &u32| {
-            let link = node(*server).and_then(|node| node.repl.master.as_ref());
+            let link = node(*server).and_then(|node| node.replication().master.as_ref());
             link.is_some_and(|link| {
                 link.port == *port && (link.host == *ip || link.host.eq_ignore_ascii_case(name(master)))
             })

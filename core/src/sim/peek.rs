@@ -41,11 +41,7 @@ impl World {
             encode_command(&mut bytes, line);
         }
         node.handle(now, Input::Accepted { conn: CONN, listener: Listener::Client, peer, local });
-        // No user's rules and no password stand in the way, as for a master.
-        let id = node.clients.values().find(|client| client.conn == CONN).map(|client| client.id);
-        if let Some(client) = id.and_then(|id| node.clients.get_mut(&id)) {
-            (client.authenticated, client.user) = (true, None);
-        }
+        node.trust_client(CONN);
         node.handle(now, Input::Received { conn: CONN, bytes });
         let mut decoder = Decoder::new();
         let mut values = Vec::with_capacity(lines.len());

@@ -35,7 +35,7 @@ impl World {
     /// The users of a node by name, whatever its clients may do. `None` while its process does not run.
     pub fn users(&self, node: &str) -> Option<Vec<UserView>> {
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-        let acl = &self.node(node).or_else(|| self.sentinel_node(self.node_index(node)?))?.acl;
+        let acl = self.node(node).or_else(|| self.sentinel_node(self.node_index(node)?))?.acl();
         let views = acl.users().iter().zip(acl.lines()).map(|((name, user), line)| UserView {
             name: String::from_utf8_lossy(name).into_owned(),
             is_on: user.is_on,

@@ -240,7 +240,7 @@ impl World {
         if let Some(cluster) = node.cluster() {
             return self.node_of_id(cluster.nodes()[cluster.myself().slaveof?].name.as_str());
         }
-        let link = node.repl.master.as_ref()?;
+        let link = node.replication().master.as_ref()?;
         self.node_of_address(&link.host, link.port)
             .filter(|&node| self.procs[node as usize].port == link.port)
     }

@@ -39,7 +39,7 @@ impl Watch {
 
     fn plant_in(&self, process: &mut Process) {
         if let Some(Running::Redis(node) | Running::Sentinel(node)) = &mut process.program {
-            own(node).planted = self.planted;
+            own(node).plant(self.planted);
         }
     }
 
@@ -116,7 +116,7 @@ impl World {
 
     /// The number of the node that a replica follows.
     fn master_of(&self, node: &Node) -> Option<u32> {
-        let master = node.repl.master.as_ref()?;
+        let master = node.replication().master.as_ref()?;
         self.node_of_address(&master.host, master.port)
     }
 

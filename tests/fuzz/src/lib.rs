@@ -2,8 +2,8 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use vitrine_core::host::{ConnId, DiskError, DiskReply, DiskRequest, Input, Listener, Now, Output};
-use vitrine_core::node::{Node, NodeOptions};
+use vitrine_node::host::{ConnId, DiskError, DiskReply, DiskRequest, Input, Listener, Now, Output};
+use vitrine_node::node::{Node, NodeOptions};
 
 const CONN: ConnId = ConnId(1);
 /// A node that has not answered after so many looks at the clock is busy with a script.

@@ -1,11 +1,10 @@
 //! What newer servers send and write is carried out, or refused with its name. The test plays the master; the commands that are
 //! carried out have the form in which Valkey 9.1 passes them on.
 
-use crate::support::{Folder, Kind, PATIENCE, Server, text, wait_eq, wait_for};
+use crate::support::{Folder, Kind, PATIENCE, Server, wait_eq, wait_for};
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
-use vitrine_core::resp::encode_command;
-use vitrine_core::sim::testbed::{Options, Shape, Testbed};
+use vitrine_node::resp::encode_command;
 
 const LIBRARY: &str = "#!lua\tname=lib\nserver.register_function{function_name='f',flags={'no-writes'},\
                        callback=function()return(server.call('GET','s'))end}";
@@ -274,20 +273,4 @@ fn what_only_cluster_mode_forbids_does_not_end_the_start() {
     let server = start_on("appendonly.aof", &file, &["appendonly yes", "cluster-enabled yes"]);
     assert_eq!(server.info("unexpected_error_replies"), "4");
     assert_eq!(server.run("DBSIZE"), "2");
-}
-
-/// In virtual time, because it has to show that something does not happen.
-#[test]
-fn a_replica_that_stopped_following_is_not_elected() {
-    for (sent, role) in [("PING", "role:master"), ("NOSUCH", "role:slave")] {
-        let mut options = Options::new(Shape::Cluster { shards: 3, replicas: 1 });
-        options.conf = "enable-debug-command yes\n".into();
-        let mut cluster = Testbed::new(&options).unwrap();
-        assert_eq!(text(&cluster.command(Some("A1"), &["DEBUG", "REPLICATE", sent]).unwrap()), "OK");
-        cluster.run_for(100_000);
-        cluster.line("crash A1").unwrap();
-        cluster.run_for(20_000_000);
-        let info = text(&cluster.command(Some("A2"), &["INFO", "replication"]).unwrap());
-        assert!(info.contains(role), "after {sent}: {info}");
-    }
 }

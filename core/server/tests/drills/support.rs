@@ -9,10 +9,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
-use vitrine_core::config::text::quote;
-use vitrine_core::resp::{Decoder, Value};
 use vitrine_launch::server::spawn;
 use vitrine_launch::{NotReady, Port, redis, wait_until_ready};
+use vitrine_node::config::text::quote;
+use vitrine_node::resp::{Decoder, Value};
 
 /// How long a process may take to start or end, and a command to be answered, on a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(30);

@@ -40,7 +40,7 @@ fn trouble_of(process: &Process, node: Option<&Node>) -> Option<String> {
             return Some(format!("{} knows the owners of {assigned} slots", process.name));
         }
     }
-    if node.is_replica() && !node.repl.link_up() {
+    if node.is_replica() && !node.replication().link_up() {
         return Some(format!("the link of {} to its master is down", process.name));
     }
     None

@@ -328,10 +328,10 @@ impl Checker {
     pub(crate) fn executed(&mut self, index: u32, node: &Node, disk: &Disk, executed: &Executed) {
         let config = node.config();
         let promised = config.appendfsync == AppendFsync::Always
-            && node.aof.state() == AofState::On
+            && node.aof_state() == AofState::On
             && !(config.no_appendfsync_on_rewrite && node.snapshot_running());
         if promised
-            && let Some(path) = node.aof.tail_path()
+            && let Some(path) = node.aof_tail_path()
             && let Some(file) = disk.inode(path, false)
         {
             self.due.insert((index, executed.conn), (file, executed.aof_end));
@@ -370,7 +370,7 @@ impl Checker {
         } else if bytes.starts_with(b"*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n") {
             let text = String::from_utf8_lossy(&bytes[b"*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n".len()..]);
             let acknowledged = text.split("\r\n").nth(1).and_then(|number| number.parse::<i64>().ok());
-            let has = procs[index as usize].node().map(|node| node.repl.offset);
+            let has = procs[index as usize].node().map(|node| node.replication().offset);
             if let (Some(acknowledged), Some(has)) = (acknowledged, has)
                 && acknowledged > has
             {
@@ -516,7 +516,7 @@ impl Checker {
 
     fn offsets(&mut self, procs: &[Process], index: u32, node: &Node) {
         let seen = &mut self.nodes[index as usize];
-        let repl = &node.repl;
+        let repl = node.replication();
         let resynced = std::mem::take(&mut seen.resynced);
         let before = match &mut seen.place {
             Some((replid, offset)) if Rc::ptr_eq(replid, &repl.replid) => {
@@ -533,10 +533,7 @@ impl Checker {
             let text = format!("its replication offset fell from {before} to {} in one history", repl.offset);
             self.broken(Rule::Offsets, procs, index, text);
         }
-        let ahead = repl.replicas.iter().find_map(|id| {
-            let link = node.clients.get(id)?.replica()?;
-            (link.ack_offset > repl.offset).then_some(link.ack_offset)
-        });
+        let ahead = node.acknowledged_offsets().find(|&offset| offset > repl.offset);
         if let Some(acknowledged) = ahead {
             let text = format!(
                 "a replica acknowledged offset {acknowledged} of a stream that ends at {}",
@@ -551,7 +548,7 @@ impl Checker {
         let now = self.now.0;
         let Checks { digest_period_us, reload_period_us, .. } = self.checks;
         let seen = &self.nodes[index as usize];
-        if digest_period_us > 0 && now >= seen.digest_at_us && node.repl.link_up() {
+        if digest_period_us > 0 && now >= seen.digest_at_us && node.replication().link_up() {
             match replica_differs(procs, index, node, master) {
                 None => {}
                 Some(difference) => {
@@ -563,8 +560,9 @@ impl Checker {
             }
         }
         let seen = &mut self.nodes[index as usize];
-        let saved = std::mem::take(&mut seen.saved) && node.dirty == 0 && !node.config().appendonly;
-        let due = reload_period_us > 0 && now >= seen.reload_at_us && node.aof.is_settled();
+        let saved =
+            std::mem::take(&mut seen.saved) && node.unsaved_changes() == 0 && !node.config().appendonly;
+        let due = reload_period_us > 0 && now >= seen.reload_at_us && node.is_aof_settled();
         if reload_period_us > 0 && (due || saved) {
             seen.reload_at_us = now + reload_period_us;
             if let Some(text) = reload_differs(&procs[index as usize], node, now) {
@@ -578,12 +576,12 @@ impl Checker {
         for (index, process) in procs.iter().enumerate() {
             let Some(node) = process.node().filter(|node| !node.loading()) else { continue };
             let number = index as u32;
-            if node.repl.link_up()
+            if node.replication().link_up()
                 && let Some(Some(text)) = replica_differs(procs, number, node, masters[index])
             {
                 self.broken(Rule::ReplicaData, procs, number, text);
             }
-            if node.aof.is_settled()
+            if node.is_aof_settled()
                 && let Some(text) = reload_differs(process, node, self.now.0)
             {
                 self.broken(Rule::Reload, procs, number, text);
@@ -602,19 +600,20 @@ fn replica_differs(
     let master = master.filter(|&master| master != index)?;
     let of = procs.get(master as usize)?;
     let theirs = of.node().filter(|theirs| !theirs.loading())?;
-    let equal = node.repl.replid == theirs.repl.replid && node.repl.offset == theirs.repl.offset;
+    let equal = node.replication().replid == theirs.replication().replid
+        && node.replication().offset == theirs.replication().offset;
     if !equal || !node.config().replica_read_only {
         return None;
     }
-    if dataset_digest(&node.dbs, None) == dataset_digest(&theirs.dbs, None) {
+    if dataset_digest(node.databases(), None) == dataset_digest(theirs.databases(), None) {
         return Some(None);
     }
-    let keys = |node: &Node| node.dbs.iter().map(|db| db.len()).sum::<usize>();
+    let keys = |node: &Node| node.databases().iter().map(|db| db.len()).sum::<usize>();
     Some(Some(format!(
         "its data is not that of {} although both are at offset {} of {}: {} keys and {}",
         of.name,
-        node.repl.offset,
-        node.repl.replid,
+        node.replication().offset,
+        node.replication().replid,
         keys(node),
         keys(theirs)
     )))
@@ -625,16 +624,16 @@ fn reload_differs(process: &Process, node: &Node, now_us: u64) -> Option<String>
     let now = process.clock.now(now_us);
     // CONFIG SET may have changed which files the node writes.
     let appendonly = if node.config().appendonly { "yes" } else { "no" };
-    let conf = format!("{}\nappendonly {appendonly}", node.options.conf_text);
+    let conf = format!("{}\nappendonly {appendonly}", node.options().conf_text);
     let loaded = match reload::load(&conf, &process.disk, now) {
         Ok((loaded, _)) => loaded,
         Err(why) => return Some(format!("its files cannot be loaded: {why}")),
     };
     let live = Some(now.wall_ms());
-    if dataset_digest(&node.dbs, live) == dataset_digest(&loaded.dbs, live) {
+    if dataset_digest(node.databases(), live) == dataset_digest(loaded.databases(), live) {
         return None;
     }
-    let keys = |node: &Node| node.dbs.iter().map(|db| db.len()).sum::<usize>();
+    let keys = |node: &Node| node.databases().iter().map(|db| db.len()).sum::<usize>();
     Some(format!(
         "its files give other data than it has: {} keys, and {} in memory",
         keys(&loaded),

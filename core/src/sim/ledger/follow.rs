@@ -89,9 +89,9 @@ impl Ledger {
     /// A process begins, or is there when the ledger begins. The data that it has by then is no write's.
     pub(crate) fn started(&mut self, index: u32, node: &Node, follows: Option<u32>) {
         self.nodes[index as usize].started_us = self.now.0;
-        self.nodes[index as usize].files.started(&node.options.conf_text);
+        self.nodes[index as usize].files.started(&node.options().conf_text);
         self.look(index, node, follows);
-        if let Some(master) = follows.filter(|_| node.repl.link_up()) {
+        if let Some(master) = follows.filter(|_| node.replication().link_up()) {
             self.remember(index, What::Linked { master });
         }
     }
@@ -100,7 +100,7 @@ impl Ledger {
     pub(crate) fn look(&mut self, index: u32, node: &Node, follows: Option<u32>) {
         let known = &mut self.nodes[index as usize];
         known.follows = follows.or(known.follows);
-        known.writes_aof = node.aof.state() == AofState::On;
+        known.writes_aof = node.aof_state() == AofState::On;
         if !known.flushed.is_empty() && !node.loading() {
             self.resync_ended(index);
         }
@@ -147,7 +147,9 @@ impl Ledger {
                 let whole = known.files.load(&process.disk, View::Cache, node.config(), false);
                 self.hop_here(index, keys.iter().map(KeyId::of), true, &whole.unwrap_or_default());
             }
-            Note::StartedAsMaster if known.follows.is_some() => self.promoted(index, node.repl.offset),
+            Note::StartedAsMaster if known.follows.is_some() => {
+                self.promoted(index, node.replication().offset)
+            }
             Note::StartedAsMaster => {}
             Note::Promoted { offset } => self.promoted(index, offset),
             Note::Linked => {
@@ -156,10 +158,10 @@ impl Ledger {
                 }
             }
             Note::Ships { key, checksum } => {
-                let ids = self.moves.with_former_names(std::slice::from_ref(&key), &node.dbs);
+                let ids = self.moves.with_former_names(std::slice::from_ref(&key), node.databases());
                 self.shipped.insert((key.1, checksum), (ids, known.memory.clone()));
             }
-            Note::Dropped(keys) => self.dropped(index, self.moves.with_former_names(&keys, &node.dbs)),
+            Note::Dropped(keys) => self.dropped(index, self.moves.with_former_names(&keys, node.databases())),
             Note::Renamed { from, to } => self.moves.renamed(from, to),
             Note::SavesNextChange => known.saves_next_change = true,
             Note::TookSlot { slot, from } => self.took_slot(procs, slot, &from),
@@ -183,7 +185,7 @@ impl Ledger {
         let span =
             self.lines.place(index, change.streamed.then_some(Pos { line: known.stream, at: change.offset }));
         let pos = span.end();
-        for key in self.moves.with_former_names(&change.moved, &node.dbs) {
+        for key in self.moves.with_former_names(&change.moved, node.databases()) {
             self.moves.hop(key, Hop { pos, arrives: false }, &known.memory);
         }
         self.add(index, span, change.position);
@@ -299,8 +301,8 @@ impl Ledger {
             else {
                 continue;
             };
-            let left: Vec<_> = node.dbs[0].slot_keys(slot).map(|key| (0, key[..].into())).collect();
-            self.moves.hand_over(slot, &known.memory, self.moves.with_former_names(&left, &node.dbs));
+            let left: Vec<_> = node.databases()[0].slot_keys(slot).map(|key| (0, key[..].into())).collect();
+            self.moves.hand_over(slot, &known.memory, self.moves.with_former_names(&left, node.databases()));
             if me.slots.ranges().iter().all(|&range| range == (slot, slot)) {
                 self.moves.hand_over(KeyId::NONE.slot(), &known.memory, [KeyId::FUNCTIONS].into());
             }

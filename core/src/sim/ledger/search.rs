@@ -153,16 +153,17 @@ impl Survey<'_> {
         for (index, (process, known)) in (0..).zip(self.procs.iter().zip(&self.ledger.nodes)) {
             match process.node() {
                 Some(node) if node.loading() || node.is_within_change() => {}
-                node => {
-                    all.push(((index, Holds::Memory), node.map(|node| node.dbs.clone()).unwrap_or_default()))
-                }
+                node => all.push((
+                    (index, Holds::Memory),
+                    node.map(|node| node.databases().to_vec()).unwrap_or_default(),
+                )),
             }
             for (kind, disk) in
                 [(Holds::Cache, &process.disk), (Holds::Durable, &process.disk.after_power_loss())]
             {
                 let conf = known.files.conf(disk, View::Cache);
                 let loaded = conf.and_then(|conf| reload::load(&conf.text, disk, LONG_AGO).ok());
-                all.push(((index, kind), loaded.map(|(node, _)| node.dbs).unwrap_or_default()));
+                all.push(((index, kind), loaded.map(|(node, _)| node.into_databases()).unwrap_or_default()));
             }
         }
         all

@@ -158,6 +158,7 @@ fn files_of(parts: &[Part<'_>]) -> Vec<(u32, Content)> {
 }
 
 fn differing_keys(a: &Node, b: &Node) -> BTreeSet<DbKey> {
-    let differs = |(db, key): &DbKey| value_digest(&a.dbs[*db], key) != value_digest(&b.dbs[*db], key);
+    let differs =
+        |(db, key): &DbKey| value_digest(&a.databases()[*db], key) != value_digest(&b.databases()[*db], key);
     a.all_keys().chain(b.all_keys()).filter(differs).collect()
 }

@@ -84,6 +84,6 @@ impl Program for Node {
     }
 
     fn works_on(&self) -> bool {
-        self.scripts.is_running()
+        self.is_script_running()
     }
 }

@@ -117,7 +117,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
     }
     let stuck = world.procs.iter().filter(|process| {
         let node = process.node().filter(|node| !node.is_replica());
-        node.is_some_and(|node| node.aof.is_settled() && node.aof.write_error().is_some())
+        node.is_some_and(|node| node.is_aof_settled() && node.aof_write_error().is_some())
     });
     for node in stuck.map(|process| process.name.clone()).collect::<Vec<_>>() {
         if world.act(Action::Restart { node, conf: None, empty_disk: false }).is_ok() {
@@ -127,7 +127,7 @@ pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
     let unsaved = world.procs.iter().filter(|process| {
         // In a cluster no replica has replicas of its own.
         let node = process.node().filter(|node| !node.is_replica() || node.cluster().is_none());
-        node.is_some_and(|node| node.saves.stops_writes(node.config()))
+        node.is_some_and(Node::failed_save_stops_writes)
     });
     for node in unsaved.map(|process| process.name.clone()).collect::<Vec<_>>() {
         let Ok(terminal) = world.terminal(Target::Node(node)) else { continue };
@@ -171,7 +171,7 @@ fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
         at.map(|at| at as usize).filter(|&at| world.procs[at].port == port)
     };
     let master_of = |&index: &usize| {
-        world.procs[index].node()?.repl.master.as_ref().and_then(|link| at(&link.host, link.port))
+        world.procs[index].node()?.replication().master.as_ref().and_then(|link| at(&link.host, link.port))
     };
     let calls_nobody = node.is_replica() && master_of(&index).is_none();
     let mut lines = Vec::new();

@@ -6,7 +6,6 @@
 
 use super::{Socket, Testbed};
 use crate::host::{ConnId, Input, Output};
-use crate::node::ConnUse;
 use crate::node::client::Blocked;
 use crate::resp::show_requests;
 use crate::sim::process::Process;
@@ -157,11 +156,10 @@ fn wait_at(process: &Process, conn: ConnId) -> Wait {
     if has_input || has_output || process.stalled() || process.blocked_on.is_some() {
         return Wait::Work;
     }
-    let Some(node) = process.node() else { return Wait::Nothing };
-    let Some(ConnUse::Client(id)) = node.conns.get(conn) else { return Wait::Nothing };
-    match node.clients.get(id).and_then(|client| client.blocked.as_ref()) {
+    let Some(node) = process.node().filter(|node| node.is_client(conn)) else { return Wait::Nothing };
+    match node.blocked_on(conn) {
         // A script that has run for too long may never end.
-        _ if node.scripts.is_running() && !node.scripts.is_busy() => Wait::Work,
+        _ if node.is_script_running() && !node.is_script_busy() => Wait::Work,
         None | Some(Blocked::Keys { .. } | Blocked::Paused { .. } | Blocked::Script) => Wait::Nothing,
         Some(Blocked::Replicas { .. } | Blocked::Shutdown) => Wait::Others,
         Some(Blocked::Save | Blocked::Migrate | Blocked::ConfigRewrite | Blocked::Reload) => Wait::Work,

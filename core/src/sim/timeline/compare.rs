@@ -120,7 +120,7 @@ fn facts(process: Option<&Process>) -> NodeFacts {
 fn keys(world: &World) -> BTreeMap<(usize, Vec<u8>), [u8; 20]> {
     let mut all = BTreeMap::new();
     for node in world.procs.iter().filter_map(|p| p.node()).filter(|node| !node.is_replica()) {
-        for db in 0..node.dbs.len() {
+        for db in 0..node.databases().len() {
             all.extend(node.key_digests(db).into_iter().map(|(key, digest)| ((db, key), digest)));
         }
     }

@@ -164,7 +164,7 @@ impl Timeline {
     /// How many steps the running world makes before it is kept again.
     fn spacing(&self) -> u64 {
         let nodes = self.world.nodes().flatten().filter(|_| self.world.is_under_load());
-        let keys: usize = nodes.flat_map(|node| &node.dbs).map(Db::len).sum();
+        let keys: usize = nodes.flat_map(|node| node.databases()).map(Db::len).sum();
         let least = (self.limits.replay_steps / NEW_PER_REPLAY).max(1);
         // One action can make several steps, so the limit is not used up.
         let most = self.limits.replay_steps - self.limits.replay_steps / 16;

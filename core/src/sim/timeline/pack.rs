@@ -7,7 +7,7 @@
 use crate::node::Node;
 use crate::sim::trace::Trace;
 use crate::sim::world::World;
-use crate::store::DbPatch;
+use crate::store::db::DbPatch;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -35,15 +35,15 @@ impl Packed {
             patches.push(Vec::new());
             let base = before.and_then(|before| before.world.procs.get(at)?.shared_node());
             let (Some(node), Some(base)) = (process.shared_node(), base) else { continue };
-            if Rc::ptr_eq(node, base) || node.dbs.iter().all(|db| db.is_empty()) {
+            if Rc::ptr_eq(node, base) || node.databases().iter().all(|db| db.is_empty()) {
                 continue;
             }
             let lender = lenders[at].and_then(|lender| nodes[lender].as_ref());
             let Some(node) = process.node_mut() else { continue };
-            for (number, db) in node.dbs.iter_mut().enumerate().filter(|(_, db)| !db.is_empty()) {
-                let Some(base) = base.dbs.get(number) else { continue };
+            for (number, db) in node.databases_mut().iter_mut().enumerate().filter(|(_, db)| !db.is_empty()) {
+                let Some(base) = base.databases().get(number) else { continue };
                 let known = before.and_then(|before| before.patch(at, number));
-                let patch = db.pack((base, known), lender.and_then(|lender| lender.dbs.get(number)));
+                let patch = db.pack((base, known), lender.and_then(|lender| lender.databases().get(number)));
                 if !patch.is_empty() {
                     patches[at].push((number, patch));
                 }
@@ -64,7 +64,7 @@ impl Packed {
         {
             let Some(node) = process.node_mut() else { continue };
             for (number, patch) in patches {
-                if let Some(db) = node.dbs.get_mut(*number) {
+                if let Some(db) = node.databases_mut().get_mut(*number) {
                     db.unpack(patch);
                 }
             }
@@ -113,7 +113,7 @@ impl Packed {
 fn lenders(nodes: &[Option<Rc<Node>>]) -> Vec<Option<usize>> {
     let mut first = BTreeMap::new();
     let histories = nodes.iter().enumerate().map(|(at, node)| {
-        let history = node.as_ref()?.repl.replid.clone();
+        let history = node.as_ref()?.replication().replid.clone();
         let first = *first.entry(history).or_insert(at);
         (first != at).then_some(first)
     });
@@ -140,14 +140,14 @@ impl World {
         let nodes: Vec<Option<Rc<Node>>> =
             self.procs.iter().map(|process| process.shared_node().cloned()).collect();
         let lent = lenders(&nodes).into_iter().enumerate().filter_map(|(at, lender)| {
-            let backlog = |at: usize| nodes[at].as_ref()?.repl.backlog.as_ref();
+            let backlog = |at: usize| nodes[at].as_ref()?.replication().backlog.as_ref();
             Some((at, backlog(at)?.lendable(backlog(lender?)?)))
         });
         let lent: Vec<_> = lent.filter(|(_, blocks)| !blocks.is_empty()).collect();
         drop(nodes);
         for (at, blocks) in lent {
             if let Some(node) = self.procs[at].node_mut()
-                && let Some(backlog) = &mut node.repl.backlog
+                && let Some(backlog) = node.backlog_mut()
             {
                 backlog.borrow(blocks);
             }

@@ -11,7 +11,7 @@ pub use process::*;
 pub use signals::*;
 pub use sockets::*;
 
-use vitrine_core::config::{Config, ConfigError};
+use vitrine_node::config::{Config, ConfigError};
 
 /// Refuses lines that would be misread on this system. Redis's rules are made for it, so there are none.
 pub fn check_lines(_text: &str) -> Result<(), ConfigError> {

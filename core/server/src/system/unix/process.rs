@@ -6,7 +6,7 @@ use crate::system::Program;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, setsid};
 use std::io::Write;
 use std::process::{Command, Stdio};
-use vitrine_core::host::LogLevel;
+use vitrine_node::host::LogLevel;
 
 /// File descriptors that are not for clients (`CONFIG_MIN_RESERVED_FDS`, server.h 7.0.15).
 const RESERVED_FDS: u64 = 32;

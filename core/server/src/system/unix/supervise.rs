@@ -2,8 +2,8 @@
 
 use crate::log::Log;
 use sd_notify::NotifyState;
-use vitrine_core::config::{Config, Supervised};
-use vitrine_core::host::LogLevel;
+use vitrine_node::config::{Config, Supervised};
+use vitrine_node::host::LogLevel;
 
 /// Whether systemd started this process and is to be told.
 fn is_wanted(config: &Config) -> bool {

@@ -1,8 +1,8 @@
 //! What a redis.conf cannot say on Windows, and what to write instead.
 
 use super::service;
-use vitrine_core::config::text::split_args;
-use vitrine_core::config::{Config, ConfigError, ConfigLine, Supervised};
+use vitrine_node::config::text::split_args;
+use vitrine_node::config::{Config, ConfigError, ConfigLine, Supervised};
 
 /// The lines whose value is a path.
 const PATHS: [&str; 13] = [

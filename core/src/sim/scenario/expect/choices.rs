@@ -1,6 +1,6 @@
 //! The arguments of conditions that are one of a few words.
 
-use super::declare::{Field, choice};
+use super::declare::{Choice, Field, choice};
 use crate::event::Opinion;
 use crate::sim::histogram::Latency;
 use crate::sim::ledger::CauseKind;

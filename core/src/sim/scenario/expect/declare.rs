@@ -91,9 +91,8 @@ macro_rules! choice {
     (impl $type:ident as $part:ident($name:literal) { $($variant:ident = $word:literal: $means:literal,)+ }) => {
         pub(super) const $part: Part = Arg($name, Kind::Choice(&[$(($word, $means)),+]));
 
-        impl $type {
-            /// Its word in a line.
-            pub(super) fn word(self) -> &'static str {
+        impl Choice for $type {
+            fn word(self) -> &'static str {
                 match self { $( $type::$variant => $word, )+ }
             }
         }
@@ -113,6 +112,12 @@ macro_rules! choice {
 }
 
 pub(super) use {choice, conditions};
+
+/// An enum whose variants are written as one word each.
+pub(super) trait Choice {
+    /// Returns the word for this variant.
+    fn word(self) -> &'static str;
+}
 
 /// The command that a line with this condition is.
 pub(super) fn expect(args: &Args, what: Condition) -> Command {

@@ -1,6 +1,7 @@
 //! Facts about a world that expectations ask for: what keys hold, who serves them, what nodes know of each other, and what is on
 //! their disks. Nothing of the run changes.
 
+use super::declare::Choice;
 use super::{Found, KeyState, code, found};
 use crate::cluster::view::ClusterView;
 use crate::event::Opinion;

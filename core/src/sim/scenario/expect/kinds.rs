@@ -2,7 +2,7 @@
 //! [`conditions!`](super::declare) says what an entry is.
 
 use super::choices::*;
-use super::declare::{Field, Look, conditions, expect, of_answer, of_calls, of_ledger, of_world};
+use super::declare::{Choice, Field, Look, conditions, expect, of_answer, of_calls, of_ledger, of_world};
 use super::{Found, code, evidence, facts, found, sentinels, short};
 use crate::event::Opinion;
 use crate::sim::ledger::CauseKind;

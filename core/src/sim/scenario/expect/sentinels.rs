@@ -1,5 +1,6 @@
 //! What expectations ask of Sentinels. `name` is that of a master; without it a Sentinel's first master is meant.
 
+use super::declare::Choice;
 use super::{Found, SentinelState, facts, found};
 use crate::sentinel::FailoverState;
 use crate::sentinel::view::MasterView;

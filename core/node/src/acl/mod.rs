@@ -1,0 +1,203 @@
+//! Who may do what (acl.c 7.0.15): users, their passwords and rules, and a log of what was denied.
+
+mod rules;
+mod selector;
+
+use crate::config::Config;
+use crate::config::password_hash;
+pub(crate) use rules::{RuleError, User, has_spaces, merge_selectors};
+pub(crate) use selector::{Denied, Selector};
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+
+/// The name of the user that every connection begins with.
+pub(crate) const DEFAULT: &[u8] = b"default";
+/// Within so many milliseconds the same denial counts in the same entry.
+const SAME_ENTRY_MS: i64 = 60_000;
+/// How many entries are looked at for the same denial.
+const ENTRIES_COMPARED: usize = 10;
+
+/// What was denied, for ACL LOG.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Entry {
+    pub count: u64,
+    /// `command`, `key`, `channel` or `auth`.
+    pub reason: &'static str,
+    /// `toplevel`, `multi` or `lua`.
+    pub context: &'static str,
+    pub object: Vec<u8>,
+    pub user: Vec<u8>,
+    pub at_ms: i64,
+    pub client: String,
+}
+
+/// All users of a node.
+#[derive(Clone, Debug)]
+pub struct Acl {
+    users: BTreeMap<Vec<u8>, Rc<User>>,
+    log: VecDeque<Entry>,
+    /// The `requirepass` that the default user's password comes from.
+    requirepass: Option<Vec<u8>>,
+}
+
+impl Acl {
+    /// The users of a configuration.
+    pub fn new(config: &Config) -> Acl {
+        let mut acl = Acl { users: BTreeMap::new(), log: VecDeque::new(), requirepass: None };
+        acl.users.insert(DEFAULT.to_vec(), Rc::new(User::default_user()));
+        acl.follow_requirepass(config);
+        for line in &config.users {
+            // Those that cannot be used are reported with the other lines that have no effect.
+            if let Some((name, rules)) = line.args.split_first()
+                && let Ok(user) = User::from_rules(name, rules, config)
+            {
+                acl.users.insert(name.clone(), Rc::new(user));
+            }
+        }
+        acl
+    }
+
+    pub fn user(&self, name: &[u8]) -> Option<&Rc<User>> {
+        self.users.get(name)
+    }
+
+    /// The user that new connections have.
+    pub fn default_user(&self) -> Rc<User> {
+        self.users.get(DEFAULT).cloned().unwrap_or_default()
+    }
+
+    pub fn users(&self) -> &BTreeMap<Vec<u8>, Rc<User>> {
+        &self.users
+    }
+
+    pub fn set_user(&mut self, name: &[u8], user: Rc<User>) {
+        self.users.insert(name.to_vec(), user);
+    }
+
+    pub fn delete_user(&mut self, name: &[u8]) -> bool {
+        self.users.remove(name).is_some()
+    }
+
+    /// Puts other users in the place of all.
+    pub fn replace_all(&mut self, mut users: BTreeMap<Vec<u8>, Rc<User>>) {
+        users.entry(DEFAULT.to_vec()).or_insert_with(|| Rc::new(User::default_user()));
+        self.users = users;
+    }
+
+    /// `requirepass` is a password of the default user (`ACLUpdateDefaultUserPassword`). Returns whether it has changed.
+    pub fn follow_requirepass(&mut self, config: &Config) -> bool {
+        if self.requirepass == config.requirepass {
+            return false;
+        }
+        self.requirepass.clone_from(&config.requirepass);
+        let mut user = User::clone(&self.default_user());
+        user.set_only_password(config.requirepass.as_deref().map(password_hash));
+        self.set_user(DEFAULT, Rc::new(user));
+        true
+    }
+
+    /// The `user` lines of all users, each without its first word.
+    pub fn lines(&self) -> Vec<String> {
+        self.lines_with(Selector::describe)
+    }
+
+    /// The same lines for a file, on which Redis 7.0 must start too.
+    pub fn file_lines(&self) -> Vec<String> {
+        self.lines_with(Selector::describe_for_file)
+    }
+
+    fn lines_with(&self, rules: fn(&Selector) -> Vec<u8>) -> Vec<String> {
+        let line = |(name, user): (&Vec<u8>, &Rc<User>)| {
+            format!(
+                "{} {}",
+                String::from_utf8_lossy(name),
+                String::from_utf8_lossy(&user.describe_with(rules))
+            )
+        };
+        self.users.iter().map(line).collect()
+    }
+
+    pub fn log(&self) -> &VecDeque<Entry> {
+        &self.log
+    }
+
+    pub fn clear_log(&mut self) {
+        self.log.clear();
+    }
+
+    /// Notes a denial, with an earlier one if it is the same again.
+    pub fn note(&mut self, entry: Entry, max_len: usize) {
+        let is_same = |other: &Entry| {
+            (other.reason, other.context) == (entry.reason, entry.context)
+                && (entry.at_ms - other.at_ms).abs() <= SAME_ENTRY_MS
+                && other.object == entry.object
+                && other.user == entry.user
+        };
+        let same = self.log.iter().take(ENTRIES_COMPARED).position(is_same);
+        let count = same.and_then(|at| self.log.remove(at)).map_or(0, |other| other.count);
+        self.log.push_front(Entry { count: count + 1, ..entry });
+        if same.is_none() {
+            self.log.truncate(max_len);
+        }
+    }
+
+    /// Reads the text of an ACL file. If anything in it is wrong, all that is wrong is told and nothing is taken.
+    pub fn read_file(
+        text: &[u8],
+        path: &str,
+        config: &Config,
+    ) -> Result<BTreeMap<Vec<u8>, Rc<User>>, String> {
+        let (mut users, mut errors) = (BTreeMap::new(), String::new());
+        for (index, line) in text.split(|byte| *byte == b'\n').enumerate() {
+            let (line, number) = (line.trim_ascii(), index + 1);
+            if line.is_empty() {
+                continue;
+            }
+            let words: Vec<Vec<u8>> = line.split(|byte| *byte == b' ').map(<[u8]>::to_vec).collect();
+            let [first, name, rules @ ..] = &words[..] else {
+                errors +=
+                    &format!("{path}:{number} should start with user keyword followed by the username. ");
+                continue;
+            };
+            let shown = String::from_utf8_lossy(name);
+            if first != b"user" {
+                errors +=
+                    &format!("{path}:{number} should start with user keyword followed by the username. ");
+            } else if has_spaces(name) {
+                errors += &format!("'{path}:{number}: username '{shown}' contains invalid characters. ");
+            } else if users.contains_key(name) {
+                errors += &format!("WARNING: Duplicate user '{shown}' found on line {number}. ");
+            } else {
+                match merge_selectors(rules) {
+                    Err(_) => {
+                        errors += &format!("{path}:{number}: Unmatched parenthesis in selector definition.")
+                    }
+                    Ok(rules) => {
+                        let (user, wrong) = User::from_file(&rules, config);
+                        for (rule, error) in wrong {
+                            let rule = String::from_utf8_lossy(&rule).into_owned();
+                            errors += &match error {
+                                RuleError::Unknown => format!(
+                                    "{path}:{number}: Error in applying operation '{rule}': {}. ",
+                                    error.text()
+                                ),
+                                _ => format!("{path}:{number}: {}. ", error.text()),
+                            };
+                        }
+                        users.insert(name.clone(), Rc::new(user));
+                    }
+                }
+            }
+        }
+        if errors.is_empty() {
+            return Ok(users);
+        }
+        Err(errors
+            + "WARNING: ACL errors detected, no change to the previously active ACL rules was performed")
+    }
+
+    /// The text of the ACL file.
+    pub fn file(&self) -> String {
+        self.file_lines().iter().map(|line| format!("user {line}\n")).collect()
+    }
+}

@@ -1,0 +1,273 @@
+//! Users, and the rules that make them.
+
+use super::selector::{Denied, Selector};
+use crate::command_table::CommandId;
+use crate::config::text::split_args;
+use crate::config::{Config, password_hash};
+
+/// Why a rule is refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RuleError {
+    Syntax,
+    /// There is no such command or category.
+    Unknown,
+    AfterAllKeys,
+    AfterAllChannels,
+    NoSuchPassword,
+    BadHash,
+    FirstArgOfSubcommand,
+}
+
+impl RuleError {
+    /// The words of Redis.
+    pub const fn text(self) -> &'static str {
+        match self {
+            RuleError::Syntax => "Syntax error",
+            RuleError::Unknown => "Unknown command or category name in ACL",
+            RuleError::AfterAllKeys => {
+                "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not have any effect. \
+                 Try 'resetkeys' to start with an empty list of patterns"
+            }
+            RuleError::AfterAllChannels => {
+                "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not have any effect. \
+                 Try 'resetchannels' to start with an empty list of channels"
+            }
+            RuleError::NoSuchPassword => "The password you are trying to remove from the user does not exist",
+            RuleError::BadHash => {
+                "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
+            }
+            RuleError::FirstArgOfSubcommand => "Allowing first-arg of a subcommand is not supported",
+        }
+    }
+}
+
+/// Whether a name or a pattern has characters that would make its rules ambiguous.
+pub(crate) fn has_spaces(text: &[u8]) -> bool {
+    text.iter().any(|byte| matches!(byte, b' ' | b'\t'..=b'\r' | 0))
+}
+
+/// Joins the words of a selector: `(+get ~a)` may come as two. Fails with the word that opens one without end.
+pub(crate) fn merge_selectors(rules: &[Vec<u8>]) -> Result<Vec<Vec<u8>>, Vec<u8>> {
+    let mut merged: Vec<Vec<u8>> = Vec::new();
+    // The word that opened the last selector, while it has no end.
+    let mut open: Option<&Vec<u8>> = None;
+    for rule in rules {
+        if rule.starts_with(b"(") && !rule.ends_with(b")") {
+            open = Some(rule);
+            merged.push(rule.clone());
+        } else if let (Some(_), Some(selector)) = (open, merged.last_mut()) {
+            selector.push(b' ');
+            selector.extend_from_slice(rule);
+            open = open.filter(|_| !rule.ends_with(b")"));
+        } else {
+            merged.push(rule.clone());
+        }
+    }
+    open.map_or(Ok(merged), |begin| Err(begin.clone()))
+}
+
+/// A user.
+#[derive(Clone, Debug, PartialEq)]
+pub struct User {
+    pub is_on: bool,
+    pub needs_no_password: bool,
+    /// What a rule has said of the check of RESTORE's payloads. They are checked always.
+    sanitizes: Option<bool>,
+    /// SHA-256 in hexadecimal digits.
+    pub passwords: Vec<String>,
+    /// The rules of the user itself.
+    pub root: Selector,
+    /// Further sets of rules, of which any may allow something.
+    pub selectors: Vec<Selector>,
+}
+
+impl Default for User {
+    /// One who may do nothing.
+    fn default() -> User {
+        User::new(false)
+    }
+}
+
+impl User {
+    pub fn new(all_channels: bool) -> User {
+        User {
+            is_on: false,
+            needs_no_password: false,
+            sanitizes: None,
+            passwords: Vec::new(),
+            root: Selector::new(all_channels),
+            selectors: Vec::new(),
+        }
+    }
+
+    /// The user `default` as it is where nothing is said of it: it may do everything.
+    pub fn default_user() -> User {
+        let mut user = User { is_on: true, needs_no_password: true, ..User::new(true) };
+        for rule in [&b"+@all"[..], b"~*"] {
+            // These rules always hold.
+            let _ = user.root.apply(rule);
+        }
+        user
+    }
+
+    /// A user of a `user` line.
+    pub fn from_rules(name: &[u8], rules: &[Vec<u8>], config: &Config) -> Result<User, RuleError> {
+        let mut user = User::new(config.allows_all_channels());
+        if name == super::DEFAULT {
+            // This user is there already, and begins anew.
+            user.apply(b"reset", config)?;
+        }
+        let rules = merge_selectors(rules).map_err(|_| RuleError::Syntax)?;
+        rules.iter().try_for_each(|rule| user.apply(rule, config))?;
+        Ok(user)
+    }
+
+    /// A user of an ACL file, and what is wrong with its rules: every unknown command, and the first other error.
+    pub fn from_file(rules: &[Vec<u8>], config: &Config) -> (User, Vec<(Vec<u8>, RuleError)>) {
+        let (mut user, mut wrong) = (User::new(config.allows_all_channels()), Vec::new());
+        for rule in rules {
+            if let Err(error) = user.apply(rule, config) {
+                let is_first = wrong.iter().all(|(_, other)| *other == RuleError::Unknown);
+                if error == RuleError::Unknown || is_first {
+                    wrong.push((rule.clone(), error));
+                }
+            }
+        }
+        (user, wrong)
+    }
+
+    /// Applies a rule of ACL SETUSER.
+    pub fn apply(&mut self, rule: &[u8], config: &Config) -> Result<(), RuleError> {
+        match rule.to_ascii_lowercase().as_slice() {
+            b"" => {}
+            b"on" => self.is_on = true,
+            b"off" => self.is_on = false,
+            b"skip-sanitize-payload" => self.sanitizes = Some(false),
+            b"sanitize-payload" => self.sanitizes = Some(true),
+            b"nopass" => (self.needs_no_password, self.passwords) = (true, Vec::new()),
+            b"resetpass" => (self.needs_no_password, self.passwords) = (false, Vec::new()),
+            b"clearselectors" => self.selectors.clear(),
+            b"reset" => *self = User { sanitizes: Some(true), ..User::new(config.allows_all_channels()) },
+            _ => match rule {
+                [b'>', password @ ..] => self.add_password(password_hash(password)),
+                [b'#', hash @ ..] => self.add_password(checked_hash(hash)?),
+                [b'<', password @ ..] => self.remove_password(&password_hash(password))?,
+                [b'!', hash @ ..] => self.remove_password(&checked_hash(hash)?)?,
+                [b'(', inner @ .., b')'] => {
+                    let mut selector = Selector::new(config.allows_all_channels());
+                    selector.in_sentinel = config.sentinel.is_some();
+                    for rule in split_args(inner).unwrap_or_default() {
+                        selector.apply(&rule)?;
+                    }
+                    self.selectors.push(selector);
+                }
+                _ => {
+                    self.root.in_sentinel = config.sentinel.is_some();
+                    self.root.apply(rule)?
+                }
+            },
+        }
+        Ok(())
+    }
+
+    fn add_password(&mut self, hash: String) {
+        if !self.passwords.contains(&hash) {
+            self.passwords.push(hash);
+        }
+        self.needs_no_password = false;
+    }
+
+    fn remove_password(&mut self, hash: &str) -> Result<(), RuleError> {
+        let at = self.passwords.iter().position(|known| known == hash).ok_or(RuleError::NoSuchPassword)?;
+        self.passwords.remove(at);
+        Ok(())
+    }
+
+    /// Leaves this password, or none.
+    pub fn set_only_password(&mut self, hash: Option<String>) {
+        self.needs_no_password = hash.is_none();
+        self.passwords = hash.into_iter().collect();
+    }
+
+    /// Whether somebody who says this password is this user.
+    pub fn accepts(&self, password: &[u8]) -> bool {
+        let hash = password_hash(password);
+        // Every password is compared to its end, whatever is found: the time says nothing.
+        let is_right = self.passwords.iter().fold(false, |right, known| {
+            let difference = known.bytes().zip(hash.bytes()).fold(0, |all, (a, b)| all | (a ^ b));
+            right | (difference == 0)
+        });
+        self.is_on && (self.needs_no_password || is_right)
+    }
+
+    /// Whether connections begin as this user without a password.
+    pub fn is_open(&self) -> bool {
+        self.is_on && self.needs_no_password
+    }
+
+    /// Whether the user may run a command with these arguments. Of several denials, that of the last key or channel counts.
+    pub fn check(&self, command: CommandId, args: &[&[u8]]) -> Result<(), Denied> {
+        if self.root.allows_all() {
+            return Ok(());
+        }
+        let mut worst = Denied::Command;
+        for selector in std::iter::once(&self.root).chain(&self.selectors) {
+            match selector.check(command, args) {
+                Ok(()) => return Ok(()),
+                Err(denied) => worst = worst.max(denied),
+            }
+        }
+        Err(worst)
+    }
+
+    /// Whether the user may run a command, and use every key in this way.
+    pub fn allows_with_every_key(&self, command: CommandId, args: &[&[u8]], does: u16) -> bool {
+        let mut selectors = std::iter::once(&self.root).chain(&self.selectors);
+        selectors.any(|selector| selector.check(command, args).is_ok() && selector.allows_every_key(does))
+    }
+
+    /// Whether the user may use a channel.
+    pub fn allows_channel(&self, channel: &[u8], is_pattern: bool) -> bool {
+        let mut selectors = std::iter::once(&self.root).chain(&self.selectors);
+        selectors.any(|selector| selector.allows_channel(channel, is_pattern))
+    }
+
+    /// The words `on`, `nopass` and their like.
+    pub fn flags(&self) -> Vec<&'static str> {
+        let mut flags = vec![if self.is_on { "on" } else { "off" }];
+        if self.needs_no_password {
+            flags.push("nopass");
+        }
+        flags.extend(
+            self.sanitizes.map(|does| if does { "sanitize-payload" } else { "skip-sanitize-payload" }),
+        );
+        flags
+    }
+
+    /// All rules in one line, as ACL LIST shows them.
+    pub fn describe(&self) -> Vec<u8> {
+        self.describe_with(Selector::describe)
+    }
+
+    /// All rules in one line, with `rules` for those of each selector.
+    pub(super) fn describe_with(&self, rules: fn(&Selector) -> Vec<u8>) -> Vec<u8> {
+        let mut text = self.flags().join(" ").into_bytes();
+        for hash in &self.passwords {
+            text.extend_from_slice(format!(" #{hash}").as_bytes());
+        }
+        text.push(b' ');
+        text.extend_from_slice(&rules(&self.root));
+        for selector in &self.selectors {
+            text.extend_from_slice(&[b" (", &rules(selector)[..], b")"].concat());
+        }
+        text
+    }
+}
+
+fn checked_hash(hash: &[u8]) -> Result<String, RuleError> {
+    let is_digit = |byte: &u8| matches!(byte, b'0'..=b'9' | b'a'..=b'f');
+    if hash.len() != 64 || !hash.iter().all(is_digit) {
+        return Err(RuleError::BadHash);
+    }
+    Ok(String::from_utf8_lossy(hash).into_owned())
+}

@@ -1,0 +1,426 @@
+//! What a set of rules allows: commands, keys and channels.
+
+use super::RuleError;
+use super::rules::has_spaces;
+use crate::command_table::{
+    self, CommandId, acl, channel_flags, channels_of, flags, key_flags, keys_and_flags_of, lookup_full,
+    may_have_keys,
+};
+use crate::store::glob::matches;
+use std::collections::BTreeMap;
+
+/// A key may be read.
+const READ: u8 = 1;
+/// A key may be changed.
+const WRITE: u8 = 2;
+
+/// What was denied: the command, or a key or channel among its arguments.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Denied {
+    Command,
+    Key(usize),
+    Channel(usize),
+}
+
+/// In a file, `+hexpire` is written as this prefix and `hexpire`, because Redis 7.0 does not start on a rule for a command that it lacks.
+/// It reads this one as a first argument of RESET. That allows nothing: RESET takes no argument, and every user may run it anyway.
+const STORED_PREFIX: &[u8] = b"+reset|vitrine-allows-";
+
+const WORDS: usize = command_table::COUNT.div_ceil(64);
+
+#[derive(Clone, Debug, PartialEq)]
+struct KeyPattern {
+    allows: u8,
+    pattern: Vec<u8>,
+}
+
+/// Rules that hold together.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Selector {
+    commands: [u64; WORDS],
+    /// Every command is allowed.
+    all_commands: bool,
+    /// The last of `+@all` and `-@all` was the first: commands of later versions are allowed too.
+    future_commands: bool,
+    /// Whether these are rules of a Sentinel, which has few commands and does not start on a file that names others.
+    pub in_sentinel: bool,
+    /// First arguments with which a command is allowed that is denied otherwise.
+    first_args: BTreeMap<usize, Vec<Vec<u8>>>,
+    all_keys: bool,
+    keys: Vec<KeyPattern>,
+    pub all_channels: bool,
+    pub channels: Vec<Vec<u8>>,
+}
+
+impl Selector {
+    /// Nothing is allowed but what `acl-pubsub-default` says of channels.
+    pub fn new(all_channels: bool) -> Selector {
+        Selector {
+            commands: [0; WORDS],
+            all_commands: false,
+            future_commands: false,
+            in_sentinel: false,
+            first_args: BTreeMap::new(),
+            all_keys: false,
+            keys: Vec::new(),
+            all_channels,
+            channels: Vec::new(),
+        }
+    }
+
+    /// Whether everything is allowed.
+    pub fn allows_all(&self) -> bool {
+        self.all_commands && self.all_keys && self.all_channels
+    }
+
+    fn has(&self, command: CommandId) -> bool {
+        self.commands[command.index() / 64] >> (command.index() % 64) & 1 == 1
+    }
+
+    fn set_bit(&mut self, command: CommandId, allow: bool) {
+        let bit = 1 << (command.index() % 64);
+        let word = &mut self.commands[command.index() / 64];
+        *word = if allow { *word | bit } else { *word & !bit };
+        self.all_commands &= allow;
+    }
+
+    fn set_command(&mut self, command: CommandId, allow: bool) {
+        self.set_bit(command, allow);
+        self.first_args.remove(&command.index());
+        for sub in command.subs() {
+            self.set_bit(sub, allow);
+        }
+    }
+
+    fn set_category(&mut self, category: u32, allow: bool) {
+        for command in CommandId::all().filter(|command| command.acl() & category != 0) {
+            self.set_command(command, allow);
+        }
+    }
+
+    fn set_all(&mut self, allow: bool) {
+        self.commands = [if allow { u64::MAX } else { 0 }; WORDS];
+        (self.all_commands, self.future_commands) = (allow, allow);
+        self.first_args.clear();
+    }
+
+    /// Whether a rule may name a command. Neither a server nor a Sentinel starts on a file that names a command of the other.
+    fn may_name(&self, command: CommandId) -> bool {
+        if self.in_sentinel { command.has(flags::SENTINEL) } else { !command.is_only_in_sentinel() }
+    }
+
+    /// Applies a rule.
+    pub fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        if command_of(rule).is_some_and(|command| !self.may_name(command)) {
+            return Err(RuleError::Unknown);
+        }
+        if let Some(name) = stored_later_name(rule) {
+            return self.allow_command(&name);
+        }
+        match rule.to_ascii_lowercase().as_slice() {
+            b"allkeys" | b"~*" => (self.all_keys, self.keys) = (true, Vec::new()),
+            b"resetkeys" => (self.all_keys, self.keys) = (false, Vec::new()),
+            b"allchannels" | b"&*" => (self.all_channels, self.channels) = (true, Vec::new()),
+            b"resetchannels" => (self.all_channels, self.channels) = (false, Vec::new()),
+            b"allcommands" | b"+@all" => self.set_all(true),
+            b"nocommands" | b"-@all" => self.set_all(false),
+            _ => match rule {
+                [b'~' | b'%', ..] => self.add_key_pattern(rule)?,
+                [b'&', pattern @ ..] => {
+                    if self.all_channels {
+                        return Err(RuleError::AfterAllChannels);
+                    }
+                    if has_spaces(pattern) {
+                        return Err(RuleError::Syntax);
+                    }
+                    if !self.channels.iter().any(|other| other == pattern) {
+                        self.channels.push(pattern.to_vec());
+                    }
+                }
+                [sign @ (b'+' | b'-'), b'@', name @ ..] => {
+                    let category = acl::by_name(name).ok_or(RuleError::Unknown)?;
+                    self.set_category(category, *sign == b'+');
+                }
+                [b'+', name @ ..] => self.allow_command(name)?,
+                [b'-', name @ ..] => self.set_command(lookup_full(name).ok_or(RuleError::Unknown)?, false),
+                _ => return Err(RuleError::Syntax),
+            },
+        }
+        Ok(())
+    }
+
+    fn add_key_pattern(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        if self.all_keys {
+            return Err(RuleError::AfterAllKeys);
+        }
+        let (allows, pattern) = match rule {
+            [b'%', rest @ ..] => {
+                let end = rest.iter().position(|byte| *byte == b'~').unwrap_or(rest.len());
+                let mut allows = 0;
+                for letter in &rest[..end] {
+                    let one = match letter.to_ascii_uppercase() {
+                        b'R' => READ,
+                        b'W' => WRITE,
+                        _ => return Err(RuleError::Syntax),
+                    };
+                    if allows & one != 0 {
+                        return Err(RuleError::Syntax);
+                    }
+                    allows |= one;
+                }
+                (allows, rest.get(end + 1..).unwrap_or_default())
+            }
+            _ => (READ | WRITE, &rule[1..]),
+        };
+        if has_spaces(pattern) || allows == 0 {
+            return Err(RuleError::Syntax);
+        }
+        match self.keys.iter_mut().find(|other| other.pattern == pattern) {
+            Some(known) => known.allows |= allows,
+            None => self.keys.push(KeyPattern { allows, pattern: pattern.to_vec() }),
+        }
+        Ok(())
+    }
+
+    fn allow_command(&mut self, name: &[u8]) -> Result<(), RuleError> {
+        let Some(bar) = name.iter().rposition(|byte| *byte == b'|') else {
+            self.set_command(lookup_full(name).ok_or(RuleError::Unknown)?, true);
+            return Ok(());
+        };
+        let (outer, first) = (lookup_full(&name[..bar]).ok_or(RuleError::Unknown)?, &name[bar + 1..]);
+        if outer.parent().is_some() {
+            return Err(RuleError::FirstArgOfSubcommand);
+        }
+        if first.is_empty() {
+            return Err(RuleError::Syntax);
+        }
+        if outer.is_container() {
+            self.set_command(lookup_full(name).ok_or(RuleError::Unknown)?, true);
+            return Ok(());
+        }
+        let known = self.first_args.entry(outer.index()).or_default();
+        if !known.iter().any(|other| other.eq_ignore_ascii_case(first)) {
+            known.push(first.to_vec());
+        }
+        Ok(())
+    }
+
+    // --- checks ---
+
+    /// Whether a command may be run with these arguments.
+    pub fn check(&self, command: CommandId, args: &[&[u8]]) -> Result<(), Denied> {
+        if !self.all_commands && !command.has(flags::NO_AUTH) && !self.has(command) {
+            let known = self.first_args.get(&command.index());
+            let first = args.get(if command.parent().is_some() { 2 } else { 1 });
+            let allowed = known
+                .zip(first)
+                .is_some_and(|(known, first)| known.iter().any(|other| other.eq_ignore_ascii_case(first)));
+            if !allowed {
+                return Err(Denied::Command);
+            }
+        }
+        if !self.all_keys && may_have_keys(command) {
+            for key in keys_and_flags_of(command, args) {
+                if !args.get(key.index).is_some_and(|name| self.allows_key(name, key.flags)) {
+                    return Err(Denied::Key(key.index));
+                }
+            }
+        }
+        if !self.all_channels {
+            for channel in channels_of(command, args.len()) {
+                let is_pattern = channel.flags & channel_flags::PATTERN != 0;
+                if channel.flags & (channel_flags::PUBLISH | channel_flags::SUBSCRIBE) != 0
+                    && !self.allows_channel(args[channel.index], is_pattern)
+                {
+                    return Err(Denied::Channel(channel.index));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn allows_key(&self, key: &[u8], does: u16) -> bool {
+        let needed = needed(does);
+        self.keys.iter().any(|known| known.allows & needed == needed && matches(&known.pattern, key, false))
+    }
+
+    /// Whether every key may be used in this way, for SORT with BY and GET.
+    pub fn allows_every_key(&self, does: u16) -> bool {
+        let needed = needed(does);
+        self.all_keys
+            || self.keys.iter().any(|known| known.allows & needed == needed && known.pattern == b"*")
+    }
+
+    /// Whether a channel may be used. A pattern has to be among the rules as it is.
+    pub fn allows_channel(&self, channel: &[u8], is_pattern: bool) -> bool {
+        self.all_channels
+            || self
+                .channels
+                .iter()
+                .any(|known| if is_pattern { known == channel } else { matches(known, channel, false) })
+    }
+
+    // --- description ---
+
+    /// The key patterns as rules.
+    pub fn describe_keys(&self) -> Vec<u8> {
+        if self.all_keys {
+            return b"~*".to_vec();
+        }
+        let one = |known: &KeyPattern| {
+            let mark: &[u8] = match known.allows {
+                READ => b"%R~",
+                WRITE => b"%W~",
+                _ => b"~",
+            };
+            [mark, &known.pattern].concat()
+        };
+        self.keys.iter().map(one).collect::<Vec<_>>().join(&b' ')
+    }
+
+    /// The channel patterns as rules.
+    pub fn describe_channels(&self) -> Vec<u8> {
+        if self.all_channels {
+            return b"&*".to_vec();
+        }
+        self.channels.iter().map(|known| [b"&", &known[..]].concat()).collect::<Vec<_>>().join(&b' ')
+    }
+
+    /// The commands as the shortest list of rules that gives the same (`ACLDescribeSelectorCommandRules`).
+    pub fn describe_commands(&self) -> Vec<u8> {
+        let adds = !self.future_commands;
+        let mut made = Selector::new(false);
+        made.set_all(!adds);
+        let mut rest = self.clone();
+        let mut rules = vec![if adds { "-@all".to_owned() } else { "+@all".to_owned() }];
+        let mut open: Vec<(u32, &str)> = acl::NAMES.to_vec();
+        loop {
+            // The category that has the most in common with what is allowed, and more than not.
+            let mut best: Option<(usize, usize, usize)> = None;
+            for (at, (category, _)) in open.iter().enumerate() {
+                // Later commands do not count, so that the rules come out as in 7.0.15.
+                let commands =
+                    CommandId::all().filter(|command| self.may_name(*command) && !command.is_later());
+                let commands = commands.filter(|command| command.acl() & category != 0);
+                let (on, off): (Vec<_>, Vec<_>) = commands.partition(|command| rest.has(*command));
+                let (same, different) = if adds { (on.len(), off.len()) } else { (off.len(), on.len()) };
+                let is_better = best
+                    .is_none_or(|(_, least, most)| different < least || different == least && same > most);
+                if same > different && is_better {
+                    best = Some((at, different, same));
+                }
+            }
+            let Some((at, ..)) = best else { break };
+            let (category, name) = open.remove(at);
+            made.set_category(category, adds);
+            rest.set_category(category, !adds);
+            rules.push(format!("{}@{name}", if adds { '+' } else { '-' }));
+        }
+        rules.extend(if self.in_sentinel { self.names_after(made) } else { self.rules_after(&made) });
+        let mut text = rules.join(" ").into_bytes();
+        for (index, first_args) in &self.first_args {
+            let Some(command) = CommandId::all().find(|command| command.index() == *index) else { continue };
+            for first in first_args {
+                text.extend_from_slice(&[b" +", command.name().as_bytes(), b"|", first].concat());
+            }
+        }
+        text
+    }
+
+    /// The rules that turn the commands of `made` into these.
+    ///
+    /// Redis 7.0 does not start on a file that names a later command. So categories allow and deny those where they can: all later
+    /// commands are in `@hash`, and either in `@read` or in `@write`.
+    fn rules_after(&self, made: &Selector) -> Vec<String> {
+        let hash = [None, Some("+@hash"), Some("-@hash")];
+        let access = [None, Some("+@read"), Some("-@read"), Some("+@write"), Some("-@write")];
+        let with = |categories: [Option<&str>; 2]| {
+            let (mut made, mut rules) = (made.clone(), Vec::new());
+            for rule in categories.into_iter().flatten() {
+                made.apply(rule.as_bytes()).ok()?;
+                rules.push(rule.to_owned());
+            }
+            later()
+                .all(|command| made.has(command) == self.has(command))
+                .then(|| [rules, self.names_after(made)].concat())
+        };
+        let choices = hash.into_iter().flat_map(|first| access.map(|second| [first, second]));
+        with([None, None])
+            .or_else(|| choices.filter_map(with).min_by_key(Vec::len))
+            .unwrap_or_else(|| self.names_after(made.clone()))
+    }
+
+    /// A rule for each command in which `made` differs.
+    fn names_after(&self, mut made: Selector) -> Vec<String> {
+        let mut rules = Vec::new();
+        for command in CommandId::all().filter(|command| self.may_name(*command)) {
+            let allowed = self.has(command);
+            if allowed != made.has(command) {
+                rules.push(format!("{}{}", if allowed { '+' } else { '-' }, command.name()));
+                made.set_command(command, allowed);
+            }
+        }
+        rules
+    }
+
+    /// Denies the later commands that no category can allow without allowing more. The rules then name none of them.
+    pub fn deny_single_later_commands(&mut self) {
+        for command in later() {
+            let allowed = later().filter(|other| other.acl() == command.acl()).all(|other| self.has(other));
+            self.set_command(command, allowed);
+        }
+    }
+
+    /// All rules in one line for a file. They mean the same here, Redis 7.0 reads them, and no server allows more because of them.
+    pub fn describe_for_file(&self) -> Vec<u8> {
+        let mut common = self.clone();
+        common.deny_single_later_commands();
+        let mut rules = vec![common.describe()];
+        for command in later() {
+            let rule = [STORED_PREFIX, command.name().as_bytes()].concat();
+            if self.has(command) && !common.has(command) {
+                rules.push(rule.clone());
+            }
+            for first in self.first_args.get(&command.index()).into_iter().flatten() {
+                rules.push([&rule[..], &first[..]].join(&b':'));
+            }
+        }
+        rules.join(&b' ')
+    }
+
+    /// All rules in one line.
+    pub fn describe(&self) -> Vec<u8> {
+        let mut parts = vec![self.describe_keys()];
+        if !self.all_channels {
+            parts.push(b"resetchannels".to_vec());
+        }
+        parts.push(self.describe_channels());
+        parts.push(self.describe_commands());
+        parts.retain(|part| !part.is_empty());
+        parts.join(&b' ')
+    }
+}
+
+/// The command that a rule allows or denies by name, with or without a first argument.
+fn command_of(rule: &[u8]) -> Option<CommandId> {
+    let [b'+' | b'-', name @ ..] = rule else { return None };
+    lookup_full(name).or_else(|| lookup_full(name.split(|byte| *byte == b'|').next()?))
+}
+
+/// The commands that came after Redis 7.0.
+fn later() -> impl Iterator<Item = CommandId> {
+    CommandId::top_level().filter(|command| command.is_later())
+}
+
+/// What a rule with [`STORED_PREFIX`] allows: `hexpire`, or `hexpire|first-argument`.
+fn stored_later_name(rule: &[u8]) -> Option<Vec<u8>> {
+    let parts: Vec<&[u8]> = rule.strip_prefix(STORED_PREFIX)?.splitn(2, |byte| *byte == b':').collect();
+    lookup_full(parts[0])?.is_later().then(|| parts.join(&b'|'))
+}
+
+/// What has to be allowed for what a command does with a key.
+fn needed(does: u16) -> u8 {
+    let reads = if does & key_flags::ACCESS != 0 { READ } else { 0 };
+    let changes = key_flags::INSERT | key_flags::DELETE | key_flags::UPDATE;
+    reads | if does & changes != 0 { WRITE } else { 0 }
+}

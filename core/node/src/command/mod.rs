@@ -1,0 +1,202 @@
+//! The handlers: the code that runs each command of [`crate::command_table`].
+//!
+//! Every file lists its handlers by name; here they are joined with the table. A command of the table without a
+//! handler does not exist for clients.
+
+pub mod introspect;
+
+#[doc(hidden)]
+pub use crate::command_table as table;
+
+mod acl;
+mod bitmap;
+mod client;
+mod cluster;
+mod command_introspection;
+mod config;
+mod connection;
+mod debug;
+mod generic;
+mod geo;
+mod hash;
+mod hash_expiry;
+mod hyperloglog;
+mod info;
+mod list;
+mod memory;
+mod migrate;
+mod module;
+mod persistence;
+mod pops;
+mod pubsub;
+mod random;
+mod replication;
+mod scan_args;
+mod scripting;
+mod sentinel;
+mod server;
+mod set;
+mod set_combine;
+mod sort;
+mod sort_range;
+mod sorted_set;
+mod sorted_set_combine;
+mod sorted_set_range;
+mod stream;
+mod stream_group;
+mod stream_info;
+mod stream_read;
+mod string;
+mod tracking;
+mod transactions;
+
+use crate::command_table::{self, CommandId};
+use crate::exec::{Done, Error, Exec, Handler, HandlerTable, notify};
+use crate::resp::reply::printed;
+use crate::store::Object;
+use std::sync::OnceLock;
+
+/// Handlers of one group, by full name (`config|get`).
+pub(crate) type Handlers = &'static [(&'static str, Handler)];
+
+const GROUPS: &[Handlers] = &[
+    acl::HANDLERS,
+    bitmap::HANDLERS,
+    cluster::HANDLERS,
+    generic::HANDLERS,
+    client::HANDLERS,
+    geo::HANDLERS,
+    hyperloglog::HANDLERS,
+    module::HANDLERS,
+    tracking::HANDLERS,
+    config::HANDLERS,
+    connection::HANDLERS,
+    debug::HANDLERS,
+    hash::HANDLERS,
+    hash_expiry::HANDLERS,
+    info::HANDLERS,
+    list::HANDLERS,
+    command_introspection::HANDLERS,
+    persistence::HANDLERS,
+    memory::HANDLERS,
+    migrate::HANDLERS,
+    pubsub::HANDLERS,
+    replication::HANDLERS,
+    scripting::HANDLERS,
+    server::HANDLERS,
+    set::HANDLERS,
+    set_combine::HANDLERS,
+    sort::HANDLERS,
+    stream::HANDLERS,
+    stream_group::HANDLERS,
+    stream_info::HANDLERS,
+    stream_read::HANDLERS,
+    string::HANDLERS,
+    transactions::HANDLERS,
+    sorted_set::HANDLERS,
+    sorted_set_combine::HANDLERS,
+    sorted_set_range::HANDLERS,
+];
+
+/// The code of a command, if this server has it.
+pub fn handler(command: CommandId) -> Option<Handler> {
+    handlers()[command.index()]
+}
+
+/// The code of all commands, for a node to start with.
+pub(crate) fn handlers() -> &'static HandlerTable {
+    static HANDLERS: OnceLock<HandlerTable> = OnceLock::new();
+    HANDLERS.get_or_init(|| {
+        let mut handlers = [None; command_table::COUNT];
+        for (name, handler) in GROUPS.iter().flat_map(|group| group.iter()) {
+            if let Some(command) = command_table::lookup_full(name.as_bytes()) {
+                handlers[command.index()] = Some(*handler);
+            }
+        }
+        handlers
+    })
+}
+
+/// The code of the commands that a Sentinel has.
+#[doc(hidden)]
+pub fn sentinel_handlers() -> &'static HandlerTable {
+    static HANDLERS: OnceLock<HandlerTable> = OnceLock::new();
+    HANDLERS.get_or_init(|| {
+        let mut all = [None; command_table::COUNT];
+        for command in CommandId::all().filter(|command| command.has(command_table::flags::SENTINEL)) {
+            all[command.index()] = sentinel::handler(command).or(handler(command));
+        }
+        all
+    })
+}
+
+/// The error of a subcommand that was given what it cannot take (`addReplySubcommandSyntaxError`, networking.c 7.0.15).
+pub(crate) fn bad_subcommand(exec: &Exec<'_>) -> Error {
+    let name = exec.command.parent().unwrap_or(exec.command).name().to_ascii_uppercase();
+    let sub = exec.args.get(1).copied().unwrap_or_default();
+    let sub = printed(sub, 128);
+    Error::quoting(
+        "unknown subcommand or wrong number of arguments for '",
+        sub,
+        &format!("'. Try {name} HELP."),
+    )
+}
+
+/// Puts a computed value under `key`, or deletes that key if there is none, for the commands that store what they found.
+/// `event` and its class are published of the value, and it counts as `changes` changes.
+pub(crate) fn store_or_delete(
+    exec: &mut Exec<'_>,
+    key: &[u8],
+    value: Option<Object>,
+    (class, event): (u32, &str),
+    changes: u64,
+) {
+    if let Some(value) = value {
+        exec.set(key, value);
+        exec.notify(class, event, key);
+        exec.dirty(changes);
+    } else if exec.remove(key).is_some() {
+        exec.modified(key);
+        exec.notify(notify::GENERIC, "del", key);
+        exec.dirty(1);
+    }
+}
+
+/// Places from `start` to `stop`, both included and counted from the end if negative, as a range within `len`.
+pub(crate) fn clip(start: i64, stop: i64, len: usize) -> std::ops::Range<usize> {
+    let len = len as i64;
+    let start = if start < 0 { start.saturating_add(len).max(0) } else { start };
+    let stop = if stop < 0 { stop.saturating_add(len) } else { stop }.min(len - 1);
+    if start > stop || start >= len { 0..0 } else { start as usize..stop as usize + 1 }
+}
+
+/// The reply of a HELP subcommand (`addReplyHelp`, networking.c 7.0.15).
+pub(crate) fn help(exec: &mut Exec<'_>, lines: &[&str]) -> Done {
+    let name = exec.command.parent().unwrap_or(exec.command).name().to_ascii_uppercase();
+    exec.reply.array(lines.len() + 3);
+    exec.reply.status(&format!("{name} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"));
+    for line in lines {
+        exec.reply.status(line);
+    }
+    exec.reply.status("HELP");
+    exec.reply.status("    Prints this help.");
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_handler_belongs_to_one_command_of_the_table() {
+        let mut names: Vec<&str> =
+            GROUPS.iter().flat_map(|group| group.iter()).map(|(name, _)| *name).collect();
+        for name in &names {
+            assert!(command_table::lookup_full(name.as_bytes()).is_some(), "{name} is not in the table");
+        }
+        names.sort_unstable();
+        let count = names.len();
+        names.dedup();
+        assert_eq!(names.len(), count, "a command has two handlers");
+    }
+}

@@ -1,0 +1,198 @@
+//! Telling a host that observes about changes of data: as [events](Event), and as [notes](Note) for the simulator's ledger.
+
+use super::Node;
+use super::client::ClientId;
+use crate::command_table::{self, CommandId, flags};
+use crate::event::{Event, Executed};
+use crate::note::{Change, DbKey, NO_VALUE, Note, Value, checksum_of};
+use crate::store::digest::value_digest;
+use crate::store::num::parse_i64;
+use std::rc::Rc;
+
+/// What a node keeps for a host that observes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Observed {
+    /// What the running command, transaction or script has changed so far.
+    change: Change,
+    /// The replication offset and the position in the append-only file before that.
+    before: (i64, u64),
+    /// If the host wants values: that of the running command's first key, before the command.
+    value: Option<Value>,
+    /// The replication id that was last noted, with `second_repl_offset`.
+    history: Option<(Rc<str>, i64)>,
+    /// The host reads only notes, so changes are not told as events.
+    only_notes: bool,
+}
+
+fn first_key<'a>(command: CommandId, args: &[&'a [u8]]) -> Option<&'a [u8]> {
+    args.get(command_table::keys_of(command, args).first()?.index).copied()
+}
+
+/// Where RENAME or MOVE has put its key.
+fn new_name(command: CommandId, db: usize, args: &[&[u8]]) -> Option<DbKey> {
+    match (command.name(), args) {
+        ("rename" | "renamenx", &[_, _, name]) => Some((db, name.into())),
+        ("move", &[_, name, db]) => Some((usize::try_from(parse_i64(db)?).ok()?, name.into())),
+        _ => None,
+    }
+}
+
+impl Node {
+    /// Tells the host of every change of data from now on ([`Event::Executed`], [`Event::Applied`]), or no longer. What the
+    /// node does is the same either way.
+    pub fn observe(&mut self, on: bool) {
+        self.observed = on.then(|| self.observed.take().unwrap_or_default());
+    }
+
+    /// Leaves out the events of changes while it is observed, or no longer.
+    #[doc(hidden)]
+    pub fn tell_only_notes(&mut self, on: bool) {
+        if let Some(observed) = &mut self.observed {
+            observed.only_notes = on;
+        }
+    }
+
+    /// Makes notes as well while it is observed, or no longer; with `values`, they say what each write found and left.
+    #[doc(hidden)]
+    pub fn make_notes(&mut self, on: bool, values: bool) {
+        self.out.keep_notes(on);
+        if let Some(observed) = &mut self.observed {
+            observed.value = values.then_some(NO_VALUE);
+            observed.history = None;
+        }
+    }
+
+    /// The next note that was made before the last output that the host took; with `all`, any.
+    #[doc(hidden)]
+    pub fn poll_note(&mut self, all: bool) -> Option<Note> {
+        if all {
+            self.note_history();
+        }
+        self.out.take_note(all)
+    }
+
+    /// Makes a note, if the host wants them.
+    pub(crate) fn note(&mut self, make: impl FnOnce(&Node) -> Note) {
+        if self.out.keeps_notes() {
+            self.note_history();
+            let note = make(self);
+            self.out.note(note);
+        }
+    }
+
+    /// Says which replication id offsets belong to, if that has changed.
+    fn note_history(&mut self) {
+        let (Some(observed), repl) = (&mut self.observed, &self.repl) else { return };
+        let is_noted = |(id, second): &(Rc<str>, i64)| {
+            (Rc::ptr_eq(id, &repl.replid) || *id == repl.replid) && *second == repl.second_offset
+        };
+        if observed.history.as_ref().is_some_and(is_noted) {
+            return;
+        }
+        observed.history = Some((Rc::clone(&repl.replid), repl.second_offset));
+        // A replica's second id only says how far that replica was when it learned the new one.
+        let continues = (repl.master.is_none() && repl.second_offset > 0)
+            .then(|| (Rc::clone(&repl.replid2), repl.second_offset - 1));
+        self.out.note(Note::History { id: Rc::clone(&repl.replid), continues });
+    }
+
+    /// A command is about to run: looks at its first key, if the host wants values.
+    pub(super) fn look_before(&mut self, id: ClientId, command: CommandId, db: usize, args: &[&[u8]]) {
+        if let Some(Observed { value: Some(value), change: Change { commands: 0, .. }, .. }) =
+            self.observed.as_deref_mut()
+            && command.has(flags::WRITE)
+            && self.loads.from_disk.is_none()
+            && self.clients.get(&id).is_some_and(|client| !client.is_master())
+        {
+            *value = first_key(command, args).map_or(NO_VALUE, |key| value_digest(&self.dbs[db], key));
+        }
+    }
+
+    /// The change that is being gathered, of which nothing is propagated yet.
+    fn gathering(&mut self) -> Option<&mut Observed> {
+        let observed = self.observed.as_deref_mut()?;
+        observed.before = (self.repl.offset, self.aof.position());
+        Some(observed)
+    }
+
+    /// A command of a client has changed data: keeps that until all that belongs to it has run.
+    pub(super) fn note_change(&mut self, command: CommandId, db: usize, args: &[&[u8]]) {
+        if let Some(to) = new_name(command, db, args) {
+            self.note(|_| Note::Renamed { from: (db, args[1].into()), to });
+        }
+        let Some(Observed { change, .. }) = self.gathering() else { return };
+        change.commands += 1;
+        if change.commands == 1 {
+            change.command = command.name();
+            change.key = first_key(command, args).map(|key| (db, key.into()));
+            change.checksum = args
+                .get(3)
+                .filter(|_| change.command.starts_with("restore"))
+                .map(|payload| checksum_of(payload));
+        }
+    }
+
+    /// MIGRATE has deleted keys that its target has.
+    pub(super) fn note_moved(&mut self, db: usize, keys: &[Box<[u8]>]) {
+        if let Some(observed) = self.gathering() {
+            observed.change.moved.extend(keys.iter().map(|key| (db, key.clone())));
+        }
+    }
+
+    /// Whether a script or a MIGRATE is under way. What it changes is propagated, and told, at its end.
+    #[doc(hidden)]
+    pub fn is_within_change(&self) -> bool {
+        self.scripts.is_running() || self.migrations.running()
+    }
+
+    /// Tells the host what a client's command or transaction has changed. What the master's stream changes is told when its
+    /// bytes count.
+    pub(crate) fn tell_change(&mut self, id: ClientId) {
+        if self.is_within_change() {
+            return;
+        }
+        let Some(observed) = &mut self.observed else { return };
+        let mut change = std::mem::take(&mut observed.change);
+        let client = self.clients.get(&id);
+        if change.commands == 0 && change.moved.is_empty() || client.is_some_and(|client| client.is_master())
+        {
+            return;
+        }
+        change.conn = client.map_or(0, |client| client.conn.0);
+        change.request = client.map_or(0, |client| client.requests);
+        change.offset = self.repl.offset;
+        change.streamed = change.offset != observed.before.0;
+        change.position = Some(self.aof.position()).filter(|&position| position != observed.before.1);
+        if let (Some(before), Some((db, key))) = (observed.value, &change.key) {
+            change.values = Some([before, value_digest(&self.dbs[*db], key)]);
+        }
+        if change.commands > 0 && !observed.only_notes {
+            self.event(Event::Executed(Executed {
+                conn: change.conn,
+                commands: change.commands,
+                command: change.command.to_string(),
+                key: change.key.as_ref().map(|(_, key)| key.to_vec()).unwrap_or_default(),
+                offset: change.offset,
+                aof_end: self.aof.tail_end(),
+            }));
+        }
+        self.note(|_| Note::Changed(change));
+    }
+
+    /// Tells the host that the master's stream has been applied from the offset `after` up to the present one.
+    pub(crate) fn tell_applied(&mut self, after: i64) {
+        let Some(observed) = &self.observed else { return };
+        if !observed.only_notes {
+            self.event(Event::Applied { offset: self.repl.offset, aof_end: self.aof.tail_end() });
+        }
+        let position = self.aof.takes_changes().then(|| self.aof.position());
+        self.note(|node| Note::Applied { after, up_to: node.repl.offset, position });
+    }
+
+    /// All keys in memory.
+    #[doc(hidden)]
+    pub fn all_keys(&self) -> impl Iterator<Item = DbKey> {
+        let dbs = self.dbs.iter().enumerate();
+        dbs.flat_map(|(number, db)| db.iter().map(move |(key, ..)| (number, key[..].into())))
+    }
+}

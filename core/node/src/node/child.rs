@@ -1,0 +1,195 @@
+//! The child: what Redis leaves to a forked process, a node does in slices between its turns.
+//!
+//! In the simulator the child has a processor of its own, whose time is counted beside the node's. On a real machine it takes the
+//! node's: there slices are short and keep a [`Pace`], the host's side thread does most of the work, and the snapshot is freed in slices too.
+
+mod pace;
+
+use super::Node;
+use crate::cost::Work;
+use crate::persist::file::Made;
+use crate::persist::pipeline::Pipeline;
+use crate::persist::source::{ChildSource, DatasetSource};
+use crate::store::Db;
+use crate::store::remains::Remains;
+use pace::Pace;
+
+/// A page of memory, in bytes.
+const PAGE_LEN: u64 = 4096;
+
+/// The process that Redis would fork to write a snapshot.
+#[derive(Clone, Default)]
+pub(crate) struct Child {
+    /// How many children Redis would have forked so far.
+    forks: u32,
+    /// How many keys the last of them has written, and how many there were when it began.
+    keys: (u64, u64),
+    /// `rdb-key-save-delay`: until when (monotonic, microseconds) a child sleeps instead of writing its snapshot.
+    sleeps_until_us: u64,
+    pub(super) pace: Pace,
+    /// A second owner of the snapshot, so that the writer frees nothing, however it ends.
+    kept: Vec<Db>,
+    /// Snapshots that have ended.
+    remains: Remains,
+}
+
+impl Child {
+    /// Frees what it has of snapshots at once. One that is still written is freed when it ends.
+    pub(super) fn free_snapshots(&mut self) {
+        self.kept.clear();
+        self.remains = Remains::default();
+    }
+
+    fn release_snapshot(&mut self) {
+        self.kept.drain(..).for_each(|db| self.remains.add(db));
+    }
+}
+
+impl Node {
+    /// Whether a snapshot is being written, for whichever purpose (`hasActiveChildProcess`).
+    #[doc(hidden)]
+    pub fn snapshot_running(&self) -> bool {
+        self.saves.in_background() || self.aof.rewriting() || self.repl.sync.is_some()
+    }
+
+    /// Since when (wall clock, seconds) a child writes an RDB file or sends one to replicas; none if none does.
+    pub(crate) fn rdb_child_since_s(&self) -> Option<i64> {
+        let sync = self.repl.sync.as_ref().map(|job| job.started_s);
+        sync.or_else(|| self.saves.background_since_s())
+    }
+
+    /// How many keys the snapshot that is being written has so far, and how many it will have; none while no snapshot is written.
+    pub(crate) fn snapshot_progress(&self) -> (u64, u64) {
+        if self.snapshot_running() { self.child.keys } else { (0, 0) }
+    }
+
+    /// Whether the host has a real clock: what the node does beside its commands takes time from its clients.
+    pub(crate) fn runs_in_real_time(&self) -> bool {
+        self.host.stopwatch.is_some()
+    }
+
+    /// Whether background work could go on at once.
+    pub(crate) fn wants_background_slice(&self) -> bool {
+        !self.child_sleeps() && self.child_has_work() || self.evict.running
+    }
+
+    fn child_has_work(&self) -> bool {
+        self.saves.wants_step()
+            || self.aof.wants_step()
+            || self.sync_job_wants_slice()
+            || !self.child.remains.is_empty()
+            || self.child_keeps_ended_snapshot()
+    }
+
+    fn child_keeps_ended_snapshot(&self) -> bool {
+        !self.child.kept.is_empty() && !self.snapshot_running()
+    }
+
+    /// When a child that sleeps goes on (monotonic, microseconds).
+    pub(super) fn child_wakes_us(&self) -> Option<u64> {
+        (self.child_sleeps() && self.child_has_work()).then(|| self.child_due_us())
+    }
+
+    fn child_due_us(&self) -> u64 {
+        self.child.sleeps_until_us.max(self.child.pace.due_us())
+    }
+
+    fn child_sleeps(&self) -> bool {
+        self.now.mono_us < self.child_due_us()
+    }
+
+    /// How long `rdb-key-save-delay` makes the writer of a snapshot sleep for so many keys, in microseconds.
+    pub(super) fn save_delay_us(&self, keys: u64) -> u64 {
+        keys.saturating_mul(u64::try_from(self.config.rdb_key_save_delay).unwrap_or_default())
+    }
+
+    /// Counts a fork: the kernel copies the table of pages, and nobody is served meanwhile.
+    pub(crate) fn count_fork(&mut self) {
+        self.stats.forks += 1;
+        self.child.sleeps_until_us = 0;
+        self.child.keys = (0, self.dbs.iter().map(|db| db.len() as u64).sum());
+        if self.runs_in_real_time() {
+            self.child.release_snapshot();
+            self.child.kept.extend(self.dbs.iter().filter(|db| !db.is_empty()).cloned());
+        }
+        let before = self.cpu.spent_ns();
+        self.work(Work::Forks, 1);
+        let pages = self.used_memory() / PAGE_LEN;
+        self.cpu.work(Work::ForkPages, pages);
+        self.cpu.last_fork_us = (self.cpu.spent_ns() - before) / 1000;
+        self.note_latency("fork", self.cpu.last_fork_us);
+    }
+
+    /// A process id for the child that Redis would have forked.
+    pub(crate) fn next_child_pid(&mut self) -> u32 {
+        self.child.forks += 1;
+        self.options.pid.wrapping_add(self.child.forks)
+    }
+
+    /// A snapshot as the child reads it: through the side thread if there is one, unless each key is to leave by itself.
+    pub(crate) fn for_child(&self, source: DatasetSource) -> ChildSource {
+        match self.host.side_thread.clone().filter(|_| self.save_delay_us(1) == 0) {
+            Some(thread) => ChildSource::Piped(Box::new(Pipeline::new(source, thread))),
+            None => ChildSource::Direct(source),
+        }
+    }
+
+    /// Does one slice of background work.
+    pub(crate) fn background_slice(&mut self) {
+        if !self.child_sleeps() {
+            if self.runs_in_real_time() {
+                self.paced_slice();
+            } else {
+                self.child_step();
+            }
+        }
+        if self.evict.running {
+            self.go_on_evicting();
+        }
+    }
+
+    /// Does steps for as long as the pace allows.
+    fn paced_slice(&mut self) {
+        if self.child_keeps_ended_snapshot() {
+            self.child.release_snapshot();
+        }
+        self.catch_up();
+        let (began_us, hurries) = (self.now.mono_us, self.sync_job_must_hurry());
+        let end_us = began_us + self.child.pace.begin(began_us, hurries);
+        let mut has_work = self.child_has_work();
+        while has_work && self.now.mono_us < end_us && !self.child_sleeps() {
+            if self.child.remains.is_empty() {
+                self.child_step();
+            } else {
+                self.child.remains.free_some();
+            }
+            self.catch_up();
+            has_work = self.child_has_work() && !self.child_keeps_ended_snapshot();
+        }
+        self.child.pace.end(self.now.mono_us - began_us, has_work && !self.child_sleeps());
+    }
+
+    fn child_step(&mut self) {
+        if self.saves.wants_step() {
+            let made = self.saves.step(&mut self.out);
+            self.child_made(made);
+        }
+        if self.aof.wants_step() {
+            let made = self.aof.step(&mut self.out);
+            self.child_made(made);
+        }
+        if self.sync_job_wants_slice() {
+            self.sync_job_slice();
+        }
+    }
+
+    /// Counts what a child has encoded, and lets it sleep for its keys if it must.
+    pub(crate) fn child_made(&mut self, made: Made) {
+        self.child.keys.0 += made.keys;
+        self.cpu.child_work(self.now.mono_us, made.keys, made.bytes);
+        self.child.sleeps_until_us = self.now.mono_us.saturating_add(self.save_delay_us(made.keys));
+    }
+}
+
+#[cfg(test)]
+mod tests;

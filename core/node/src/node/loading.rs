@@ -1,0 +1,697 @@
+//! Filling the dataset from files: at the start, after a full resynchronisation, and for DEBUG RELOAD.
+//!
+//! The files are read piece by piece. Until a file has given `loading-process-events-interval-bytes` of an RDB file, or the
+//! first command of an append-only file, the node is stalled: a small dataset is there before anybody is answered. From
+//! then on clients are told `-LOADING` instead of nothing at all (`rdbLoadProgressCallback`, rdb.c 7.0.15;
+//! `loadSingleAppendOnlyFile`, aof.c 7.0.15). A node that answered `-LOADING` at once would do so each time a replica
+//! follows a new master, and tools that ask all nodes at that moment (`redis-cli --cluster create`) take it for a failure.
+//!
+//! Commands of the append-only file are executed by a client of number 0 that exists only while they run.
+
+use super::Node;
+use super::client::{Blocked, Client, ClientId};
+use super::process::CallKind;
+use crate::command_table::Resolved;
+use crate::cost::Work;
+use crate::event::Event;
+use crate::host::{ConnId, DiskError, DiskReply, DiskRequest, Listener, LogLevel, OpId};
+use crate::note::{Emptied, Note, Source};
+use crate::persist::disk::{Sequence, folder_of};
+use crate::persist::keep::{Copying, Kept};
+use crate::persist::load::{LoadItem, LoadStep, Loaded, Loader, NEWER_ADVICE};
+use crate::persist::rdb::RdbLeftOut;
+use crate::persist::rdb::reader::RdbItem;
+use crate::persist::source::ChildSource;
+use crate::resp::reply::Reply;
+use crate::store::Object;
+use std::rc::Rc;
+
+/// Why the dataset is being loaded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum LoadPurpose {
+    /// The node starts.
+    Start,
+    /// A snapshot came from the master.
+    FromMaster,
+    /// DEBUG RELOAD or LOADAOF; its client waits.
+    Reload(Reload),
+}
+
+/// What DEBUG RELOAD and DEBUG LOADAOF ask for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Reload {
+    /// Who waits for it.
+    pub client: ClientId,
+    /// The append-only file instead of the RDB file.
+    pub aof: bool,
+    /// Empty the dataset first.
+    pub flush: bool,
+    /// A key of the file may replace one that is there.
+    pub merge: bool,
+}
+
+/// The files being loaded.
+#[derive(Clone)]
+pub(super) struct Loading {
+    /// `None` while its items are being applied.
+    loader: Option<Loader>,
+    purpose: LoadPurpose,
+    /// The database that the commands of an append-only file have selected.
+    db: usize,
+    /// Enough has been loaded that events are looked at in between: clients are answered.
+    hears: bool,
+    /// `key-load-delay`: until when (monotonic, microseconds) the next key waits.
+    sleeps_until_us: Option<u64>,
+    /// The command that has just run and was not understood, in words.
+    refused: Option<String>,
+}
+
+impl Loading {
+    fn new(loader: Loader, purpose: LoadPurpose) -> Loading {
+        Loading { loader: Some(loader), purpose, db: 0, hears: false, sleeps_until_us: None, refused: None }
+    }
+}
+
+/// What the last load of an RDB file gave, for INFO.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LastLoad {
+    pub keys_loaded: u64,
+    pub keys_expired: u64,
+    /// The modules and types of which keys were left out, in words.
+    pub left_out: Option<String>,
+}
+
+impl LastLoad {
+    pub(super) fn new((keys_loaded, keys_expired): (u64, u64), left_out: &RdbLeftOut) -> LastLoad {
+        LastLoad { keys_loaded, keys_expired, left_out: (left_out.count() > 0).then(|| left_out.summary()) }
+    }
+}
+
+/// The steps between a transferred snapshot and its loading.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum TransferStep {
+    Fsync,
+    Rename,
+    FsyncDir,
+}
+
+/// What is left of a transfer to do on the disk.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TransferDisk {
+    /// The snapshot, and the copy of the file whose place it takes, if that must be kept.
+    copying: Option<(Rc<str>, Copying)>,
+    /// The operation that makes the file, and the connection that its snapshot comes by.
+    opening: Option<(OpId, ConnId)>,
+    /// Writes under way, and how many bytes each must write.
+    writes: std::collections::BTreeMap<OpId, u64>,
+    file: Option<Rc<str>>,
+    steps: Option<Sequence<TransferStep>>,
+}
+
+/// The number of the client that executes the append-only file.
+pub(crate) const LOADING_CLIENT: ClientId = 0;
+
+/// The loading that runs or is about to begin, and what the last one gave.
+#[derive(Clone, Default)]
+pub(crate) struct Loads {
+    pub(super) from_disk: Option<Loading>,
+    /// The master's snapshot, where it is taken in as it arrives.
+    pub(super) direct: Option<Box<super::direct_load::DirectLoad>>,
+    pub(super) transfer_disk: TransferDisk,
+    /// What is to be loaded again once the save that runs has ended.
+    pub(super) reload_after_save: Option<Reload>,
+    pub last: LastLoad,
+}
+
+impl Node {
+    /// Whether the dataset is being loaded.
+    #[doc(hidden)]
+    #[inline]
+    pub fn loading(&self) -> bool {
+        self.loads.from_disk.is_some() || self.loads.direct.is_some()
+    }
+
+    /// Whether clients read the old data while a snapshot comes in beside it.
+    pub(crate) fn serves_while_loading(&self) -> bool {
+        self.loads.direct.as_ref().is_some_and(|load| load.serves())
+    }
+
+    /// Whether the node does nothing but load, or put the master's snapshot in its place.
+    pub(super) fn loading_stalls(&self) -> bool {
+        self.loads.from_disk.as_ref().is_some_and(|loading| !loading.hears)
+            || self.loads.transfer_disk.file.is_some()
+            || self.loads.transfer_disk.steps.is_some()
+            || self.loads.transfer_disk.copying.is_some()
+    }
+
+    /// How far loading is, for INFO.
+    pub(crate) fn loading_progress(&self) -> Option<crate::persist::load::LoadProgress> {
+        if let Some(load) = &self.loads.direct {
+            return Some(load.progress());
+        }
+        self.loads.from_disk.as_ref()?.loader.as_ref().map(Loader::progress)
+    }
+
+    /// Begins to load what the configuration says.
+    pub(super) fn start_loading(&mut self) {
+        let config = Rc::clone(&self.config);
+        let is_master = self.is_master();
+        if is_master && !config.appendonly {
+            // Keys that have expired since the snapshot are deleted in the stream as well, which replicas will go on with.
+            self.repl.make_backlog(config.repl_backlog_size);
+        }
+        let loader = Loader::start(self.now, config, self.limits.clone(), is_master, &mut self.out);
+        self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::Start));
+    }
+
+    /// DEBUG RELOAD and LOADAOF: the client waits until the dataset has been saved (if it is to be) and loaded again.
+    pub(crate) fn reload(&mut self, reload: Reload, save: bool) {
+        self.block(reload.client, Blocked::Reload);
+        if save {
+            self.loads.reload_after_save = Some(reload);
+            self.start_save(false);
+        } else {
+            self.start_reload(reload);
+        }
+    }
+
+    /// The save before a reload has ended.
+    pub(super) fn saved_for_reload(&mut self, ok: bool) {
+        let Some(reload) = self.loads.reload_after_save.take() else { return };
+        if ok {
+            self.start_reload(reload);
+        } else {
+            self.end_reload(reload.client, Some("-ERR"));
+        }
+    }
+
+    fn start_reload(&mut self, reload: Reload) {
+        if reload.flush {
+            self.note(|_| Note::Emptied(Emptied::Reload));
+            self.empty_dataset(false);
+            self.scripts.flush_libraries();
+        }
+        let config = Rc::clone(&self.config);
+        let loader = if reload.aof {
+            self.aof.flush(self.now, &config, true, false, &mut self.out);
+            // The files are asked for, whether or not they are being written to at present.
+            let mut config = (*config).clone();
+            config.appendonly = true;
+            Loader::start(self.now, Rc::new(config), self.limits.clone(), true, &mut self.out)
+        } else {
+            let path = config.dbfilename.clone();
+            Loader::rdb_file(self.now, config, self.limits.clone(), &path, !self.is_replica(), &mut self.out)
+        };
+        self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::Reload(reload)));
+    }
+
+    /// Empties all databases (`emptyData`).
+    pub(crate) fn empty_dataset(&mut self, lazily: bool) {
+        self.flush_data(None, lazily);
+    }
+
+    /// Takes the result of a disk operation, if it belongs to loading; false if it does not.
+    pub(super) fn loading_disk_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
+        if self.transfer_disk_done(op, result) {
+            return true;
+        }
+        let Some(loading) = &mut self.loads.from_disk else { return false };
+        let Some(loader) = &mut loading.loader else { return false };
+        if !loader.on_disk(self.now, op, result, &mut self.out) {
+            return false;
+        }
+        if let Ok(DiskReply::Bytes(bytes)) = result {
+            self.cpu.work(Work::LoadedBytes, bytes.len() as u64);
+        }
+        self.go_on_loading();
+        true
+    }
+
+    /// When the next key may be loaded, if it has to wait (`key-load-delay`).
+    pub(super) fn loading_sleeps_until_us(&self) -> Option<u64> {
+        match &self.loads.direct {
+            Some(load) => load.sleeps_until_us(),
+            None => self.loads.from_disk.as_ref()?.sleeps_until_us,
+        }
+    }
+
+    /// Applies what has been read so far.
+    pub(super) fn go_on_loading(&mut self) {
+        if self.loads.direct.is_some() {
+            return self.go_on_with_direct_load();
+        }
+        if self.loading_sleeps_until_us().is_some_and(|until_us| self.now.mono_us < until_us) {
+            return;
+        }
+        let Some(mut loader) = self.loads.from_disk.as_mut().and_then(|loading| {
+            loading.sleeps_until_us = None;
+            loading.loader.take()
+        }) else {
+            return;
+        };
+        self.running.time_ms = self.now.wall_ms();
+        let mut was_string = false;
+        loop {
+            // A look at a real clock takes a tenth as long as loading a string.
+            if !(was_string && self.runs_in_real_time()) {
+                self.catch_up();
+            }
+            match loader.next_step(self.now, &mut self.out) {
+                LoadStep::Wait => break,
+                LoadStep::Item(item) => {
+                    was_string = matches!(item, LoadItem::Rdb(RdbItem::Key { object: Object::Str(_), .. }));
+                    self.load_item(item, &mut loader);
+                    let delay_us = u64::try_from(self.config.key_load_delay).unwrap_or_default();
+                    if let Some(loading) = self.loads.from_disk.as_mut().filter(|_| delay_us > 0) {
+                        loading.sleeps_until_us = Some(self.now.mono_us + delay_us);
+                        break;
+                    }
+                }
+                LoadStep::Done(loaded) => {
+                    let progress = loader.progress();
+                    self.loads.last =
+                        LastLoad::new((progress.keys_loaded, progress.keys_expired), loader.left_out());
+                    if self.expects_snapshot() && loader.left_out().count() > 0 {
+                        self.refuse_masters_keys(loader.left_out());
+                        return self.loading_failed();
+                    }
+                    return self.loaded(loaded);
+                }
+                LoadStep::Failed => return self.loading_failed(),
+            }
+        }
+        let interval = self.config.loading_process_events_interval_bytes;
+        if let Some(loading) = &mut self.loads.from_disk {
+            loading.hears |=
+                i64::try_from(loader.progress().loaded_bytes).is_ok_and(|bytes| bytes >= interval);
+            loading.loader = Some(loader);
+        }
+    }
+
+    fn load_item(&mut self, item: LoadItem, loader: &mut Loader) {
+        match item {
+            LoadItem::Rdb(RdbItem::Key { db, key, object, expire_at_ms, idle_s, freq }) => {
+                if db >= self.dbs.len() {
+                    let text = format!(
+                        "FATAL: Data file was created with a Redis server configured to handle more than {} \
+                         databases. Exiting",
+                        self.dbs.len()
+                    );
+                    self.log(LogLevel::Warning, text);
+                    self.out.exit(1);
+                    return;
+                }
+                if self.dbs[db].contains(&key) {
+                    if !self.merges() {
+                        loader.duplicate_key(db, &key, &mut self.out);
+                        return;
+                    }
+                    self.remove(db, &key);
+                }
+                self.load_key(db, &key, object, expire_at_ms, idle_s, freq);
+            }
+            LoadItem::Rdb(RdbItem::Expired { db, key }) => {
+                if self.loads.from_disk.as_ref().is_some_and(|loading| loading.purpose == LoadPurpose::Start)
+                {
+                    let verb: &[u8] = if self.config.lazyfree_lazy_expire { b"UNLINK" } else { b"DEL" };
+                    self.feed_replicas(db, &[verb, &key]);
+                }
+            }
+            LoadItem::Rdb(RdbItem::Function(code)) => {
+                let is_taken = self.scripts.has_library_of(&code);
+                if is_taken
+                    && !self.merges()
+                    && matches!(&self.loads.from_disk, Some(Loading { purpose: LoadPurpose::Reload(_), .. }))
+                {
+                    loader.bad_library("Library already exists", &mut self.out);
+                } else if let Err(library) = self.load_stored_library(&code, &loader.origin()) {
+                    loader.unusable_library(&library, &mut self.out);
+                    if self.expects_snapshot() {
+                        self.refuse_masters_library(library);
+                    }
+                }
+            }
+            LoadItem::Rdb(RdbItem::End) => {}
+            LoadItem::CommandsBegin => {
+                if let Some(loading) = &mut self.loads.from_disk {
+                    loading.db = 0;
+                }
+            }
+            LoadItem::Command(command) => {
+                if let Some(loading) = &mut self.loads.from_disk {
+                    loading.hears = true;
+                }
+                let args: Vec<&[u8]> = command.iter().map(|arg| &arg[..]).collect();
+                match super::newer::as_sets(&args) {
+                    Some(sets) => {
+                        for set in sets {
+                            if !loader.has_failed() {
+                                self.load_command(&set, loader);
+                            }
+                        }
+                    }
+                    None => self.load_command(&args, loader),
+                }
+            }
+        }
+    }
+
+    /// Whether what is loaded takes the place of what is there already (DEBUG RELOAD MERGE).
+    fn merges(&self) -> bool {
+        let purpose = self.loads.from_disk.as_ref().map(|loading| &loading.purpose);
+        matches!(purpose, Some(LoadPurpose::Reload(Reload { merge: true, .. })))
+    }
+
+    pub(super) fn load_key(
+        &mut self,
+        db: usize,
+        key: &[u8],
+        object: Object,
+        expire_at_ms: Option<i64>,
+        idle_s: Option<u64>,
+        freq: Option<u8>,
+    ) {
+        self.memory_is_stale();
+        let clock = self.new_clock();
+        self.cpu.work(Work::LoadedKeys, 1);
+        self.dbs[db].insert(key, object, clock);
+        if idle_s.is_some() || freq.is_some() {
+            self.set_usage(db, key, idle_s.map(|idle| idle.min(i64::MAX as u64) as i64), freq);
+        }
+        if let Some(at_ms) = expire_at_ms {
+            self.dbs[db].set_expire(key, at_ms);
+        }
+    }
+
+    /// The running command of the append-only file is not understood: loading fails.
+    pub(super) fn refuse_loaded_command(&mut self, command: String) {
+        if let Some(loading) = &mut self.loads.from_disk {
+            loading.refused = Some(command);
+        }
+    }
+
+    fn load_command(&mut self, args: &[&[u8]], loader: &mut Loader) {
+        let found = match self.renames.resolve(args) {
+            Resolved::Command(id) if self.handler(id).is_some() => Some(id),
+            _ => None,
+        };
+        let Some(id) = found else {
+            loader.unknown_command(args.first().copied().unwrap_or_default(), &mut self.out);
+            return;
+        };
+        // Redis 7.0.15 does not look, and crashes.
+        if !id.takes(args.len()) {
+            let (name, count) = (id.name(), args.len() - 1);
+            self.log(
+                LogLevel::Warning,
+                format!("The command '{name}' does not take {count} arguments here. {NEWER_ADVICE}"),
+            );
+            loader.bad_format(&mut self.out);
+            return;
+        }
+        let mut client = Client::new(
+            LOADING_CLIENT,
+            ConnId(0),
+            Listener::Client,
+            String::new(),
+            String::new(),
+            self.now.wall_s(),
+        );
+        client.authenticated = true;
+        client.db = self.loads.from_disk.as_ref().map_or(0, |loading| loading.db);
+        self.clients.insert(LOADING_CLIENT, Box::new(client));
+        let mut reply = Reply::new(2);
+        self.call(LOADING_CLIENT, id, args, &mut reply, CallKind::Loading);
+        if let Some(client) = self.clients.remove(&LOADING_CLIENT)
+            && let Some(loading) = &mut self.loads.from_disk
+        {
+            loading.db = client.db;
+            // A torn command is no newer one, and Redis starts without it.
+            if let Some(command) = loading.refused.take().filter(|_| !loader.command_is_torn()) {
+                loader.unusable_command(&command, &mut self.out);
+            }
+        }
+    }
+
+    fn loading_failed(&mut self) {
+        let Some(loading) = self.loads.from_disk.take() else { return };
+        if matches!(loading.purpose, LoadPurpose::FromMaster | LoadPurpose::Reload(Reload { aof: false, .. }))
+        {
+            self.note(|node| Note::LoadedInPart(node.all_keys().collect()));
+        }
+        match loading.purpose {
+            LoadPurpose::Start => self.out.exit(1),
+            LoadPurpose::FromMaster => {
+                self.transfer_failed("Failed trying to load the MASTER synchronization DB from disk");
+            }
+            LoadPurpose::Reload(reload) => {
+                self.end_reload(reload.client, Some("Error trying to load the RDB dump"));
+            }
+        }
+    }
+
+    fn loaded(&mut self, loaded: Loaded) {
+        let Some(loading) = self.loads.from_disk.take() else { return };
+        self.dirty = 0;
+        if loaded.rdb || loaded.aof.total_size > 0 {
+            self.note(|_| Note::Loaded(if loaded.rdb { Source::Rdb } else { Source::Aof }));
+        }
+        self.keep_files_not_whole(&loaded, loading.purpose == LoadPurpose::FromMaster);
+        match loading.purpose {
+            LoadPurpose::Start => self.started_up(loaded),
+            LoadPurpose::FromMaster => {
+                let db = loaded.repl.stream_db.and_then(|db| usize::try_from(db).ok());
+                self.remove_sync_file();
+                self.transfer_loaded(db);
+            }
+            LoadPurpose::Reload(reload) => {
+                let text = if reload.aof {
+                    "Append Only File loaded by DEBUG LOADAOF"
+                } else {
+                    "DB reloaded by DEBUG RELOAD"
+                };
+                self.log(LogLevel::Warning, text);
+                self.end_reload(reload.client, None);
+            }
+        }
+    }
+
+    /// Has the files stay that hold data which was left out. Of one that the master sent, the master has it.
+    fn keep_files_not_whole(&mut self, loaded: &Loaded, from_master: bool) {
+        let dump = loaded.not_whole.iter().find(|_| loaded.rdb && !from_master);
+        if let Some(path) = dump {
+            let copy: Rc<str> = format!("{path}.kept-{}", self.now.wall_s()).into();
+            let text = format!(
+                "{path} stays as it is. The first save copies it to {copy} before it takes its place: what was left out is only there"
+            );
+            self.log(LogLevel::Warning, text);
+            self.saves.keep(Some(Kept { path: path.clone(), copy }));
+        } else if loaded.rdb {
+            self.saves.keep(None);
+        } else {
+            for path in &loaded.not_whole {
+                let text = format!(
+                    "{path} stays on the disk, also when a rewrite has replaced it: what was left out is only there"
+                );
+                self.log(LogLevel::Warning, text);
+            }
+            self.aof.keep(loaded.not_whole.clone());
+        }
+    }
+
+    fn end_reload(&mut self, id: ClientId, error: Option<&str>) {
+        if matches!(self.clients.get(&id).and_then(|client| client.blocked.as_ref()), Some(Blocked::Reload)) {
+            self.unblock(id);
+            self.reply_to(id, |reply| match error {
+                None => reply.ok(),
+                Some(text) => reply.error(text),
+            });
+            self.turn.resumed.push_back(id);
+        }
+    }
+
+    /// The node has its data and serves clients from now on.
+    fn started_up(&mut self, loaded: Loaded) {
+        let config = Rc::clone(&self.config);
+        let stream_db = loaded.repl.stream_db.and_then(|db| usize::try_from(db).ok());
+        let is_master = !self.is_replica() && self.cluster().is_none_or(|cluster| cluster.is_master());
+        // A replica that lacks keys of the file does not have its master's data at that offset.
+        if loaded.rdb
+            && (is_master || self.loads.last.left_out.is_none())
+            && let (Some(id), Some(offset), Some(db)) = (&loaded.repl.id, loaded.repl.offset, stream_db)
+        {
+            self.continue_history(id, offset, db, is_master);
+        } else {
+            self.repl.backlog = None;
+        }
+        if config.appendonly {
+            let pid = self.options.pid;
+            let base = ChildSource::Direct(self.aof_base_source());
+            self.aof.open(&config, loaded.aof, pid, || base, &mut self.out);
+            self.wait_for_aof_files();
+        } else {
+            self.aof.remember(loaded.aof.manifest);
+        }
+        let keys = self.dbs.iter().map(|db| db.len() as u64).sum();
+        self.cluster_data_loaded();
+        self.log(LogLevel::Notice, "Ready to accept connections");
+        if is_master {
+            self.note(|_| Note::StartedAsMaster);
+        }
+        self.event(Event::Ready { keys });
+        // The first look at replication comes before any replica can: its PING moves no new history.
+        self.replication_cron();
+    }
+
+    /// Makes the file for the snapshot that comes by a connection to the master.
+    pub(crate) fn open_transfer_file(&mut self, conn: ConnId, path: Rc<str>) {
+        let op = self.disk(DiskRequest::Create { path });
+        self.loads.transfer_disk.opening = Some((op, conn));
+    }
+
+    /// Returns true if `op` creates or writes the file for the master's snapshot. Redis does that on its main thread
+    /// (`readSyncBulkPayload`, replication.c 7.0.15).
+    #[doc(hidden)]
+    pub fn is_transfer_write(&self, op: OpId) -> bool {
+        let disk = &self.loads.transfer_disk;
+        disk.writes.contains_key(&op) || disk.opening.is_some_and(|(opening, _)| opening == op)
+    }
+
+    /// A write of the snapshot that comes from the master has been asked for.
+    pub(crate) fn transfer_write_started(&mut self, op: OpId, len: u64) {
+        self.loads.transfer_disk.writes.insert(op, len);
+    }
+
+    /// The snapshot of the master is whole: it takes the RDB file's place and is loaded from there.
+    pub(crate) fn load_transferred_snapshot(&mut self, file: Rc<str>) {
+        self.loads.transfer_disk.file = Some(file);
+        self.transfer_go_on();
+    }
+
+    fn transfer_go_on(&mut self) {
+        let disk = &self.loads.transfer_disk;
+        if !disk.writes.is_empty() || disk.steps.is_some() || disk.copying.is_some() {
+            return;
+        }
+        let Some(file) = self.loads.transfer_disk.file.take() else { return };
+        let config = Rc::clone(&self.config);
+        if self.aof.state() != crate::persist::aof::AofState::Off {
+            self.aof.disable(self.now, &config, &mut self.out);
+            self.wait_for_aof_files();
+        }
+        if self.saves.in_background() {
+            self.log(
+                LogLevel::Notice,
+                "Replica is about to load the RDB file received from the master, but there is a pending RDB child \
+                 running. Killing process and removing its temp file to avoid any race",
+            );
+            self.saves.abort(self.now, &mut self.out);
+        }
+        match self.saves.kept(&config.dbfilename) {
+            Some(kept) => {
+                let copying = Copying::start(kept.clone(), &mut self.out);
+                self.loads.transfer_disk.copying = Some((file, copying));
+            }
+            None => self.install_transferred(file),
+        }
+    }
+
+    /// The snapshot takes the RDB file's place.
+    fn install_transferred(&mut self, file: Rc<str>) {
+        let to: Rc<str> = self.config.dbfilename.as_str().into();
+        let steps = [
+            (TransferStep::Fsync, DiskRequest::Fsync { path: Rc::clone(&file) }),
+            (TransferStep::Rename, DiskRequest::Rename { from: file, to: Rc::clone(&to) }),
+            (TransferStep::FsyncDir, DiskRequest::FsyncDir { path: folder_of(&to) }),
+        ];
+        self.loads.transfer_disk.steps = Some(Sequence::start(steps, &mut self.out));
+    }
+
+    fn transfer_disk_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
+        if let Some((_, conn)) = self.loads.transfer_disk.opening.take_if(|(opening, _)| *opening == op) {
+            if let Err(error) = result
+                && self.repl.master.as_ref().is_some_and(|link| link.conn() == Some(conn))
+            {
+                self.loads.transfer_disk = TransferDisk::default();
+                let text = "Opening the temp file needed for MASTER <-> REPLICA synchronization";
+                self.log(LogLevel::Warning, format!("{text}: {}", error.strerror()));
+                self.cancel_handshake(false);
+            }
+            return true;
+        }
+        if let Some(len) = self.loads.transfer_disk.writes.remove(&op) {
+            let short = matches!(result, Ok(DiskReply::Written(written)) if *written < len);
+            if let Some(error) =
+                result.as_ref().err().map(|error| error.strerror()).or(short.then_some("short write"))
+            {
+                self.loads.transfer_disk = TransferDisk::default();
+                self.transfer_failed(&format!(
+                    "Write error or short write writing to the DB dump file needed for MASTER <-> REPLICA \
+                     synchronization: {error}"
+                ));
+                return true;
+            }
+            self.transfer_go_on();
+            return true;
+        }
+        if let Some((file, copying)) = &mut self.loads.transfer_disk.copying
+            && let Some(copied) = copying.on_disk(op, result, &mut self.out)
+        {
+            let file = file.clone();
+            self.loads.transfer_disk.copying = None;
+            if let Err(error) = copied {
+                self.loads.transfer_disk = TransferDisk::default();
+                let text = "Failed trying to keep the DB that the one from the master replaces";
+                self.transfer_failed(&format!("{text}: {}", error.strerror()));
+            } else {
+                self.saves.keep(None);
+                self.install_transferred(file);
+            }
+            return true;
+        }
+        let Some(steps) = &mut self.loads.transfer_disk.steps else { return false };
+        if !steps.owns(op) {
+            return false;
+        }
+        match steps.on_disk(op, result, &mut self.out) {
+            None => {}
+            Some(Ok(())) => {
+                self.loads.transfer_disk = TransferDisk::default();
+                self.load_from_master();
+            }
+            Some(Err((step, error))) => {
+                self.loads.transfer_disk = TransferDisk::default();
+                let text = match step {
+                    TransferStep::Fsync => {
+                        "Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization"
+                    }
+                    TransferStep::Rename => {
+                        "Failed trying to rename the temp DB in MASTER <-> REPLICA synchronization"
+                    }
+                    TransferStep::FsyncDir => {
+                        "Failed trying to sync DB directory in MASTER <-> REPLICA synchronization"
+                    }
+                };
+                self.transfer_failed(&format!("{text}: {}", error.strerror()));
+            }
+        }
+        true
+    }
+
+    fn load_from_master(&mut self) {
+        if !self.expects_snapshot() {
+            return;
+        }
+        // Before anything is read: the snapshot may turn out not to be readable.
+        self.attach_to_new_master();
+        self.note(|_| Note::Emptied(Emptied::Resync));
+        self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Flushing old data");
+        self.empty_dataset(self.config.replica_lazy_flush);
+        self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Loading DB in memory");
+        let config = Rc::clone(&self.config);
+        let path = config.dbfilename.clone();
+        let loader = Loader::rdb_file(self.now, config, self.limits.clone(), &path, false, &mut self.out);
+        self.scripts.flush_libraries();
+        self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::FromMaster));
+    }
+}

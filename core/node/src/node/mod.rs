@@ -1,0 +1,490 @@
+//! One server: a state machine that a host drives through [`Node::handle`], [`Node::poll_output`] and [`Node::poll_timeout`].
+
+pub(crate) mod acl_file;
+pub mod blocking;
+mod changes;
+mod child;
+pub mod client;
+pub(crate) mod client_info;
+mod clients;
+mod cluster_driver;
+mod config_file;
+mod cron;
+mod dataset;
+mod direct_load;
+mod disk;
+mod divergence;
+mod evict;
+mod expire;
+mod fields;
+mod handover;
+mod held;
+mod inspect;
+pub(crate) mod key_map;
+pub(crate) mod keys;
+pub(crate) mod loading;
+pub(crate) mod memory;
+pub(crate) mod migrate;
+mod net;
+mod newer;
+pub(crate) mod observe;
+pub(crate) mod pause;
+mod permission;
+mod prefetch;
+pub(crate) mod process;
+mod redact;
+mod rename;
+pub(crate) mod reply_buffer;
+mod sentinel_driver;
+mod shutdown;
+pub mod stats;
+pub mod status;
+pub(crate) mod tracking;
+mod turn;
+mod weight;
+
+use crate::acl::Acl;
+use crate::command_table::{self, CommandId};
+use crate::config::{Config, Missing, Verbosity};
+use crate::conns::ConnMap;
+use crate::cost::{Cpu, CpuCosts, CpuSpeed, WORK_KINDS, Work};
+use crate::event::Event;
+use crate::exec::{Handler, HandlerTable};
+use crate::host::{
+    ConnId, DiskRequest, HostMemory, HostSettings, Input, LogLevel, Now, OpId, Output, SentinelHost,
+    SideThread, Stopwatch, TlsLoader,
+};
+use crate::node::client::ClientId;
+use crate::persist::aof::Aof;
+use crate::persist::disk::Outbox;
+use crate::persist::save::Saves;
+use crate::persist::source::ChildSource;
+use crate::planted::Planted;
+use crate::pubsub::Pubsub;
+use crate::replication::Replication;
+use crate::replication::replica::MasterLink;
+use crate::rng::Rng;
+use crate::script::Scripts;
+use crate::store::limits::NodeSize;
+use crate::store::{Db, HashSeed, Limits};
+use crate::transaction::Watchers;
+use rename::Renames;
+use stats::Stats;
+use std::rc::Rc;
+
+/// What a node is started with.
+#[derive(Clone, Debug)]
+pub struct NodeOptions {
+    /// The text of redis.conf, with any `--directive value` of the command line appended as further lines.
+    pub conf_text: String,
+    /// The absolute path of the configuration file, if there is one: CONFIG REWRITE writes there.
+    pub conf_path: Option<String>,
+    /// Seeds every random choice of the node: run id, node id, replication id, hash seeds, random delays.
+    pub seed: u64,
+    /// The process id that INFO and the log show.
+    pub pid: u32,
+    /// The path of the executable as INFO shows it.
+    pub executable: String,
+    /// The operating system as INFO shows it (`uname`: `Linux 6.1.0 x86_64`).
+    pub os: String,
+}
+
+/// Who uses a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ConnUse {
+    /// A client, a replica, or the master once the handshake is over.
+    Client(ClientId),
+    /// The cluster bus.
+    Bus,
+    /// The handshake with the master and the transfer of its snapshot.
+    MasterHandshake,
+    /// A target of MIGRATE.
+    Migration,
+    /// A server or another Sentinel that a Sentinel watches.
+    Watched,
+}
+
+/// What the native host lends to a node and asks of it.
+#[derive(Clone, Default)]
+pub(crate) struct HostExtras {
+    /// Shows how long commands take, if the host has lent one.
+    pub stopwatch: Option<Stopwatch>,
+    /// Compresses snapshots, if the host has lent one.
+    pub side_thread: Option<SideThread>,
+    /// Reads certificates, on a host that speaks TLS.
+    pub tls: Option<TlsLoader>,
+    /// Changes what the host keeps, if it lets CONFIG SET do that.
+    pub settings: Option<Rc<dyn HostSettings>>,
+    /// The memory of the process, if the host has lent it.
+    pub memory: Option<Rc<dyn HostMemory>>,
+    /// Whether clients from other machines are kept out where there is no password (`protected-mode`).
+    guarded: bool,
+    /// Whether a master is told which snapshots this node reads (`REPLCONF version`).
+    pub tells_version: bool,
+}
+
+/// One server.
+#[derive(Clone)]
+pub struct Node {
+    pub(crate) config: Rc<Config>,
+    pub(crate) options: Rc<NodeOptions>,
+    handlers: &'static HandlerTable,
+    /// The names of commands where the configuration changes them.
+    pub(crate) renames: Rc<Renames>,
+    pub(crate) now: Now,
+    pub(crate) rng: Rng,
+    pub(crate) run_id: Rc<str>,
+    pub(crate) started: Now,
+
+    pub(crate) out: Outbox,
+    pub(crate) turn: turn::Turn,
+    cron: cron::Cron,
+    next_conn: u64,
+
+    pub(crate) clients: clients::Clients,
+    pub(crate) conns: ConnMap<ConnUse>,
+    next_client: ClientId,
+    pub(crate) running: process::RunningCommand,
+
+    pub(crate) dbs: Vec<Db>,
+    /// When the compact encodings give way to big ones.
+    pub(crate) limits: Limits,
+    /// Changes since the last save; what a command adds to it decides whether it is propagated.
+    pub(crate) dirty: u64,
+
+    pub(crate) blocking: blocking::Blocking,
+    pub(crate) watched: key_map::KeyMap<Watchers>,
+    pauses: pause::Pauses,
+    pub(crate) pubsub: Pubsub,
+    pub(crate) monitors: Vec<ClientId>,
+    /// Who is told when a key changes that it has read.
+    pub(crate) readers: tracking::Readers,
+    pub(crate) repl: Replication,
+    pub(crate) stats: Stats,
+    /// How many values were freed lazily (`lazyfreed_objects`).
+    pub(crate) freed_lazily: u64,
+    pub(crate) evict: evict::Evictor,
+    pub(crate) expiry: expire::Expiry,
+    child: child::Child,
+    /// The database that the master's stream had selected last.
+    pub(crate) last_master_db: usize,
+    pub(crate) saves: Saves<ChildSource>,
+    pub(crate) aof: Aof<ChildSource>,
+    pub(crate) shutdown: Option<shutdown::Shutdown>,
+    /// The signal that asked the node to end.
+    shutdown_asked: Option<&'static str>,
+    /// Whether the system is about to end the process, so that no shutdown may wait for replicas.
+    shutdown_hurries: bool,
+    pub(crate) loads: loading::Loads,
+    pub(crate) scripts: Scripts,
+    pub(crate) acl: Acl,
+    acl_job: Option<Box<acl_file::AclJob>>,
+    pub(crate) cluster: Option<Box<cluster_driver::ClusterPart>>,
+    /// What makes it a Sentinel, if it is one.
+    sentinel: Option<Box<sentinel_driver::SentinelPart>>,
+    pub(crate) config_rewrite: Option<config_file::ConfigRewrite>,
+    pub(crate) migrations: migrate::Migrations,
+    pub(crate) slowlog: observe::Slowlog,
+    pub(crate) latency: observe::Latency,
+    holds: held::Holds,
+    pub(crate) debug: observe::DebugSwitches,
+    pub(crate) host: HostExtras,
+    /// What work costs and what was done.
+    pub(crate) cpu: Cpu,
+    /// What the host wants to be told of every change of data, if it does.
+    pub(crate) observed: Option<Box<changes::Observed>>,
+    /// A bug on purpose; none but in a test of the checkers.
+    pub(crate) planted: Planted,
+}
+
+impl Node {
+    /// Starts a node that has the commands of `handlers`.
+    pub(crate) fn start(
+        now: Now,
+        options: NodeOptions,
+        handlers: &'static HandlerTable,
+        tls: Option<TlsLoader>,
+        as_sentinel: Option<Rc<dyn SentinelHost>>,
+    ) -> Result<Node, String> {
+        let parse = if as_sentinel.is_some() { Config::parse_sentinel } else { Config::parse };
+        let mut config = parse(&options.conf_text).map_err(|error| error.to_string())?;
+        if tls.is_some() {
+            config.missing.retain(|missing| !missing.needs_tls());
+        }
+        let renames = Renames::new(&config.rename_commands).map_err(|error| error.to_string())?;
+        let mut rng = Rng::new(options.seed);
+        let run_id: Rc<str> = rng.hex(40).into();
+        let seed = HashSeed::new(rng.next_u64(), rng.next_u64());
+        let dbs = (0..config.databases.max(1)).map(|_| Db::new(seed, config.cluster_enabled)).collect();
+        let limits = store_limits(&config, seed);
+        let repl = Replication::new(&mut rng);
+        let acl = Acl::new(&config);
+        let mut node = Node {
+            config: Rc::new(config),
+            options: Rc::new(options),
+            handlers,
+            renames: Rc::new(renames),
+            now,
+            rng,
+            run_id,
+            started: now,
+            out: Outbox::new(),
+            turn: turn::Turn { open: true, host_now: now, ..Default::default() },
+            cron: cron::Cron { next_us: now.mono_us, ..Default::default() },
+            next_conn: 1,
+            clients: clients::Clients::default(),
+            conns: ConnMap::default(),
+            next_client: 1,
+            running: process::RunningCommand { time_ms: now.wall_ms(), ..Default::default() },
+            dbs,
+            limits,
+            dirty: 0,
+            blocking: blocking::Blocking::new(seed),
+            watched: key_map::KeyMap::new(seed),
+            pauses: pause::Pauses::default(),
+            pubsub: Pubsub::default(),
+            monitors: Vec::new(),
+            readers: tracking::Readers::default(),
+            repl,
+            stats: Stats::new(command_table::COUNT),
+            freed_lazily: 0,
+            evict: evict::Evictor::default(),
+            expiry: expire::Expiry { active: true, ..Default::default() },
+            child: child::Child::default(),
+            last_master_db: 0,
+            saves: Saves::new(now),
+            aof: Aof::new(),
+            shutdown: None,
+            shutdown_asked: None,
+            shutdown_hurries: false,
+            loads: loading::Loads::default(),
+            scripts: Scripts::default(),
+            acl,
+            acl_job: None,
+            cluster: None,
+            sentinel: None,
+            config_rewrite: None,
+            migrations: migrate::Migrations::default(),
+            slowlog: observe::Slowlog::default(),
+            latency: observe::Latency::default(),
+            holds: held::Holds::default(),
+            debug: observe::DebugSwitches::default(),
+            host: HostExtras { tls, ..Default::default() },
+            cpu: Cpu::new(),
+            observed: None,
+            planted: Planted::default(),
+        };
+        node.begin(as_sentinel)?;
+        Ok(node)
+    }
+
+    /// Does what the configuration asks of a new node, and asks the disk for its files.
+    fn begin(&mut self, as_sentinel: Option<Rc<dyn SentinelHost>>) -> Result<(), String> {
+        if let Some(master) = self.config.replicaof.clone() {
+            self.repl.master = Some(MasterLink::at_start(master.host, master.port, self.now));
+        }
+        for Missing { line, why } in &self.config.clone().missing {
+            let text = format!("Line {} of redis.conf, '{}', has no effect: {why}.", line.number, line.text);
+            self.log(LogLevel::Warning, text);
+        }
+        if !self.config.aclfile.is_empty() {
+            self.begin_acl_task(None, acl_file::AclTask::Load);
+        }
+        if let Some(host) = as_sentinel {
+            return self.start_sentinel(host);
+        }
+        self.start_cluster();
+        if !self.config.cluster_enabled {
+            self.start_loading();
+        }
+        Ok(())
+    }
+
+    /// Gives the node a table of costs: from now on work takes time (see [`crate::cost`]).
+    pub fn set_cpu_costs(&mut self, costs: &CpuCosts) {
+        self.cpu.set_costs(costs);
+    }
+
+    /// Says how fast the node's processor and its clock are.
+    pub fn set_cpu_speed(&mut self, speed: CpuSpeed) {
+        self.cpu.set_speed(speed);
+    }
+
+    /// How long the work since the last call took, in microseconds of true time. A host that gave the node costs asks at the
+    /// end of each turn, lets the outputs of the turn wait for so long, and gives the node no input before it has passed.
+    #[inline]
+    pub fn take_cpu_us(&mut self) -> u64 {
+        self.cpu.take_us()
+    }
+
+    /// How often the node has done each kind of work, by [`Work`] as a number.
+    pub fn work_done(&self) -> &[u64; WORK_KINDS] {
+        self.cpu.done()
+    }
+
+    /// The code of a command, if this node has it.
+    pub(crate) fn handler(&self, command: CommandId) -> Option<Handler> {
+        self.handlers[command.index()]
+    }
+
+    /// Whether it has a command, or some part of one that is a container.
+    pub(crate) fn knows(&self, command: CommandId) -> bool {
+        self.handler(command).is_some() || command.subs().any(|sub| self.handler(sub).is_some())
+    }
+
+    /// Counts work of a command.
+    pub(crate) fn work(&mut self, kind: Work, count: usize) {
+        self.cpu.work(kind, count as u64);
+    }
+
+    /// Whether the node waits for its disk (or, in MIGRATE, for another server) and for nothing else: what a host hands
+    /// over meanwhile only queues up, so one that can should leave it with the sender.
+    #[inline]
+    pub fn is_stalled(&self) -> bool {
+        self.stalled()
+    }
+
+    /// The host has other machines around it: the node keeps to `protected-mode`. In the simulator every client comes from another machine, so
+    /// there it holds only where redis.conf asks for it.
+    pub fn guard(&mut self) {
+        self.host.guarded = true;
+    }
+
+    /// The node's master may be a Valkey, which must be told what the node can read. Without this call the handshake is that of
+    /// Redis 7.0.15, so that a simulated master counts no error that a real one would not.
+    pub fn tell_masters_the_version(&mut self) {
+        self.host.tells_version = true;
+    }
+
+    /// Lends the node a clock that shows how long its commands take.
+    pub fn set_stopwatch(&mut self, stopwatch: Stopwatch) {
+        self.host.stopwatch = Some(stopwatch);
+    }
+
+    /// Lends the node a thread for the part of a background snapshot that needs no store.
+    pub fn set_side_thread(&mut self, thread: SideThread) {
+        self.host.side_thread = Some(thread);
+    }
+
+    /// Lets CONFIG SET change where the node listens and where its files are.
+    pub fn set_host_settings(&mut self, settings: Rc<dyn HostSettings>) {
+        self.host.settings = Some(settings);
+    }
+
+    /// Tells the node the full path of its working directory, as the host's system writes it. A host on Windows must do so, because
+    /// the node reads `dir` in its configuration by the rules of Unix.
+    pub fn set_working_dir(&mut self, dir: String) {
+        Rc::make_mut(&mut self.config).dir = dir;
+    }
+
+    /// Lets INFO show the memory of the process, and MEMORY PURGE give some of it back.
+    pub fn set_host_memory(&mut self, memory: Rc<dyn HostMemory>) {
+        self.host.memory = Some(memory);
+    }
+
+    /// Whether an input is taken in even while the node is stalled: an answer of its disk, or of the target of a MIGRATE,
+    /// and a signal, which interrupts whatever the process does.
+    #[inline]
+    pub fn waits_for(&self, input: &Input) -> bool {
+        matches!(input, Input::Disk { .. } | Input::Terminate { .. }) || self.migrations.concerns(input)
+    }
+
+    /// Whether what comes over a connection is taken in now, and does not only queue up.
+    #[inline]
+    pub fn takes_from(&self, conn: ConnId) -> bool {
+        !self.stalled() || self.migrations.waits_for(conn)
+    }
+
+    /// The configuration in force.
+    #[inline]
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// The databases in order, for who takes the data elsewhere.
+    #[inline]
+    pub fn databases(&self) -> &[Db] {
+        &self.dbs
+    }
+
+    /// The code of the function libraries.
+    pub fn library_codes(&self) -> Vec<Rc<[u8]>> {
+        self.scripts.library_codes()
+    }
+
+    pub(crate) fn emit(&mut self, output: Output) {
+        self.out.outputs.push_back(output);
+    }
+
+    pub(crate) fn log(&mut self, level: LogLevel, text: impl Into<String>) {
+        if level >= log_threshold(self.config.loglevel) {
+            self.out.outputs.push_back(Output::Log { level, text: text.into() });
+        }
+    }
+
+    pub(crate) fn event(&mut self, event: Event) {
+        self.out.outputs.push_back(Output::Event(event));
+    }
+
+    pub(crate) fn disk(&mut self, request: DiskRequest) -> OpId {
+        self.out.disk(request)
+    }
+
+    pub(crate) fn connect(&mut self, host: &str, port: u16, conn_use: ConnUse) -> ConnId {
+        let conn = ConnId(ConnId::OUTGOING | self.next_conn);
+        self.next_conn += 1;
+        self.conns.insert(conn, conn_use);
+        self.out.outputs.push_back(Output::Connect { conn, host: host.to_owned(), port });
+        conn
+    }
+
+    /// Forgets a connection and closes it.
+    pub(crate) fn drop_conn(&mut self, conn: ConnId, flush: bool) {
+        if self.conns.remove(conn).is_some() {
+            self.out.outputs.push_back(Output::Close { conn, flush });
+        }
+    }
+
+    /// Whether nobody else decides which keys have expired (`iAmMaster`). In a cluster a replica is one before it has found its master.
+    pub(crate) fn is_master(&self) -> bool {
+        !self.is_replica() && self.cluster().is_none_or(|cluster| cluster.is_master())
+    }
+
+    /// Whether this node is a replica of another.
+    #[doc(hidden)]
+    #[inline]
+    pub fn is_replica(&self) -> bool {
+        self.repl.master.is_some()
+    }
+}
+
+/// The least serious level that `loglevel` lets pass.
+fn log_threshold(verbosity: Verbosity) -> LogLevel {
+    match verbosity {
+        Verbosity::Debug => LogLevel::Debug,
+        Verbosity::Verbose => LogLevel::Verbose,
+        Verbosity::Notice => LogLevel::Notice,
+        Verbosity::Warning => LogLevel::Warning,
+    }
+}
+
+/// The thresholds of the encodings as the configuration has them.
+pub(crate) fn store_limits(config: &Config, seed: HashSeed) -> Limits {
+    Limits {
+        hash_max_listpack_entries: config.hash_max_listpack_entries as usize,
+        hash_max_listpack_value: config.hash_max_listpack_value as usize,
+        set_max_intset_entries: config.set_max_intset_entries as usize,
+        zset_max_listpack_entries: config.zset_max_listpack_entries as usize,
+        zset_max_listpack_value: config.zset_max_listpack_value as usize,
+        list_max_listpack_size: i64::from(config.list_max_listpack_size),
+        stream_node: NodeSize {
+            bytes: usize::try_from(config.stream_node_max_bytes).unwrap_or(usize::MAX),
+            entries: config.stream_node_max_entries as u64,
+        },
+        seed,
+        ..Limits::default()
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

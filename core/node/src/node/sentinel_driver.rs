@@ -1,0 +1,113 @@
+//! A node as a Sentinel. It serves the clients, tells the [`Sentinel`] the time and what arrives, and carries out what that asks for.
+//!
+//! Nothing leaves while the configuration file is out of date: neither what the Sentinel sends, nor a reply with its vote.
+
+use super::client::ClientId;
+use super::{ConnUse, Node};
+use crate::event::Event;
+use crate::exec::Done;
+use crate::host::{Output, SentinelHost};
+use crate::sentinel::{Action, Sentinel};
+use std::rc::Rc;
+
+/// The exit code of `SENTINEL SIMULATE-FAILURE`.
+const CRASH_CODE: i32 = 99;
+
+#[derive(Clone)]
+pub(super) struct SentinelPart {
+    machine: Sentinel,
+    /// What waits for the configuration file to be written.
+    held: Vec<Action>,
+}
+
+impl Node {
+    pub(super) fn start_sentinel(&mut self, host: Rc<dyn SentinelHost>) -> Result<(), String> {
+        let machine = Sentinel::new(self.now.wall_ms(), &self.config, self.rng.next_u64(), host);
+        let machine = machine.map_err(|error| error.to_string())?;
+        if self.options.conf_path.is_none() {
+            return Err("Sentinel needs config file on disk to save state. Exiting...".into());
+        }
+        self.sentinel = Some(Box::new(SentinelPart { machine, held: Vec::new() }));
+        self.event(Event::Ready { keys: 0 });
+        Ok(())
+    }
+
+    /// The Sentinel, if this node is one.
+    pub fn sentinel(&self) -> Option<&Sentinel> {
+        self.sentinel.as_ref().map(|part| &part.machine)
+    }
+
+    /// The Sentinel, which has been told the time.
+    #[doc(hidden)]
+    pub fn sentinel_now(&mut self) -> Option<&mut Sentinel> {
+        let machine = &mut self.sentinel.as_mut()?.machine;
+        machine.set_now(self.now.wall_ms());
+        machine.plant(self.planted);
+        Some(machine)
+    }
+
+    pub(super) fn with_sentinel(&mut self, work: impl FnOnce(&mut Sentinel)) {
+        if let Some(sentinel) = self.sentinel_now() {
+            work(sentinel);
+        }
+    }
+
+    /// Begins to write the configuration file; a client hears at the end whether that has worked.
+    pub(crate) fn save_sentinel(&mut self, client: Option<ClientId>) -> Done {
+        self.with_sentinel(Sentinel::begin_save);
+        self.begin_config_rewrite(client, false)
+    }
+
+    pub(super) fn before_sleep_sentinel(&mut self) {
+        let Some(sentinel) = self.sentinel_now() else { return };
+        let (actions, must_save) = (sentinel.take_actions(), sentinel.must_save());
+        for action in actions {
+            match (action, &mut self.sentinel) {
+                (action @ (Action::Log { .. } | Action::Announce(_)), _) => {
+                    self.carry_out_for_sentinel(action)
+                }
+                (action, Some(part)) => part.held.push(action),
+                (_, None) => {}
+            }
+        }
+        // It cannot fail, because a Sentinel without a file does not start.
+        if !must_save || self.save_sentinel(None).is_err() {
+            self.release_sentinel_actions();
+        }
+    }
+
+    /// Before the end: whether a Sentinel has yet to write its file. The last replies leave at the end, and a vote may be among them.
+    pub(super) fn sentinel_saves_first(&mut self) -> bool {
+        if !self.waits_for_file() {
+            self.before_sleep_sentinel();
+        }
+        self.sentinel.is_some() && self.config_rewrite.is_some()
+    }
+
+    pub(super) fn release_sentinel_actions(&mut self) {
+        for action in self.sentinel.as_mut().map(|part| std::mem::take(&mut part.held)).unwrap_or_default() {
+            self.carry_out_for_sentinel(action);
+        }
+    }
+
+    fn carry_out_for_sentinel(&mut self, action: Action) {
+        match action {
+            _ if self.out.exiting() => {}
+            Action::Connect { conn, ip, port } => {
+                self.conns.insert(conn, ConnUse::Watched);
+                self.emit(Output::Connect { conn, host: ip, port });
+            }
+            Action::Send { conn, bytes } if self.conns.contains(conn) => {
+                self.emit(Output::Send { conn, bytes })
+            }
+            Action::Send { .. } => {}
+            Action::Close { conn } => self.drop_conn(conn, false),
+            Action::Log { level, text } => self.log(level, text),
+            Action::Announce(event) => {
+                self.publish(event.kind.as_bytes(), event.text.as_bytes(), false, None);
+                self.event(Event::Sentinel(event));
+            }
+            Action::Crash => self.out.exit(CRASH_CODE),
+        }
+    }
+}

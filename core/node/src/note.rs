@@ -1,0 +1,108 @@
+//! What a node tells the simulator's ledger about its data: every way in which a change gets into its memory or its files, or leaves them.
+//!
+//! A host sees a node only after a whole turn, in which it may have loaded a snapshot, been promoted and taken a write. So each note has the
+//! facts of its own instant, and its place among the outputs. Nothing in the engine reads notes back.
+
+use crate::host::OpId;
+use std::rc::Rc;
+
+/// A key with the number of its database.
+pub type DbKey = (usize, Box<[u8]>);
+
+/// One fact. Offsets are those of the replication stream; positions count the bytes given to the append-only file since the start.
+#[derive(Clone, Debug)]
+pub enum Note {
+    /// Offsets belong to this replication id from now on. `continues` is the id that names the same stream up to an offset.
+    History { id: Rc<str>, continues: Option<(Rc<str>, i64)> },
+    /// The node has changed its data by itself, not on its master's word.
+    Changed(Change),
+    /// It has applied `(after, up_to]` of its master's stream; with the position after that, if the append-only file takes changes.
+    Applied { after: i64, up_to: i64, position: Option<u64> },
+    /// A disk operation writes the positions `(after, up_to]`.
+    Appends { op: OpId, after: u64, up_to: u64 },
+    /// The next base of the append-only file has the data of this instant.
+    Rewrites,
+    /// The snapshot that was just begun has the change that is noted next: FLUSHALL saves before it has ended.
+    SavesNextChange,
+    /// A key has another name, or is in another database.
+    Renamed { from: DbKey, to: DbKey },
+    /// A snapshot for replicas has the data of this instant.
+    SendsSnapshot { offset: i64 },
+    /// The master has announced a snapshot, which goes into this file, or straight into memory.
+    ReceivesSnapshot { id: Rc<str>, offset: i64, file: Option<Rc<str>> },
+    /// The memory is emptied.
+    Emptied(Emptied),
+    /// All of a source is in memory.
+    Loaded(Source),
+    /// The RDB file could not be read to its end. These keys stay in memory.
+    LoadedInPart(Vec<DbKey>),
+    /// It has loaded its files and serves as a master.
+    StartedAsMaster,
+    /// It follows its master's stream from now on.
+    Linked,
+    /// It was a replica and is a master.
+    Promoted { offset: i64 },
+    /// MIGRATE sends a key, whose payload ends with this checksum.
+    Ships { key: DbKey, checksum: u64 },
+    /// It deleted keys because their slots have another owner. Neither replicas nor files are told.
+    Dropped(Vec<DbKey>),
+    /// CLUSTER SETSLOT has given it a slot of the node with this id.
+    TookSlot { slot: u16, from: String },
+}
+
+/// Why the memory is emptied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Emptied {
+    /// For the master's snapshot.
+    Resync,
+    /// DEBUG RELOAD or LOADAOF.
+    Reload,
+    /// CLUSTER RESET of a replica.
+    Reset,
+}
+
+/// Where loaded data came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    Rdb,
+    Aof,
+    /// The master's snapshot, without a file.
+    Socket,
+}
+
+/// What one command, transaction or script has changed.
+#[derive(Clone, Debug, Default)]
+pub struct Change {
+    /// The client's connection.
+    pub conn: u64,
+    /// Which of that connection's commands made it, from 1.
+    pub request: u64,
+    /// How many commands changed data; 0 if it was only MIGRATE.
+    pub commands: u32,
+    /// The first of them.
+    pub command: &'static str,
+    /// Its first key.
+    pub key: Option<DbKey>,
+    /// The checksum of its payload, if it is a RESTORE.
+    pub checksum: Option<u64>,
+    /// The value of that key before and after, if the host has asked for values.
+    pub values: Option<[Value; 2]>,
+    /// The keys that MIGRATE has deleted because its target has them.
+    pub moved: Vec<DbKey>,
+    /// The offset after it.
+    pub offset: i64,
+    /// Whether it went into the replication stream.
+    pub streamed: bool,
+    /// The position after it, if it went to the append-only file.
+    pub position: Option<u64>,
+}
+
+/// The digest of a value, as DEBUG DIGEST-VALUE gives it.
+pub type Value = [u8; 20];
+/// The digest of a key that is not there.
+pub const NO_VALUE: Value = [0; 20];
+
+/// The checksum at the end of a payload of DUMP.
+pub(crate) fn checksum_of(payload: &[u8]) -> u64 {
+    payload.last_chunk().copied().map_or(0, u64::from_le_bytes)
+}

@@ -1,0 +1,129 @@
+//! The error replies that a Sentinel has received, for observers.
+//!
+//! Sentinel itself discards them: a server that answers PING with MISCONF counts as silent, and a rejected promotion only times out. Nothing
+//! here is read back by the Sentinel, so it cannot change a run.
+
+use super::Sentinel;
+use super::link::{Line, Purpose};
+use super::view::Place;
+use crate::resp::Value;
+use std::rc::Rc;
+
+/// How many characters of an error are stored.
+const TEXT_LEN_MAX: usize = 200;
+
+/// An error, and when it arrived on the wall clock, in milliseconds.
+type Dated = Option<(i64, Rc<str>)>;
+
+/// The last errors on one link.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Errors {
+    login: Option<Rc<str>>,
+    /// The server has turned a connection away.
+    connection: Dated,
+    ping: Dated,
+    info: Option<Rc<str>>,
+    opinion: Option<Rc<str>>,
+    /// The first command of the last REPLICAOF transaction that failed, and its error.
+    order: Option<(&'static str, Rc<str>)>,
+    /// REPLICAOF ran by itself because MULTI had failed, so the errors around it do not matter.
+    is_obeyed: bool,
+}
+
+/// What an instance currently rejects.
+#[derive(Clone, Debug, Default)]
+pub struct Rejections {
+    /// Why it sends no valid reply to PING, to follow its name.
+    pub ping: Option<(&'static str, Rc<str>)>,
+    pub info: Option<Rc<str>>,
+    /// Its reply to `SENTINEL IS-MASTER-DOWN-BY-ADDR`.
+    pub opinion: Option<Rc<str>>,
+    /// The command that made the last REPLICAOF transaction fail, and its error.
+    pub order: Option<(&'static str, Rc<str>)>,
+}
+
+/// Returns the first sentence of an error reply, without the arguments that it may echo: they can be a password.
+fn error_of(reply: &Value) -> Option<Rc<str>> {
+    let text = super::text(reply.as_error()?);
+    let first = text.split(", with args").next()?.split(". ").next()?.trim_end_matches('.');
+    Some(first.chars().take(TEXT_LEN_MAX).collect::<String>().replace('`', "'").into())
+}
+
+impl Errors {
+    /// Records a reply. It has no purpose if no command was waiting for it.
+    pub fn note(&mut self, line: Line, purpose: Option<Purpose>, reply: &Value, now_ms: i64) {
+        let error = error_of(reply);
+        let starts = |words: &[&str]| error.as_ref().is_some_and(|e| words.iter().any(|w| e.starts_with(w)));
+        match purpose {
+            _ if starts(&["ERR max number of clients", "DENIED"]) => {
+                self.connection = error.map(|error| (now_ms, error));
+            }
+            _ if line == Line::Hello => {}
+            Some(Purpose::Login) => self.login = error,
+            Some(Purpose::Ping) if starts(&["LOADING", "MASTERDOWN"]) => self.ping = None,
+            Some(Purpose::Ping) => self.ping = error.map(|error| (now_ms, error)),
+            Some(Purpose::Info) => self.info = error,
+            Some(Purpose::IsMasterDown) => self.opinion = error,
+            Some(Purpose::Order(command)) => self.note_order(command, reply),
+            _ => {}
+        }
+    }
+
+    /// A new promotion begins, which the errors of an earlier one do not explain.
+    pub fn forget_order(&mut self) {
+        self.order = None;
+    }
+
+    fn note_order(&mut self, command: &'static str, reply: &Value) {
+        match (command, reply) {
+            // Without MULTI, REPLICAOF may still run, so this error does not count.
+            ("MULTI", _) => (self.order, self.is_obeyed) = (None, false),
+            ("SLAVEOF", Value::Status(said)) if said.starts_with(b"OK") => {
+                (self.order, self.is_obeyed) = (None, true);
+            }
+            ("EXEC", Value::Array(replies)) => {
+                self.order = replies.first().and_then(error_of).map(|error| ("SLAVEOF", error));
+            }
+            _ if self.is_obeyed || self.order.is_some() => {}
+            _ => self.order = error_of(reply).map(|error| (command, error)),
+        }
+    }
+
+    /// An error about PING or a connection counts only while it is repeated, at least every `fresh_ms`.
+    fn current(&self, now_ms: i64, fresh_ms: i64) -> Rejections {
+        let fresh = |dated: &Dated| {
+            dated.clone().filter(|(at_ms, _)| now_ms.saturating_sub(*at_ms) <= fresh_ms).map(|dated| dated.1)
+        };
+        let ping = match (fresh(&self.ping), &self.login) {
+            (Some(error), Some(login)) if error.starts_with("NOAUTH") => {
+                Some(("answers AUTH with", login.clone()))
+            }
+            (Some(error), _) => Some(("answers PING with", error)),
+            (None, _) => fresh(&self.connection).map(|error| ("rejects connections with", error)),
+        };
+        Rejections { ping, info: self.info.clone(), opinion: self.opinion.clone(), order: self.order.clone() }
+    }
+}
+
+impl Sentinel {
+    /// Returns what the instance at a place rejects, among those of a master's name.
+    #[doc(hidden)]
+    pub fn rejections(&self, master: &str, (ip, port): &Place, now_ms: i64) -> Option<Rejections> {
+        let mut instances = self.masters.get(master)?.instances();
+        let instance = instances.find(|one| one.address.ip == *ip && one.address.port == *port)?;
+        let fresh_ms = self.shared.periods.ping.saturating_mul(5) / 2;
+        Some(self.shared.links[instance.link].errors.current(now_ms, fresh_ms))
+    }
+
+    /// Returns the epoch and the event of its last failover of a master, if it aborted that one.
+    #[doc(hidden)]
+    pub fn last_abort(&self, master: &str) -> Option<(u64, &'static str)> {
+        self.masters.get(master)?.last_abort
+    }
+
+    /// Returns whether a master has restarted and not yet replied PONG (`master-reboot-down-after-period`).
+    #[doc(hidden)]
+    pub fn awaits_reboot(&self, master: &str) -> bool {
+        self.masters.get(master).is_some_and(|master| master.rebooted_ms.is_some())
+    }
+}
