@@ -5,19 +5,19 @@ use crate::runbook::coverage::Skipped;
 use crate::runbook::coverage::effect::{Effect, Effects, is_in};
 use crate::runbook::words::file_name;
 
-/// How many words of a line are searched.
+/// The maximum number of words searched per line.
 const WORDS_MAX: usize = 200;
-/// How far below a sentence the code can be that it introduces.
+/// The maximum distance between a sentence and the code that it introduces, in lines.
 const INTRODUCED_LINES: usize = 12;
-/// Programs whose names are no English words, so that they can be recognised without backticks.
+/// Programs whose names are not English words, so they can be recognised without backticks.
 const DISTINCT: &str =
     "redis-cli valkey-cli systemctl pkill killall ansible-playbook supervisorctl redis-trib.rb";
-/// Programs whose names also occur in sentences. They count before one of [`VERBS`].
+/// Programs whose names also occur in prose. They count only if one of [`VERBS`] follows.
 const MANAGERS: &str = "docker docker-compose compose podman kubectl systemctl";
 const VERBS: &str = "stop start restart kill pause rm down up delete rollout scale apply";
-/// Words that start a command line, where a line starts with one.
+/// Words that mark a line as a command if they come first.
 const TYPED: &str = "ssh sudo docker docker-compose kubectl service helm ansible rm kill reboot flushall flushdb cluster config";
-/// Signs of a step in another language: a client's call, or a task of Ansible.
+/// Patterns that indicate a step in another language: a client library call or an Ansible task.
 const FOREIGN: [&str; 6] =
     [".flushall(", ".flushdb(", "state: restarted", "state=restarted", "state: stopped", "state=stopped"];
 /// Words that introduce a step.
@@ -47,14 +47,14 @@ pub fn explains(line: &str, command: &Skipped, code: &[String]) -> bool {
     let text = command.text.to_lowercase();
     let has_host =
         text.contains(|c: char| c.is_ascii_digit()) || text.contains("ssh ") || text.contains(" -h ");
-    // An instruction is a step of its own, unless the code right below it carries it out.
+    // An instruction is a separate step, unless the code right below it executes it.
     let is_order =
         words_of(&line.to_lowercase()).iter().any(|word| is_in("run send execute issue then", word));
     let (first, len) = if is_order { (command.line as usize, INTRODUCED_LINES) } else { (0, code.len()) };
     !has_host && code.iter().skip(first).take(len).any(|line| line.contains(&text))
 }
 
-/// Returns the step that a text has without backticks.
+/// Returns a step that appears in a text without backticks.
 fn bare(line: &str) -> Option<String> {
     let words = words_of(line);
     let starts = |&at: &usize| {
@@ -91,7 +91,8 @@ pub fn in_prose(line: &str) -> Vec<String> {
     let spans = (1..parts.len()).step_by(2).filter(|&at| {
         let (before, span) = (parts[at - 1], parts[at]);
         let first = span.split(' ').next().unwrap_or_default();
-        // Prose names Redis commands and programs all the time. A whole command line is rarely only named.
+        // Prose often mentions Redis commands and programs, but rarely a whole command line that is not meant
+        // to be run.
         let is_only_named = is_redis_command(first) || !(span.contains(' ') || span.starts_with("./"));
         let is_ordered =
             words_of(&before.to_lowercase()).iter().rev().take(2).any(|word| is_in(IMPERATIVES, word))

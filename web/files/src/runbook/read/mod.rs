@@ -1,7 +1,7 @@
-//! From the text of a runbook to statements: `text` takes prose, prompts and pasted output away, and the shell's parser reads the rest.
+//! Parses a runbook: `text` removes prose, prompts and pasted output, and the shell parser reads the rest.
 //!
-//! A runbook is not valid shell. It has placeholders, prompts of redis-cli and lines of the page, and a line that is wrong must not keep
-//! the others from being read.
+//! A runbook is not valid shell. It has placeholders, redis-cli prompts and scenario commands, and one
+//! invalid line must not prevent the others from being parsed.
 
 mod mentions;
 mod sections;
@@ -19,17 +19,17 @@ use crate::shell::syntax::{Kind, List};
 use crate::shell::{Dialect, parse};
 use std::collections::BTreeSet;
 
-/// How the parser reads a runbook.
+/// The parser's dialect for runbooks.
 pub const DIALECT: Dialect = Dialect::Runbook(foreign_line);
 
-/// A runbook that was read.
+/// A parsed runbook.
 pub struct Runbook {
     /// Every line of the text.
     pub source: Vec<SourceLine>,
     pub statements: List,
     /// The lines in which a command begins, from 1.
     pub starts: BTreeSet<u32>,
-    /// What was left out or changed, a sentence each.
+    /// What was skipped or changed, one sentence each.
     pub remarks: Vec<String>,
     /// State-changing commands in the text that is not run.
     pub unread: Vec<Skipped>,
@@ -39,7 +39,7 @@ pub struct Runbook {
     pub outline: Outline,
 }
 
-/// Reads a runbook. A line that is not understood becomes a statement that says so.
+/// Parses a runbook. A line with a syntax error becomes a statement that reports the error.
 ///
 /// # Errors
 /// The text is too long, has no command, or lacks a section that is selected.
@@ -71,15 +71,15 @@ pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
     Ok(Runbook { source, statements, starts, remarks, unread, sections, placeholders, wanted, outline })
 }
 
-/// Reads a script that stands in a line of the runbook, as the one after `ssh HOST`.
+/// Parses a script nested in a line of the runbook, such as the one after `ssh HOST`.
 pub fn parse_within(text: &str, line: u32) -> List {
     parse(text, DIALECT, Some(line)).0
 }
 
-/// A line of the page, or one at the prompt of redis-cli, with its length.
+/// Parses a scenario command (`:kill A1`) or a line at a redis-cli prompt. Returns it with its length.
 fn foreign_line(line: &str, begins_line: bool) -> Option<(Kind, usize)> {
     if let Some(page) = line.strip_prefix(':').filter(|rest| rest.starts_with(char::is_alphabetic)) {
-        // In `for …; do :kill $n; done` the semicolon is the shell's.
+        // In `for …; do :kill $n; done` the semicolon belongs to the shell.
         let page = if begins_line { page } else { page.split(';').next().unwrap_or(page) };
         return Some((Kind::Page(page.trim().to_owned()), page.len() + 1));
     }

@@ -1,4 +1,4 @@
-//! The sections of a Markdown runbook, and the choice among them.
+//! Finds and selects the sections of a Markdown runbook.
 
 use super::SourceLine;
 use crate::runbook::Section;
@@ -8,7 +8,7 @@ use crate::runbook::words::{clipped, names};
 /// Separates the titles in the name of a section.
 const SEPARATOR: &str = " > ";
 
-/// A heading, with its line from 1 and its number of `#`.
+/// A heading. `line` counts from 1, and `level` is the number of `#`.
 pub struct Heading {
     pub line: u32,
     pub level: usize,
@@ -16,7 +16,7 @@ pub struct Heading {
 }
 
 impl Heading {
-    /// Returns the heading that a line is.
+    /// Parses a line as a heading.
     pub fn of(line: u32, text: &str) -> Option<Heading> {
         let (marks, title) = text.split_once(' ')?;
         let title = clipped(&title.replace(['`', '*'], ""), 1);
@@ -27,7 +27,8 @@ impl Heading {
 
 /// Returns the sections that have commands, and removes the commands of those that are not `wanted`.
 ///
-/// A section includes its subsections. The text of the sections around it runs too, because that is where variables are set.
+/// A section includes its subsections. The text of its parent sections runs too, because that is where
+/// variables are set.
 pub fn select(
     headings: &[Heading],
     wanted: &[String],
@@ -35,7 +36,7 @@ pub fn select(
     unread: &mut Vec<Skipped>,
 ) -> Result<Vec<Section>, String> {
     let mut open = Vec::<usize>::new();
-    // For each heading: itself and those around it.
+    // For each heading: its ancestors and itself.
     let paths = headings.iter().enumerate().map(|(at, heading)| {
         open.retain(|&outer| headings[outer].level < heading.level);
         open.push(at);

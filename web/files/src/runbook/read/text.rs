@@ -1,4 +1,5 @@
-//! Sorts the lines of a runbook into commands, prose and pasted output. Every line keeps its number, and what is left out is named in a remark.
+//! Classifies the lines of a runbook as commands, prose or pasted output. Line numbers are preserved, and
+//! remarks list the lines that are skipped.
 
 use super::mentions;
 use super::sections::Heading;
@@ -24,19 +25,19 @@ const LANGUAGES: [&str; 12] = [
     "redis-cli",
     "vitrine",
 ];
-/// Words of the shell that begin a line.
+/// Shell keywords that can begin a line.
 const KEYWORDS: [&str; 15] = [
     "if", "then", "elif", "else", "fi", "for", "while", "until", "do", "done", "case", "esac", "function",
     "{", "}",
 ];
 
-/// How many commands of a line that is not run are recorded.
+/// The maximum number of commands recorded for a line that is not run.
 const UNREAD_PER_LINE_MAX: usize = 4;
 
 /// A line of the text.
 #[derive(Clone, Debug, Default)]
 pub struct SourceLine {
-    /// What the shell reads of it; empty for prose and output.
+    /// The text that the shell parses; empty for prose and output.
     pub code: String,
     /// The line as the report shows it.
     pub shown: String,
@@ -76,7 +77,7 @@ impl Remark {
     }
 }
 
-/// The text while it is sorted.
+/// The state of the classification.
 struct Sorter<'a> {
     text: Vec<&'a str>,
     lines: Vec<SourceLine>,
@@ -85,7 +86,7 @@ struct Sorter<'a> {
     headings: Vec<Heading>,
 }
 
-/// A text whose lines are sorted.
+/// A text whose lines have been classified.
 pub struct Sorted {
     pub source: Vec<SourceLine>,
     /// Sentences about the lines that are not run.
@@ -95,7 +96,7 @@ pub struct Sorted {
     pub headings: Vec<Heading>,
 }
 
-/// Sorts the lines of a text.
+/// Classifies the lines of a text.
 pub fn sort_lines(text: &str) -> Sorted {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
     let text: Vec<&str> = text.lines().collect();
@@ -120,7 +121,7 @@ pub fn sort_lines(text: &str) -> Sorted {
     Sorted { source, remarks, unread, headings }
 }
 
-/// Whether a line runs redis-cli, or stands at its prompt.
+/// Returns whether a line runs redis-cli or starts with its prompt.
 pub fn uses_redis_cli(line: &str) -> bool {
     let line = line.trim();
     let has_port =
@@ -130,7 +131,8 @@ pub fn uses_redis_cli(line: &str) -> bool {
         || redis_prompt(line).is_some_and(|(address, _)| has_port(address))
 }
 
-/// The address in a prompt of redis-cli, and what is typed after it: `10.0.0.1:7001[2](TX)> GET a`, or `A1> GET a`.
+/// Splits a redis-cli prompt line into the address and the command: `10.0.0.1:7001[2](TX)> GET a`, or
+/// `A1> GET a`.
 pub fn redis_prompt(line: &str) -> Option<(&str, &str)> {
     let (prompt, text) = line.split_once('>')?;
     let prompt = prompt.strip_prefix("redis ").unwrap_or(prompt);
@@ -141,7 +143,7 @@ pub fn redis_prompt(line: &str) -> Option<(&str, &str)> {
     (is_address && !is_redirect && (text.is_empty() || text.starts_with(' '))).then(|| (address, text.trim()))
 }
 
-/// The host in a prompt of a shell, and what is typed after it: `$ ls`, `me@web1:~$ ls`, `[root@web1 ~]# ls`.
+/// Splits a shell prompt line into the host and the command: `$ ls`, `me@web1:~$ ls`, `[root@web1 ~]# ls`.
 fn shell_prompt(line: &str) -> Option<(Option<&str>, &str)> {
     let end = line
         .match_indices(['$', '#', '%', '❯'])
@@ -158,12 +160,12 @@ fn shell_prompt(line: &str) -> Option<(Option<&str>, &str)> {
     (is_word(user) && is_word(host) && place.split(' ').count() <= 2).then_some((Some(host), text))
 }
 
-/// Whether a word is the name of a Redis command.
+/// Returns whether a word is the name of a Redis command.
 pub fn is_redis_command(word: &str) -> bool {
     command_table::lookup(word.as_bytes()).is_some()
 }
 
-/// The fence that a line is, and what follows it.
+/// Parses a line as a code fence. Returns the fence and its info string.
 fn fence(line: &str) -> Option<(&'static str, &str)> {
     let line = line.trim_start_matches(['>', ' ', '\t']);
     let mark = ["```", "~~~"].into_iter().find(|mark| line.starts_with(mark))?;
@@ -171,7 +173,7 @@ fn fence(line: &str) -> Option<(&'static str, &str)> {
     (!info.contains('`')).then_some((mark, info))
 }
 
-/// A line without the `1.` or `-` of a list.
+/// Strips the `1.` or `-` from a list item; `None` if the line is not one.
 fn without_marker(line: &str) -> Option<&str> {
     let (marker, rest) = line.trim_start().split_once([' ', '\t'])?;
     let is_number = marker.strip_suffix(['.', ')']).is_some_and(|number| number.parse::<u16>().is_ok());
@@ -179,7 +181,7 @@ fn without_marker(line: &str) -> Option<&str> {
     (is_number || matches!(marker, "-" | "*" | "•")).then(|| rest.strip_prefix("[ ] ").unwrap_or(rest))
 }
 
-/// Whether a line begins as a command does that the check knows.
+/// Returns whether a line starts with a known command or with shell syntax.
 fn is_command(line: &str) -> bool {
     let word = line.split_whitespace().next().unwrap_or_default().trim_end_matches(';');
     is_program(file_name(word))
@@ -200,7 +202,7 @@ fn has_prompt(line: &str) -> bool {
     shell_prompt(line).is_some() || redis_prompt(line).is_some()
 }
 
-/// Whether a line is a sentence, a heading or a rule, and no command.
+/// Returns whether a line is a sentence, a heading or other markup rather than a command.
 fn is_prose(line: &str) -> bool {
     let mut words = line.split_whitespace();
     let word = words.next().unwrap_or_default();
@@ -210,7 +212,7 @@ fn is_prose(line: &str) -> bool {
     !is_command(line) && (is_markup || (is_capitalised && !is_redis))
 }
 
-/// A line with plain quotes, dashes and blanks in place of those of a word processor.
+/// Replaces a word processor's quotes, dashes and spaces with their ASCII equivalents.
 fn plain(line: &str) -> String {
     let line = line
         .replace(['“', '”', '„'], "\"")
@@ -228,15 +230,15 @@ fn plain(line: &str) -> String {
     line.split(' ').map(word).collect::<Vec<_>>().join(" ")
 }
 
-/// What keeps a command open at the end of a line.
+/// The constructs that continue a command on the next line.
 #[derive(Default)]
 struct Open {
     quote: Option<char>,
-    /// The word that ends a here-document.
+    /// The delimiter of an open here-document.
     document: Option<String>,
     /// The line ended with a backslash or an operator.
     continues: bool,
-    /// Brackets that are not closed, as of an array.
+    /// The number of unclosed parentheses, as in an array.
     brackets: u32,
 }
 
@@ -286,7 +288,7 @@ impl Sorter<'_> {
         self.unread.extend(commands.into_iter().take(UNREAD_PER_LINE_MAX).map(skipped));
     }
 
-    /// Leaves out a line of output, or of a block in another language.
+    /// Skips a line of output, or a line of a block in another language.
     fn leave_out(&mut self, remark: Remark, at: usize) {
         self.remark(remark, at);
         self.leave_unread(at, mentions::in_output(self.text[at]));
@@ -303,7 +305,8 @@ impl Sorter<'_> {
             let closes = |end: &usize| fence(self.text[*end]) == Some((mark, ""));
             let end = (at + 1..self.text.len()).find(closes).unwrap_or(self.text.len());
             let language = info.split_whitespace().next().unwrap_or_default().to_lowercase();
-            // A block in a list is indented like its fence. That is no part of its text, as here-documents show.
+            // A block in a list is indented like its fence. The indentation is not part of the text, which
+            // matters for here-documents.
             let fence_line = self.text[at];
             let indent = &fence_line[..fence_line.len() - fence_line.trim_start().len()];
             for line in &mut self.text[at + 1..end] {
@@ -341,7 +344,8 @@ impl Sorter<'_> {
         }
     }
 
-    /// A line of Markdown that is in no fence: prose, or a command that is indented or stands alone.
+    /// Classifies a Markdown line outside code fences: prose, or a command that is indented or on its own
+    /// line.
     fn outside_of_blocks(&mut self, at: usize) {
         let line = self.text[at];
         self.headings.extend(Heading::of(at as u32 + 1, line));
@@ -358,7 +362,8 @@ impl Sorter<'_> {
         }
     }
 
-    /// A line of prose. A command between backticks runs if it is the whole line, or if `runs_spans`.
+    /// Handles a line of prose. A command in backticks runs if it is the whole line, or if `runs_spans` is
+    /// set.
     fn prose(&mut self, at: usize, runs_spans: bool) {
         let line = without_marker(self.text[at]).unwrap_or(self.text[at]).trim();
         let parts: Vec<&str> = line.split('`').collect();
@@ -388,7 +393,7 @@ impl Sorter<'_> {
             SourceLine { code: plain, shown, host: host.map(str::to_owned), output: String::new() };
     }
 
-    /// Lines of shell. Where they have prompts, lines without one are output, unless they are known commands.
+    /// Classifies lines of shell. After a prompt, a line without one is output, unless it is a known command.
     fn block(&mut self, lines: std::ops::Range<usize>, may_have_prose: bool) {
         let (mut open, mut prompted) = (Open::default(), None::<usize>);
         // `# redis-cli …` is a comment in a script, and root's prompt where nothing else is a command.
@@ -405,14 +410,15 @@ impl Sorter<'_> {
                 |text: &&str| is_command(text) || text.split(' ').next().is_some_and(is_redis_command);
             let root = root.or(line.strip_prefix("> ").filter(is_typed).map(|text| (None, text)));
             if open.is_open() || second_prompt.is_some() {
-                // Blanks after a backslash come from copying.
+                // Spaces after a backslash are an artifact of copying.
                 self.take(at, second_prompt.unwrap_or(whole.trim_end()), None);
             } else if let Some((host, text)) = shell_prompt(line).or(root) {
                 self.take(at, text, host);
                 prompted = Some(at);
             } else if let Some((address, _)) = redis_prompt(line) {
                 self.take(at, line, None);
-                // `A1>` is the page's way to write a command. A prompt with a port was copied from a terminal.
+                // `A1>` is scenario syntax. A prompt with a port was copied from a terminal, so output may
+                // follow it.
                 prompted = if address.contains(':') { Some(at) } else { prompted };
                 continue;
             } else if let Some(item) =
@@ -444,7 +450,8 @@ impl Sorter<'_> {
     }
 }
 
-/// Whether a line that begins with the name of a command is one: output and prose can begin with `yes`, `wait` or `set` too.
+/// Returns whether a line that starts with a command name is really a command. Output and prose can also
+/// start with `yes`, `wait` or `set`.
 fn looks_typed(line: &str) -> bool {
     let word = line.split_whitespace().next().unwrap_or_default();
     let is_info = word.split_once('=').is_some_and(|(name, _)| name != name.to_uppercase())
