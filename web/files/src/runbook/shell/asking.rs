@@ -1,4 +1,4 @@
-//! Hands the user's inputs to a script, and records those that it lacks.
+//! Passes the user's inputs to a script, and records the missing ones.
 
 use super::Shell;
 use crate::runbook::inputs::VALUES_MAX;
@@ -9,7 +9,7 @@ use crate::shell::options::Options;
 use crate::shell::syntax::{Statement, is_name, is_name_char};
 use vitrine_core::sim::scenario::expand;
 
-/// After this many prompts without an answer the script is taken to ask forever, as a menu does.
+/// After this many unanswered prompts, the script is assumed to prompt forever, as a menu does.
 const UNANSWERED_MAX: usize = 12;
 
 impl Shell {
@@ -54,7 +54,7 @@ impl Shell {
         }
     }
 
-    /// The script reads a variable that is not set.
+    /// Handles a read of an unset variable. Fails unless the script only tests whether it is set.
     pub(super) fn lacks_variable(&mut self, name: &str) -> Run<()> {
         let is_argument = name.parse::<usize>().is_ok();
         let is_input = match is_argument {
@@ -120,12 +120,12 @@ impl Shell {
         self.runbook.source.iter().any(|line| line.code.contains(word))
     }
 
-    /// Judges an `exit` before the statements in `rest`.
+    /// Judges an `exit` that skips the statements in `rest`.
     pub(super) fn ended_early(&mut self, status: i32, rest: &[Statement]) {
         let has_gaps = self.rehearsal.has_finding(|finding| finding.level == Level::Unchecked);
         let has_begun = self.connections.sessions > 0 || !self.rehearsal.coverage.changed.is_empty();
         let asks = |kind| self.needs.iter().any(|need| need.kind == kind);
-        // A script may look at the servers before it reads its arguments, or asks for a confirmation.
+        // A script may query the servers before it reads its arguments or asks for confirmation.
         let lacks_input = self.rehearsal.coverage.changed.is_empty()
             && (asks(NeedKind::Answer) || (asks(NeedKind::Arguments) && self.inputs.arguments.is_none()));
         let (level, text, advice) = match status {
@@ -176,7 +176,7 @@ impl Shell {
         self.rehearsal.find(level, Topic::Script, text, advice);
     }
 
-    /// Returns what the user can supply, and has supplied.
+    /// Returns all inputs that the user can supply or has supplied.
     pub(super) fn all_needs(&mut self) -> Vec<Need> {
         for need in &self.runbook.clone().placeholders {
             // A placeholder in a usage message needs no value.

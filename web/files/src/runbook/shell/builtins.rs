@@ -1,4 +1,4 @@
-//! The small programs of a runbook that touch no server.
+//! Shell builtins and small utilities that do not touch a server.
 
 use super::Shell;
 use crate::runbook::read::parse_within;
@@ -9,34 +9,36 @@ use crate::shell::options::Options;
 use crate::shell::streams::Reader;
 use crate::shell::{Flow, Host, boxed};
 
-/// Their names, with spaces between them.
+/// The names of these commands, separated by spaces.
 const NAMES: &str = "alias bash cd command env exit logout mktemp nohup printenv pwd readlink realpath sh sleep sudo time \
                      timeout touch tput umask wait watch whoami yes";
-/// More of them. Sentences, output and Redis commands begin with these words too, so they do not mark a line as shell.
+/// Further commands. Prose, output and Redis commands also begin with these words, so they do not mark a line
+/// as shell.
 const AMBIGUOUS: &str = ". exec hash id nice source su type which";
-/// The builtins of bash among the known commands. The others are programs with a path.
+/// The known commands that are bash builtins. The others are programs with a path.
 const OF_BASH: &str = ". : [ alias break cd command continue declare echo eval exec exit export false getopts hash let local \
                        mapfile printf pwd read readonly return set shift shopt source test trap true type unset wait";
-/// How many bytes `yes` prints before its reader is taken to have closed the pipe.
+/// The number of bytes that `yes` prints before its reader is assumed to close the pipe.
 const YES_LEN: usize = 1 << 16;
-/// The status of a program that SIGPIPE has ended.
+/// The exit status of a program killed by SIGPIPE.
 const BROKEN_PIPE: i32 = 141;
 
 fn is_among(names: &str, name: &str) -> bool {
     names.split(' ').any(|known| known == name)
 }
 
-/// Whether a name is one of them, or a command of the shell. `let` is left out, because sentences begin with it too.
+/// Returns whether a name is in [`NAMES`] or is a shell builtin. `let` is excluded, because sentences begin
+/// with it too.
 pub fn is_builtin(name: &str) -> bool {
     is_among(NAMES, name) || (name != "let" && crate::shell::is_builtin(name))
 }
 
-/// Returns true if [`Shell::own_builtin`] runs a command.
+/// Returns whether [`Shell::own_builtin`] implements a command.
 pub fn is_own(name: &str) -> bool {
     is_among(NAMES, name) || is_among(AMBIGUOUS, name)
 }
 
-/// A time as `sleep` takes it, in microseconds.
+/// Parses a duration in the syntax of `sleep`. Returns microseconds.
 pub(super) fn duration_us(text: &str) -> Result<u64, String> {
     let units = [("s", 1.0), ("m", 60.0), ("h", 3600.0), ("", 1.0)];
     let seconds =
@@ -84,7 +86,7 @@ impl Shell {
         }
     }
 
-    /// The commands that take no time.
+    /// Runs a command that takes no virtual time.
     fn at_once(&mut self, name: &str, args: &[String]) -> Run {
         let words: Vec<&str> = args.iter().map(String::as_str).collect();
         let unknown = || {
@@ -119,7 +121,7 @@ impl Shell {
                 let line = self.working_folder() + "\n";
                 self.print(&line)
             }
-            // No path is a symbolic link here.
+            // Symbolic links are not simulated.
             ("realpath", [path]) | ("readlink", ["-f" | "-e", path]) => {
                 let folder = if path.starts_with('/') { String::new() } else { self.working_folder() };
                 let line = self.full_path(&format!("{folder}/{path}")) + "\n";
@@ -182,7 +184,7 @@ impl Shell {
         Ok(i32::from(options.rest.is_empty()))
     }
 
-    /// Runs a file that the runbook has written in this shell.
+    /// Runs, in the current shell, a file that the runbook has written.
     async fn source_file(&mut self, path: &str, args: &[String]) -> Run {
         let script = self.read_file(path).map_err(|_| {
             format!(
@@ -200,9 +202,9 @@ impl Shell {
         if let Err(Halt::Return(status)) = result { Ok(status) } else { result }
     }
 
-    /// Leaves the machine that `ssh` has logged in to, or else the script.
+    /// Closes the current interactive login, such as `ssh HOST`, or else exits the script.
     fn exit(&mut self, status: i32) -> Run {
-        // The command and the program are one level each.
+        // At the top level the depth is 2: one for the command and one for the program.
         let is_typed = self.depth <= 2;
         match is_typed.then(|| self.logins.pop()).flatten() {
             Some(scope) => self.scope = scope,
@@ -211,17 +213,17 @@ impl Shell {
         Ok(0)
     }
 
-    /// Names something that the check takes for granted, because it cannot see the real machine.
+    /// Reports an assumption that the check makes because it cannot see the real machine.
     pub fn assume(&mut self, text: impl Into<String>, advice: &str) {
         self.rehearsal.find(Level::Note, Topic::Script, text, advice);
     }
 
-    /// Returns true if the script, and not only the operator's eye, gets the output of the present command.
+    /// Returns whether the script consumes the current command's output, rather than only displaying it.
     pub fn output_matters(&self) -> bool {
         self.streams.reader(1).is_some_and(|reader| *reader != Reader::Viewer)
     }
 
-    /// A program prints something that is not simulated. Fails if the script could depend on it.
+    /// Handles output that is not simulated. Fails if the script could depend on it.
     pub fn print_unknown(&mut self, program: &str) -> Run {
         if let Some(Reader::File(path)) = self.streams.reader(1) {
             let path = path.clone();

@@ -1,47 +1,48 @@
-//! Which line of the report gets the results of a command in a function.
+//! Decides which line of the report gets the results of a command inside a function.
 //!
-//! An operator reads a runbook by its steps. A function that is called in one place, such as `main`, is a part of these steps and keeps its
-//! results. One that is called in several places is a tool: its results belong to the calling line, and so do those of all that it calls.
-//! A wrapper, which has only one line that does something, gives its results to the calling line too.
+//! An operator reads a runbook step by step. A function with one call site, such as `main`, is part of those
+//! steps and keeps its results. A function with several call sites is a helper: its results, and those of
+//! everything it calls, go to the calling line. So do the results of a wrapper, which is a function with only
+//! one line that does any work.
 
 use crate::shell::syntax::{Command, Kind, Part, Redirect, Statement, Word};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Commands that only prepare or end the work of a function.
+/// Commands that only set up a function or return from it.
 const PREPARING: [&str; 7] = ["local", "declare", "typeset", "readonly", "export", "shift", "return"];
 
-/// A function that runs.
+/// An active function call.
 struct Call {
     name: String,
-    /// The line that has the call, and the line of the report for it.
+    /// The source line of the call, and the report line that it is attributed to.
     from: u32,
     shown: u32,
-    /// It is called in several places, or runs for a function that is.
+    /// The function has several call sites, or is called from one that has.
     is_shared: bool,
     is_wrapper: bool,
 }
 
-/// The functions of a runbook, and those that run.
+/// The functions of a runbook, and the call stack.
 #[derive(Default)]
 pub struct Calls {
-    /// In how many places each command is called.
+    /// The number of call sites of each command.
     places: BTreeMap<String, u32>,
-    /// The functions that are no wrappers, each with the first line of its body.
+    /// The functions that are not wrappers, each with the first line of its body.
     long: BTreeSet<(String, u32)>,
     running: Vec<Call>,
-    /// The line of the text that runs.
+    /// The source line being executed.
     pub line: u32,
 }
 
 impl Calls {
-    /// Before the first of these statements.
+    /// Analyses the statements before they run.
     pub fn of(statements: &[Statement]) -> Calls {
         let mut calls = Calls::default();
         calls.read_list(statements, &mut BTreeSet::new());
         calls
     }
 
-    /// The line of the report that gets the results now.
+    /// Returns the report line that currently gets the results.
     pub fn shown(&self) -> u32 {
         self.running
             .last()
@@ -49,12 +50,12 @@ impl Calls {
             .map_or(self.line, |call| call.shown)
     }
 
-    /// The function and the line that run, if another line gets the results.
+    /// Returns the current function and source line, if their results go to another line.
     pub fn within(&self) -> Option<(String, u32)> {
         self.running.last().filter(|_| self.shown() != self.line).map(|call| (call.name.clone(), self.line))
     }
 
-    /// The present line calls a function whose body begins in `body_line`.
+    /// Pushes a call, from the current line, of the function whose body begins at `body_line`.
     pub fn begin(&mut self, name: &str, body_line: u32) {
         let is_shared = self.places.get(name).is_some_and(|places| *places > 1)
             || self.running.last().is_some_and(|outer| outer.is_shared);
@@ -68,12 +69,12 @@ impl Calls {
         });
     }
 
-    /// The function ends. Gives the line that has called it.
+    /// Pops the current call. Returns the line of the caller.
     pub fn end(&mut self) -> u32 {
         self.running.pop().map_or(self.line, |call| call.from)
     }
 
-    /// Counts the calls, and adds the lines that do something to `working`.
+    /// Counts call sites, and adds the lines that do work to `work_lines`.
     fn read_list(&mut self, list: &[Statement], working: &mut BTreeSet<u32>) {
         for statement in list {
             let pipelines = [&statement.first].into_iter().chain(statement.rest.iter().map(|(_, next)| next));
@@ -139,7 +140,7 @@ impl Calls {
     }
 }
 
-/// The name that a simple command calls, now or as a trap.
+/// Returns the name that a simple command calls, directly or through `trap`.
 fn called_by(command: &Command) -> &str {
     let script = command.words().get(1).and_then(|word| word.first()).filter(|_| command.name() == "trap");
     match script.map(|piece| &piece.part) {

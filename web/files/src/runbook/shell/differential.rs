@@ -1,7 +1,8 @@
 //! Compares the runbook's shell with real bash and the GNU text tools, by the standard output and the exit status of one-liners.
 //!
-//! The one-liners are in `tests/corpus/shell/*.txt`. Each must give bash's result, unless it begins with [`REFUSED`]; then it must be
-//! refused. `live` asks bash. The other test reads what bash said from the `.expected` files, so that every machine compares.
+//! The one-liners are in `tests/corpus/shell/*.txt`. Each must produce bash's result, unless it begins with
+//! [`REFUSED`], in which case the shell must refuse it. `live` runs bash. The other test reads bash's
+//! recorded results from the `.expected` files, so that the comparison runs on every machine.
 
 use super::Shell;
 use crate::runbook::read::{Runbook, read};
@@ -79,7 +80,7 @@ fn corpus() -> Vec<PathBuf> {
     files
 }
 
-/// Describes each one-liner that does not give the expected result.
+/// Describes each one-liner that does not produce the expected result.
 fn differences(cases: &[String], expected: &BTreeMap<String, Outcome>) -> Vec<String> {
     let world = world();
     let difference = |case: &String| {
@@ -125,7 +126,8 @@ mod live {
     use super::*;
     use std::process::{Command, Stdio};
 
-    /// The only programs on the `PATH` of a one-liner, so that a stray `rm` or `redis-cli` is not found. This is no sandbox.
+    /// The only programs on a one-liner's `PATH`, so that a stray `rm` or `redis-cli` is not found. This is
+    /// not a sandbox.
     const PROGRAMS: &str = "awk base64 basename bash cat column comm cut date diff dirname echo egrep env expr false fgrep fold grep \
                             head join nl paste printenv printf rev sed seq sh sleep sort tac tail tee test timeout tr true uniq wc xargs";
 
@@ -149,7 +151,7 @@ mod live {
             for (name, text) in SAMPLES {
                 std::fs::write(folder.join(name), text).unwrap();
             }
-            // After an error in an expansion, `bash -c` exits with another status than a script.
+            // After an expansion error, `bash -c` exits with a different status than a script does.
             std::fs::write(self.0.join("runbook"), format!("#!/bin/bash\n{case}\n")).unwrap();
             let mut command = Command::new(self.0.join("bin/timeout"));
             command.args(["20", "bash", "../runbook"]).current_dir(&folder).stdin(Stdio::null()).env_clear();
@@ -188,7 +190,7 @@ mod live {
         different
     }
 
-    /// `VITRINE_ONE_LINERS` names a file to run in place of the corpus.
+    /// `VITRINE_ONE_LINERS` names a file to run instead of the corpus.
     #[test]
     #[cfg_attr(target_vendor = "apple", ignore = "needs bash 5 and the GNU tools")]
     fn one_liners_give_what_bash_gives() {

@@ -1,4 +1,4 @@
-//! What the shell asks of a runbook: its programs, files, time and findings.
+//! The shell's [`Host`] for runbooks: programs, files, time and findings.
 
 use super::{FILTERS, NAMES_MAX, Shell, TIMED_OUT, is_own};
 use crate::numbers::thousands;
@@ -12,20 +12,20 @@ use crate::shell::syntax::{Command, Kind, Statement, is_name_char};
 use crate::shell::{Builtins, Dialect, Host, boxed, within_limit};
 use vitrine_core::sim::scenario::expand;
 
-/// How many commands a check runs at the most, each turn of a loop counted.
+/// The maximum number of commands in a run, counting every loop iteration.
 const COMMANDS_MAX: u32 = 100_000;
-/// How much work one command may be, in bytes of text. The page cannot breathe meanwhile.
+/// The maximum work for one command, in bytes of text. The check cannot yield during that work.
 const WORK_MAX: usize = 64 << 20;
-/// How deep commands and functions can call each other.
+/// The maximum nesting depth of commands and function calls.
 const DEPTH_MAX: u32 = 32;
-/// A loop that changes nothing for so long is taken to hang, in virtual microseconds.
+/// A loop that changes nothing for this long is assumed to hang, in virtual microseconds.
 const WAIT_US_MAX: u64 = 180 * SECOND_US;
-/// How long a loop with `&` is followed, in virtual microseconds.
+/// The maximum duration of a background loop (`&`), in virtual microseconds.
 const BACKGROUND_US_MAX: u64 = 30 * SECOND_US;
 const NO_BACKGROUND: &str = "Nothing runs in the background here, so the order and timing of these steps were not checked. \
                              Remove the `&`, or put `wait` after it.";
 
-/// A text without the codes that colour it in a terminal.
+/// Removes terminal colour codes from a text.
 fn without_colours(text: &str) -> String {
     let text = text.replace("\x1b(B", "");
     let mut parts = text.split("\x1b[");
@@ -72,7 +72,7 @@ impl Host for Shell {
     }
 
     fn save(&mut self, path: &str, text: &str, append: bool, _is_whole: bool) -> Run<()> {
-        // `tee` writes to these as to files.
+        // `tee` treats these paths as files.
         match path {
             "/dev/stdout" => self.print(text).map(drop),
             "/dev/stderr" => self.write(2, text),
@@ -148,7 +148,7 @@ impl Host for Shell {
         Err(format!("A runbook can have {NAMES_MAX} variables. Use fewer.").into())
     }
 
-    /// It also lets the page breathe.
+    /// Also yields to the caller when that is due.
     async fn count_command(&mut self) -> Run<()> {
         (self.commands, self.work) = (self.commands + 1, 0);
         if self.commands > COMMANDS_MAX {
@@ -184,7 +184,7 @@ impl Host for Shell {
         Ok(())
     }
 
-    /// The next statement runs, unless something depends on the result of this one.
+    /// Continues with the next statement, unless something depends on the result of this one.
     fn unclear_statement(&mut self, why: String) -> Run {
         if self.conditions > 0 || self.streams.is_capturing() {
             return Err(why.into());
@@ -202,7 +202,7 @@ impl Host for Shell {
         self.calls.line = line;
         self.rehearsal.enter(self.calls.shown());
         self.rehearsal.within = self.calls.within();
-        // It was reached, even if another line gets its results.
+        // Mark the line as reached, even if its results go to another line.
         self.rehearsal.notes(line);
     }
 
@@ -275,7 +275,7 @@ impl Host for Shell {
 }
 
 impl Shell {
-    /// Reports a statement with `&` that would still run beside this program.
+    /// Reports a background statement (`&`) that would still be running alongside this program.
     fn begin_program(&mut self, name: &str) {
         self.has_started_server = name.ends_with("-server") || name.ends_with("-sentinel");
         if let Some((line, _)) = self.background.take_if(|_| name != "wait") {
@@ -313,7 +313,7 @@ impl Shell {
         }
     }
 
-    /// A line that is not shell, with the variables put in that are set. `$id(A1)` stays.
+    /// Substitutes the variables that are set into a line that is not shell. `$id(A1)` is left unchanged.
     fn with_variables(&self, line: &str) -> String {
         let mut parts = line.split('$');
         let mut text = parts.next().unwrap_or_default().to_owned();

@@ -25,15 +25,15 @@ use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use vitrine_core::rng::Rng;
 
-/// How long a person takes from one line to the next, in virtual microseconds.
+/// An operator's pause between two lines, in virtual microseconds.
 const PAUSE_US: u64 = 3 * SECOND_US;
-/// How many variables a script can have, and how many files it can write.
+/// The maximum number of variables in a script, and of files that it writes.
 pub const NAMES_MAX: usize = 200;
 
 /// The variables of a shell, and the machine that it runs on.
 pub type Scope = crate::shell::Scope<Place>;
 
-/// A script while it runs.
+/// A running script.
 pub struct Shell {
     pub rehearsal: Rehearsal,
     pub pace: Pace,
@@ -42,25 +42,27 @@ pub struct Shell {
     /// The inputs that the script has asked for so far.
     needs: Vec<Need>,
     state: State<Place>,
-    /// The scopes that `ssh HOST` without a command has left; `exit` goes back to them.
+    /// The scopes suspended by interactive logins, such as `ssh HOST` without a command. `exit` restores the
+    /// last one.
     pub logins: Vec<Scope>,
     pub connections: Connections,
     pub files: Files,
-    /// The virtual instant at which `timeout` ends what runs.
+    /// The virtual time at which `timeout` interrupts the running command.
     deadline_us: Option<u64>,
     /// The line and the status of a statement with `&` that `wait` has not waited for.
     background: Option<(u32, i32)>,
     /// Whether the last program started a server, which keeps running in the background anyway.
     has_started_server: bool,
-    /// How many files `source` is running.
+    /// The nesting depth of `source`.
     sourced: u32,
     calls: Calls,
-    /// The line of the last `redis-cli --cluster …`, if it failed only because of what was wrong before the first line.
+    /// The line of the last `redis-cli --cluster …`, if it failed only because of problems that predate the
+    /// runbook.
     pub inherited_failure: Option<u32>,
     commands: u32,
     /// The source of `$RANDOM`.
     random: RefCell<Rng>,
-    /// What the present command has done so far, in bytes of text.
+    /// The work that the current command has done so far, in bytes of text.
     work: usize,
 }
 
@@ -181,18 +183,19 @@ impl Shell {
         self.list(std::slice::from_ref(statement)).await
     }
 
-    /// The output that was pasted below the present line.
+    /// Returns the output that was pasted below the current line.
     pub fn pasted_output(&self) -> &str {
         let line = self.runbook.source.get((self.rehearsal.line as usize).wrapping_sub(1));
         line.map_or("", |line| &line.output)
     }
 
-    /// Writes output that the report has already, so it is not shown again.
+    /// Writes output that is already in the report. It goes only to a pipe or a file, so that it is not shown
+    /// twice.
     pub fn print_reply(&mut self, text: &str) -> Run {
         if self.is_captured() { self.print(text) } else { Ok(0) }
     }
 
-    /// The same for a line of the standard error.
+    /// Like [`Shell::print_reply`], for a line of standard error.
     pub fn print_remark(&mut self, line: &str) -> Run<()> {
         if self.streams.reader(2).is_some() { self.print_error(line, 0).map(drop) } else { Ok(()) }
     }

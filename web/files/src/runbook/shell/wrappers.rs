@@ -1,4 +1,4 @@
-//! Programs that start other programs and shells: what these inherit, and how long they may run.
+//! Programs that start other programs or shells: what the child inherits, and how long it may run.
 
 use super::builtins::duration_us;
 use super::{Scope, Shell};
@@ -8,12 +8,12 @@ use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
 use crate::shell::options::Options;
 use crate::shell::{Configure, Flow, Host, boxed, refuse_builtin};
 
-/// The status of a command that `timeout` has ended.
+/// The exit status of a command that `timeout` has interrupted.
 pub const TIMED_OUT: i32 = 124;
-/// Stands for the rest of a script that a shell reads from its standard input.
+/// A sentinel value for the unread rest of a script that a shell reads from standard input.
 const REST_OF_SCRIPT: &str = "\n \n\t\n";
 
-/// Exports the `NAME=value` at the start of some arguments, and returns the command after them.
+/// Exports the leading `NAME=value` arguments, and returns the command after them.
 fn after_settings<'a>(scope: &mut Scope, args: &'a [String]) -> &'a [String] {
     let settings: Vec<(&str, &str)> = args.iter().map_while(|arg| arg.split_once('=')).collect();
     settings.iter().for_each(|(name, value)| scope.export(name, value));
@@ -21,17 +21,17 @@ fn after_settings<'a>(scope: &mut Scope, args: &'a [String]) -> &'a [String] {
 }
 
 impl Shell {
-    /// Returns the time until `timeout` ends what runs, in virtual microseconds.
+    /// Returns the time until `timeout` interrupts the running command, in virtual microseconds.
     pub fn time_left_us(&self) -> u64 {
         self.deadline_us.map_or(u64::MAX, |deadline| deadline.saturating_sub(self.rehearsal.now_us()))
     }
 
-    /// Runs a program with other variables, or on another machine.
+    /// Runs a program in another scope: with different variables, or on another machine.
     pub async fn program_in(&mut self, scope: Scope, args: &[String]) -> Run {
         let (own, logins) = (std::mem::replace(&mut self.scope, scope), self.logins.len());
         let result = self.program(args).await;
         if let Some(left) = self.logins.get_mut(logins) {
-            // The program has opened a login, which stays for the lines that follow.
+            // The program opened an interactive login, which stays open for the following lines.
             *left = own;
         } else if self.logins.len() == logins {
             self.scope = own;
@@ -131,7 +131,7 @@ impl Shell {
         }
     }
 
-    /// Returns a scope on this machine that has none of the variables.
+    /// Returns a scope on this machine with no variables or functions.
     fn clean_scope(&self) -> Scope {
         let mut scope = self.scope.inherited();
         scope.functions.clear();
@@ -206,7 +206,7 @@ impl Shell {
         boxed(|| self.child_shell(scope, &script)).await
     }
 
-    /// `timeout`: the status is 124 if the time is over before the command.
+    /// Runs `timeout`. The status is 124 (137 with SIGKILL) if the time limit expires first.
     async fn with_timeout(&mut self, args: &[String]) -> Run {
         let options = Options::leading(args, "s signal k kill-after");
         options.only("timeout", "s signal k kill-after foreground")?;
