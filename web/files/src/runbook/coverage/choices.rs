@@ -1,13 +1,14 @@
-//! Finds the conditions that only the user's inputs decide. A branch behind one is an alternative that the user did not select.
+//! Finds conditions that depend only on the user's inputs. A branch that such a condition skips is an
+//! alternative that the user did not select.
 
 use super::tree::{self, Placed, is_positional, only_command, sketches};
 use crate::shell::syntax::{Command, Kind, Part, Statement, Word};
 use std::collections::BTreeSet;
 
-/// Through how many assignments and calls an input is followed.
+/// The maximum number of assignments and calls through which an input is traced.
 const ROUNDS: usize = 5;
 
-/// The variables that hold nothing but inputs.
+/// The variables and arguments whose values come only from inputs.
 pub struct Choices {
     names: BTreeSet<String>,
     /// The functions whose arguments are inputs. The empty name is the script itself.
@@ -58,7 +59,7 @@ impl Choices {
         choices
     }
 
-    /// Sorts the variables that a command sets by whether their values follow from the inputs.
+    /// Classifies the variables that a command sets by whether their values derive from the inputs.
     fn sort_assignments(
         &self,
         command: &Command,
@@ -73,7 +74,7 @@ impl Choices {
                 inputs.insert(name.into());
             }
         }
-        // A flag that is set in a branch, as in `--force) FORCE=1`, follows from the branch's condition.
+        // A flag that is set in a branch, as in `--force) FORCE=1`, derives from the branch's condition.
         let is_choice = match &command.kind {
             Kind::Case { word, .. } => self.decide([word], function),
             Kind::If { branches, .. } => {

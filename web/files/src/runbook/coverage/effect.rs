@@ -9,11 +9,11 @@ use crate::shell::syntax::{Command, Kind, Redirect};
 use std::collections::BTreeMap;
 use vitrine_core::command_table::{self, Resolved, flags};
 
-/// How deep scripts inside `ssh` or `sh -c` are followed.
+/// The maximum nesting depth to which scripts inside `ssh` or `sh -c` are analysed.
 const DEPTH_MAX: u32 = 6;
-/// How many words of a command are examined.
+/// The maximum number of words examined per command.
 const WORDS_MAX: usize = 64;
-/// How often the effects of functions are propagated to their callers.
+/// The maximum number of rounds that propagate the effects of functions to their callers.
 const ROUNDS_MAX: usize = 12;
 
 /// Administrative subcommands that only read.
@@ -39,7 +39,7 @@ pub enum Effect {
     /// The program is unknown.
     Unknown,
     Yes,
-    /// It removes data wholesale.
+    /// It deletes data in bulk.
     Destroys,
 }
 
@@ -49,7 +49,7 @@ impl Effect {
     }
 }
 
-/// Returns whether a word is in a list that is separated by spaces.
+/// Returns whether a word is in a space-separated list.
 pub fn is_in(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
@@ -284,7 +284,7 @@ impl Effects {
     }
 }
 
-/// Returns the effect of a program that runs no other one. `words` start with its path.
+/// Returns the effect of a program that does not run another one. `words[0]` is its path.
 fn of_program(name: &str, words: &[String]) -> Effect {
     let args = &words[1..];
     match name {

@@ -1,8 +1,9 @@
-//! Counts the state-changing commands that ran, and names those that did not.
+//! Counts the state-changing commands that ran, and lists those that did not.
 //!
-//! A command that runs is judged by what it does. One that does not is judged by its text (`effect`), and counts unless it is certain
-//! to be harmless. `skipped` finds the reason. An error handler or an alternative that the user's inputs exclude (`choices`) is a note.
-//! Any other reason makes the check incomplete.
+//! A command that runs is judged by what it does. One that does not run is judged by its text (`effect`), and
+//! counts unless it is certainly harmless. `skipped` finds out why it did not run. An error handler, or an
+//! alternative that the user's inputs exclude (`choices`), produces a note. Any other reason makes the check
+//! incomplete.
 
 mod choices;
 pub mod effect;
@@ -20,13 +21,13 @@ use skipped::Walk;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-/// How many different commands inside `ssh`, `sh -c` and `eval` are followed.
+/// The maximum number of distinct commands tracked inside `ssh`, `sh -c` and `eval`.
 const NESTED_MAX: usize = 2_000;
 
 /// Why a command did not run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// Its branch was not taken, or the script left before it.
+    /// Its branch was not taken, or the script exited before it.
     Branch,
     /// Nothing calls its function.
     Uncalled,
@@ -34,7 +35,7 @@ pub enum Reason {
     Unread,
     /// It runs only after a failure.
     Handler,
-    /// It is such a handler, and destroys data.
+    /// It runs only after a failure, and destroys data.
     DestructiveHandler,
     /// The user's inputs select another branch.
     Choice,
@@ -48,12 +49,12 @@ impl Reason {
         matches!(self, Reason::Handler | Reason::Choice | Reason::Optional)
     }
 
-    /// Returns the reason for a command with this effect. An untested handler must not hide a loss of data.
+    /// Returns the reason for a command with this effect. An untested handler must not hide data loss.
     fn for_effect(self, effect: Effect) -> Reason {
         if (self, effect) == (Reason::Handler, Effect::Destroys) { Reason::DestructiveHandler } else { self }
     }
 
-    /// Returns the reason in words, and the advice in case that it makes the check incomplete.
+    /// Returns the explanation, and the advice to show if this reason makes the check incomplete.
     fn explanation(self) -> (&'static str, &'static str) {
         match self {
             Reason::Branch => (
@@ -92,12 +93,12 @@ pub struct Skipped {
     pub reason: Reason,
 }
 
-/// What is known of a script before it runs.
+/// The static analysis of a script.
 pub struct Outline {
     effects: Effects,
     /// The functions that end the script with a failure.
     fatal: BTreeSet<String>,
-    /// The addresses of its commands. Any other command is from a script inside a line.
+    /// The memory addresses of its commands. Any other command belongs to a nested script.
     own: BTreeSet<usize>,
 }
 
@@ -105,7 +106,8 @@ fn address(command: &Command) -> usize {
     std::ptr::from_ref(command).addr()
 }
 
-/// Identifies a command from a script inside a line. Such a script is parsed each time, with other hosts, ports and IDs in it.
+/// Identifies a command in a nested script. Such a script is parsed again on every execution, possibly with
+/// different hosts, ports and IDs.
 fn label(command: &Command) -> (u32, String) {
     let mut words = tree::sketches(command);
     words.retain(|word| word.chars().all(|c| c.is_ascii_alphabetic() || c == '-'));
@@ -113,7 +115,7 @@ fn label(command: &Command) -> (u32, String) {
 }
 
 impl Outline {
-    /// The statements must stay where they are while the outline is in use.
+    /// The statements must not move in memory while the outline is in use.
     pub fn of(statements: &[Statement]) -> Outline {
         let all = tree::all(statements);
         let own = all.iter().map(|(command, _)| address(command)).collect();
@@ -126,31 +128,33 @@ impl Outline {
     }
 }
 
-/// A command as the count sees it: the line that gets its results, and a hash of its own line and text.
+/// Identifies a command for counting: the report line that gets its results, and its address or, in a nested
+/// script, a hash of its line and text.
 pub type Site = (u32, u64);
 
 /// What a run has reached.
 pub struct Coverage {
     runbook: Rc<Runbook>,
     reached: BTreeSet<usize>,
-    /// The state-changing commands of scripts inside a line; `None` once they are reached.
+    /// The state-changing commands of nested scripts; `None` once they are reached.
     nested: BTreeMap<(u32, String), Option<Skipped>>,
-    /// The blocks in those scripts, which were examined with them: the address and the label of their first commands.
+    /// The blocks that were already analysed as part of those scripts, by the address and label of their
+    /// first command.
     blocks: BTreeSet<(usize, (u32, String))>,
-    /// The lines in which such a script ran.
+    /// The lines in which a nested script ran.
     nesting: BTreeSet<u32>,
-    /// The command that began last.
+    /// The most recently started command.
     pub current: Site,
     /// The commands that changed something.
     pub changed: BTreeSet<Site>,
     /// The state-changing Redis commands, each with whether a server has ever accepted it.
     accepted: BTreeMap<Site, bool>,
-    /// The lines with a command that may change something and is not understood.
+    /// The lines with an unsupported command that may change state.
     refused: BTreeSet<u32>,
     /// The variables that the user has set.
     pub supplied: BTreeSet<String>,
     pub has_arguments: bool,
-    /// The script stopped early, and a finding says so.
+    /// The script stopped early, and a finding reports that.
     pub is_cut_short: bool,
 }
 
@@ -172,7 +176,7 @@ impl Coverage {
         }
     }
 
-    /// A list starts to run.
+    /// Called when a list starts. Registers the state-changing commands of a nested script.
     pub fn begin_list(&mut self, list: &[Statement]) {
         let outline = &self.runbook.outline;
         let is_nested = |first: &&Command| !outline.own.contains(&address(first));
@@ -198,7 +202,7 @@ impl Coverage {
         }
     }
 
-    /// A command starts to run. `line` gets its results.
+    /// Marks a command as reached. `line` is the report line that gets its results.
     pub fn begin_command(&mut self, command: &Command, line: u32) {
         let hash = |text: &str| {
             text.bytes().fold(u64::from(command.line), |hash, byte| hash.wrapping_mul(131) ^ u64::from(byte))
@@ -213,19 +217,20 @@ impl Coverage {
         }
     }
 
-    /// A command in this line is not understood.
+    /// Records an unsupported command in this line, if it may change state.
     pub fn refuse(&mut self, command: &Command, line: u32) {
         if self.runbook.outline.effects.of_command(command) != Effect::No {
             self.refused.insert(line);
         }
     }
 
-    /// A server has replied to the present command, which changes state.
+    /// Records a server's reply to the current state-changing command.
     pub fn replied(&mut self, is_error: bool) {
         *self.accepted.entry(self.current).or_default() |= !is_error;
     }
 
-    /// Returns the commands with which a wrapper passes on its arguments, if one of them ran: with a password and without, for example.
+    /// Returns the alternative commands with which a wrapper forwards its arguments (with and without a
+    /// password, for example), if one of them ran.
     fn variants(&self, all: &[tree::Placed<'_>]) -> BTreeSet<usize> {
         let passes_on = |(command, function): &&tree::Placed<'_>| {
             !function.is_empty()
@@ -291,10 +296,10 @@ impl Coverage {
     }
 }
 
-/// The result of the count.
+/// The coverage of a run.
 pub struct Tally {
     pub commands: Commands,
-    /// Some commands did not run, and need to.
+    /// Some required commands did not run.
     pub has_gaps: bool,
     /// The lines that the user has marked as optional, or can mark, each with its command.
     pub markable: BTreeMap<u32, String>,
@@ -310,7 +315,7 @@ impl Rehearsal {
         let ran = self.coverage.changed.len();
         let commands =
             Commands { ran: ran as u32, total: (ran + self.coverage.refused.len() + skipped.len()) as u32 };
-        // Excuses are not enough if nothing was checked at all.
+        // If nothing was checked at all, even excused commands make the check incomplete.
         let is_idle =
             ran == 0 && self.coverage.refused.is_empty() && skipped.iter().all(|it| it.reason.is_excused());
         let is_gap = |reason: Reason| reason != Reason::Optional && (is_idle || !reason.is_excused());
@@ -318,7 +323,7 @@ impl Rehearsal {
         for group in skipped.chunk_by(|one, next| one.reason == next.reason && next.line <= one.line + 2) {
             let (first, is_gap) = (&group[0], is_gap(group[0].reason));
             tally.has_gaps |= is_gap;
-            // The rest of a line that is not understood needs no finding of its own.
+            // The rest of an unsupported line needs no separate finding.
             let is_refused =
                 |one: &Skipped| self.has_finding(|it| it.line == one.line && it.topic == Topic::Unchecked);
             if (self.coverage.is_cut_short || group.iter().all(is_refused)) && first.reason != Reason::Unread
@@ -347,7 +352,7 @@ impl Rehearsal {
         tally
     }
 
-    /// Warns of steps that never took effect, and that `|| true` or a condition kept from being an error.
+    /// Warns about steps that always failed, where `|| true` or a condition suppressed the error.
     fn warn_of_ignored_failures(&mut self) {
         let failed = self.coverage.accepted.iter().filter(|(_, is_accepted)| !**is_accepted);
         for line in failed.map(|((line, _), _)| *line).collect::<BTreeSet<u32>>() {

@@ -35,12 +35,12 @@ pub fn ends_in_failure(list: &[Statement], fatal: &BTreeSet<String>) -> bool {
         && tree::all(list).iter().all(|(command, _)| leaves_with_failure(command) != Some(false))
 }
 
-/// A walk over a script after its run.
+/// A traversal of a script after it has run.
 pub struct Walk<'a> {
     pub outline: &'a Outline,
     pub choices: &'a Choices,
     pub is_reached: &'a dyn Fn(&Command) -> bool,
-    /// The function that is walked; empty at the top level.
+    /// The function being traversed; empty at the top level.
     pub function: &'a str,
     pub found: Vec<(&'a Command, Skipped)>,
 }
@@ -84,7 +84,8 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Returns which result of a condition means that an operation failed; `None` if it only asks a question.
+    /// Returns which result of a condition means that an operation failed; `None` if the condition is only a
+    /// query.
     fn means_failure(&self, condition: &Pipeline, previous: Option<&Statement>) -> Option<bool> {
         let command = condition.commands.last()?;
         let words: Vec<String> = tree::words(command).into_iter().map(tree::sketch).collect();

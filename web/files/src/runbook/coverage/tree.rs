@@ -91,7 +91,7 @@ pub fn blocks(command: &Command) -> Vec<&[Statement]> {
     }
 }
 
-/// A command, and the function that it belongs to: empty at the top level.
+/// A command and its enclosing function, whose name is empty at the top level.
 pub type Placed<'a> = (&'a Command, &'a str);
 
 /// Returns all commands of a list at any depth, in the order of the text.
