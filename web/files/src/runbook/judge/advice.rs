@@ -2,7 +2,7 @@
 
 use vitrine_core::sim::ledger::CauseKind;
 
-/// A part of an error, and what to do about it.
+/// Pairs of an error substring and the advice for it.
 const ADVICE: &[(&str, &str)] = &[
     (
         "NOAUTH",
@@ -85,7 +85,7 @@ const ADVICE: &[(&str, &str)] = &[
     ("No answer", "The node is paused, busy or cut off at this point."),
 ];
 
-/// What to do about an error.
+/// Returns the advice for an error reply; empty if there is none.
 pub fn on_error(error: &str) -> &'static str {
     ADVICE.iter().find(|(part, _)| error.contains(part)).map_or("", |(_, advice)| advice)
 }
@@ -111,7 +111,7 @@ pub fn on_loss(cause: CauseKind) -> &'static str {
     }
 }
 
-/// Returns each piece of advice of this file.
+/// Returns all advice in this file.
 #[cfg(test)]
 pub fn all() -> impl Iterator<Item = &'static str> {
     use CauseKind as C;
@@ -119,7 +119,7 @@ pub fn all() -> impl Iterator<Item = &'static str> {
     ADVICE.iter().map(|(_, advice)| *advice).chain(losses.map(on_loss))
 }
 
-/// Whether an error goes away by waiting.
+/// Returns whether an error is transient, so that a retry can succeed.
 pub fn is_passing(error: &str) -> bool {
     let parts = [
         "Could not connect",

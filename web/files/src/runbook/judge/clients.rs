@@ -1,4 +1,4 @@
-//! What the clients notice: errors, waits and lost writes.
+//! The effect on clients: errors, latency and lost writes.
 
 use super::advice;
 use super::logins::REFUSALS;
@@ -10,17 +10,17 @@ use std::rc::Rc;
 use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::workload::history::Outcome;
 
-/// From this on a wait is a finding, in microseconds.
+/// A wait of at least this many microseconds is a finding.
 pub const LONG_WAIT_US: u64 = SECOND_US;
-/// Trouble that lasts so long is an error if operations fail. A planned failover of Sentinel takes less.
+/// Failures that last this long are an outage, which is an error. A planned Sentinel failover is shorter.
 const OUTAGE_US: u64 = 3 * SECOND_US;
 
-/// What clients suffered after one step.
+/// The effect of one step on the clients.
 #[derive(Default)]
 pub struct Harm {
     /// How many operations failed, by the kind of error.
     errors: BTreeMap<Rc<str>, u64>,
-    /// When the first and the last of them began, in virtual microseconds.
+    /// When the first and the last failed or slow operation began, in virtual microseconds.
     span_us: Option<(u64, u64)>,
     longest_wait_us: u64,
 }
@@ -37,7 +37,7 @@ impl Harm {
 }
 
 impl Rehearsal {
-    /// Counts the operations that have ended for the present line.
+    /// Attributes the operations completed since the last call to the current line.
     pub fn count_operations(&mut self) {
         for operation in self.world.take_history().operations {
             if self.variation.takes(&operation) {
@@ -55,7 +55,7 @@ impl Rehearsal {
             if error.is_none() && wait_us < LONG_WAIT_US {
                 continue;
             }
-            // Trouble that goes on belongs to the step that began it.
+            // A continuing disruption is attributed to the step that started it.
             let (began_us, step) = (
                 operation.invoked_us,
                 self.step_before(operation.completed_us.min(operation.invoked_us + 5_000)),
@@ -75,13 +75,13 @@ impl Rehearsal {
         }
     }
 
-    /// Returns whether the runbook has caused errors of clients that are reported as refused logins.
+    /// Returns whether the runbook has caused an outage that is reported as refused logins.
     pub(super) fn has_refused_clients(&self) -> bool {
         !self.judge.clients_failed_before
             && self.judge.harm.values().any(|harm| harm.has_refused_logins() && harm.is_outage())
     }
 
-    /// Returns whether clients suffered only from a `CLIENT PAUSE` that protected a failover, and ended with it.
+    /// Returns whether the only disruption was a `CLIENT PAUSE` that protected a failover and ended with it.
     fn is_planned(&self, harm: &Harm) -> bool {
         let Some((first_us, last_us)) = harm.span_us else { return false };
         self.judge.failover_pauses.iter().filter(|pause| pause.start <= first_us + SECOND_US).any(|pause| {
@@ -92,7 +92,7 @@ impl Rehearsal {
         })
     }
 
-    /// Makes findings of what the clients have noticed.
+    /// Reports the effect on clients as findings.
     pub fn judge_clients(&mut self) {
         self.count_operations();
         self.note_amounts();
@@ -107,7 +107,7 @@ impl Rehearsal {
             let (failed, wait) = (harm.errors.values().sum::<u64>(), time(harm.longest_wait_us));
             let kinds: Vec<String> =
                 harm.errors.iter().map(|(kind, times)| format!("{kind}: {times}")).collect();
-            // The check is incomplete then, and another finding says why.
+            // In this case the check is incomplete, and another finding explains why.
             let is_assumed =
                 self.is_rotating() && harm.has_refused_logins() && !harm.errors.contains_key("NOPERM");
             let is_planned = self.is_planned(&harm);
@@ -150,7 +150,7 @@ impl Rehearsal {
         let mut alike = BTreeMap::<_, (u64, String)>::new();
         let losses = self.world.ledger_counts().map(|summary| summary.losses).unwrap_or_default();
         for loss in losses.into_iter().filter(|loss| loss.cause.at_us >= self.start_us) {
-            // The old master gives its writes up later than the step that replaced it.
+            // The old master discards its writes some time after the step that replaced it.
             let is_cause = |(at_us, name): &&(u64, String)| {
                 *name == loss.owner && (loss.first_us..loss.cause.at_us).contains(at_us)
             };
@@ -158,7 +158,7 @@ impl Rehearsal {
                 self.judge.promotions.iter().find(is_cause).map_or(loss.cause.at_us, |(at_us, _)| *at_us);
             let is_replaced =
                 matches!(loss.cause.kind, CauseKind::AsyncReplication | CauseKind::MinorityMaster);
-            // To discard newer writes is the purpose of a restore.
+            // A restore is meant to discard newer writes.
             let is_restore =
                 self.judge.restores.get(&loss.owner).is_some_and(|&at_us| loss.first_us <= at_us)
                     && matches!(loss.cause.kind, CauseKind::OldSnapshot | CauseKind::OtherFiles);

@@ -1,8 +1,9 @@
-//! Finds keys that a runbook destroys wholesale.
+//! Detects bulk deletion of keys by a runbook.
 //!
-//! The ledger does not know keys that came with files, and FLUSHALL loses no write. Counting keys does not help either, because the clients
-//! fill a node again. So a sample of the keys from before the first line is followed from master to master. A key is gone when no master has
-//! it any more. It is back when a master starts with it, or a command of the runbook brings it, but not when a client writes it anew.
+//! The ledger does not track keys that were loaded from files, and it does not count FLUSHALL as a lost
+//! write. Counting keys does not work either, because the clients refill a node. So this module tracks a
+//! sample of the initial keys from master to master. A key is lost when no master has it. It is restored when
+//! a master starts with it or a runbook command recreates it, but not when a client writes it again.
 
 use super::Aspect;
 use super::seen::Seen;
@@ -13,49 +14,50 @@ use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::world::World;
 use vitrine_core::store::Db;
 
-/// How many keys of each database of each master are followed: the most, and the least when there are very many databases.
+/// The sample size per database of each master. It shrinks towards the minimum when there are many databases.
 const SAMPLE_MAX: usize = 64;
 const SAMPLE_MIN: usize = 8;
-/// About how many are followed in all.
+/// The approximate total sample size.
 const FOLLOWED_MAX: usize = 4096;
-/// How many bytes tell two strings apart.
+/// The length of the prefix by which strings are compared, in bytes.
 const COMPARED_LEN: usize = 256;
-/// Between two looks, clients should write no more than this part of the keys.
+/// Between two observations, clients should write at most one key in this many.
 const UNSEEN_PART: usize = 10;
-/// To delete fewer keys than this by their names is ordinary work.
+/// Deleting keys from a database with fewer keys than this is not a bulk deletion, unless it is a flush.
 const MANY: usize = 10;
 
-/// A command of the runbook that can change keys.
+/// The kind of runbook command that may be changing keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Writing {
     Flush,
     Other,
 }
 
-/// How a key went.
+/// How a key was lost.
 #[derive(Clone, Copy)]
 struct Loss {
     line: u32,
     /// How many keys its database had before.
     had: usize,
-    /// It was not deleted by its name, or was one of many.
+    /// It was not deleted by name, or it was one of many.
     is_wholesale: bool,
 }
 
-/// A key that is followed.
+/// A key in the sample.
 struct Key {
     name: Vec<u8>,
     db: usize,
     /// The master that has it, or had it last.
     node: u32,
-    /// It was there at the last look. Clients may delete it and write it again.
+    /// It existed at the last observation. Clients may delete it and write it again.
     is_there: bool,
     /// When it expires, in Unix milliseconds.
     expires_ms: Option<i64>,
     loss: Option<Loss>,
-    /// What clients have written in its place after the loss, as [`fingerprint`] gives it.
+    /// The [`fingerprint`] of the value that clients wrote under this name after the loss.
     substitute: Option<Vec<u8>>,
-    /// Replicas that were in sync while it had a substitute, and have run since. To promote one brings nothing back.
+    /// Replicas that were in sync while it had a replacement, and have not restarted since. Promoting one
+    /// restores nothing.
     copies_of_substitute: BTreeSet<u32>,
 }
 
@@ -65,10 +67,11 @@ pub struct Data {
     keys: Vec<Key>,
     /// How many keys each database of each node had when the node was last ready.
     lens: BTreeMap<u32, Vec<usize>>,
-    /// The command that is on its way.
+    /// The write command in progress.
     writing: Option<Writing>,
-    /// The longest time between two looks in which clients write only a few of the keys, in virtual microseconds. What they write
-    /// unseen around a restart or a failover passes for restored.
+    /// The longest interval between observations in which clients write only a few of the keys, in virtual
+    /// microseconds. Keys that they write unobserved around a restart or a failover are mistaken for restored
+    /// keys.
     pub look_us: Option<u64>,
 }
 
@@ -76,7 +79,8 @@ fn databases(world: &World, node: u32) -> &[Db] {
     world.node_at(node).map_or(&[], |server| server.databases())
 }
 
-/// What tells a key's value from others, if the node has the key: the first bytes of a string, or the digest of a collection.
+/// Returns a fingerprint of a key's value, if the node has the key: the prefix of a string, or the digest of
+/// a collection.
 fn fingerprint(world: &World, node: u32, key: &Key) -> Option<Vec<u8>> {
     let db = databases(world, node).get(key.db)?;
     Some(match db.get(&key.name)?.as_str() {
@@ -85,14 +89,14 @@ fn fingerprint(world: &World, node: u32, key: &Key) -> Option<Vec<u8>> {
     })
 }
 
-/// Whether a node has keys in its own right, and not as a copy.
+/// Returns whether a node is a ready data node and not a replica.
 fn owns_keys(seen: &Seen) -> bool {
     seen.is_ready && seen.has_data && !seen.is_replica
 }
 
 impl Data {
-    /// Takes the sample. Keys on a node without slots are leftovers that no client can read. Clients have done so many
-    /// `operations` in the warm-up.
+    /// Takes the sample. Keys on a node without slots are skipped, because no client can read them.
+    /// `operations` is the number of client operations during the warm-up.
     pub fn of(world: &World, nodes: &[Seen], operations: u64) -> Data {
         let masters = (0..).zip(nodes).filter(|(_, seen)| seen.is_ready && seen.is_master());
         let all = masters.flat_map(|(node, _)| {
@@ -129,19 +133,19 @@ impl Data {
 }
 
 impl Rehearsal {
-    /// What happens to keys until [`Rehearsal::end_writing`] is the work of this command, which is in small letters.
+    /// Attributes key changes to this command until [`Rehearsal::end_writing`]. `words` must be lowercase.
     pub fn begin_writing(&mut self, words: &[&str]) {
         let flushes = words.iter().any(|word| word.contains("flushall") || word.contains("flushdb"));
         self.judge.data.writing = Some(if flushes { Writing::Flush } else { Writing::Other });
     }
 
-    /// The command is over. It looks at what has changed.
+    /// Observes the changes that the finished command has made.
     pub fn end_writing(&mut self) {
         self.look();
         self.judge.data.writing = None;
     }
 
-    /// Looks for the keys. `before` are the nodes at the last look.
+    /// Updates the state of each sampled key. `before` holds the nodes at the previous observation.
     pub(super) fn follow_keys(&mut self, before: &[Seen]) {
         let (mut keys, now) = (std::mem::take(&mut self.judge.data.keys), &self.judge.nodes);
         let owners: Vec<u32> =
@@ -190,7 +194,8 @@ impl Rehearsal {
         self.judge.data.count(&self.world, &self.judge.nodes);
     }
 
-    /// A key has left its node. It is no loss if it has expired, has a new name or database, or was deleted by a client.
+    /// Classifies the disappearance of a key from its node. It is not a loss if the key expired, was renamed,
+    /// moved to another database, or was deleted by a client.
     fn loss_of(&self, key: &Key, before: &Seen, now: &Seen) -> Option<Loss> {
         let (data, wall_ms) = (&self.judge.data, (self.world.setup().wall_us + self.now_us()) / 1000);
         let had = *data.lens.get(&key.node)?.get(key.db)?;
@@ -209,7 +214,7 @@ impl Rehearsal {
         Some(Loss { line, had, is_wholesale })
     }
 
-    /// Warns of each line after which at least half of a database is gone for good.
+    /// Warns about each line that permanently destroys at least half of a database.
     pub(super) fn missing_keys(&mut self) {
         let mut all = BTreeMap::<(u32, usize), Vec<Option<Loss>>>::new();
         for key in self.judge.data.keys.iter().filter(|key| key.is_there || key.loss.is_some()) {

@@ -1,4 +1,5 @@
-//! What is wrong with the servers after the last line. What was wrong before the first is not blamed on the runbook.
+//! Judges the state of the servers after the last line. Problems that predate the runbook are not attributed
+//! to it.
 
 use super::inherited::served_slots;
 use super::seen::{Seen, setting};
@@ -11,13 +12,14 @@ use vitrine_core::config::Config;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::setup::CONF_PATH;
 
-/// How many nodes are asked which nodes they know. In a cluster of a thousand, all lists together have a million entries.
+/// The maximum number of nodes whose cluster view is read. With a thousand nodes, all views together have a
+/// million entries.
 const VIEWS_MAX: usize = 100;
-/// A pause that ends this soon after the check is no finding, in virtual microseconds.
+/// A pause that ends within this time after the check is not reported, in virtual microseconds.
 const PAUSE_LEFT_MAX_US: u64 = 30_000_000;
 pub(super) const SLOTS: u64 = 16_384;
 
-/// For each id, the running nodes that list it beside their own.
+/// For each node ID, the other running nodes that list it.
 type Lists = BTreeMap<String, Vec<u32>>;
 
 fn finding(line: u32, level: Level, topic: Topic, text: String, advice: impl Into<String>) -> Finding {
@@ -48,10 +50,11 @@ impl Rehearsal {
         names(&nodes.iter().map(|&node| self.name(node)).collect::<Vec<_>>())
     }
 
-    /// All that is wrong now.
+    /// Returns all current problems.
     pub(super) fn troubles(&self) -> Vec<Finding> {
         let mut lists = Lists::new();
-        // A node that was taken out still lists the cluster. Only members count: masters with slots, and their replicas.
+        // A node that has left the cluster still lists its nodes. Only members count: masters with slots, and
+        // their replicas.
         let has_slots = |node: u32| self.judge.nodes.get(node as usize).is_some_and(|seen| seen.slots > 0);
         let is_member = |(node, seen): &(u32, &Seen)| {
             has_slots(*node)
@@ -79,6 +82,7 @@ impl Rehearsal {
         found
     }
 
+    /// Reports a node that restarted with a new ID.
     fn stranger(&self, new: &NewId, lists: &Lists) -> Option<Finding> {
         let seen = self.judge.nodes.get(new.node as usize).filter(|_| new.is_restarted)?;
         let (name, old) = (&seen.name, short_id(&new.old));
@@ -102,14 +106,14 @@ impl Rehearsal {
         Some(finding(new.line, level, Topic::Stranger, text, advice))
     }
 
-    /// An id that these nodes list, if they should not.
+    /// Reports an ID that `nodes` still list but should have forgotten.
     fn old_id(&self, id: &str, nodes: &[u32]) -> Option<Finding> {
         let replaced = self.judge.new_ids.iter().find(|new| new.old == id);
         let owner = self.all().find(|(_, seen)| seen.id == id);
         let forgetting = self.judge.forgotten.get(id);
         let what = match (replaced, owner) {
             (Some(new), _) => format!("the old id of {} ({})", self.name(new.node), short_id(id)),
-            // It may have been invited again.
+            // It may have rejoined through `CLUSTER MEET`.
             (None, Some((_, seen)))
                 if seen.in_sync
                     && forgetting.is_some_and(|own| nodes.iter().all(|node| own.told.contains_key(node))) =>
@@ -141,12 +145,12 @@ impl Rehearsal {
         Some(finding(line, Level::Error, Topic::OldId, text, advice))
     }
 
-    /// A node that is off, or is no member of the cluster any more.
+    /// Reports a node that is down or is no longer a member of the cluster.
     fn outsider(&self, node: u32, seen: &Seen, lists: &Lists) -> Option<Finding> {
         let (name, line) = (&seen.name, self.judge.cause(node, Aspect::Process));
         let is_listed = seen.id.is_empty() || lists.is_empty() || lists.contains_key(&seen.id);
         match seen.life {
-            // That was a finding when it happened.
+            // This was reported when it happened.
             Life::Refused { .. } | Life::Exited { code: 1.. } => None,
             Life::Running if !is_listed && seen.known > 1 => {
                 let text = format!("The others have forgotten {name}, but it still runs and lists them.");
@@ -228,7 +232,7 @@ impl Rehearsal {
         }
         let first = self.judge.first.get(node as usize);
         let first_master = first.and_then(|first| first.master).unwrap_or(node);
-        // Another node of its shard as that was.
+        // Another node from its original shard.
         let is_mate = |(at, first): &(u32, &Seen)| {
             *at != node && first.runs() && (*at == first_master || first.master == Some(first_master))
         };
@@ -303,7 +307,7 @@ impl Rehearsal {
         found
     }
 
-    /// Without cluster mode: a replica that is a master now, beside its old master.
+    /// Outside cluster mode, reports a promoted replica whose old master is still a master.
     fn rival_masters(&self) -> Option<Finding> {
         let is_master = |node: u32| {
             self.judge
@@ -323,7 +327,7 @@ impl Rehearsal {
         Some(finding(self.judge.cause(new, Aspect::Role), Level::Warning, Topic::Replication, text, advice))
     }
 
-    /// Finds an edited redis.conf that no start has tried, and that the next one would refuse.
+    /// Reports an edited redis.conf that has not been loaded yet and that would make the next start fail.
     fn invalid_files(&mut self) {
         for (node, line) in std::mem::take(&mut self.judge.edits) {
             let file = self.world.read_file(&self.name(node), CONF_PATH).unwrap_or_default();
@@ -338,7 +342,7 @@ impl Rehearsal {
         }
     }
 
-    /// Finds a pause that outlasts the runbook. On a replica no client of the load notices it.
+    /// Reports a pause that outlasts the runbook. On a replica, the workload would not notice it.
     fn lasting_pauses(&mut self) {
         for (node, (end_us, line)) in std::mem::take(&mut self.judge.pause_ends) {
             if end_us > self.now_us() + PAUSE_LEFT_MAX_US && self.world.pauses_clients(node, true) {

@@ -1,4 +1,4 @@
-//! What changes while the lines run, and the mistakes that show at that moment.
+//! Observes changes while the runbook runs, and reports the mistakes that are visible at that moment.
 
 use super::seen::{Seen, setting};
 use super::{Aspect, Failover, Forgetting, NewId};
@@ -10,13 +10,14 @@ use std::collections::BTreeMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::Life;
 
-/// The longest time between two looks at a few nodes, in virtual microseconds. Many nodes are looked at less often.
+/// The maximum interval between observations, in virtual microseconds. Large clusters are observed less
+/// often.
 const LOOK_US: u64 = 100_000;
-/// Redis gives a manual failover up after 5 s (`CLUSTER_MF_TIMEOUT`). A forced one needs a little more.
+/// Redis aborts a manual failover after 5 s (`CLUSTER_MF_TIMEOUT`). A forced one needs slightly longer.
 const FAILOVER_US_MAX: u64 = 6 * SECOND_US;
 
 impl Rehearsal {
-    /// Compares the nodes with what they were at the last look.
+    /// Compares the nodes with their state at the previous observation, and records the changes.
     pub fn look(&mut self) {
         self.count_operations();
         self.end_peak();
@@ -75,7 +76,7 @@ impl Rehearsal {
         }
     }
 
-    /// The last warning in a node's log as a sentence with a blank before it, if there is one.
+    /// Returns the last warning in a node's log as a sentence with a leading space; empty if there is none.
     pub(super) fn last_warning(&self, name: &str) -> String {
         let warnings = self
             .world
@@ -83,7 +84,7 @@ impl Rehearsal {
             .filter(|line| line.level == LogLevel::Warning && line.at_us > self.start_us);
         let warnings: Vec<_> = warnings.collect();
         let Some(last) = warnings.last() else { return String::new() };
-        // A refused configuration takes two lines: the directive and the reason.
+        // A rejected configuration is logged in two lines: the directive and the reason.
         let together =
             warnings[warnings.len().saturating_sub(2)..].iter().filter(|line| line.at_us == last.at_us);
         format!(
@@ -152,7 +153,7 @@ impl Rehearsal {
         }
     }
 
-    /// A master has stopped. The judge's nodes are still those from before.
+    /// Judges the stop of a master. `judge.nodes` still holds the previous observation.
     fn master_stopped(&mut self, node: u32, master: &Seen) {
         if self.world.named_master(node).is_some_and(|named| named != node) {
             return;
@@ -234,7 +235,7 @@ impl Rehearsal {
         }
     }
 
-    /// A node has started again. It may have lost what CONFIG SET told it.
+    /// Reports the runtime settings that a node lost when it restarted.
     fn compare_settings(&mut self, node: u32) {
         let Some(config) = self.world.node_at(node).map(|server| server.config().clone()) else { return };
         let (own, others): (BTreeMap<_, _>, _) =
@@ -255,7 +256,8 @@ impl Rehearsal {
         }
     }
 
-    /// A node has accepted a command. `words` are in small letters; `was_behind` says whether the node was a replica out of sync.
+    /// Records that a node accepted a command. `words` must be lowercase. `was_behind` means that the node
+    /// was an out-of-sync replica.
     pub fn accepted(&mut self, node: u32, words: &[&str], was_behind: bool) {
         let (line, now_us, name) = (self.line, self.now_us(), self.name(node));
         if was_behind && matches!(words, ["cluster", "failover", ..] | ["replicaof" | "slaveof", "no", "one"])
@@ -311,7 +313,8 @@ impl Rehearsal {
         }
     }
 
-    /// Warns of FORCE and TAKEOVER beside a running master. The window for a loss is so short that a run can miss it.
+    /// Warns about FORCE or TAKEOVER while the master is running. The window for lost writes is so short that
+    /// a run can miss it.
     fn judge_forced_failover(&mut self, node: u32, options: &[&str]) {
         let seen = |node: u32| self.judge.nodes.get(node as usize);
         let master = seen(node).and_then(|it| it.master).or(self.judge.former_masters.get(&node).copied());
@@ -326,7 +329,7 @@ impl Rehearsal {
         }
     }
 
-    /// Whether a node is a replica that is not in sync with a master that runs.
+    /// Returns whether a node is a replica that is out of sync with a running master.
     pub fn is_behind(&self, node: u32) -> bool {
         let seen = |node: u32| self.judge.nodes.get(node as usize);
         seen(node).is_some_and(|replica| {
@@ -334,7 +337,7 @@ impl Rehearsal {
         })
     }
 
-    /// Notes the numbers that changed, for each line. Nodes with the same change share a sentence.
+    /// Records the changed counts for each line. Nodes with the same change share a sentence.
     pub(super) fn note_amounts(&mut self) {
         let mut alike = BTreeMap::<_, Vec<String>>::new();
         for ((line, aspect, node), (from, to)) in std::mem::take(&mut self.judge.amounts) {

@@ -1,16 +1,16 @@
-//! Tells which complaints of `redis-cli --cluster check` were true before the first line.
+//! Determines which complaints of `redis-cli --cluster check` predate the runbook.
 
 use super::seen::Seen;
 use crate::runbook::rehearsal::Rehearsal;
 use std::collections::BTreeSet;
 
-/// How many slots have a master that runs.
+/// Returns the number of slots that have a running master.
 pub(super) fn served_slots(nodes: &[Seen]) -> u64 {
     nodes.iter().filter(|seen| seen.is_ready && seen.runs() && !seen.is_replica).map(|seen| seen.slots).sum()
 }
 
 impl Rehearsal {
-    /// The slots that a node is moving in or out.
+    /// Returns the slots that any node is migrating or importing.
     pub(super) fn open_slots(&self) -> BTreeSet<u32> {
         let open = (0..).zip(&self.judge.nodes).filter(|(_, seen)| seen.is_ready && seen.open_slots > 0);
         let views = open.filter_map(|(node, _)| self.world.node_at(node)?.cluster_glance());
@@ -20,7 +20,7 @@ impl Rehearsal {
             .collect()
     }
 
-    /// Whether the runbook has no part in a complaint. `asked` is the node that the check was sent to.
+    /// Returns whether a complaint predates the runbook. `asked` is the node that the check was sent to.
     pub fn is_inherited(&self, complaint: &str, asked: u32) -> bool {
         let judge = &self.judge;
         if complaint.contains("has slots in") || complaint.contains("slots are open") {

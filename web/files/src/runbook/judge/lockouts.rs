@@ -1,7 +1,8 @@
 //! Finds changes that lock out only new connections of the application.
 //!
-//! The load cannot show them: its connections stay logged in after a password changes. So a copy of each node is asked what it would say
-//! to a new connection. The application may get a new login outside of the runbook, so a lockout makes the check incomplete, not failed.
+//! The workload cannot reveal them, because its connections stay authenticated after a password change. So a
+//! copy of each node is probed with a new connection. The application may get new credentials outside the
+//! runbook, so a lockout makes the check incomplete rather than failed.
 
 use super::clients::LONG_WAIT_US;
 use crate::login::Login;
@@ -15,17 +16,17 @@ use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
 
-/// More nodes than this are asked only after the last line, because the cost is nodes times steps.
+/// With more nodes than this, there is no probe after each step, because the cost is nodes times steps.
 const NODES_MAX: usize = 30;
 
 /// Why a node would refuse a new connection.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Barrier {
-    /// Its reply to the login.
+    /// It rejects the login, for this reason.
     Login(&'static str),
-    /// The same from a Sentinel, whose password a workload cannot change.
+    /// A Sentinel rejects the login. A workload cannot change its Sentinel password.
     SentinelLogin(&'static str),
-    /// A setting or a rule that no other password overcomes.
+    /// A setting or an ACL rule that a different password would not fix.
     Setting(&'static str),
 }
 
@@ -46,18 +47,18 @@ pub struct Lockouts {
     /// The workloads that ran before the first line, and at the last probe.
     first: Vec<String>,
     running: Vec<String>,
-    /// The barriers from before the first line. Those of logins have their workload.
+    /// The barriers that predate the runbook. Only login barriers include the workload's name.
     inherited: BTreeSet<Key>,
     all: BTreeMap<Key, Lockout>,
-    /// How many of the world's actions were read.
+    /// The number of world actions processed so far.
     actions: usize,
-    /// The instant of the step before the last probe.
+    /// The time of the last step before the last probe.
     probed_us: u64,
     /// The runbook has added a password while the application's login stayed valid, as a rotation does.
     has_overlap: bool,
 }
 
-/// Returns what keeps a client with this login from a node; `None` if the node cannot be asked now.
+/// Returns what prevents a client with this login from using a node; `None` if the node cannot be probed now.
 fn barriers(world: &World, node: u32, login: &Login) -> Option<Vec<Barrier>> {
     let (name, server) = (world.name_of_host(node), world.node_at(node));
     let auth = match login.user.is_empty() && !login.is_empty() {
@@ -139,7 +140,7 @@ impl Lockouts {
 }
 
 impl Rehearsal {
-    /// Records what is refused before the first line.
+    /// Records the barriers that exist before the first line.
     pub(super) fn begin_lockouts(&mut self) {
         self.judge.lockouts.read_actions(&self.world);
         let first = self.running_workloads();
@@ -169,7 +170,8 @@ impl Rehearsal {
             lockout.is_active = false;
         }
         (state.running, state.probed_us) = (self.running_workloads(), at_us);
-        // A stopped workload will come back with its login, unless one with another name has taken its place.
+        // A stopped workload is expected to return with the same login, unless one with another name has
+        // replaced it.
         let is_replaced =
             state.logins.keys().any(|name| !state.first.contains(name) && state.running.contains(name));
         for (name, login) in state.logins.iter().filter(|it| !is_replaced || state.running.contains(it.0)) {
@@ -199,7 +201,7 @@ impl Rehearsal {
                     Login::with_password(&String::from_utf8_lossy(&it.requirepass.unwrap_or_default()))
                 })
             };
-            // The settings that a node had before the first line are known only if it was asked then.
+            // A node's initial settings are known only if it was probed before the first line.
             let ran = self.judge.first.get(node as usize).is_some_and(|first| {
                 first.runs() && (!first.has_data || first.is_replica || first.is_master())
             });
@@ -219,7 +221,7 @@ impl Rehearsal {
     pub(super) fn judge_lockouts(&mut self) {
         self.follow_lockouts();
         self.probe();
-        // The errors of the clients say it already.
+        // The client errors already report this.
         if self.has_refused_clients() && !self.is_rotating() {
             return;
         }

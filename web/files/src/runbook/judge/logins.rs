@@ -1,4 +1,5 @@
-//! Workloads that the servers refuse before the first line. Their errors say nothing about a runbook, so the check stops them.
+//! Workloads that the servers reject before the first line. Their errors are unrelated to the runbook, so the
+//! check stops them.
 
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::{Level, Run, Topic};
@@ -6,7 +7,7 @@ use std::collections::BTreeMap;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::show_name;
 
-/// The errors that refuse a client, each with what it means.
+/// The errors that reject a client, each with its meaning.
 const MEANINGS: [(&str, &str); 3] = [
     ("NOAUTH", "the servers want a login"),
     ("WRONGPASS", "the password is wrong, or the user is off"),
@@ -15,7 +16,7 @@ const MEANINGS: [(&str, &str); 3] = [
 /// The same errors without their meanings.
 pub const REFUSALS: [&str; 3] = [MEANINGS[0].0, MEANINGS[1].0, MEANINGS[2].0];
 
-/// How often each running workload has got each of the [`REFUSALS`].
+/// How often each running workload has received each of the [`REFUSALS`].
 pub type Refusals = BTreeMap<String, [u64; 3]>;
 
 /// A workload that was stopped.
@@ -26,12 +27,12 @@ pub struct Refused {
 }
 
 impl Rehearsal {
-    /// The names of the workloads that run.
+    /// Returns the names of the running workloads.
     pub fn running_workloads(&self) -> Vec<String> {
         self.refusals().into_keys().collect()
     }
 
-    /// How often they were refused so far.
+    /// Returns the refusal counts of the running workloads.
     pub fn refusals(&self) -> Refusals {
         let all = self.world.workloads().into_iter().filter_map(|name| self.world.workload_stats(&name));
         let counted = all.filter(|stats| stats.running).map(|stats| {
@@ -55,7 +56,7 @@ impl Rehearsal {
         Ok(stopped)
     }
 
-    /// Makes a finding of each. `is_own` says that the visitor started them, and not the check.
+    /// Adds a finding for each stopped workload. `is_own` means that the user started them, not the check.
     pub fn tell_of_refused(&mut self, refused: &[Refused], is_own: bool) {
         let without = if self.running_workloads().is_empty() { "load" } else { "them" };
         for Refused { name, why: (error, meaning) } in refused {

@@ -1,7 +1,10 @@
-//! Finds what went wrong, from the state of the world: `events` while the lines run, `ending` after them, `clients` from the load and the ledger.
-//! `data` follows keys, and `inherited` knows what `--cluster check` would have said before the first line.
-//! `logins` takes clients out that the servers refuse from the start. `lockouts` finds what refuses only new connections.
-//! `advice` has the usual causes of error replies.
+//! Derives findings from the state of the world.
+//!
+//! `events` observes the nodes while the lines run, and `final_state` judges them afterwards. `clients`
+//! evaluates the workload and the ledger, and `data` tracks a sample of keys. `inherited` recognises
+//! `--cluster check` complaints that predate the runbook. `logins` stops workloads that the servers reject
+//! from the start, and `lockouts` finds changes that reject only new connections. `advice` maps errors and
+//! losses to remedies.
 
 pub mod advice;
 mod clients;
@@ -21,7 +24,7 @@ use seen::Seen;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::scenario::show_name;
 
-/// What a node can change, to find the line that did it.
+/// A property of a node whose changes are attributed to a line.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Aspect {
     Process,
@@ -32,7 +35,7 @@ enum Aspect {
     Keys,
 }
 
-/// A node that has another id than before.
+/// A node whose ID has changed.
 struct NewId {
     node: u32,
     line: u32,
@@ -41,10 +44,10 @@ struct NewId {
     is_restarted: bool,
 }
 
-/// `CLUSTER FORGET` of one id.
+/// The `CLUSTER FORGET` commands for one ID.
 struct Forgetting {
     line: u32,
-    /// The nodes that accepted it, each with the virtual instant.
+    /// The nodes that accepted one, each with the virtual time.
     told: BTreeMap<u32, u64>,
 }
 
@@ -56,32 +59,32 @@ struct Failover {
     obstacle: Option<String>,
 }
 
-/// What the judge remembers.
+/// The observations collected during a run.
 #[derive(Default)]
 pub struct Judge {
-    /// When it looks next, in virtual microseconds.
+    /// The time of the next observation, in virtual microseconds.
     pub next_look_us: u64,
-    /// The nodes at the last look, and before the first line.
+    /// The nodes at the last observation, and before the first line.
     nodes: Vec<Seen>,
     first: Vec<Seen>,
-    /// What was wrong before the first line.
+    /// The problems that existed before the first line.
     known_troubles: Vec<String>,
-    /// The slots that were open then.
+    /// The slots that were open before the first line.
     first_open: BTreeSet<u32>,
     data: data::Data,
     lockouts: lockouts::Lockouts,
-    /// The line that changed something last.
+    /// The line that last changed each aspect of each node.
     causes: BTreeMap<(u32, Aspect), u32>,
-    /// Numbers that changed during a line, by line, aspect and node: the first value and the last.
+    /// The first and last value of each count that changed during a line, by line, aspect and node.
     amounts: BTreeMap<(u32, Aspect, u32), (u64, u64)>,
     new_ids: Vec<NewId>,
     forgotten: BTreeMap<String, Forgetting>,
     failovers: Vec<Failover>,
-    /// Those that did not happen, by node. They are only warnings once another attempt succeeds.
+    /// Failovers that did not happen, by node. They are downgraded to warnings if a later attempt succeeds.
     failed_failovers: Vec<(u32, Finding)>,
     /// When replicas became masters, in virtual microseconds, with their names.
     promotions: Vec<(u64, String)>,
-    /// The master that each of them followed before.
+    /// The previous master of each promoted replica.
     former_masters: BTreeMap<u32, u32>,
     /// When the last `CLIENT PAUSE` began and ends, in virtual microseconds.
     pause: std::ops::Range<u64>,
@@ -91,7 +94,7 @@ pub struct Judge {
     failover_pauses: Vec<std::ops::Range<u64>>,
     /// One of them began a second or more before its failover.
     has_early_pause: bool,
-    /// Directives that were changed while a node runs: the line and the new value.
+    /// Directives changed at runtime, by node and name: the line and the new value.
     settings: BTreeMap<(u32, String), (u32, String)>,
     /// The line that last wrote the redis.conf of each node.
     pub edits: BTreeMap<u32, u32>,
@@ -99,9 +102,10 @@ pub struct Judge {
     pub restores: BTreeMap<String, u64>,
     /// The name of a workload that ran before the first line.
     load: String,
-    /// What clients suffered, by the line that is blamed.
+    /// The effect on clients, by the line that caused it.
     harm: BTreeMap<u32, clients::Harm>,
-    /// The clients had errors before the first line, so theirs say nothing about the runbook.
+    /// The clients were already failing before the first line, so their errors are not attributed to the
+    /// runbook.
     clients_failed_before: bool,
 }
 
@@ -116,7 +120,7 @@ impl Judge {
     }
 }
 
-/// Whether a node is on its way to a better state.
+/// Returns whether a running data node is still loading, syncing, or waiting for the cluster to come up.
 fn is_busy(seen: &Seen) -> bool {
     seen.runs()
         && seen.has_data
@@ -124,7 +128,7 @@ fn is_busy(seen: &Seen) -> bool {
 }
 
 impl Rehearsal {
-    /// From now on what happens counts. `before` is what the clients noticed so far.
+    /// Takes the baseline for all later findings. `before` holds the client statistics of the warm-up.
     pub fn begin_judging(&mut self, before: Clients) {
         let nodes = std::mem::take(&mut self.judge.nodes);
         // Clients that wait for a slot without a master may not have failed yet.
@@ -145,7 +149,7 @@ impl Rehearsal {
         }
     }
 
-    /// How long the servers take to notice a failure and to act on it, in virtual microseconds.
+    /// Returns how long the servers need to detect a failure and react to it, in virtual microseconds.
     pub fn detection_us(&self) -> u64 {
         let timeouts = self
             .world
@@ -161,7 +165,7 @@ impl Rehearsal {
         timeouts.chain(sentinels).max().unwrap_or(0).clamp(0, 120_000).unsigned_abs() * 1000 + 2 * SECOND_US
     }
 
-    /// Lets at least `least_us` pass, and then up to `most_us` while the servers are on their way to a better state.
+    /// Advances time by `least_us`, and then by up to `most_us` more until the servers are stable.
     pub async fn rest(&mut self, least_us: u64, most_us: u64) -> Run<()> {
         self.pass(least_us).await?;
         let until_us = self.now_us() + most_us;

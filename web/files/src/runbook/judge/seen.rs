@@ -1,21 +1,21 @@
-//! A node at one instant, as far as the judge needs it.
+//! A snapshot of the node state that the judge needs.
 
 use vitrine_core::config;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::world::World;
 
-/// A node. Of one that is off or loads its data, it has the role and the id from before.
+/// The state of a node. A node that is down or loading keeps its last known role and ID.
 #[derive(Clone, Debug)]
 pub struct Seen {
     pub name: String,
     pub life: Life,
     /// How often its process was started.
     pub starts: u32,
-    /// It is a Redis server, and no Sentinel.
+    /// It is a Redis server, not a Sentinel.
     pub has_data: bool,
-    /// It runs and has read its files.
+    /// It is running and has finished loading.
     pub is_ready: bool,
-    /// Its id in the cluster; empty without cluster mode.
+    /// Its cluster node ID; empty without cluster mode.
     pub id: String,
     pub is_replica: bool,
     pub master: Option<u32>,
@@ -23,19 +23,19 @@ pub struct Seen {
     pub in_sync: bool,
     /// How many slots it serves.
     pub slots: u64,
-    /// How many slots it is moving in or out.
+    /// How many slots it is migrating or importing.
     pub open_slots: u64,
-    /// How many nodes it knows, itself among them.
+    /// How many nodes it knows, including itself.
     pub known: u64,
-    /// It says that the cluster is ok.
+    /// It reports `cluster_state:ok`.
     pub serves: bool,
     pub keys: u64,
-    /// The address that it gives to clients, if it is a Sentinel.
+    /// If it is a Sentinel, the master address that it reports to clients.
     pub names_master: Option<(String, u16)>,
 }
 
 impl Seen {
-    /// A node now; `None` if there is none with this number.
+    /// Reads the current state of a node; `None` if there is no such node.
     pub fn of(world: &World, node: u32, before: Option<&Seen>) -> Option<Seen> {
         let entry = world.node_entry(node)?;
         let mut seen = before.cloned().unwrap_or_else(|| Seen {
@@ -81,13 +81,13 @@ impl Seen {
         self.life == Life::Running
     }
 
-    /// Whether it is, or last was, a master that clients write to.
+    /// Returns whether it is, or last was, a master that clients write to.
     pub fn is_master(&self) -> bool {
         self.has_data && !self.is_replica && (self.slots > 0 || self.id.is_empty())
     }
 }
 
-/// The value of a directive, as CONFIG GET gives it.
+/// Returns the value of a directive, as `CONFIG GET` does.
 pub fn setting(config: &config::Config, name: &str) -> Option<String> {
     config::get(config, &[name.as_bytes()])
         .pop()
