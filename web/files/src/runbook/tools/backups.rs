@@ -1,4 +1,4 @@
-//! Backups: those from before the runbook, and the programs that compress, measure and prune them.
+//! Backups that predate the runbook, and the programs that compress, measure and prune backups.
 
 use super::files::{Location, Stored};
 use super::folders::Entry;
@@ -10,7 +10,7 @@ use crate::runbook::shell::options::Options;
 use crate::runbook::words::{clipped, file_name};
 use crate::shell::streams::Reader;
 
-/// The hint in the field of a backup.
+/// The hint shown in the input field for a backup.
 const HINT: &str = "the node whose dump this is";
 
 fn is_dump(path: &str) -> bool {
@@ -45,7 +45,8 @@ impl Shell {
         Ok(())
     }
 
-    /// If a path names a dump that neither the script nor a server has written, puts the user's backup there, or asks for one.
+    /// If a path names a dump that neither the script nor a server has written, places the user's backup
+    /// there. Fails with a request for one if there is none.
     pub(super) fn find_backup(&mut self, at: &Location) -> Run<()> {
         let name = file_name(&at.path);
         let is_written = || {
@@ -74,7 +75,7 @@ impl Shell {
         Ok(())
     }
 
-    /// `gzip` and `gunzip` of a copy.
+    /// Runs `gzip`, `gunzip` or `zcat` on a copy of a file.
     pub(super) fn gzip(&mut self, name: &str, args: &[String]) -> Run {
         let options = Options::of(args, "");
         options.only(name, "c d f k n q")?;
@@ -151,7 +152,7 @@ impl Shell {
         }
     }
 
-    /// `find` lists files, or prunes backups that are older than the runbook.
+    /// Runs `find`, which may only list files or prune backups that are older than the runbook.
     pub(super) fn find_files(&mut self, args: &[String]) -> Run {
         let is_action =
             |arg: &String| ["-delete", "-exec", "-ok", "-fpr", "-fls"].iter().any(|it| arg.starts_with(it));

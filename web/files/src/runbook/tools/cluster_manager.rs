@@ -11,12 +11,12 @@ use crate::runbook::{Level, Pace, Run, SECOND_US, Topic};
 use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Action, TermKind};
 
-/// How long it may work without a question, in virtual microseconds.
+/// The maximum time that the tool may run between prompts, in virtual microseconds.
 const WORK_US_MAX: u64 = 1800 * SECOND_US;
-/// How many questions are answered.
+/// The maximum number of prompts answered.
 const QUESTIONS_MAX: usize = 100;
 
-/// The last lines of a text.
+/// Returns the last lines of a text.
 fn tail(text: &str, lines: usize) -> String {
     text.lines()
         .skip(text.lines().count().saturating_sub(lines))
@@ -24,7 +24,7 @@ fn tail(text: &str, lines: usize) -> String {
 }
 
 impl Shell {
-    /// Puts the nodes' own addresses in place of the runbook's. Gives the first node.
+    /// Replaces the runbook's addresses with those of the simulated nodes. Returns the first node.
     fn resolve_addresses(
         &self,
         verb: &str,
@@ -57,7 +57,7 @@ impl Shell {
         Ok(first)
     }
 
-    /// The answer to a question: from the standard input, from pasted output, or a person's yes.
+    /// Returns the answer to a prompt: from standard input, from pasted output, or an implied `yes`.
     fn answer_to(&mut self, question: &str, asked_before: usize) -> Option<String> {
         if let Some(input) = self.input.as_mut().filter(|input| !input.is_empty()) {
             let line: String = input.drain(..input.find('\n').map_or(input.len(), |end| end + 1)).collect();
@@ -105,7 +105,7 @@ impl Shell {
         self.print_reply(&tail(&output, 4000)).map(|_| i32::from(!errors.is_empty()))
     }
 
-    /// Makes a finding of the tool's errors. A tool that only looks is not blamed for what was wrong before the first line.
+    /// Reports the tool's errors. For `check` and `info`, problems that predate the runbook are only notes.
     fn judge_complaints(&mut self, verb: &str, asked: u32, errors: &[String]) {
         let is_inherited = |error: &&String| {
             matches!(verb, "check" | "info")
@@ -118,7 +118,7 @@ impl Shell {
         } else {
             (Level::Error, new, "")
         };
-        // A script that waits for a good cluster expects `check` to fail meanwhile.
+        // A script that waits for a healthy cluster expects `check` to fail in the meantime.
         if let Some(error) = errors.first().filter(|_| self.conditions + self.excuses == 0) {
             let advice = errors.iter().map(|error| advice::on_error(error)).find(|advice| !advice.is_empty());
             let text = format!("{opening}redis-cli says: {}", clipped(error, 2));
@@ -126,7 +126,7 @@ impl Shell {
         }
     }
 
-    /// Runs the tool to its end. Gives its output, and the errors in it.
+    /// Runs the tool to completion, and answers its prompts. Returns its output and the errors in it.
     async fn converse(&mut self, session: &Session, mut line: String) -> Run<(String, Vec<String>)> {
         let terminal = self.terminal(session)?;
         let (mut output, mut errors, mut asked) = (String::new(), Vec::new(), Vec::<String>::new());
@@ -150,7 +150,7 @@ impl Shell {
             }
             let question = self.rehearsal.world.terminal_prompt(terminal);
             if question.ends_with("> ") {
-                // `fix` begins with the problems that it then solves.
+                // `fix` first prints the problems that it then repairs.
                 errors.retain(|error| {
                     !(output.contains(">>> Fixing") || output.contains(">>> Covering"))
                         || !error.starts_with('[')
@@ -172,7 +172,8 @@ impl Shell {
         }
     }
 
-    /// `call` prints `address: reply` for each node, and succeeds whatever they say.
+    /// Judges the output of `call`, which prints `address: reply` for each node and succeeds regardless of
+    /// the replies.
     fn judge_call(&mut self, output: &str, command: &[String]) {
         let lower: Vec<String> = command
             .iter()

@@ -1,4 +1,4 @@
-//! The files of Redis on a node's disk: rm, cp, scp, mv and mkfs.
+//! Operations on the Redis files on a node's disk: rm, ls, cp, scp, mv and mkfs.
 
 use super::files::{Data, Location, Stored};
 use super::folders::Entry;
@@ -11,10 +11,10 @@ use crate::runbook::{Level, Run, Topic};
 use std::collections::BTreeSet;
 use vitrine_core::sim::Action;
 
-/// The folder on a node's disk in which copies lie.
+/// The folder on a node's disk that holds the script's copies.
 const COPIES: &str = "/copies";
 
-/// A file on a node's disk, with its path below the folder that it is copied from.
+/// A file on a node's disk, with its path relative to the folder that it is copied from.
 struct Source {
     node: u32,
     path: String,
@@ -30,7 +30,7 @@ impl Shell {
             .map(drop)
     }
 
-    /// Copies a file to a new path on its disk, and gives that path.
+    /// Copies a file to a unique path under [`COPIES`] on the same disk. Returns that path.
     pub(super) fn put_aside(&mut self, node: u32, path: &str) -> Run<String> {
         self.files.copies += 1;
         let aside = format!("{COPIES}/{}/{}", self.files.copies, file_name(path));
@@ -99,7 +99,7 @@ impl Shell {
         if options.has("v verbose") { self.print_unknown("rm -v").map(|_| status) } else { Ok(status) }
     }
 
-    /// Removes what the script has made at a path or pattern, and below it.
+    /// Removes the files and folders that the script has created at or below a path or pattern.
     pub(super) fn forget(&mut self, at: &Location) -> Run<()> {
         let (machine, pattern) = at.key();
         let (folder, is_pattern) = (format!("{pattern}/"), pattern.contains(['*', '?']));
@@ -114,7 +114,7 @@ impl Shell {
         if is_pattern { Ok(()) } else { self.set_entry(at, Entry::Missing) }
     }
 
-    /// A new file system has no files.
+    /// Runs `mkfs`, which deletes the data files of all servers on this machine.
     pub(super) fn make_file_system(&mut self) -> Run {
         let mut nodes = self.here("mkfs")?.nodes;
         nodes.retain(|&node| self.rehearsal.world.program_of(node).is_some_and(|kind| kind.holds_data()));
@@ -149,7 +149,7 @@ impl Shell {
         self.print(&files.iter().fold(String::new(), |text, file| text + file + "\n"))
     }
 
-    /// `ls` for a script that uses its result.
+    /// Runs `ls` for a script that uses its result.
     fn list_known_files(&mut self, options: &Options<'_>) -> Run {
         let (mut paths, mut status) = (options.rest.clone(), 0);
         paths.extend(paths.is_empty().then(|| ".".to_owned()));
@@ -176,7 +176,7 @@ impl Shell {
         Ok(status)
     }
 
-    /// A path that may have a host or a container before it.
+    /// Parses a path with an optional `HOST:` or `CONTAINER:` prefix.
     fn remote_location(&self, program: &str, text: &str) -> Result<Location, String> {
         let place = match (program, text.split_once(':')) {
             ("scp" | "rsync", Some((host, _))) => {
@@ -189,7 +189,7 @@ impl Shell {
         Ok(Location { place: Some(place), path: path.to_owned() })
     }
 
-    /// The files of Redis at a location: in a data folder, or copied from one.
+    /// Returns the Redis files at a location: files in a data folder, or copies of them.
     fn sources(&self, from: &Location) -> Result<Vec<Source>, String> {
         let (machine, path) = from.key();
         let (folder, name) = path.split_at(path.len() - file_name(&path).len());
@@ -294,7 +294,7 @@ impl Shell {
         self.store(&to, Stored::Text(text)).map(|()| 0)
     }
 
-    /// A copy to `to` fails, because a node has no such file.
+    /// Fails a copy to `to` because the node does not have the source file.
     fn lacks_file(&mut self, data: &Data, path: &str, to: &Location) -> Run {
         let text =
             format!("{} has no file {} at this point.", self.rehearsal.name(data.node), file_name(path));
@@ -321,7 +321,7 @@ impl Shell {
         Ok(1)
     }
 
-    /// Puts a file that the script has made at any location.
+    /// Writes a file that the script has created to any location, including a data folder.
     pub(super) fn put_file(&mut self, to: &Location, file: Stored) -> Run<()> {
         match file {
             Stored::Copy { node, path } => self.place_copy(&Source { node, path, below: String::new() }, to),

@@ -16,7 +16,8 @@ use vitrine_core::sim::view::NodeEntry;
 const STOP_US: u64 = 10 * SECOND_US;
 const IMAGE: &str = "redis:7.0.15";
 const SHORT_ID_LEN: usize = 12;
-/// The options before the verb that have a value. They choose a daemon or a project, and node names are unique anyway.
+/// The global options that take a value. They select a daemon or a project, and are ignored because node
+/// names are unique.
 const GLOBAL: &str = "f file p project-name project-directory env-file profile H host context";
 /// What `docker ps` prints without `--format`.
 const TABLE: &str = "table {{.ID}}   {{.Image}}   {{.Status}}   {{.Ports}}   {{.Names}}";
@@ -103,11 +104,12 @@ impl Shell {
         Place::container(&self.rehearsal, by_id.as_deref().unwrap_or(name))
     }
 
-    /// Returns a node with its `container_name`, or else the name that the user has entered it for, or else its own.
+    /// Returns a node's container. Its name is the `container_name`, or else the name that the user has
+    /// mapped to the node, or else the node's name.
     fn described(&self, node: u32) -> Option<Container> {
         let (world, given) = (&self.rehearsal.world, &self.rehearsal.stand_ins.given);
         let entry = world.node_entry(node)?;
-        // The same list has variables, placeholders, hosts and backups.
+        // This map also holds variables, placeholders, hosts and backups.
         let is_container = |name: &str| {
             name.contains(char::is_lowercase)
                 && name.chars().all(|c| c.is_alphanumeric() || "_-".contains(c))
@@ -250,7 +252,7 @@ impl Shell {
             "pause" => self.signal(&nodes, "STOP")?,
             "unpause" => self.signal(&nodes, "CONT")?,
             "stop" => 0,
-            // Docker succeeds even if the server exits at once.
+            // Docker succeeds even if the server exits immediately.
             _ => {
                 self.start(&nodes, false).await.map(|status| if options.has("wait") { status } else { 0 })?
             }

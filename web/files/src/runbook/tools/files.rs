@@ -1,6 +1,7 @@
-//! What a path means, and files of text: those that the script writes, and a node's redis.conf.
+//! Resolves paths, and reads and writes text files: the script's own files and a node's redis.conf.
 //!
-//! The simulator has no folders of a real machine. A path means a node's data if it looks like a data folder.
+//! The simulator does not have a real machine's folder tree. A path refers to a node's data if it looks like
+//! a data folder.
 
 use super::folders::{Entry, parent};
 use super::hosts::{Place, nodes_meant};
@@ -15,33 +16,33 @@ use vitrine_core::config::Config;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::setup::CONF_PATH;
 
-/// The operator's home directory, in which a script begins.
+/// The operator's home directory, in which a script starts.
 pub const HOME: &str = "/root";
-/// The longest file that a script writes, in bytes.
+/// The maximum size of a file that a script writes, in bytes.
 const FILE_LEN_MAX: usize = 1 << 20;
 
-/// A file that the script has made.
+/// The content of a file that the script has created.
 #[derive(Clone)]
 pub enum Stored {
     Text(String),
-    /// A copy of a node's file. It lies on the disk of a node, under a path that Redis does not read.
+    /// A copy of a node's file. It is stored on a node's disk, under a path that Redis does not read.
     Copy {
         node: u32,
         path: String,
     },
-    /// What gzip makes of a file.
+    /// A file compressed with gzip.
     Packed(Box<Stored>),
 }
 
-/// The files that the script has made, by machine (its first node) and path.
+/// The files that the script has created, by machine (its lowest node number) and path.
 #[derive(Default)]
 pub struct Files {
     pub made: BTreeMap<(Option<u32>, String), Stored>,
-    /// The folders that it has made, and the paths that it has removed.
+    /// The folders that it has created, and the paths that it has removed.
     pub entries: BTreeMap<(Option<u32>, String), Entry>,
-    /// The latest patterns that the shell has left for a program to expand.
+    /// The most recent glob patterns that the shell passed unexpanded to a program.
     pub patterns: Vec<(Option<u32>, String)>,
-    /// How many copies were made, to give each its own path.
+    /// A counter that makes the paths of copies and temporary files unique.
     pub copies: u32,
     /// For each backup from before the runbook, the node and the path of the dump that stands in for it.
     pub backups: BTreeMap<String, (u32, String)>,
@@ -50,20 +51,20 @@ pub struct Files {
     pub output: Option<(String, Stored)>,
 }
 
-/// A path on a machine; without a place, on the operator's.
+/// A path on a machine. Without a place, it is on the operator's machine.
 #[derive(Clone)]
 pub struct Location {
     pub place: Option<Place>,
     pub path: String,
 }
 
-/// A part of a node's data folder.
+/// A set of files in a node's data folder.
 #[derive(PartialEq, Eq)]
 pub struct Data {
     pub node: u32,
-    /// A pattern for the path within the folder, in the node's own names.
+    /// A pattern for the path within the folder, using the node's configured file names.
     pub pattern: String,
-    /// A pattern for the files in that, if it is the folder of the append-only files.
+    /// A pattern for the files inside that path, if it is the AOF folder.
     pub inner: Option<String>,
 }
 
@@ -122,7 +123,7 @@ impl Location {
         self.has_word("bak old log logs save saved archive") || self.has_part("backup")
     }
 
-    /// Whether it is in a folder for backups, logs or the like.
+    /// Returns whether it is in a backup, log, temporary or home folder.
     pub fn is_aside(&self) -> bool {
         self.is_backup() || self.has_word("tmp run home root ~")
     }
@@ -135,7 +136,7 @@ fn is_generated(config: &Config) -> bool {
 }
 
 impl Shell {
-    /// A path with the working directory before it.
+    /// Resolves a path against the working directory, and normalises it.
     pub fn full_path(&self, path: &str) -> String {
         let is_relative = !path.starts_with(['/', '~']) && !self.scope.folder.is_empty();
         let whole = if is_relative { format!("{}/{path}", self.scope.folder) } else { path.to_owned() };
@@ -152,7 +153,7 @@ impl Shell {
         Location { place: self.scope.place.clone(), path: self.full_path(path) }
     }
 
-    /// The configuration that a node starts with.
+    /// Returns the configuration that a node would start with now.
     pub(super) fn config_of(&self, node: u32) -> Config {
         let file = self.rehearsal.world.read_file(&self.rehearsal.name(node), CONF_PATH).unwrap_or_default();
         Config::parse(&String::from_utf8_lossy(&file)).unwrap_or_default()
@@ -168,7 +169,7 @@ impl Shell {
         }
     }
 
-    /// The part of a node's data folder that a path means, if it means one.
+    /// Returns the files in a node's data folder that a path refers to, if any.
     pub(super) fn data_at(&self, at: &Location) -> Result<Option<Data>, String> {
         let parts: Vec<&str> = at.path.split('/').collect();
         let is_file = |part: &&str| {
@@ -213,7 +214,8 @@ impl Shell {
         at.is_aside() && !at.is_backup() && is_named && may_have_data
     }
 
-    /// Refuses to put a dump or a configuration into such a folder, unless the script has made it.
+    /// Refuses to write a dump or a configuration into a folder that may belong to a server, unless the
+    /// script has created the folder.
     pub(super) fn refuse_in_unknown_folder(&self, at: &Location) -> Run<()> {
         match parent(at).filter(|folder| self.entry(folder).is_none() && self.may_be_live(folder)) {
             Some(folder) if !at.is_backup() => Err(format!(
@@ -225,7 +227,8 @@ impl Shell {
         }
     }
 
-    /// The files of a node that a pattern means. Its redis.conf and its users are not in the data folder.
+    /// Returns a node's files that match a pattern. Its redis.conf and its ACL file are not in the data
+    /// folder.
     pub(super) fn files_of(&self, data: &Data) -> Vec<String> {
         let users = self.config_of(data.node).aclfile;
         let files = self.rehearsal.world.node_entry(data.node).map(|entry| entry.files).unwrap_or_default();
@@ -240,7 +243,7 @@ impl Shell {
         files.into_iter().map(|file| file.path).filter(is_meant).collect()
     }
 
-    /// The text of a file.
+    /// Returns the text of a file.
     pub fn read_file(&self, path: &str) -> Run<String> {
         Ok(self.text_at(&self.location(path))?)
     }
@@ -315,7 +318,7 @@ impl Shell {
         self.store(&at, Stored::Text(format!("{before}{line_end}{text}")))
     }
 
-    /// Puts a file in a place that is not a data folder.
+    /// Writes a file outside the data folders.
     pub(super) fn store(&mut self, at: &Location, file: Stored) -> Run<()> {
         let is_too_long = matches!(&file, Stored::Text(text) if text.len() > FILE_LEN_MAX);
         if is_too_long || (self.files.made.len() >= NAMES_MAX && !self.files.made.contains_key(&at.key())) {
@@ -361,7 +364,7 @@ impl Shell {
         }
     }
 
-    /// `sed -i`.
+    /// Runs `sed -i`.
     pub fn edit_files(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run {
         for file in files {
             let before = self.read_file(file)?;

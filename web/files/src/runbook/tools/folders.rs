@@ -1,6 +1,7 @@
 //! What is known about the files and folders of a machine: patterns, tests, `cd`, `mkdir`, `mktemp` and `touch`.
 //!
-//! The check knows what the script has made or removed, and a node's data and configuration. About any other path it does not guess.
+//! The check knows the paths that the script has created or removed, and a node's data and configuration. It
+//! does not guess about any other path.
 
 use super::files::{HOME, Location, Stored};
 use crate::runbook::shell::options::Options;
@@ -12,7 +13,7 @@ use crate::shell::streams::{Reader, Sink};
 /// Folders that every machine has.
 const STANDARD: &str =
     "/ /etc /home /mnt /opt /root /srv /tmp /usr /usr/bin /usr/local /usr/local/bin /var /var/lib /var/log";
-/// Programs that apply a pattern to a node's files themselves, or do nothing with them.
+/// Programs that match a glob against a node's files themselves, or whose effect on files is not simulated.
 const TAKE_PATTERNS: [&str; 9] = ["rm", "cp", "mv", "scp", "rsync", "ls", "chown", "chmod", "du"];
 
 /// What is at a path.
@@ -22,7 +23,7 @@ pub enum Entry {
     File,
     /// A folder that may have files that the check does not know.
     Folder,
-    /// A folder that the script has made, so all its files are known.
+    /// A folder that the script has created, so all its files are known.
     NewFolder,
 }
 
@@ -53,7 +54,7 @@ impl Shell {
         Ok(())
     }
 
-    /// Returns the sorted names in a folder that the script has made.
+    /// Returns the sorted names in a folder that the script has created.
     pub(super) fn names_in(&self, folder: &Location) -> Option<Vec<String>> {
         self.entry(folder).filter(|entry| *entry == Entry::NewFolder)?;
         let (machine, prefix) = (folder.key().0, format!("{}/", folder.key().1));
@@ -72,7 +73,7 @@ impl Shell {
         word: &str,
         command: Option<&[String]>,
     ) -> Run<Option<Vec<String>>> {
-        // No shell reads what is typed into redis-cli.
+        // Input at a redis-cli prompt does not pass through a shell.
         if command.is_some_and(|words| !words.is_empty() && self.is_for_redis_cli(words)) {
             return Ok(None);
         }
@@ -118,7 +119,7 @@ impl Shell {
         .into())
     }
 
-    /// `[ -f path ]` and its like.
+    /// Evaluates a file test such as `[ -f path ]`.
     pub fn test_path(&mut self, operator: &str, path: &str) -> Run<bool> {
         if operator == "-t" {
             let stream = path.parse().unwrap_or(u16::MAX);
@@ -240,7 +241,7 @@ impl Shell {
                     status =
                         self.print_error(&format!("mkdir: cannot create directory '{path}': File exists"), 1)?
                 }
-                // The files in a data folder are the node's.
+                // The files in a data folder belong to the node.
                 None if self.data_at(&at) != Ok(None) => {}
                 None if makes_parents => self.set_entry(&at, Entry::Folder)?,
                 None if self.guards > 0 => {

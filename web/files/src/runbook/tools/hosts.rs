@@ -1,4 +1,4 @@
-//! Which nodes a host name, an address, a container, a unit or a path means.
+//! Resolves host names, addresses, containers, units and paths to nodes.
 
 use crate::labels::Label;
 use crate::runbook::rehearsal::Rehearsal;
@@ -7,17 +7,17 @@ use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 
-/// The port that redis-cli takes if none is given.
+/// The default port of redis-cli.
 const DEFAULT_PORT: u16 = 6379;
-/// The hint in the field of an unknown host or container.
+/// The hint shown in the input field for an unknown host or container.
 const HINT: &str = "the node that this is";
 
 /// A machine or a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// The nodes that run there; at least one. The one whose name was used is the first.
+    /// The nodes that run there; never empty. A node that was addressed by name comes first.
     pub nodes: Vec<u32>,
-    /// It was named by a node's name, so that node is meant where nothing else is said.
+    /// The place was addressed by a node's name, so that node is the default target.
     is_named: bool,
 }
 
@@ -25,7 +25,7 @@ pub fn is_loopback(host: &str) -> bool {
     host.eq_ignore_ascii_case("localhost") || host.starts_with("127.") || matches!(host, "::1" | "0.0.0.0")
 }
 
-/// Whether a word stands in a text with no letter or digit next to it.
+/// Returns whether a text contains a word with no letter or digit next to it.
 fn mentions(text: &str, word: &str) -> bool {
     let (text, word) = (text.to_lowercase(), word.to_lowercase());
     text.match_indices(&word).any(|(at, _)| {
@@ -34,7 +34,7 @@ fn mentions(text: &str, word: &str) -> bool {
     })
 }
 
-/// Whether a port is one of the numbers in a text.
+/// Returns whether a port is one of the numbers in a text.
 fn has_port(text: &str, port: u16) -> bool {
     text.split(|c: char| !c.is_ascii_digit()).any(|digits| digits.parse() == Ok(port))
 }
@@ -57,7 +57,8 @@ fn unknown(world: &World, kind: &str, name: &str) -> String {
     )
 }
 
-/// The node whose name a text is, or has in it: `redis-1.example.org` and `shop-redis-1-1` are `redis-1`.
+/// Returns the node whose name equals a text or is part of it: `redis-1.example.org` and `shop-redis-1-1`
+/// both match `redis-1`.
 fn by_name(world: &World, text: &str) -> Option<u32> {
     let announced = |node: u32| world.node_at(node)?.config().cluster_announce_hostname.clone();
     let all = world.present_nodes();
@@ -65,7 +66,7 @@ fn by_name(world: &World, text: &str) -> Option<u32> {
         entry.name.eq_ignore_ascii_case(text)
             || announced(*node).is_some_and(|name| name.eq_ignore_ascii_case(text))
     });
-    // Docker adds a project before a name and a 1 after it.
+    // Docker Compose adds the project name as a prefix and 1 as a suffix.
     let label = text.split('.').next().unwrap_or(text).to_lowercase();
     let is_within = |name: &str| {
         let name = name.to_lowercase();
@@ -93,7 +94,8 @@ fn by_host(world: &World, host: &str) -> Vec<u32> {
 }
 
 impl Place {
-    /// Returns the place with these nodes, if there are any. A name that has only one node means that node.
+    /// Returns the place with these nodes, if there are any. A name that matches only one node addresses that
+    /// node.
     fn with(nodes: Vec<u32>, has_name: bool) -> Option<Place> {
         (!nodes.is_empty()).then_some(Place { is_named: has_name && nodes.len() == 1, nodes })
     }
@@ -115,7 +117,7 @@ impl Place {
         Some(Place { nodes: std::iter::once(own).chain(beside).collect(), is_named: true })
     }
 
-    /// The machine of a host name or an address. A loopback address is the machine of all nodes.
+    /// Resolves a host name or an address to a machine. A loopback address includes all nodes.
     pub fn named(rehearsal: &Rehearsal, host: &str) -> Result<Place, String> {
         let world = &rehearsal.world;
         Place::with(Label::Container.nodes(world, host), true)
@@ -124,7 +126,7 @@ impl Place {
             .ok_or_else(|| unknown(world, "host", host))
     }
 
-    /// A container or a pod. It has one node, unless its start script runs several.
+    /// Resolves the name of a container or a pod. It has one node, unless its start script runs several.
     pub fn container(rehearsal: &Rehearsal, name: &str) -> Result<Place, String> {
         let (world, all) = (&rehearsal.world, rehearsal.world.present_nodes());
         let called = |name: &str| {
@@ -142,7 +144,7 @@ impl Place {
     }
 }
 
-/// The node that redis-cli reaches from a place with `-h` and `-p`.
+/// Returns the node that redis-cli connects to from `here` with these `-h` and `-p` options.
 pub fn node_at(
     rehearsal: &Rehearsal,
     here: Option<&Place>,
@@ -157,7 +159,7 @@ pub fn node_at(
     let listening = |place: &Place| {
         place.nodes.iter().copied().filter(|&node| entry(node).1 == wanted).collect::<Vec<u32>>()
     };
-    // Tutorials run all nodes on one machine, and here each has its own.
+    // Tutorials run all nodes on one machine, whereas each simulated node has its own.
     let found = Some(listening(&place))
         .filter(|found| !found.is_empty() || !is_loopback(host))
         .unwrap_or_else(|| listening(&everywhere));
@@ -178,7 +180,8 @@ pub fn node_at(
     }
 }
 
-/// The nodes of a place that a unit, a pattern or a path means: `redis@7001`, `redis-sentinel`, `/var/lib/redis/7001`.
+/// Returns the nodes at a place that a unit, a pattern or a path refers to: `redis@7001`, `redis-sentinel`,
+/// `/var/lib/redis/7001`.
 pub fn nodes_meant(world: &World, here: Option<&Place>, text: &str) -> Result<Vec<u32>, String> {
     let mut all = world.present_nodes();
     all.retain(|node| here.is_none_or(|here| here.nodes.contains(&node)));
@@ -215,7 +218,7 @@ pub fn nodes_meant(world: &World, here: Option<&Place>, text: &str) -> Result<Ve
     }
 }
 
-/// The sentence for a command that needs a machine.
+/// Returns the error message for a command whose target machine is ambiguous.
 pub fn unknown_machine(world: &World, what: &str) -> String {
     format!(
         "It is not clear which node `{}` means. Put `ssh HOST` before the command, as in `ssh {} …`.",

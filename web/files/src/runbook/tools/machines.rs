@@ -13,7 +13,7 @@ pub const SYSTEMD_US: u64 = 90 * SECOND_US;
 /// How long a machine is off when it reboots, in microseconds.
 const REBOOT_US: u64 = 30 * SECOND_US;
 
-/// Parts of the names of units and programs that are called after Redis, and are no server.
+/// Substrings of the names of units and programs that are named after Redis but are not servers.
 const COMPANIONS: &str =
     "exporter .timer .socket backup commander insight proxy tunnel redis-cli valkey-cli benchmark";
 
@@ -22,7 +22,7 @@ pub fn has_process(world: &World, node: u32) -> bool {
 }
 
 impl Shell {
-    /// The nodes that a unit or a pattern of pkill means.
+    /// Returns the nodes that a systemd unit or a pkill pattern refers to.
     pub(super) fn meant(&self, text: &str) -> Result<Vec<u32>, String> {
         let is_redis = ["redis", "valkey", "sentinel", ":"].iter().any(|word| text.contains(word))
             || text.parse::<u16>().is_ok();
@@ -35,7 +35,7 @@ impl Shell {
         nodes_meant(&self.rehearsal.world, self.scope.place.as_ref(), text)
     }
 
-    /// SIGTERM, and SIGKILL for those that are still there after a while.
+    /// Sends SIGTERM, and SIGKILL if any process is still running after the grace period.
     pub(super) async fn stop(&mut self, nodes: &[u32], patience_us: u64) -> Run<()> {
         self.signal(nodes, "TERM")?;
         if !self
@@ -56,7 +56,8 @@ impl Shell {
         Ok(())
     }
 
-    /// Starts those that do not run. systemd `waits` until they have read their data.
+    /// Starts the nodes that are not running. With `waits`, blocks until they have loaded their data, as
+    /// systemd does.
     pub(super) async fn start(&mut self, nodes: &[u32], waits: bool) -> Run {
         self.rehearsal.step();
         for &node in nodes {
@@ -77,7 +78,7 @@ impl Shell {
         Ok(i32::from(!nodes.iter().all(|&node| has_process(&self.rehearsal.world, node))))
     }
 
-    /// Sends a signal to those that have a process. The status is 1 if none has.
+    /// Sends a signal to the nodes that have a process. The status is 1 if none has.
     pub(super) fn signal(&mut self, nodes: &[u32], signal: &str) -> Run {
         let mut status = 1;
         for entry in
@@ -109,7 +110,7 @@ impl Shell {
         Ok(status)
     }
 
-    /// `redis-server FILE` starts a node with the redis.conf that it has.
+    /// Runs `redis-server FILE`, which starts a node with its existing redis.conf.
     pub(super) async fn server(&mut self, name: &str, args: &[String]) -> Run {
         let options = Options::of(args, "port daemonize");
         if options.has("v version") {
@@ -182,7 +183,8 @@ impl Shell {
         self.print(&shown).map(|_| i32::from(text.is_empty() && name != "ps"))
     }
 
-    /// The servers of a machine end in good order, and then it is off. After a reboot they start by themselves.
+    /// Shuts down a machine's servers cleanly, and then powers it off. After a reboot they start
+    /// automatically.
     pub(super) async fn power(&mut self, name: &str, args: &[String]) -> Run {
         let nodes = self.here(name)?.nodes;
         let comes_back = name == "reboot" || Options::of(args, "").has("r");
@@ -192,7 +194,7 @@ impl Shell {
             self.rehearsal.act(Action::SyncDisk { node: node.clone() })?;
             let off = Fault::PowerLoss { node: node.clone(), unsynced: Default::default() };
             self.rehearsal.act(if comes_back { off.lasting(REBOOT_US) } else { off.now() })?;
-            // The stop would keep the server off when the power comes back.
+            // An active stop fault would keep the server down when the power returns.
             for stop in self.rehearsal.world.active_faults() {
                 if matches!(&stop.fault, Fault::Shutdown { node: own } | Fault::Kill { node: own } if *own == node)
                 {
@@ -205,7 +207,7 @@ impl Shell {
             self.rehearsal
                 .say(&format!("The machine is off for {}, and then starts its servers.", time(REBOOT_US)), 1);
         }
-        // The login ends with the machine.
+        // The shutdown closes the ssh session.
         if let Some(scope) = self.logins.pop() {
             self.scope = scope;
         }

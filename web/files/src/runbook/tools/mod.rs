@@ -1,4 +1,5 @@
-//! The programs that reach servers and machines. Each becomes actions of the simulator; none is run for real.
+//! The programs that act on servers and machines. Each is translated into simulator actions; none is really
+//! executed.
 
 mod backups;
 mod cluster_manager;
@@ -70,7 +71,7 @@ const TOOLS: [&str; 38] = [
     "zcat",
     "openssl",
 ];
-/// Programs that change nothing that the simulator has.
+/// Programs that change nothing that is simulated.
 const WITHOUT_EFFECT: [&str; 19] = [
     "add-apt-repository",
     "apt",
@@ -97,7 +98,7 @@ const READERS: &str = "cmp diff lsof md5sum netstat sha256sum ss stat uname vmst
 /// How long a program takes to start, in virtual microseconds.
 const START_US: u64 = 10_000;
 
-/// Whether the check knows a program or a command of the shell.
+/// Returns whether a name is a known program or shell builtin.
 pub fn is_program(name: &str) -> bool {
     [&TOOLS[..], &WITHOUT_EFFECT, &FILTERS].iter().any(|known| known.contains(&name))
         || is_in(READERS, name)
@@ -106,7 +107,8 @@ pub fn is_program(name: &str) -> bool {
 }
 
 impl Shell {
-    /// `openssl rand -hex BYTES`. Base64 is refused, because a `/` in a password breaks some scripts only now and then.
+    /// Runs `openssl rand -hex BYTES`. Base64 is refused, because a `/` in a password breaks some scripts
+    /// only intermittently.
     fn random_hex(&mut self, args: &[String]) -> Run {
         let bytes = args.join(" ").strip_prefix("rand -hex ").and_then(|count| count.parse::<u8>().ok());
         let bytes =
@@ -116,7 +118,7 @@ impl Shell {
         self.print(&(text + "\n"))
     }
 
-    /// Runs a program that is no part of the shell.
+    /// Runs an external program.
     pub async fn tool(&mut self, name: &str, args: &[String]) -> Run {
         let name = name.trim_end_matches(".exe");
         if !is_program(name) {

@@ -1,4 +1,4 @@
-//! Package managers and other system programs. Most of what they do leaves the servers alone; this is the rest.
+//! Package managers and other system programs, in the few cases where they affect a server.
 
 use crate::runbook::coverage::effect::is_in;
 use crate::runbook::shell::Shell;
@@ -35,7 +35,7 @@ pub fn package_change(name: &str, args: &[String]) -> Option<PackageChange> {
                 .any(|part| package.contains(part))
     };
     let named: Vec<&String> = packages.iter().filter(names).collect();
-    // `apt upgrade` takes every package, whichever it names.
+    // `apt upgrade` upgrades every package, regardless of its arguments.
     let is_all = upgrades && (packages.is_empty() || is_debian);
     // Debian's redis-server and redis-sentinel require the same version of redis-tools. An RPM contains both programs.
     let both = vec![ProgramKind::Redis, ProgramKind::Sentinel];
@@ -52,7 +52,7 @@ impl Shell {
     pub(super) async fn change_package(&mut self, name: &str, change: PackageChange) -> Run {
         let (mut nodes, world) = (self.here(name)?.nodes, &self.rehearsal.world);
         nodes.retain(|&node| world.program_of(node).is_some_and(|kind| change.programs.contains(&kind)));
-        // An RPM restarts only what runs. Debian's package also starts what is stopped.
+        // An RPM restarts only running servers. Debian's package also starts stopped ones.
         nodes.retain(|&node| name.starts_with("apt") || super::machines::has_process(world, node));
         self.stop(&nodes, STOP_US).await?;
         if change.removes || nodes.is_empty() {
@@ -117,7 +117,7 @@ impl Shell {
     }
 }
 
-/// Returns whether a package runs containers, so that a change of it can restart them.
+/// Returns whether a package is a container runtime, so that changing it can restart containers.
 fn is_runtime(package: &str) -> bool {
     is_in("docker docker.io docker-ce containerd containerd.io", package)
 }

@@ -1,4 +1,4 @@
-//! Lines of the language for scenarios in a runbook: `:crash A1`, `:expect whole within 60s`.
+//! Scenario commands in a runbook: `:crash A1`, `:expect whole within 60s`.
 
 use crate::runbook::shell::Shell;
 use crate::runbook::{Level, Run, Topic};

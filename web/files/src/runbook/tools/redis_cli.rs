@@ -1,4 +1,4 @@
-//! redis-cli: its command line, what it prints, and lines at its prompt.
+//! redis-cli: its options, its output formats, and commands at its prompt.
 
 use super::hosts::{is_loopback, node_at};
 use super::session::{Reply, Session};
@@ -9,12 +9,12 @@ use crate::runbook::{Halt, Run};
 use crate::shell::streams::Reader;
 use vitrine_core::resp::Value;
 
-/// How often `-r` repeats a command at the most.
+/// The maximum count for `-r`.
 const REPEATS_MAX: u32 = 1000;
-/// The options for TLS that have a value.
+/// The TLS options that take a value.
 const TLS_OPTIONS: [&str; 7] =
     ["--cacert", "--cacertdir", "--cert", "--key", "--sni", "--tls-ciphers", "--tls-ciphersuites"];
-/// The commands whose reply redis-cli prints as it is, even on a terminal.
+/// The commands whose reply redis-cli prints verbatim, even on a terminal.
 const VERBATIM: &str = "info,lolwut,cluster nodes,cluster info,client list,client info,memory doctor,memory malloc-stats,\
                         latency doctor,latency graph";
 /// The `COUNT` for `--scan`. The keys and their order are the same for any count, and a large one saves time.
@@ -41,12 +41,12 @@ struct Invocation {
     /// `--scan`.
     scans: bool,
     pattern: Option<String>,
-    /// `--cluster` and what belongs to it.
+    /// `--cluster` and its arguments.
     manager: Vec<String>,
     command: Vec<String>,
 }
 
-/// `%40` as `@`.
+/// Decodes percent escapes: `%40` becomes `@`.
 fn percent_decoded(text: &str) -> String {
     let mut parts = text.split('%');
     let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
@@ -88,7 +88,8 @@ impl Invocation {
                 "--csv" => own.is_csv = true,
                 "--tls" => own.uses_tls = true,
                 option if TLS_OPTIONS.contains(&option) => drop(value()?),
-                // Newer versions have them. A node that does not answer is given up after a second anyway.
+                // Newer versions have these options. The check gives up on an unresponsive node after a
+                // second anyway.
                 "-t" | "--count" => drop(value()?),
                 "--insecure" | "-2" | "-4" => {}
                 option
@@ -111,7 +112,7 @@ impl Invocation {
         Ok(own)
     }
 
-    /// `redis://user:password@host:port/database`.
+    /// Parses `redis://user:password@host:port/database`.
     fn read_address(&mut self, uri: &str) -> Result<(), String> {
         let (_, rest) = uri
             .split_once("://")
@@ -135,7 +136,7 @@ impl Invocation {
     }
 }
 
-/// A reply as redis-cli prints it into a pipe, without the last line end.
+/// Formats a reply as redis-cli prints it to a pipe, without the final newline.
 fn raw(value: &Value) -> String {
     match value {
         Value::Null => String::new(),
@@ -149,7 +150,7 @@ fn raw(value: &Value) -> String {
     }
 }
 
-/// Returns a reply as `--csv` prints it, without the line end.
+/// Formats a reply as `--csv` prints it, without the final newline.
 fn csv(value: &Value) -> String {
     let quoted = |bytes: &[u8]| Value::Bulk(bytes.to_vec()).to_string().trim_end().to_owned();
     match value {
@@ -161,7 +162,7 @@ fn csv(value: &Value) -> String {
     }
 }
 
-/// Reads a port as redis-cli does, which ignores what follows the digits.
+/// Parses a port as redis-cli does, ignoring whatever follows the digits.
 pub fn port_of(text: &str) -> Result<u16, String> {
     let digits = text.trim_start().split(|c: char| !c.is_ascii_digit()).next().unwrap_or_default();
     digits.parse().map_err(|_| {
@@ -210,7 +211,7 @@ impl Shell {
             self.connections.open = Some(Session { is_interactive: true, ..session });
             return Ok(0);
         };
-        // With commands from a pipe it goes on after any error, and succeeds.
+        // When it reads commands from a pipe, redis-cli continues after any error and exits with 0.
         (session.reads_lines, own.fails_on_error) = (true, false);
         for line in input.lines() {
             match &self.split_line(line)?[..] {
@@ -259,7 +260,7 @@ impl Shell {
         Ok(0)
     }
 
-    /// Ends a redis-cli whose node has not answered. Returns the status.
+    /// Fails a redis-cli whose node did not reply. Returns the exit status.
     async fn not_reached(&mut self, own: &Invocation, error: &str) -> Run {
         let is_silent = error.starts_with("No answer");
         if (is_silent || error.ends_with("timed out")) && self.time_left_us() < u64::MAX {
@@ -283,7 +284,7 @@ impl Shell {
         self.print_remark(&line).map(|()| 1)
     }
 
-    /// `--scan`.
+    /// Runs `--scan`.
     async fn scan(&mut self, own: &Invocation, session: &mut Session) -> Run {
         let mut cursor = "0".to_owned();
         loop {
@@ -304,7 +305,7 @@ impl Shell {
         }
     }
 
-    /// A line without a prompt, for the redis-cli that is open.
+    /// Sends a line without a prompt to the open interactive redis-cli.
     pub async fn typed_into_redis_cli(&mut self, args: &[String]) -> Run {
         let Some(mut session) = self.connections.open.take() else {
             let name = self.rehearsal.name(0);
@@ -315,7 +316,7 @@ impl Shell {
         result
     }
 
-    /// A line at the prompt of redis-cli. The address may also be a node's name, `each` or `cluster`.
+    /// Runs a line at a redis-cli prompt. The address may also be a node's name, `each` or `cluster`.
     pub async fn prompted(&mut self, address: &str, text: &str) -> Run {
         let args = self.split_line(text)?;
         if let Some(variable) = args.iter().find(|arg| {
@@ -358,7 +359,7 @@ impl Shell {
             Some(_) if leaves(args) => Ok(0),
             Some("redis-cli") => Box::pin(self.redis_cli(&args[1..])).await,
             Some("--cluster") => Box::pin(self.redis_cli(args)).await,
-            // An error at a prompt ends no script.
+            // An error at a prompt does not end the script.
             Some(_) => self.send(session, args).await.map(|_| 0),
         }
     }

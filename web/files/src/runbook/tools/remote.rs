@@ -14,7 +14,7 @@ use vitrine_core::sim::Life;
 const POD_STOP_US: u64 = 30 * SECOND_US;
 /// The status of ssh if it cannot connect.
 const SSH_FAILED: i32 = 255;
-/// The beginnings of the names after `ssh -o` that concern only the login and the transport.
+/// Prefixes of the `ssh -o` settings that affect only authentication and transport.
 const SSH_SETTINGS: &str = "addressfamily batchmode checkhostip compression connect control forward globalknown gssapi identit \
                             loglevel passwordauth port preferredauth proxy pubkey serveralive stricthost tcpkeepalive user";
 
@@ -35,7 +35,7 @@ pub enum Remote<'a> {
 }
 
 impl Shell {
-    /// The machine that commands run on.
+    /// Returns the machine that commands currently run on.
     pub(super) fn here(&self, what: &str) -> Result<Place, String> {
         let world = &self.rehearsal.world;
         let only = || Place::named(&self.rehearsal, "localhost").ok().filter(|place| place.nodes.len() == 1);
@@ -46,7 +46,8 @@ impl Shell {
         self.rehearsal.world.node_entry(node).map(|entry| entry.process)
     }
 
-    /// A program fails with a message. That is a mistake, unless the script tests for it.
+    /// Fails a program with a message. This is reported as an error, unless the script tests or ignores the
+    /// status.
     pub(super) fn fail(&mut self, text: String, advice: &str, status: i32) -> Run {
         self.rehearsal.say(&text, 1);
         self.print_remark(&text)?;

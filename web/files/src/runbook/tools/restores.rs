@@ -1,4 +1,5 @@
-//! Checks that a dump which the runbook copies into a data folder becomes the server's data, and that one which it copies out is finished.
+//! Checks that a dump copied into a data folder is really loaded, and that a dump copied out of one is
+//! complete.
 
 use super::machines::has_process;
 use crate::runbook::shell::Shell;
@@ -6,7 +7,7 @@ use crate::runbook::{Level, SECOND_US, Topic};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A wait for `BGSAVE` that is shorter than this is no wait, in virtual microseconds.
+/// A shorter delay after `BGSAVE` does not count as waiting for it, in virtual microseconds.
 const SAVE_US: u64 = SECOND_US / 2;
 const STOP_FIRST: &str =
     "Stop the server before you copy the dump: it saves its own data when it shuts down.";
@@ -17,7 +18,7 @@ struct Restore {
     /// Its name in that folder.
     path: String,
     digest: Option<Vec<u8>>,
-    /// It stands for a backup from before the runbook.
+    /// It stands in for a backup that predates the runbook.
     is_supplied: bool,
     /// How often the node had started before the copy, and whether its redis.conf had `appendonly yes`.
     starts: u32,
@@ -27,13 +28,14 @@ struct Restore {
 /// The restores of a run.
 #[derive(Default)]
 pub struct Restores {
-    /// The dumps that no start has been checked for, by node.
+    /// The dumps that have not been checked against a server start yet, by node.
     pending: BTreeMap<u32, Restore>,
     /// The nodes whose append-only files were replaced since their last start.
     with_aof: BTreeSet<u32>,
     /// The nodes that started from a supplied backup: the line of the copy, and whether they started as replicas.
     loaded: BTreeMap<u32, (u32, bool)>,
-    /// When each node accepted a `BGSAVE` that the script has not asked about since, in virtual microseconds.
+    /// When each node accepted a `BGSAVE` whose status the script has not queried since, in virtual
+    /// microseconds.
     saves: BTreeMap<u32, u64>,
 }
 
@@ -71,7 +73,7 @@ impl Shell {
         self.rehearsal.find_at(line, Level::Error, Topic::Config, text, advice);
     }
 
-    /// Checks that a node which is about to start will read the dump that it was given.
+    /// Checks that a node that is about to start will load the dump that was copied to it.
     pub(super) fn check_restore(&mut self, node: u32) {
         let has_new_aof = self.files.restores.with_aof.remove(&node);
         let Some(restore) = self.files.restores.pending.remove(&node) else { return };
@@ -81,7 +83,8 @@ impl Shell {
         let has_new_aof = has_new_aof
             || (self.digest_of(node, &config.appendfilename).is_some()
                 && self.digest_of(node, &manifest).is_none());
-        // A reboot or a line such as `:restart` has started it meanwhile, and it may have saved since.
+        // A reboot or a command such as `:restart` has started it in the meantime, and it may have saved
+        // since.
         let has_started = self.starts_of(node) != restore.starts;
         let digest = self.digest_of(node, &restore.path);
         let is_read_as_aof = config.appendonly && has_new_aof && restore.path == config.appendfilename;
@@ -110,7 +113,7 @@ impl Shell {
         self.not_restored(node, restore.line, &why, advice);
     }
 
-    /// Follows the commands that load a dump, save one, or ask about that. `words` must be lowercase.
+    /// Tracks the commands that load a dump, save one, or query the save status. `words` must be lowercase.
     pub(super) fn follow_dump(&mut self, node: u32, words: &[&str]) {
         let restores = &mut self.files.restores;
         match words {
@@ -134,7 +137,8 @@ impl Shell {
         }
     }
 
-    /// After the last line: finds the dumps that no server has loaded, and backups that only replicas have.
+    /// After the last line, reports dumps that no server has loaded, and backups that were restored only on
+    /// replicas.
     pub fn judge_restores(&mut self) {
         // The start may be in a line that did not run.
         let is_whole = !self.rehearsal.coverage.is_cut_short

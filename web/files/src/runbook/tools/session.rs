@@ -1,4 +1,5 @@
-//! One command on its way to a node, through a terminal of the simulator: the login before it, redirections, and what its reply means.
+//! Sends a command to a node through a simulator terminal: authentication, redirections, and judging the
+//! reply.
 
 use super::hosts::{is_loopback, node_at};
 use crate::runbook::coverage::effect::changes_server;
@@ -14,15 +15,16 @@ use vitrine_core::sim::scenario::{expand, quote};
 use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Action, Target, TermKind, TermLine};
 
-/// How long a command may block, in virtual microseconds.
+/// The maximum time that a command may block, in virtual microseconds.
 const BLOCK_US_MAX: u64 = 120 * SECOND_US;
-/// How many redirections `-c` follows.
+/// The maximum number of redirections that `-c` follows.
 const REDIRECTS_MAX: usize = 16;
 
-/// One run of redis-cli.
+/// One invocation of redis-cli.
 #[derive(Clone, Default)]
 pub struct Session {
-    /// Tells it from other runs, because each has a new connection. 0 is that of prompts without a redis-cli before them.
+    /// Identifies the invocation, because each has its own connection. 0 is for prompts with no preceding
+    /// redis-cli.
     pub number: u32,
     /// It stays open while other lines run.
     pub is_interactive: bool,
@@ -32,20 +34,20 @@ pub struct Session {
     pub database: Option<String>,
     /// `-c`.
     pub follows: bool,
-    /// It reads commands from a pipe, and so tells of redirections.
+    /// It reads commands from a pipe, and therefore prints redirections.
     pub reads_lines: bool,
     /// The node has refused its login.
     pub is_refused: bool,
 }
 
-/// A terminal, and whose connection it has.
+/// A simulator terminal, and the session that owns its connection.
 struct Terminal {
     number: u32,
-    /// The session, and how often the node had been started then.
+    /// The session's number, and the node's start count when the session connected.
     holder: Option<(u32, u32)>,
 }
 
-/// The runs of redis-cli.
+/// The state of all redis-cli invocations.
 #[derive(Default)]
 pub struct Connections {
     /// By node, and by whether it is for interactive sessions.
@@ -55,11 +57,11 @@ pub struct Connections {
     pub has_listed_containers: bool,
     /// The redis-cli that was started without a command, and waits for lines.
     pub open: Option<Session>,
-    /// What the last command got, for `expect`.
+    /// The reply to the last command, for `expect`.
     pub answer: Answer,
 }
 
-/// What a command got.
+/// The reply to a command.
 #[derive(Default)]
 pub struct Reply {
     /// As a terminal shows it.
@@ -80,7 +82,7 @@ impl Reply {
     }
 }
 
-/// Arguments as a line for a terminal.
+/// Joins arguments into a terminal line, with quotes where needed.
 pub fn line_of<S: AsRef<str>>(args: &[S]) -> String {
     let is_plain =
         |arg: &str| !arg.is_empty() && arg.chars().all(|c| c.is_ascii_graphic() && !"\"'\\".contains(c));
@@ -90,13 +92,13 @@ pub fn line_of<S: AsRef<str>>(args: &[S]) -> String {
     args.iter().map(word).collect::<Vec<_>>().join(" ")
 }
 
-/// Whether a command is one that loops repeat until a node is there.
+/// Returns whether a command is typically polled in a loop until a node is ready.
 fn is_poll(words: &[&str]) -> bool {
     matches!(words, ["ping" | "role" | "info", ..] | ["cluster", "info" | "nodes"])
 }
 
 impl Shell {
-    /// The terminal of a session at its node.
+    /// Returns the terminal for a session's node, and opens it if necessary.
     pub(super) fn terminal(&mut self, session: &Session) -> Run<u32> {
         let key = (session.node, session.is_interactive);
         if let Some(terminal) = self.connections.terminals.get(&key) {
@@ -108,7 +110,7 @@ impl Shell {
         Ok(number)
     }
 
-    /// Types a line, and waits for what comes back.
+    /// Types a line, and waits for the output.
     pub(super) async fn type_line(
         &mut self,
         terminal: u32,
@@ -136,7 +138,8 @@ impl Shell {
         self.type_line(terminal, line_of(args), BLOCK_US_MAX).await.map(Reply::of)
     }
 
-    /// Gives a session its own connection, logged in. Returns the failure if the node cannot be reached.
+    /// Opens a new connection for a session if necessary, and sends `AUTH` and `SELECT`. Returns the failure
+    /// if the node is unreachable.
     async fn connect(&mut self, session: &mut Session, terminal: u32) -> Run<Option<Reply>> {
         let Some(entry) = self.rehearsal.world.node_entry(session.node) else { return Ok(None) };
         let holder = Some((session.number, entry.starts));
@@ -165,7 +168,7 @@ impl Shell {
                 }
                 continue;
             };
-            // redis-cli 7.0 complains, and sends the command all the same.
+            // redis-cli 7.0 prints the error and sends the command anyway.
             let step = if args[0] == "AUTH" { "AUTH".to_owned() } else { args.join(" ") };
             self.print_remark(&format!("{step} failed: {}", String::from_utf8_lossy(error)))?;
             let is_needless = reply.shown.contains("without any password configured");
@@ -178,7 +181,8 @@ impl Shell {
         Ok(None)
     }
 
-    /// Puts a node's own address where a command names it by a loopback address, or by a host that it stands in for.
+    /// Substitutes a node's simulated address where a command uses a loopback address or a host that the node
+    /// stands in for.
     fn with_addresses(&self, args: &[String], words: &[&str]) -> Vec<String> {
         let mut args = args.to_vec();
         let at = match words {
@@ -201,7 +205,7 @@ impl Shell {
         args
     }
 
-    /// Sends a command, and notes and judges its reply.
+    /// Sends a command, and records and judges its reply.
     pub(super) async fn send(&mut self, session: &mut Session, args: &[String]) -> Run<Reply> {
         args.iter().try_for_each(|arg| placeholder_in(arg))?;
         let lower: Vec<String> = args.iter().map(|arg| arg.to_lowercase()).collect();
@@ -231,7 +235,7 @@ impl Shell {
             self.rehearsal.accepted(session.node, &words, was_behind);
             self.follow_dump(session.node, &words);
         } else if session.is_refused && reply.shown.contains("NOAUTH") {
-            // The login has its finding already.
+            // The failed login has already been reported.
         } else if !(advice::is_passing(&reply.shown)
             && (self.conditions > 0 || (self.loops + self.guards > 0 && is_poll(&words))))
         {
@@ -274,7 +278,7 @@ impl Shell {
         }
     }
 
-    /// Makes a finding of an error, unless the script ignores it on purpose.
+    /// Reports an error reply, unless the script deliberately ignores it.
     pub(super) fn judge_error(&mut self, node: u32, error: &str, words: &[&str]) {
         if self.excuses > 0 {
             return;
@@ -317,7 +321,7 @@ impl Shell {
         );
     }
 
-    /// A line as redis-cli cuts it, with `$id(A1)` and its like put in.
+    /// Expands expressions such as `$id(A1)`, and splits the line as redis-cli does.
     pub(super) fn split_line(&self, line: &str) -> Result<Vec<String>, String> {
         let line =
             expand(&self.rehearsal.world, line).map_err(|why| format!("This cannot be put in: {why}."))?;
@@ -327,7 +331,7 @@ impl Shell {
         args.map_err(|_| "Arguments must be text here. Leave the binary value out.".to_owned())
     }
 
-    /// Whether a line without a prompt is meant for redis-cli, and not for the shell.
+    /// Returns whether a line without a prompt is meant for redis-cli, and not for the shell.
     pub fn is_for_redis_cli(&self, args: &[String]) -> bool {
         let name = args[0].as_str();
         let is_open = self.connections.open.is_some() && self.input.is_none();

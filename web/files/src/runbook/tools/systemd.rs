@@ -94,7 +94,7 @@ impl Shell {
             text += &if is_named { format!("{}={line}\n", properties[0]) } else { line + "\n" };
         }
         self.print(if options.has("q quiet") && verb.starts_with("is-") { "" } else { &text })?;
-        // `status` asks about all units, and the others about any.
+        // `status` succeeds if all units match; the other verbs succeed if any does.
         let holds = if verb == "status" { !answers.contains(&false) } else { answers.contains(&true) };
         Ok(match verb {
             _ if holds => 0,

@@ -1,9 +1,10 @@
-//! The options that the simpler programs accept. Each either works, or changes nothing that is simulated.
+//! The options that the simpler programs accept. Each is either implemented or has no effect on the
+//! simulation.
 
 use crate::runbook::Run;
 use crate::runbook::shell::options::Options;
 
-/// Programs, their options with a value, and all their options.
+/// Each row has program names, their options that take a value, and all their options.
 const USAGE: [(&str, &str, &str); 9] = [
     ("rm", "", "r R f v recursive force verbose"),
     ("cp mv", "", "r R a p f v recursive archive force verbose preserve"),
@@ -16,7 +17,7 @@ const USAGE: [(&str, &str, &str); 9] = [
     ("reboot poweroff shutdown", "", "r h P"),
 ];
 
-/// Refuses the options of a program that the check would ignore.
+/// Refuses options that the check would otherwise silently ignore.
 pub fn check(program: &str, args: &[String]) -> Run<()> {
     let Some((_, valued, known)) = USAGE.iter().find(|row| row.0.split(' ').any(|name| name == program))
     else {
