@@ -1,4 +1,5 @@
-//! Following the check's own advice passes. The cases are in `tests/corpus/runbooks/advice*.txt`.
+//! Tests that a runbook passes once it follows the check's advice. The cases are in
+//! `tests/corpus/runbooks/advice*.txt`.
 
 use super::*;
 use crate::runbook::judge::advice;
@@ -9,7 +10,7 @@ const PAIR: &str =
     "nodes M R\nconf all add \"repl-diskless-sync-delay 0\"\nconf R add \"replicaof 10.0.0.1 7001\"";
 const SENTINELS: &str = "sentinels S1 S2 S3 of mymaster quorum 2 down-after 2s";
 
-/// Each case with the name of its servers, the parts of its advice, and its lines.
+/// Returns each case: the name of its setup, the expected fragments of advice, and its lines.
 fn cases() -> impl Iterator<Item = (&'static str, Vec<&'static str>, Vec<&'static str>)> {
     [CASES, SHELL_CASES].into_iter().flat_map(|file| file.split("\n== ").skip(1)).map(|case| {
         let mut lines = case.lines();
@@ -101,7 +102,7 @@ fn each_advice_on_an_error_reply_or_a_loss_has_a_case() {
 
 #[test]
 fn a_pause_is_an_outage_unless_the_runbook_ends_it_with_a_failover() {
-    // These Sentinels take the paused master for dead, and replace it on their own.
+    // These Sentinels consider the paused master down, and fail over on their own.
     let text = "redis-cli -h master client pause 8000 write\nsleep 8";
     let report = script(&format!("{SENTINELS}\nrun for 12s"), text);
     assert_eq!(finds(&report, 1, Topic::Clients, "failed"), Level::Error);

@@ -3,7 +3,7 @@
 use super::*;
 use crate::incoming::{Brought, Build, Offer, recognise};
 
-/// Returns the world of a Compose file with one service, `cache`, which has this further line.
+/// Returns the world of a Compose file with one service, `cache`, that has this extra line.
 fn composed(line: &str) -> World {
     let text = format!("services:\n  cache:\n    image: redis:7\n    {line}\n");
     let offers = recognise(vec![Brought::new("docker-compose.yml", text)]).offers().0;

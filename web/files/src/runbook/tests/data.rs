@@ -5,7 +5,7 @@ use super::*;
 /// Its clients write each key again within a few seconds.
 const BUSY: &str = "nodes A1\nworkload app rate 200 keys 40\nrun for 2s";
 
-/// The lines that are warned of lost keys.
+/// Returns the lines that have a warning about lost keys.
 fn warned(report: &Report) -> Vec<u32> {
     assert!(report.complete);
     let lost = report.findings.iter().filter(|it| it.topic == Topic::Lost && it.level == Level::Warning);

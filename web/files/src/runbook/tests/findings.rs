@@ -1,4 +1,4 @@
-//! Each kind of mistake is found at its line.
+//! Tests that each kind of mistake is reported at the right line.
 
 use super::*;
 

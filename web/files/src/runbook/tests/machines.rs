@@ -1,4 +1,4 @@
-//! What operators do to machines, disks and whole clusters.
+//! Operations on machines, disks and whole clusters.
 
 use super::*;
 

@@ -1,5 +1,6 @@
-//! Runbooks on small worlds: `findings` has the mistakes, `data` the lost keys, `reading` the forms of text, `shell` and `functions` the language,
-//! `machines` what is done to hosts, `coverage` what does not run, `inputs` what users supply, `runs` races.
+//! Checks of runbooks on small worlds. `findings` covers operator mistakes, `data` lost keys, `reading` text
+//! formats, `shell` and `functions` the language, `machines` host operations, `coverage` commands that do not
+//! run, `inputs` user inputs, and `runs` races.
 
 mod advice;
 mod backups;
@@ -20,7 +21,7 @@ mod shell;
 use super::*;
 
 const DISK_CHANGE: &str = include_str!("../../../../../tests/corpus/runbooks/disk-change.sh");
-/// The cluster that it is written for.
+/// The cluster that [`DISK_CHANGE`] is written for.
 const SHOP: &str = "nodes A1 A2 B1 B2 C1 C2\nconf all <<END\nappendonly yes\ncluster-enabled yes\ncluster-node-timeout 5000\n\
     cluster-require-full-coverage no\nrequirepass s3cret\nmasterauth s3cret\nmaxmemory 256mb\nmaxmemory-policy volatile-lru\nEND\n\
     shard A1 A2\nshard B1 B2\nshard C1 C2\nexpect formed within 60s\nworkload shop clients 20 rate 300 keys 2000 password s3cret\nrun for 3s";
@@ -59,7 +60,7 @@ fn with_variables(lines: &str, text: &str, variables: &[(&str, &str)]) -> Report
     finish(Check::new(&world(lines), text, Inputs { variables, ..once(Pace::Script) }).unwrap())
 }
 
-/// Asserts that a line has a finding with these words in its text or its advice.
+/// Asserts that a line has a finding with these words in its text or advice. Returns its level.
 #[track_caller]
 fn finds(report: &Report, line: u32, topic: Topic, words: &str) -> Level {
     let fits = |finding: &&Finding| {
@@ -77,7 +78,7 @@ fn line(report: &Report, number: u32) -> &Line {
     report.lines.iter().find(|line| line.line == number).unwrap()
 }
 
-/// The replies of all lines, and what they printed.
+/// Returns the replies and the output of all lines.
 fn replies(report: &Report) -> Vec<&str> {
     report.lines.iter().flat_map(|line| &line.replies).map(String::as_str).collect()
 }

@@ -1,4 +1,4 @@
-//! Runbooks as people have them.
+//! The formats that runbooks come in: transcripts, Markdown and word processor text.
 
 use super::*;
 
