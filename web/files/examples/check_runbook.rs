@@ -26,7 +26,7 @@ fn read(path: &Path) -> Result<Vec<u8>, String> {
     std::fs::read(path).map_err(|why| format!("Cannot read {}: {why}.", path.display()))
 }
 
-/// Collects the files under a path, named as if it were dropped on the page.
+/// Collects the files under a path, with the names that they would have if it were dropped on the page.
 fn collect(path: &Path, name: &str, files: &mut Vec<Brought>) -> Result<(), String> {
     let Ok(entries) = std::fs::read_dir(path) else {
         files.push(Brought::new(name, read(path)?));

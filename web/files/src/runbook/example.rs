@@ -1,13 +1,13 @@
-//! A runbook to try the check with, fitted to the servers that are open.
+//! Generates an example runbook for the servers that are open.
 
 use crate::login::{Login, logins_of};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 
-/// The change of a master's disk. Its variables end at the first empty line.
+/// A runbook that replaces a master's disk. Its variable definitions end at the first empty line.
 const DISK_CHANGE: &str = include_str!("../../../../tests/corpus/runbooks/disk-change.sh");
 
-/// A value as the shell reads it.
+/// Quotes a value for the shell, if necessary.
 fn quoted(value: &str) -> String {
     let is_plain = value.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
     if is_plain { value.to_owned() } else { format!("'{}'", value.replace('\'', "'\\''")) }
@@ -17,7 +17,7 @@ fn options(node: &NodeEntry) -> String {
     format!("-h {} -p {}", node.ip, node.port)
 }
 
-/// A runbook with a mistake that operators make.
+/// Returns a runbook that contains a typical operator mistake.
 pub fn example(world: &World) -> String {
     let nodes = world.node_entries();
     let pair = (0..nodes.len())

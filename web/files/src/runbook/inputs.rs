@@ -1,4 +1,4 @@
-//! What the user supplies for a check, and what a runbook asks for.
+//! The inputs that the user supplies for a check, and those that a runbook asks for.
 
 use super::coverage::tree::{self, is_positional, sketch, sketches};
 use super::read::SourceLine;
@@ -9,23 +9,23 @@ use crate::shell::syntax::{Command, Kind, Statement, is_name};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many runs a check can have.
+/// The maximum number of runs in a check.
 const RUNS_MAX: u32 = 20;
-/// How many arguments, variables, answers or sections a check can have.
+/// The maximum number of arguments, of variables, of answers and of sections.
 pub const VALUES_MAX: usize = 100;
-/// The longest of them, in bytes.
+/// The maximum length of each of those values, in bytes.
 const VALUE_LEN_MAX: usize = 4096;
 
 /// The options of a check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inputs {
-    /// How fast the lines follow each other.
+    /// How quickly the lines are entered.
     pub pace: Pace,
-    /// `$1`, `$2` and so on. An empty list says that the script is meant to run without any.
+    /// `$1`, `$2` and so on. An empty list means that the script is meant to run without arguments.
     pub arguments: Option<Vec<String>>,
     /// Environment variables, and the values of placeholders such as `<host>`.
     pub variables: BTreeMap<String, String>,
-    /// What is typed at the prompts, in order.
+    /// The answers to prompts, in order.
     pub answers: Vec<String>,
     /// The Markdown sections to run; empty for all.
     pub sections: Vec<String>,
@@ -71,7 +71,7 @@ fn bare(placeholder: &str) -> &str {
 }
 
 impl Inputs {
-    /// Refuses inputs beyond the limits.
+    /// Rejects inputs that exceed the limits.
     pub(super) fn validate(&self) -> Result<(), String> {
         let variables: Vec<String> = self.variables.values().cloned().collect();
         let lists =
@@ -93,7 +93,8 @@ impl Inputs {
         self.variables.get(placeholder).or_else(|| self.variables.get(bare(placeholder)))
     }
 
-    /// Replaces the placeholders that have values. Returns all placeholders, with `missing` set for the others.
+    /// Replaces the placeholders that have values. Returns all placeholders, with `missing` set on those that
+    /// have none.
     pub(super) fn fill_in(&self, source: &mut [SourceLine]) -> Result<Vec<Need>, String> {
         let (mut found, mut len) = (Vec::new(), 0);
         for (line, own) in (1..).zip(source).filter(|(_, own)| !own.code.trim_start().starts_with('#')) {
@@ -129,7 +130,7 @@ pub fn sets_arguments(command: &Command) -> bool {
 /// The inputs that the text of a script refers to.
 #[derive(Default)]
 pub struct Wanted {
-    /// Its arguments, and the variables that have default values or that it tests for being set.
+    /// Its arguments, and the external variables that have default values.
     pub optional: Vec<Need>,
     /// The variables that it reads and never sets.
     pub external: BTreeSet<String>,

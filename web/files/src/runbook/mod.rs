@@ -1,16 +1,19 @@
-//! "Check my runbook": runs an operator's commands on a copy of a world, under load, and says what came of each line (docs/RUNBOOK.md).
+//! "Check my runbook": runs an operator's commands on a copy of a world, under load, and reports the result
+//! of each line (docs/RUNBOOK.md).
 //!
 //! ```text
 //! text ── read ──→ statements ── shell ──→ tools: redis-cli, systemctl, rm … ──→ rehearsal ──→ judge ──→ Report
 //!                                                                             (world, time)
 //! ```
 //!
-//! `coverage` counts what ran and names what did not. `runs` repeats all this with other timing, and keeps the worst report.
+//! `coverage` counts the commands that ran and lists those that did not. `runs` repeats the check with
+//! different timing and keeps the worst report.
 //!
-//! Nothing is executed for real: every command becomes actions of the simulator, so the run is also a scenario.
+//! Nothing is really executed: every command is translated into simulator actions, so a run is also a
+//! scenario.
 //!
-//! The shell is written with `async`, because a script waits in the middle of loops and functions while the page must stay responsive. There is
-//! no runtime: [`Check::go_on`] polls the one future, which pauses after a few events.
+//! The shell uses `async` because a script waits inside loops and functions while the page must stay
+//! responsive. There is no runtime: [`Check::go_on`] polls a single future, which yields every few events.
 
 mod coverage;
 mod example;
@@ -44,31 +47,31 @@ use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::scenario::{Command, Scenario, TimeCommand};
 use vitrine_core::sim::world::World;
 
-/// The longest runbook, in bytes.
+/// The maximum length of a runbook, in bytes.
 pub const TEXT_LEN_MAX: usize = 256 << 10;
-/// How many lines a runbook has at the most.
+/// The maximum number of lines in a runbook.
 pub const LINES_MAX: usize = 2_000;
-/// The title of the scenario that a check becomes.
+/// The title of the scenario that a check produces.
 const TITLE: &str = "The runbook";
 /// A second, in microseconds.
 const SECOND_US: u64 = 1_000_000;
 
-/// How fast the lines follow each other.
+/// How quickly the lines are entered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Pace {
-    /// Somebody pastes them one by one, and reads each reply.
+    /// An operator pastes the lines one by one and reads each reply.
     #[default]
     Person,
-    /// Each follows at once.
+    /// Each line runs immediately after the previous one.
     Script,
 }
 
-/// How far a check is.
+/// The progress of a check.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
-    /// The line that runs, from 1; 0 before the first and after the last.
+    /// The current line, from 1; 0 before the first line and after the last.
     pub line: u32,
-    /// The last line that has begun.
+    /// The furthest line reached.
     pub reached: u32,
     /// Virtual seconds since the first line.
     pub seconds: u32,
@@ -76,17 +79,17 @@ pub struct Progress {
     pub run: u32,
 }
 
-/// A check on its way.
+/// A running check.
 pub struct Check {
     run: Option<Pin<Box<dyn Future<Output = Report>>>>,
     control: Rc<Control>,
 }
 
 impl Check {
-    /// Begins to check a runbook on a copy of a world.
+    /// Starts checking a runbook on a copy of a world.
     ///
     /// # Errors
-    /// The text is too long or has no command, or the inputs do not fit it.
+    /// The text is too long or has no command, or the inputs are invalid for it.
     pub fn new(world: &World, text: &str, inputs: impl Into<Inputs>) -> Result<Check, String> {
         let inputs = inputs.into();
         inputs.validate()?;
@@ -96,7 +99,7 @@ impl Check {
         Ok(Check { run: Some(Box::pin(run)), control })
     }
 
-    /// Goes on for a few events. Gives the report once, at the end.
+    /// Advances the check by a few events. Returns the report once, when the check finishes.
     pub fn go_on(&mut self) -> Option<Report> {
         let polled = self.run.as_mut()?.as_mut().poll(&mut Context::from_waker(Waker::noop()));
         let Poll::Ready(report) = polled else { return None };
@@ -104,18 +107,18 @@ impl Check {
         Some(report)
     }
 
-    /// Ends it early. The report comes next, and has the lines so far.
+    /// Stops the check early. The report follows, and covers the lines that have run.
     pub fn stop(&self) {
         self.control.stop.set(true);
     }
 
-    /// How far it is.
+    /// Returns the current progress.
     pub fn progress(&self) -> Progress {
         self.control.progress.get()
     }
 }
 
-/// When the first line of the runbook runs, in virtual microseconds, if this is the scenario of a check.
+/// If a check produced this scenario, returns the virtual time of the runbook's first line, in microseconds.
 pub fn start_in(scenario: &Scenario) -> Option<u64> {
     let mut steps = scenario.steps.iter().filter(|_| scenario.title == TITLE);
     steps.find_map(|step| match step.what {

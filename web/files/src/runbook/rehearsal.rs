@@ -1,4 +1,4 @@
-//! The copy of the world in which a runbook runs: its time, its load, and what is noted for each line.
+//! The copy of the world in which a runbook runs: its clock, its workload, and the results of each line.
 
 use super::coverage::Coverage;
 use super::judge::Judge;
@@ -26,33 +26,33 @@ use vitrine_core::sim::world::World;
 
 const ON_GENERATED: &str = "Your files are too large for a scenario. The check ran on them, but its scenario has generated keys and other passwords.";
 
-/// The longest that a runbook can take, in virtual microseconds.
+/// The maximum duration of a runbook, in virtual microseconds.
 const TIME_US_MAX: u64 = 3600 * SECOND_US;
-/// How many events happen before the page gets its turn.
+/// The number of events after which the check yields to its caller.
 const EVENTS_PER_TURN: u64 = 128;
-/// How long the clients work before the first line, in virtual microseconds.
+/// How long the workload runs before the first line, in virtual microseconds.
 pub(super) const WARM_UP_US: u64 = 2 * SECOND_US;
-/// How long a world that is not ready is waited for before that.
+/// The maximum wait for the servers to become ready before the warm-up.
 const READY_US_MAX: u64 = 30 * SECOND_US;
-/// How long the end of a fault is waited for after the last line.
+/// The maximum wait for a timed fault to end after the last line.
 const FAULT_US_MAX: u64 = 120 * SECOND_US;
-/// Operations a second of the workload that a check starts.
+/// The rate of the default workload, in operations per second.
 const LOAD_RATE: u32 = 200;
-/// How many replies and how many changes a line keeps.
+/// The maximum number of replies, and of changes, stored per line.
 const KEPT_MAX: usize = 12;
-/// How many findings a report has.
+/// The maximum number of findings in a report. The first finding of each level is always stored.
 const FINDINGS_MAX: usize = 200;
-/// In the text of a finding, where the names of its nodes go.
+/// A marker in a finding's text or advice. The report replaces it with the names of the affected nodes.
 pub const WHO: &str = "\u{1}";
 
-/// What the owner of a check and the check share.
+/// State shared between a running check and its caller.
 #[derive(Default)]
 pub struct Control {
     pub stop: Cell<bool>,
     pub progress: Cell<Progress>,
 }
 
-/// Takes the place of the page's recorder, which nobody reads in a copy.
+/// Replaces the page's recorder, whose output is never read in a copy of the world.
 struct NoRecorder;
 
 impl Recorder for NoRecorder {
@@ -71,33 +71,33 @@ impl Recorder for NoRecorder {
     }
 }
 
-/// A world, and the notes of a check.
+/// One run of a runbook: a copy of the world, and the results collected so far.
 pub struct Rehearsal {
     pub world: World,
     control: Rc<Control>,
-    /// The line that runs; 0 before the first and after the last.
+    /// The current line; 0 before the first line and after the last.
     pub line: u32,
-    /// The function and its line that run for `line`, if there are any.
+    /// The function and source line being executed, if their results are attributed to `line`.
     pub within: Option<(String, u32)>,
     lines: BTreeMap<u32, Line>,
-    /// Each with the nodes that [`WHO`] stands for.
+    /// Each finding, with the node names that replace [`WHO`].
     findings: Vec<(Finding, Vec<String>)>,
     pub remarks: Vec<String>,
     pub judge: Judge,
     pub coverage: Coverage,
     pub variation: Variation,
     pub stand_ins: StandIns,
-    /// When the first line began, and when the last ended, in virtual microseconds.
+    /// The start of the first line and the end of the last, in virtual microseconds.
     pub start_us: u64,
     end_us: Option<u64>,
-    /// The lines that did something to a server, each with its virtual instant.
+    /// The virtual time and the line of each step. A step is a command that changes a server.
     steps: Vec<(u64, u32)>,
-    /// Work since the page had its turn, in events.
+    /// The work done since the last yield, in events.
     work: u64,
     is_stopped: bool,
 }
 
-/// Adds a text to a list. A full list keeps its beginning and its newest entry.
+/// Appends a text unless it repeats the last entry. A full list keeps its first entries and its newest one.
 fn keep(list: &mut Vec<String>, text: String) {
     if list.last() == Some(&text) {
         return;
@@ -110,7 +110,7 @@ fn keep(list: &mut Vec<String>, text: String) {
 }
 
 impl Rehearsal {
-    /// A copy of a world. It keeps the ledger, so that writes from before the check count too.
+    /// Copies a world. The ledger is kept, so that writes from before the check count too.
     pub fn new(world: &World, runbook: Rc<Runbook>, variation: Variation, control: Rc<Control>) -> Rehearsal {
         control.progress.set(Progress { run: variation.number, ..Progress::default() });
         let mut world = world.clone();
@@ -143,22 +143,22 @@ impl Rehearsal {
         self.world.now_us()
     }
 
-    /// Virtual microseconds since the first line.
+    /// Returns the virtual time since the first line, in microseconds.
     pub fn elapsed_us(&self) -> u64 {
         self.now_us() - self.start_us
     }
 
-    /// The name of a node.
+    /// Returns the name of a node.
     pub fn name(&self, node: u32) -> String {
         self.world.name_of_host(node).to_owned()
     }
 
-    /// Does something to the world.
+    /// Applies an action to the world.
     pub fn act(&mut self, action: impl Into<Action>) -> Run<Option<u32>> {
         self.world.act(action.into()).map_err(|why| format!("The simulator cannot do this: {why}.").into())
     }
 
-    /// The present line is about to do something to a server. What happens next is blamed on it.
+    /// Records that the current line is about to change a server. Later events are attributed to this step.
     pub fn step(&mut self) {
         self.look();
         self.follow_lockouts();
@@ -166,17 +166,17 @@ impl Rehearsal {
         self.coverage.changed.insert(self.coverage.current);
     }
 
-    /// The instant and the line of the last step.
+    /// Returns the time and the line of the last step.
     pub fn last_step(&self) -> (u64, u32) {
         self.steps.last().copied().unwrap_or_default()
     }
 
-    /// The line of the last step up to an instant.
+    /// Returns the line of the last step at or before `at_us`; 0 if there is none.
     pub fn step_before(&self, at_us: u64) -> u32 {
         self.steps[..self.steps.partition_point(|step| step.0 <= at_us)].last().map_or(0, |step| step.1)
     }
 
-    /// A line begins, or goes on.
+    /// Makes `line` the current line.
     pub fn enter(&mut self, line: u32) {
         if line != self.line {
             self.count_operations();
@@ -185,30 +185,31 @@ impl Rehearsal {
         }
     }
 
-    /// What is noted for a line.
+    /// Returns the report entry of a line, and creates it if necessary.
     pub fn notes(&mut self, line: u32) -> &mut Line {
         let at_us = self.elapsed_us();
         self.lines.entry(line).or_insert_with(|| Line { line, at_us, ..Line::default() })
     }
 
-    /// Notes a reply or an output of the present line.
+    /// Records a reply or other output of the current line.
     pub fn say(&mut self, text: &str, lines_max: usize) {
         if !text.trim().is_empty() {
             keep(&mut self.notes(self.line).replies, clipped(text, lines_max));
         }
     }
 
-    /// Notes a change of the world.
+    /// Records a state change under a line.
     pub fn changed(&mut self, line: u32, text: String) {
         keep(&mut self.notes(line).changes, text);
     }
 
-    /// A finding of the present line.
+    /// Adds a finding to the current line.
     pub fn find(&mut self, level: Level, topic: Topic, text: impl Into<String>, advice: impl Into<String>) {
         self.find_at(self.line, level, topic, self.located(text.into()), advice);
     }
 
-    /// The text of a finding of the present line, with the place in a function that it comes from.
+    /// Appends the current function and its source line to a finding's text, if the finding is reported at
+    /// the caller.
     pub fn located(&self, text: String) -> String {
         match &self.within {
             Some((function, line)) => format!("{text} (in `{}`, line {line})", clipped(function, 1)),
@@ -216,7 +217,7 @@ impl Rehearsal {
         }
     }
 
-    /// A finding of any line.
+    /// Adds a finding to the given line.
     pub fn find_at(
         &mut self,
         line: u32,
@@ -228,7 +229,7 @@ impl Rehearsal {
         self.find_on(None, Finding { line, level, topic, text: text.into(), advice: advice.into() });
     }
 
-    /// A finding about a node. The same about several nodes is one finding.
+    /// Adds a finding, optionally about a node. Identical findings about several nodes are merged.
     pub fn find_on(&mut self, node: Option<u32>, finding: Finding) {
         let name = node.map(|node| self.name(node));
         if let Some((_, nodes)) = self.findings.iter_mut().find(|(other, _)| *other == finding) {
@@ -240,26 +241,29 @@ impl Rehearsal {
         }
     }
 
-    /// Returns whether any finding so far fits.
+    /// Returns whether any finding so far matches the predicate.
     pub fn has_finding(&self, fits: impl Fn(&Finding) -> bool) -> bool {
         self.findings.iter().any(|(finding, _)| fits(finding))
     }
 
-    /// The present line cannot be checked. The first sentence says why, and the rest what to write instead.
+    /// Reports that the current line cannot be checked. The first sentence of `why` is the cause, and the
+    /// rest is the advice.
     pub fn unchecked(&mut self, why: &str) {
         let why: String = why.chars().take(1000).collect();
         let (text, advice) = why.split_at(why.find(". ").map_or(why.len(), |end| end + 1));
         self.find(Level::Unchecked, Topic::Unchecked, text, advice.trim());
     }
 
-    /// The check ends before the runbook does.
+    /// Reports why the check ends before the runbook does. An empty `why` means that a finding already
+    /// explains it.
     pub fn give_up(&mut self, why: &str) {
         if !why.is_empty() {
             self.unchecked(why);
         }
     }
 
-    /// Counts a little work, and lets the page have its turn if that is due.
+    /// Counts a small unit of work, and yields to the caller if enough has accumulated. Fails if the user has
+    /// stopped the check.
     pub async fn breathe(&mut self) -> Run<()> {
         self.work += 4;
         if self.work >= EVENTS_PER_TURN {
@@ -285,7 +289,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// Lets virtual time pass.
+    /// Advances virtual time.
     pub async fn pass(&mut self, us: u64) -> Run<()> {
         if self.end_us.is_none() && self.elapsed_us().saturating_add(us) > TIME_US_MAX {
             return Err(Halt::Over("A check covers one hour of virtual time. Make long waits shorter, or check the runbook in parts.".into()));
@@ -305,7 +309,7 @@ impl Rehearsal {
         }
     }
 
-    /// Lets time pass until something is so, but no longer than `limit_us`. Gives whether it is so.
+    /// Advances time until a condition holds, for at most `limit_us`. Returns whether it holds.
     pub async fn wait(&mut self, limit_us: u64, is_so: impl Fn(&World) -> bool) -> Run<bool> {
         let began_us = self.now_us();
         while !is_so(&self.world) {
@@ -347,7 +351,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// Returns a workload with the login that the servers' files show.
+    /// Returns a workload that uses the credentials found in the servers' files.
     pub fn logged_in_workload(&self) -> Workload {
         let mut nodes: Vec<u32> = (0..self.world.setup().nodes.len() as u32).collect();
         // A Sentinel may have another password than the servers.
@@ -357,7 +361,7 @@ impl Rehearsal {
         Workload { user, password, ..Workload::default() }
     }
 
-    /// Starts a workload unless one runs. Returns the remark that says what the load is.
+    /// Starts a workload unless one is running. Returns a remark that describes the load.
     fn start_load(&mut self) -> Run<String> {
         let running = self.running_workloads();
         if !running.is_empty() {
@@ -379,7 +383,7 @@ impl Rehearsal {
         self.act(starts[usize::from(!is_free)].clone()).map(|_| remark)
     }
 
-    /// Lets time pass after the last line, until nothing changes any more.
+    /// Advances time after the last line until the servers are stable, and judges the final state.
     pub async fn settle(&mut self) -> Run<()> {
         self.end_us = Some(self.now_us());
         if self.is_stopped {
@@ -388,7 +392,7 @@ impl Rehearsal {
         self.enter(0);
         self.within = None;
         let detection_us = self.detection_us();
-        // A machine that reboots, or a fault with a time, ends by itself.
+        // A reboot or a timed fault ends by itself.
         let ends = self.world.active_faults().into_iter().filter_map(|fault| fault.until_us);
         let last_us = ends
             .filter(|&until_us| until_us < self.now_us() + FAULT_US_MAX)
@@ -399,7 +403,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// The run as a scenario. A line in it marks where the runbook begins.
+    /// Returns the run as a scenario, with a `run until` step that marks the start of the runbook.
     fn scenario(&self, remarks: &mut Vec<String>) -> Result<String, String> {
         let mut scenario = match Scenario::of(&self.world) {
             Ok(scenario) => scenario,

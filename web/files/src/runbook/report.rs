@@ -1,4 +1,4 @@
-//! What a check has found. In its sentences, commands stand between backticks.
+//! The report of a check. Its messages put commands in backticks.
 
 use super::words::{count, time};
 use serde::{Deserialize, Serialize};
@@ -8,23 +8,23 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
-    /// Every line was checked, and none went wrong. There may be warnings.
+    /// Every line was checked and none failed. There may be warnings.
     pub ok: bool,
     /// Every line was checked.
     pub complete: bool,
-    /// The result in a word.
+    /// The overall result.
     pub verdict: Verdict,
-    /// The result in a sentence.
+    /// A short summary of the result.
     pub headline: String,
-    /// The worst first, then by line.
+    /// Sorted by severity, worst first, then by line.
     pub findings: Vec<Finding>,
     /// The lines that have commands.
     pub lines: Vec<Line>,
     /// What happened after the last line, while the servers settled.
     pub afterwards: Line,
-    /// What the clients noticed from the first line to the end.
+    /// The effect on clients, from the first line to the end of the check.
     pub clients: Clients,
-    /// From the first line to the end of the last, in virtual microseconds.
+    /// The time from the start of the first line to the end of the last, in virtual microseconds.
     pub took_us: u64,
     /// How many state-changing commands ran.
     pub commands: Commands,
@@ -32,9 +32,9 @@ pub struct Report {
     pub needs: Vec<Need>,
     /// The Markdown sections that have commands.
     pub sections: Vec<Section>,
-    /// How many runs the check had. This is the report of the worst.
+    /// The number of runs. This report describes the worst one.
     pub runs: u32,
-    /// How the text was read, and under which load it ran.
+    /// Notes on how the text was parsed and which workload ran.
     pub remarks: Vec<String>,
     /// The run as the text of a scenario; empty if there is none.
     pub scenario: String,
@@ -42,7 +42,7 @@ pub struct Report {
     pub no_scenario: String,
 }
 
-/// The state-changing commands of a runbook. One in a loop counts once.
+/// Counts of a runbook's state-changing commands. A command in a loop counts once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Commands {
     /// Those that ran.
@@ -68,7 +68,7 @@ pub enum NeedKind {
 /// An input that a runbook takes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Need {
-    /// What it is.
+    /// The kind of input.
     pub kind: NeedKind,
     /// The variable, the placeholder, the prompt or the command.
     pub name: String,
@@ -103,11 +103,11 @@ impl fmt::Display for Need {
 /// A section of a Markdown runbook.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Section {
-    /// Its title after those of the sections around it: `Failover > Steps`.
+    /// Its title, prefixed with those of its parent sections: `Failover > Steps`.
     pub name: String,
     /// Its heading.
     pub title: String,
-    /// How many sections are around it.
+    /// The number of parent sections.
     pub depth: u32,
     /// The line of its heading.
     pub line: u32,
@@ -115,7 +115,7 @@ pub struct Section {
     pub ran: bool,
 }
 
-/// The result of a check in a word, the best first.
+/// The overall result of a check, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
@@ -129,22 +129,22 @@ pub enum Verdict {
     Failed,
 }
 
-/// How much a finding matters, the worst first.
+/// The severity of a finding, ordered from worst to least severe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Level {
-    /// The check could not run this, so the other findings may follow from that.
+    /// The check could not run this line, which may be the cause of other findings.
     Unchecked,
-    /// It went wrong.
+    /// A failure.
     Error,
-    /// It is a risk.
+    /// A risk.
     Warning,
-    /// It is good to know.
+    /// Information only.
     Note,
 }
 
 impl Level {
-    /// Its name in the report.
+    /// Returns the name shown in the report.
     pub fn name(self) -> &'static str {
         match self {
             Level::Unchecked => "Not checked",
@@ -165,27 +165,27 @@ pub enum Topic {
     NotRun,
     /// A command failed.
     Reply,
-    /// The script ended early, hangs, or does something else than it seems to.
+    /// The script exited early, hangs, or does not do what it appears to.
     Script,
     /// An `expect` line does not hold.
     Expectation,
-    /// A master was stopped while it was the master.
+    /// A master was stopped without a failover first.
     NoHandover,
-    /// A step came before a replica was in sync.
+    /// A step ran before a replica was in sync.
     NotInSync,
     /// A failover was accepted and did not happen.
     Failover,
-    /// A node came back with a new id, or is not known to all.
+    /// A node restarted with a new ID, or it and the cluster disagree about its membership.
     Stranger,
-    /// Nodes list an id that no node has, or that should be forgotten.
+    /// Nodes list an ID that no node has, or one that they should have forgotten.
     OldId,
     /// Slots are open or not served.
     Slots,
-    /// A master has no replica, or a replica no link.
+    /// A master has no replica, or a replica's link is down.
     Replication,
-    /// A process is off.
+    /// A process is not running.
     Process,
-    /// A restart loses a setting.
+    /// A restart loses a setting, or a configuration edit or a restore has no effect.
     Config,
     /// Clients got errors or waited.
     Clients,
@@ -193,12 +193,12 @@ pub enum Topic {
     Lost,
 }
 
-/// Something that went wrong or is good to know.
+/// An error, a warning, a note, or a gap in the check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
     /// The line that caused it, from 1; 0 if no single line did.
     pub line: u32,
-    /// How much it matters.
+    /// Its severity.
     pub level: Level,
     /// What it is about.
     pub topic: Topic,
@@ -208,7 +208,7 @@ pub struct Finding {
     pub advice: String,
 }
 
-/// What came of a line.
+/// The result of a line.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LineState {
@@ -221,11 +221,12 @@ pub enum LineState {
     Error,
     /// It is not understood.
     Unchecked,
-    /// The script did not come here.
+    /// The script did not reach it.
     NotReached,
 }
 
-/// A line of the runbook, and what happened while it ran and in the pause after it. A line in a loop has the sum of all turns.
+/// A line of the runbook, and what happened while it ran and in the pause after it. A line in a loop
+/// accumulates the results of all iterations.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Line {
@@ -233,34 +234,35 @@ pub struct Line {
     pub line: u32,
     /// Its text, with the lines that continue it.
     pub text: String,
-    /// What came of it.
+    /// Its result.
     pub state: LineState,
-    /// When it ran first, in virtual microseconds since the first line.
+    /// When it first ran, in virtual microseconds since the first line.
     pub at_us: u64,
-    /// What the nodes answered and what it printed; of many replies the first and the last.
+    /// The nodes' replies and the line's output. Of a long list, only the first entries and the last are
+    /// kept.
     pub replies: Vec<String>,
     /// What changed: processes, roles, slots.
     pub changes: Vec<String>,
-    /// What the clients noticed.
+    /// The effect on clients.
     pub clients: Clients,
 }
 
-/// What the clients noticed in some time.
+/// Client statistics for a period of time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Clients {
-    /// Operations that ended.
+    /// Completed operations.
     pub operations: u64,
-    /// Those that ended with an error or without an answer.
+    /// Operations that failed or got no reply.
     pub errors: u64,
-    /// The longest that one of them took, in microseconds.
+    /// The highest latency of an operation, in microseconds.
     pub longest_wait_us: u64,
     /// Acknowledged writes that were lost.
     pub lost: u64,
 }
 
 impl Clients {
-    /// Whether an application would have noticed anything.
+    /// Returns whether an application would have noticed anything.
     pub fn noticed(&self) -> bool {
         self.errors > 0 || self.lost > 0 || self.longest_wait_us >= super::judge::LONG_WAIT_US
     }
@@ -280,7 +282,7 @@ impl fmt::Display for Clients {
 }
 
 impl Finding {
-    /// `Error in line 12`.
+    /// Returns a title such as `Error, line 12`.
     pub fn title(&self) -> String {
         match self.line {
             0 => self.level.name().to_owned(),
@@ -297,7 +299,7 @@ impl fmt::Display for Finding {
 }
 
 impl Report {
-    /// How long it took, and what the clients noticed, in a sentence or two.
+    /// Returns the duration and the client statistics as two sentences.
     pub fn summary(&self) -> String {
         match self.clients == Clients::default() {
             true => format!("It took {}. No operation of a client ended in that time.", time(self.took_us)),

@@ -1,7 +1,8 @@
 //! Runs a runbook several times, and reports the worst run.
 //!
-//! One run under a light load cannot rule out a race. So further runs start at other instants, which changes every random draw and the
-//! phase of every timer, and add a peak of writes around each step. A peak is short, so its cost does not grow with the runbook's waits.
+//! One run under a light load cannot rule out a race. Later runs therefore start at different times, which
+//! changes every random draw and the phase of every timer, and they add a peak of writes around each step. A
+//! peak is short, so its cost does not grow with the runbook's waits.
 
 use super::coverage::Site;
 use super::read::Runbook;
@@ -19,14 +20,16 @@ use vitrine_core::sim::world::World;
 /// The name of the peak's workload, and the prefix of its keys.
 pub const PEAK: &str = "runbook-peak";
 const PEAK_PREFIX: &str = "runbook:peak:";
-/// Its writes per second.
+/// The peak's rate, in writes per second.
 const PEAK_RATE: u32 = 5000;
-/// How long it runs before a step, so that its clients are connected, and after one. In virtual microseconds.
+/// How long a peak runs before a step (so that its clients are connected) and after it, in virtual
+/// microseconds.
 const LEAD_US: u64 = 20_000;
 const TRAIL_US: u64 = SECOND_US / 5;
-/// How many peaks of full length a run has.
+/// The write budget of a run, as a number of full-length peaks.
 const PEAKS_MAX: u64 = 60;
-/// How much later each run starts than the one before, in virtual microseconds. No timer of Redis has this period.
+/// How much later each run starts than the previous one, in virtual microseconds. No Redis timer has this
+/// period.
 const SHIFT_US: u64 = 337_000;
 
 /// What distinguishes a run from the first.
@@ -49,7 +52,8 @@ impl Variation {
         u64::from(self.number) * SHIFT_US
     }
 
-    /// Counts an operation if it belongs to a peak. Only its loss matters: new clients wait where connected ones would not.
+    /// Returns whether an operation belongs to a peak, and counts it if so. Only its loss matters, not its
+    /// latency: new clients wait where connected ones would not.
     pub fn takes(&mut self, operation: &OpRecord) -> bool {
         let is_own = operation.key.starts_with(PEAK_PREFIX);
         self.attempted += u64::from(is_own);
@@ -68,14 +72,14 @@ impl Rehearsal {
         self.running_workloads().iter().any(|name| name != PEAK)
     }
 
-    /// Returns whether the command that begins is a step that gets a peak.
+    /// Returns whether the current command is a step that gets a peak.
     pub fn needs_peak(&self) -> bool {
         self.variation.steps.contains(&self.coverage.current)
             && !self.variation.is_exhausted()
             && self.has_clients()
     }
 
-    /// Starts a peak, or extends the one that runs.
+    /// Starts a peak, or extends the running one.
     pub async fn begin_peak(&mut self) -> Run<()> {
         let is_running = self.variation.peak_until_us.is_some();
         let workload = Box::new(Workload {

@@ -1,4 +1,5 @@
-//! The nodes that the user enters for what a runbook names and the world lacks: hosts, containers and backups.
+//! Stand-ins: the nodes that the user substitutes for hosts, containers and backups that a runbook names but
+//! the world lacks.
 
 use super::inputs::VALUES_MAX;
 use super::rehearsal::Rehearsal;
@@ -14,7 +15,8 @@ pub struct StandIns {
 }
 
 impl Rehearsal {
-    /// Returns the name of the node that stands in for `name`, and offers a field for it.
+    /// Returns the name of the node that stands in for `name`, and records `name` as an input that the user
+    /// can supply.
     pub fn stand_in(&self, name: &str, hint: &str) -> Option<&str> {
         let (value, mut asked) = (self.stand_ins.given.get(name), self.stand_ins.asked.borrow_mut());
         if asked.len() < VALUES_MAX / 2 && !name.is_empty() && asked.iter().all(|need| need.name != name) {
@@ -24,7 +26,8 @@ impl Rehearsal {
         value.map(String::as_str)
     }
 
-    /// Returns the fields that have a value, or whose lack left a line unchecked. The host in a prompt needs none.
+    /// Returns the stand-ins that have a value, or whose missing value left a line unchecked. The host in a
+    /// shell prompt needs none.
     pub fn stand_in_needs(&self) -> Vec<Need> {
         let mut needs = self.stand_ins.asked.take();
         needs.retain(|need| {

@@ -30,7 +30,7 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
     ];
     let gaps = gaps.into_iter().flatten().collect::<Vec<_>>().join(", and ");
     let incomplete = format!("The check is incomplete{}{gaps}.", if gaps.is_empty() { "" } else { ": " });
-    // Only a runbook that ran in full is said to work.
+    // Claim that the runbook works only if all of it ran.
     let passes = match commands {
         Commands { ran: 0, .. } => "The commands that ran only read, and have no errors",
         Commands { ran, total } if ran < total => "The commands that ran have no errors",

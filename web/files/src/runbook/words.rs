@@ -1,14 +1,14 @@
-//! Small words for the report.
+//! Formatting helpers for the report.
 
 use crate::numbers::{NBSP, thousands};
 pub use crate::path::file_name;
 
-/// `1 write`, `12 000 writes`.
+/// Formats a count: `1 write`, `12 000 writes`.
 pub fn count(n: u64, one: &str, many: &str) -> String {
     format!("{} {}", thousands(n), if n == 1 { one } else { many })
 }
 
-/// Microseconds as `0.4 ms`, `812 ms`, `7.5 s` or `3 min 20 s`.
+/// Formats microseconds as `0.4 ms`, `812 ms`, `7.5 s` or `3 min 20 s`.
 pub fn time(us: u64) -> String {
     match us {
         0..10_000 => format!("{:.1}{NBSP}ms", us as f64 / 1e3),
@@ -18,7 +18,7 @@ pub fn time(us: u64) -> String {
     }
 }
 
-/// `A1`, `A1 and A2`, `A1, A2 and A3`; of many names only the first.
+/// Formats a list as `A1`, `A1 and A2` or `A1, A2 and A3`. A long list is truncated.
 pub fn names<S: AsRef<str>>(names: &[S]) -> String {
     let names: Vec<&str> = names.iter().map(AsRef::as_ref).collect();
     match &names[..] {
@@ -29,12 +29,12 @@ pub fn names<S: AsRef<str>>(names: &[S]) -> String {
     }
 }
 
-/// The form of a verb that fits a list of names.
+/// Returns the singular or the plural form, depending on the number of subjects.
 pub fn verb<'a, T>(subjects: &[T], one: &'a str, many: &'a str) -> &'a str {
     if subjects.len() == 1 { one } else { many }
 }
 
-/// Sorted numbers as `3, 7–9`; of many ranges only the first.
+/// Formats sorted numbers as `3, 7–9`. A long list is truncated.
 pub fn ranges(numbers: impl IntoIterator<Item = u32>) -> String {
     let mut all: Vec<(u32, u32)> = Vec::new();
     for number in numbers {
@@ -50,7 +50,7 @@ pub fn ranges(numbers: impl IntoIterator<Item = u32>) -> String {
     all.iter().take(30).map(show).collect::<Vec<_>>().join(", ") + more
 }
 
-/// The first lines of a text, each cut short.
+/// Returns the first `lines_max` lines of a text, with long lines truncated.
 pub fn clipped(text: &str, lines_max: usize) -> String {
     const LETTERS_MAX: usize = 200;
     let cut = |line: &str| match line.char_indices().nth(LETTERS_MAX) {
@@ -65,7 +65,7 @@ pub fn clipped(text: &str, lines_max: usize) -> String {
     }
 }
 
-/// The beginning of a node id.
+/// Abbreviates a node ID.
 pub fn short_id(id: &str) -> String {
     format!("{}…", id.chars().take(8).collect::<String>())
 }
