@@ -1,6 +1,6 @@
 //! The inputs that the user supplies for a check, and those that a runbook asks for.
 
-use super::coverage::tree::{self, is_positional, sketch, sketches};
+use super::coverage::tree::{self, is_positional, render_word, render_words};
 use super::read::SourceLine;
 use super::words::clipped;
 use super::{Need, NeedKind, Pace, TEXT_LEN_MAX};
@@ -66,7 +66,7 @@ pub fn split_arguments(line: &str) -> Result<Vec<String>, String> {
 }
 
 /// Returns `host` for `<host>` and `{{ host }}`.
-fn bare(placeholder: &str) -> &str {
+fn placeholder_name(placeholder: &str) -> &str {
     placeholder.trim_matches(['<', '>', '{', '}', ' '])
 }
 
@@ -90,12 +90,12 @@ impl Inputs {
     }
 
     fn value_of(&self, placeholder: &str) -> Option<&String> {
-        self.variables.get(placeholder).or_else(|| self.variables.get(bare(placeholder)))
+        self.variables.get(placeholder).or_else(|| self.variables.get(placeholder_name(placeholder)))
     }
 
     /// Replaces the placeholders that have values. Returns all placeholders, with `missing` set on those that
     /// have none.
-    pub(super) fn fill_in(&self, source: &mut [SourceLine]) -> Result<Vec<Need>, String> {
+    pub(super) fn replace_placeholders(&self, source: &mut [SourceLine]) -> Result<Vec<Need>, String> {
         let (mut found, mut len) = (Vec::new(), 0);
         for (line, own) in (1..).zip(source).filter(|(_, own)| !own.code.trim_start().starts_with('#')) {
             let (mut rest, mut code) = (own.code.as_str(), String::new());
@@ -124,12 +124,12 @@ impl Inputs {
 
 /// Returns whether a command is `set -- …`.
 pub fn sets_arguments(command: &Command) -> bool {
-    command.name() == "set" && sketches(command).get(1).is_some_and(|word| word == "--")
+    command.name() == "set" && render_words(command).get(1).is_some_and(|word| word == "--")
 }
 
 /// The inputs that the text of a script refers to.
 #[derive(Default)]
-pub struct Wanted {
+pub struct ScriptInputs {
     /// Its arguments, and the external variables that have default values.
     pub optional: Vec<Need>,
     /// The variables that it reads and never sets.
@@ -138,10 +138,10 @@ pub struct Wanted {
     pub assigned: BTreeSet<String>,
 }
 
-impl Wanted {
-    pub fn of(statements: &[Statement], source: &[SourceLine]) -> Wanted {
-        let (all, mut wanted) = (tree::all(statements), Wanted::default());
-        all.iter().for_each(|(command, _)| wanted.assigned.extend(assigned_by(command)));
+impl ScriptInputs {
+    pub fn of(statements: &[Statement], source: &[SourceLine]) -> ScriptInputs {
+        let (all, mut script_inputs) = (tree::all(statements), ScriptInputs::default());
+        all.iter().for_each(|(command, _)| script_inputs.assigned.extend(assigned_by(command)));
         let mut has_arguments =
             all.iter().any(|(command, function)| function.is_empty() && sets_arguments(command));
         for (command, function) in all {
@@ -150,23 +150,25 @@ impl Wanted {
                 command.name() == "getopts" || variables.iter().any(|it| is_positional(&it.name));
             if reads_arguments && function.is_empty() && !std::mem::replace(&mut has_arguments, true) {
                 let need = Need::new(NeedKind::Arguments, "arguments", command.line, false);
-                wanted.optional.insert(0, Need { hint: usage(source), ..need });
+                script_inputs.optional.insert(0, Need { hint: usage(source), ..need });
             }
             for variable in variables {
                 let name = &variable.name;
                 let is_external =
-                    is_name(name) && !wanted.assigned.contains(name) && !name.starts_with("BASH");
+                    is_name(name) && !script_inputs.assigned.contains(name) && !name.starts_with("BASH");
                 if is_external
-                    && wanted.external.insert(name.clone())
+                    && script_inputs.external.insert(name.clone())
                     && matches!(variable.operator, ":-" | "-" | ":=" | "=")
                 {
                     let need = Need::new(NeedKind::Variable, name, command.line, false);
-                    wanted.optional.push(Need { hint: clipped(&sketch(&variable.operand), 1), ..need });
+                    script_inputs
+                        .optional
+                        .push(Need { hint: clipped(&render_word(&variable.operand), 1), ..need });
                 }
             }
         }
-        wanted.optional.truncate(VALUES_MAX / 2);
-        wanted
+        script_inputs.optional.truncate(VALUES_MAX / 2);
+        script_inputs
     }
 }
 
@@ -179,7 +181,7 @@ fn assigned_by(command: &Command) -> Vec<String> {
                 assignments.iter().filter(|it| tree::variables(&it.values).all(|read| read.name != it.name));
             let mut names: Vec<String> = own.map(|it| it.name.clone()).collect();
             if matches!(command.name(), "read" | "mapfile" | "readarray" | "getopts" | "local" | "declare") {
-                names.extend(sketches(command).into_iter().chain(["REPLY".into(), "OPTARG".into()]));
+                names.extend(render_words(command).into_iter().chain(["REPLY".into(), "OPTARG".into()]));
             }
             names
         }

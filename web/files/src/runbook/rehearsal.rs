@@ -24,12 +24,12 @@ use vitrine_core::sim::scenario::{Command, Host, Scenario, TimeCommand, TimedCom
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
 use vitrine_core::sim::world::World;
 
-const ON_GENERATED: &str = "Your files are too large for a scenario. The check ran on them, but its scenario has generated keys and other passwords.";
+const GENERATED_DATA_REMARK: &str = "Your files are too large for a scenario. The check ran on them, but its scenario has generated keys and other passwords.";
 
 /// The maximum duration of a runbook, in virtual microseconds.
 const TIME_US_MAX: u64 = 3600 * SECOND_US;
 /// The number of events after which the check yields to its caller.
-const EVENTS_PER_TURN: u64 = 128;
+const EVENTS_PER_POLL: u64 = 128;
 /// How long the workload runs before the first line, in virtual microseconds.
 pub(super) const WARM_UP_US: u64 = 2 * SECOND_US;
 /// The maximum wait for the servers to become ready before the warm-up.
@@ -39,11 +39,11 @@ const FAULT_US_MAX: u64 = 120 * SECOND_US;
 /// The rate of the default workload, in operations per second.
 const LOAD_RATE: u32 = 200;
 /// The maximum number of replies, and of changes, stored per line.
-const KEPT_MAX: usize = 12;
+const LINE_ENTRIES_MAX: usize = 12;
 /// The maximum number of findings in a report. The first finding of each level is always stored.
 const FINDINGS_MAX: usize = 200;
 /// A marker in a finding's text or advice. The report replaces it with the names of the affected nodes.
-pub const WHO: &str = "\u{1}";
+pub const NODE_NAMES: &str = "\u{1}";
 
 /// State shared between a running check and its caller.
 #[derive(Default)]
@@ -78,9 +78,9 @@ pub struct Rehearsal {
     /// The current line; 0 before the first line and after the last.
     pub line: u32,
     /// The function and source line being executed, if their results are attributed to `line`.
-    pub within: Option<(String, u32)>,
+    pub in_function: Option<(String, u32)>,
     lines: BTreeMap<u32, Line>,
-    /// Each finding, with the node names that replace [`WHO`].
+    /// Each finding, with the node names that replace [`NODE_NAMES`].
     findings: Vec<(Finding, Vec<String>)>,
     pub remarks: Vec<String>,
     pub judge: Judge,
@@ -98,12 +98,12 @@ pub struct Rehearsal {
 }
 
 /// Appends a text unless it repeats the last entry. A full list keeps its first entries and its newest one.
-fn keep(list: &mut Vec<String>, text: String) {
+fn push_capped(list: &mut Vec<String>, text: String) {
     if list.last() == Some(&text) {
         return;
     }
-    if list.len() >= KEPT_MAX {
-        list.truncate(KEPT_MAX - 2);
+    if list.len() >= LINE_ENTRIES_MAX {
+        list.truncate(LINE_ENTRIES_MAX - 2);
         list.push("…".into());
     }
     list.push(text);
@@ -124,7 +124,7 @@ impl Rehearsal {
             world,
             control,
             line: 0,
-            within: None,
+            in_function: None,
             lines: BTreeMap::new(),
             findings: Vec::new(),
             remarks: Vec::new(),
@@ -159,9 +159,9 @@ impl Rehearsal {
     }
 
     /// Records that the current line is about to change a server. Later events are attributed to this step.
-    pub fn step(&mut self) {
-        self.look();
-        self.follow_lockouts();
+    pub fn begin_step(&mut self) {
+        self.observe();
+        self.track_lockouts();
         self.steps.push((self.now_us(), self.line));
         self.coverage.changed.insert(self.coverage.current);
     }
@@ -172,7 +172,7 @@ impl Rehearsal {
     }
 
     /// Returns the line of the last step at or before `at_us`; 0 if there is none.
-    pub fn step_before(&self, at_us: u64) -> u32 {
+    pub fn step_line_at(&self, at_us: u64) -> u32 {
         self.steps[..self.steps.partition_point(|step| step.0 <= at_us)].last().map_or(0, |step| step.1)
     }
 
@@ -181,44 +181,50 @@ impl Rehearsal {
         if line != self.line {
             self.count_operations();
             self.line = line;
-            self.notes(line);
+            self.line_report(line);
         }
     }
 
     /// Returns the report entry of a line, and creates it if necessary.
-    pub fn notes(&mut self, line: u32) -> &mut Line {
+    pub fn line_report(&mut self, line: u32) -> &mut Line {
         let at_us = self.elapsed_us();
         self.lines.entry(line).or_insert_with(|| Line { line, at_us, ..Line::default() })
     }
 
     /// Records a reply or other output of the current line.
-    pub fn say(&mut self, text: &str, lines_max: usize) {
+    pub fn record_output(&mut self, text: &str, lines_max: usize) {
         if !text.trim().is_empty() {
-            keep(&mut self.notes(self.line).replies, clipped(text, lines_max));
+            push_capped(&mut self.line_report(self.line).replies, clipped(text, lines_max));
         }
     }
 
     /// Records a state change under a line.
-    pub fn changed(&mut self, line: u32, text: String) {
-        keep(&mut self.notes(line).changes, text);
+    pub fn record_change(&mut self, line: u32, text: String) {
+        push_capped(&mut self.line_report(line).changes, text);
     }
 
     /// Adds a finding to the current line.
-    pub fn find(&mut self, level: Level, topic: Topic, text: impl Into<String>, advice: impl Into<String>) {
-        self.find_at(self.line, level, topic, self.located(text.into()), advice);
+    pub fn add_finding(
+        &mut self,
+        level: Level,
+        topic: Topic,
+        text: impl Into<String>,
+        advice: impl Into<String>,
+    ) {
+        self.add_finding_at(self.line, level, topic, self.with_location(text.into()), advice);
     }
 
     /// Appends the current function and its source line to a finding's text, if the finding is reported at
     /// the caller.
-    pub fn located(&self, text: String) -> String {
-        match &self.within {
+    pub fn with_location(&self, text: String) -> String {
+        match &self.in_function {
             Some((function, line)) => format!("{text} (in `{}`, line {line})", clipped(function, 1)),
             None => text,
         }
     }
 
     /// Adds a finding to the given line.
-    pub fn find_at(
+    pub fn add_finding_at(
         &mut self,
         line: u32,
         level: Level,
@@ -226,11 +232,11 @@ impl Rehearsal {
         text: impl Into<String>,
         advice: impl Into<String>,
     ) {
-        self.find_on(None, Finding { line, level, topic, text: text.into(), advice: advice.into() });
+        self.add_node_finding(None, Finding { line, level, topic, text: text.into(), advice: advice.into() });
     }
 
     /// Adds a finding, optionally about a node. Identical findings about several nodes are merged.
-    pub fn find_on(&mut self, node: Option<u32>, finding: Finding) {
+    pub fn add_node_finding(&mut self, node: Option<u32>, finding: Finding) {
         let name = node.map(|node| self.name(node));
         if let Some((_, nodes)) = self.findings.iter_mut().find(|(other, _)| *other == finding) {
             nodes.extend(name.filter(|name| !nodes.contains(name)));
@@ -248,25 +254,25 @@ impl Rehearsal {
 
     /// Reports that the current line cannot be checked. The first sentence of `why` is the cause, and the
     /// rest is the advice.
-    pub fn unchecked(&mut self, why: &str) {
+    pub fn mark_unchecked(&mut self, why: &str) {
         let why: String = why.chars().take(1000).collect();
         let (text, advice) = why.split_at(why.find(". ").map_or(why.len(), |end| end + 1));
-        self.find(Level::Unchecked, Topic::Unchecked, text, advice.trim());
+        self.add_finding(Level::Unchecked, Topic::Unchecked, text, advice.trim());
     }
 
     /// Reports why the check ends before the runbook does. An empty `why` means that a finding already
     /// explains it.
-    pub fn give_up(&mut self, why: &str) {
+    pub fn report_abort(&mut self, why: &str) {
         if !why.is_empty() {
-            self.unchecked(why);
+            self.mark_unchecked(why);
         }
     }
 
     /// Counts a small unit of work, and yields to the caller if enough has accumulated. Fails if the user has
     /// stopped the check.
-    pub async fn breathe(&mut self) -> Run<()> {
+    pub async fn yield_if_due(&mut self) -> Run<()> {
         self.work += 4;
-        if self.work >= EVENTS_PER_TURN {
+        if self.work >= EVENTS_PER_POLL {
             self.work = 0;
             let reached = self.control.progress.get().reached.max(self.line);
             let seconds = if reached == 0 { 0 } else { (self.elapsed_us() / SECOND_US) as u32 };
@@ -290,19 +296,19 @@ impl Rehearsal {
     }
 
     /// Advances virtual time.
-    pub async fn pass(&mut self, us: u64) -> Run<()> {
+    pub async fn advance(&mut self, us: u64) -> Run<()> {
         if self.end_us.is_none() && self.elapsed_us().saturating_add(us) > TIME_US_MAX {
             return Err(Halt::Over("A check covers one hour of virtual time. Make long waits shorter, or check the runbook in parts.".into()));
         }
         let until_us = self.now_us() + us;
         loop {
-            let to_us = until_us.min(self.judge.next_look_us).max(self.now_us());
-            let progress = Host::run_until_or_events(&mut self.world, to_us, EVENTS_PER_TURN);
-            self.work += if progress.reached { progress.events } else { EVENTS_PER_TURN };
-            if progress.reached && to_us >= self.judge.next_look_us {
-                self.look();
+            let to_us = until_us.min(self.judge.next_observation_us).max(self.now_us());
+            let progress = Host::run_until_or_events(&mut self.world, to_us, EVENTS_PER_POLL);
+            self.work += if progress.reached { progress.events } else { EVENTS_PER_POLL };
+            if progress.reached && to_us >= self.judge.next_observation_us {
+                self.observe();
             }
-            self.breathe().await?;
+            self.yield_if_due().await?;
             if progress.reached && to_us == until_us {
                 return Ok(());
             }
@@ -310,14 +316,14 @@ impl Rehearsal {
     }
 
     /// Advances time until a condition holds, for at most `limit_us`. Returns whether it holds.
-    pub async fn wait(&mut self, limit_us: u64, is_so: impl Fn(&World) -> bool) -> Run<bool> {
+    pub async fn wait_until(&mut self, limit_us: u64, condition: impl Fn(&World) -> bool) -> Run<bool> {
         let began_us = self.now_us();
-        while !is_so(&self.world) {
+        while !condition(&self.world) {
             let waited_us = self.now_us() - began_us;
             if waited_us >= limit_us {
                 return Ok(false);
             }
-            self.pass((waited_us / 8).clamp(500, 50_000).min(limit_us - waited_us)).await?;
+            self.advance((waited_us / 8).clamp(500, 50_000).min(limit_us - waited_us)).await?;
         }
         Ok(true)
     }
@@ -328,26 +334,26 @@ impl Rehearsal {
             self.remarks.push(format!("The code `{}` did not run during the check.", app.name));
             self.act(Action::StopApp { name: app.name })?;
         }
-        self.rest(self.variation.shift_us(), READY_US_MAX).await?;
+        self.wait_until_stable(self.variation.start_delay_us(), READY_US_MAX).await?;
         self.count_operations();
         self.lines.clear();
         let is_own = !self.running_workloads().is_empty();
         let load = self.start_load()?;
         let refusals = self.refusals();
-        self.pass(WARM_UP_US).await?;
+        self.advance(WARM_UP_US).await?;
         let refused = self.stop_refused(&refusals)?;
         self.remarks.extend((!self.running_workloads().is_empty()).then_some(load));
         if !refused.is_empty() {
-            self.pass(WARM_UP_US).await?;
+            self.advance(WARM_UP_US).await?;
             self.count_operations();
             self.lines.clear();
-            self.pass(WARM_UP_US).await?;
+            self.advance(WARM_UP_US).await?;
         }
-        self.look();
-        let before = self.notes(0).clients;
+        self.observe();
+        let before = self.line_report(0).clients;
         (self.start_us, self.lines, self.findings) = (self.now_us(), BTreeMap::new(), Vec::new());
         self.begin_judging(before);
-        self.tell_of_refused(&refused, is_own);
+        self.report_refused(&refused, is_own);
         Ok(())
     }
 
@@ -390,15 +396,15 @@ impl Rehearsal {
             return Ok(());
         }
         self.enter(0);
-        self.within = None;
+        self.in_function = None;
         let detection_us = self.detection_us();
         // A reboot or a timed fault ends by itself.
         let ends = self.world.active_faults().into_iter().filter_map(|fault| fault.until_us);
         let last_us = ends
             .filter(|&until_us| until_us < self.now_us() + FAULT_US_MAX)
             .fold(self.last_step().0, u64::max);
-        let least_us = (last_us + detection_us).saturating_sub(self.now_us());
-        self.rest(least_us.max(WARM_UP_US), 2 * detection_us + 20 * SECOND_US).await?;
+        let min_us = (last_us + detection_us).saturating_sub(self.now_us());
+        self.wait_until_stable(min_us.max(WARM_UP_US), 2 * detection_us + 20 * SECOND_US).await?;
         self.judge_end();
         Ok(())
     }
@@ -409,7 +415,7 @@ impl Rehearsal {
             Ok(scenario) => scenario,
             Err(_) => {
                 let scenario = StandIn::new(&self.world).scenario()?;
-                remarks.push(ON_GENERATED.into());
+                remarks.push(GENERATED_DATA_REMARK.into());
                 scenario
             }
         };
@@ -441,7 +447,7 @@ impl Rehearsal {
             markable.map(|(line, text)| Need::new(NeedKind::Optional, text, *line, !optional.contains(line))),
         );
         let named = |(finding, nodes): &(Finding, Vec<String>)| {
-            let put = |text: &str| text.replace(WHO, &names(nodes));
+            let put = |text: &str| text.replace(NODE_NAMES, &names(nodes));
             Finding { text: put(&finding.text), advice: put(&finding.advice), ..finding.clone() }
         };
         let mut findings: Vec<Finding> = self.findings.iter().map(named).collect();

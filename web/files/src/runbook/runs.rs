@@ -30,7 +30,7 @@ const TRAIL_US: u64 = SECOND_US / 5;
 const PEAKS_MAX: u64 = 60;
 /// How much later each run starts than the previous one, in virtual microseconds. No Redis timer has this
 /// period.
-const SHIFT_US: u64 = 337_000;
+const START_DELAY_US: u64 = 337_000;
 
 /// What distinguishes a run from the first.
 #[derive(Default)]
@@ -48,13 +48,13 @@ pub struct Variation {
 
 impl Variation {
     /// Returns how long this run waits before it starts, in virtual microseconds.
-    pub fn shift_us(&self) -> u64 {
-        u64::from(self.number) * SHIFT_US
+    pub fn start_delay_us(&self) -> u64 {
+        u64::from(self.number) * START_DELAY_US
     }
 
     /// Returns whether an operation belongs to a peak, and counts it if so. Only its loss matters, not its
     /// latency: new clients wait where connected ones would not.
-    pub fn takes(&mut self, operation: &OpRecord) -> bool {
+    pub fn count_if_peak(&mut self, operation: &OpRecord) -> bool {
         let is_own = operation.key.starts_with(PEAK_PREFIX);
         self.attempted += u64::from(is_own);
         self.acknowledged += u64::from(is_own && matches!(operation.outcome, Outcome::Ok(_)));
@@ -91,7 +91,7 @@ impl Rehearsal {
         });
         if is_running || self.world.act(Action::StartWorkload { name: PEAK.into(), workload }).is_ok() {
             self.variation.peak_until_us = Some(self.now_us() + LEAD_US + TRAIL_US);
-            self.pass(if is_running { 0 } else { LEAD_US }).await?;
+            self.advance(if is_running { 0 } else { LEAD_US }).await?;
         }
         Ok(())
     }

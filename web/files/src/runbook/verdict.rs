@@ -4,7 +4,7 @@ use super::words::count;
 use super::{Commands, Finding, Level, Topic, Verdict};
 
 /// Returns how many state-changing commands ran, as a sentence.
-fn sentence_on(Commands { ran, total }: Commands) -> String {
+fn describe_commands(Commands { ran, total }: Commands) -> String {
     match total {
         0 => "No state-changing command was found.".into(),
         _ => format!(
@@ -48,5 +48,5 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
         (_, 0, _) => (Verdict::Failed, format!("The runbook failed: {errors} and {warnings}.")),
         _ => (Verdict::Failed, format!("{incomplete} The rest has {errors}.")),
     };
-    (verdict, format!("{text} {}", sentence_on(commands)))
+    (verdict, format!("{text} {}", describe_commands(commands)))
 }

@@ -52,8 +52,8 @@ pub fn ranges(numbers: impl IntoIterator<Item = u32>) -> String {
 
 /// Returns the first `lines_max` lines of a text, with long lines truncated.
 pub fn clipped(text: &str, lines_max: usize) -> String {
-    const LETTERS_MAX: usize = 200;
-    let cut = |line: &str| match line.char_indices().nth(LETTERS_MAX) {
+    const CHARS_MAX: usize = 200;
+    let cut = |line: &str| match line.char_indices().nth(CHARS_MAX) {
         Some((end, _)) => format!("{}…", &line[..end]),
         None => line.trim_end().to_owned(),
     };

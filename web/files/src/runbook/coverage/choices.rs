@@ -1,7 +1,7 @@
 //! Finds conditions that depend only on the user's inputs. A branch that such a condition skips is an
 //! alternative that the user did not select.
 
-use super::tree::{self, Placed, is_positional, only_command, sketches};
+use super::tree::{self, ScopedCommand, is_positional, only_command, render_words};
 use crate::shell::syntax::{Command, Kind, Part, Statement, Word};
 use std::collections::BTreeSet;
 
@@ -33,21 +33,23 @@ fn assignments(command: &Command) -> Vec<(&str, &[Word])> {
 
 impl Choices {
     /// `supplied` are the variables that the user has set, directly or by answering a prompt.
-    pub fn of(all: &[Placed<'_>], supplied: &BTreeSet<String>, has_arguments: bool) -> Choices {
+    pub fn of(all: &[ScopedCommand<'_>], supplied: &BTreeSet<String>, has_arguments: bool) -> Choices {
         let functions = has_arguments.then(String::new).into_iter().collect();
         let mut choices = Choices { names: supplied.clone(), functions };
         for _ in 0..ROUNDS {
             let (mut inputs, mut others) = (supplied.clone(), BTreeSet::new());
             let (mut passed, mut not_passed) = (BTreeSet::new(), BTreeSet::new());
             for &(command, function) in all {
-                choices.sort_assignments(command, function, &mut inputs, &mut others);
+                choices.classify_assignments(command, function, &mut inputs, &mut others);
                 match command.words() {
                     [_, _, name, ..]
                         if command.name() == "getopts" && choices.functions.contains(function) =>
                     {
-                        inputs.extend([tree::sketch(name), "OPTARG".into()]);
+                        inputs.extend([tree::render_word(name), "OPTARG".into()]);
                     }
-                    [_, args @ ..] if choices.decide(args, function) => drop(passed.insert(command.name())),
+                    [_, args @ ..] if choices.depend_only_on_inputs(args, function) => {
+                        passed.insert(command.name());
+                    }
                     _ => drop(not_passed.insert(command.name())),
                 }
             }
@@ -60,7 +62,7 @@ impl Choices {
     }
 
     /// Classifies the variables that a command sets by whether their values derive from the inputs.
-    fn sort_assignments(
+    fn classify_assignments(
         &self,
         command: &Command,
         function: &str,
@@ -70,13 +72,13 @@ impl Choices {
         for (name, values) in assignments(command) {
             if tree::parts(values).iter().any(is_output) {
                 others.insert(name.into());
-            } else if self.decide(values, function) {
+            } else if self.depend_only_on_inputs(values, function) {
                 inputs.insert(name.into());
             }
         }
         // A flag that is set in a branch, as in `--force) FORCE=1`, derives from the branch's condition.
         let is_choice = match &command.kind {
-            Kind::Case { word, .. } => self.decide([word], function),
+            Kind::Case { word, .. } => self.depend_only_on_inputs([word], function),
             Kind::If { branches, .. } => {
                 branches.iter().all(|(condition, _)| self.is_choice(condition, function))
             }
@@ -88,7 +90,11 @@ impl Choices {
     }
 
     /// Returns whether words depend on inputs, and on nothing else.
-    pub fn decide<'a>(&self, words: impl IntoIterator<Item = &'a Word> + Clone, function: &str) -> bool {
+    pub fn depend_only_on_inputs<'a>(
+        &self,
+        words: impl IntoIterator<Item = &'a Word> + Clone,
+        function: &str,
+    ) -> bool {
         let is_input = |name: &str| match is_positional(name) {
             true => self.functions.contains(function),
             false => self.names.contains(name),
@@ -101,11 +107,11 @@ impl Choices {
 
     /// Returns whether a command is a test of inputs.
     pub fn is_test(&self, command: &Command, function: &str) -> bool {
-        let words = sketches(command);
+        let words = render_words(command);
         let is_test = matches!(command.kind, Kind::Test(_))
             || matches!(command.name(), "[" | "test")
             || matches!(&words[..], [flag] if flag.starts_with('$'));
-        is_test && self.decide(tree::words(command), function)
+        is_test && self.depend_only_on_inputs(tree::words(command), function)
     }
 
     /// Returns whether a condition consists of tests of inputs.

@@ -1,7 +1,7 @@
 //! Decides from its text whether a command changes a server. This is needed only for commands that do not run.
 
-use super::tree::{self, Placed, sketch, sketches};
-use crate::runbook::read::{is_redis_command, parse_within};
+use super::tree::{self, ScopedCommand, render_word, render_words};
+use crate::runbook::read::{is_redis_command, parse_nested};
 use crate::runbook::tools::{is_program, package_change};
 use crate::runbook::words::file_name;
 use crate::shell::options::Options;
@@ -17,16 +17,16 @@ const WORDS_MAX: usize = 64;
 const ROUNDS_MAX: usize = 12;
 
 /// Administrative subcommands that only read.
-const READING: &str = "get list len role lastsave replicas slaves master masters sentinels ckquorum myid latest doctor \
+const READ_ONLY_SUBCOMMANDS: &str = "get list len role lastsave replicas slaves master masters sentinels ckquorum myid latest doctor \
     history histogram graph users getuser help get-master-addr-by-name info-cache pending-scripts count-failure-reports";
 /// Programs that always count as a change.
-const CHANGING: &str = "kill pkill killall reboot poweroff shutdown halt mkfs redis-server valkey-server redis-sentinel \
+const CHANGING_PROGRAMS: &str = "kill pkill killall reboot poweroff shutdown halt mkfs redis-server valkey-server redis-sentinel \
     valkey-sentinel ansible ansible-playbook helm salt terraform supervisorctl redis-trib.rb iptables";
 /// Programs that the check does not run, and that cannot change a server.
 const HARMLESS: &str = "jq tput which type whoami id printenv pwd mktemp touch getopts shopt mail sleep bc column ping \
     nc top less more pushd popd stty umask ulimit";
 /// The verbs of systemctl, service, docker and kubectl that only read.
-const INSPECTING: &str = "status is-active is-enabled is-failed show cat list-units daemon-reload enable ps logs pull stats \
+const READ_ONLY_VERBS: &str = "status is-active is-enabled is-failed show cat list-units daemon-reload enable ps logs pull stats \
     images inspect version info get describe top wait ls config port";
 
 /// Whether a command changes a server, from the least to the most certain.
@@ -57,7 +57,7 @@ pub fn is_in(list: &str, word: &str) -> bool {
 /// Returns whether a Redis command can change a server. `words` must be lowercase, and not empty.
 pub fn changes_server(words: &[&str]) -> bool {
     let (name, second) = (words[0], words.get(1).copied());
-    let reads = second.is_none_or(|second| is_in(READING, second));
+    let reads = second.is_none_or(|second| is_in(READ_ONLY_SUBCOMMANDS, second));
     match command_table::resolve(name.as_bytes(), second.map(str::as_bytes)) {
         _ if is_in("eval evalsha fcall exec", name) => true,
         _ if name == "sentinel" => !reads,
@@ -140,10 +140,10 @@ pub struct Effects {
 
 impl Effects {
     /// Finds the effect of each function among these commands.
-    pub fn of(all: &[Placed<'_>]) -> Effects {
+    pub fn of(all: &[ScopedCommand<'_>]) -> Effects {
         let mut effects = Effects::default();
         for (command, _) in all {
-            match (&command.kind, &sketches(command)[..]) {
+            match (&command.kind, &render_words(command)[..]) {
                 (Kind::Function { name, .. }, _) => effects.functions.insert(name.clone(), Effect::No),
                 (_, [alias, text]) if alias == "alias" => {
                     effects.functions.insert(text.split('=').next().unwrap_or(text).into(), Effect::Depends)
@@ -183,13 +183,13 @@ impl Effects {
         let (mut input, mut writes_conf) = (String::new(), false);
         for redirect in &command.redirects {
             match redirect {
-                Redirect::Text(.., word) => input = sketch(word),
-                Redirect::To { path, .. } => writes_conf |= is_conf(&sketch(path)),
+                Redirect::Text(.., word) => input = render_word(word),
+                Redirect::To { path, .. } => writes_conf |= is_conf(&render_word(path)),
                 _ => {}
             }
         }
         let own = match &command.kind {
-            Kind::Simple { .. } => self.words(&sketches(command), &input, depth),
+            Kind::Simple { .. } => self.words(&render_words(command), &input, depth),
             Kind::Prompted { text, .. } => of_redis_cli(&split(text)).unwrap_or_default(),
             Kind::Page(line) if line.starts_with("run ") => Effect::No,
             Kind::Page(_) | Kind::Wrong(_) => Effect::Unknown,
@@ -199,7 +199,7 @@ impl Effects {
     }
 
     fn script(&self, text: &str, depth: u32) -> Effect {
-        let list = parse_within(text, 1);
+        let list = parse_nested(text, 1);
         tree::all(&list).iter().map(|(command, _)| self.command(command, depth + 1)).max().unwrap_or_default()
     }
 
@@ -260,7 +260,7 @@ impl Effects {
         match verbs.find(|word| !is_in("compose container network volume rollout", word)) {
             None => Effect::No,
             Some(verb) if verb.contains('$') => Effect::Depends,
-            Some(verb) => Effect::when(!is_in(INSPECTING, verb)),
+            Some(verb) => Effect::when(!is_in(READ_ONLY_VERBS, verb)),
         }
     }
 
@@ -268,7 +268,8 @@ impl Effects {
     fn arguments(&self, args: &[String], depth: u32) -> Effect {
         let runs = |word: &str| {
             self.functions.contains_key(word)
-                || (!is_redis_command(word) && (is_program(file_name(word)) || is_in(CHANGING, word)))
+                || (!is_redis_command(word)
+                    && (is_program(file_name(word)) || is_in(CHANGING_PROGRAMS, word)))
         };
         for (at, arg) in args.iter().enumerate().take(WORDS_MAX) {
             let first = arg.split_whitespace().next().unwrap_or_default();
@@ -297,7 +298,7 @@ fn of_program(name: &str, words: &[String]) -> Effect {
         _ if name.starts_with("mkfs") => Effect::Destroys,
         "sed" => Effect::when(args.iter().any(|arg| arg.starts_with("-i") || arg.starts_with("--in-place"))),
         "tee" => Effect::when(args.iter().any(|path| is_conf(path))),
-        _ if is_in(CHANGING, name) || words[0].starts_with("./") => Effect::Yes,
+        _ if is_in(CHANGING_PROGRAMS, name) || words[0].starts_with("./") => Effect::Yes,
         _ if package_change(name, args).is_some() => Effect::Yes,
         _ if is_program(file_name(&words[0])) || is_in(HARMLESS, name) => Effect::No,
         _ if is_redis_command(name) => of_redis(words),

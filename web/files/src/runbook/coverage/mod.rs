@@ -99,7 +99,7 @@ pub struct Outline {
     /// The functions that end the script with a failure.
     fatal: BTreeSet<String>,
     /// The memory addresses of its commands. Any other command belongs to a nested script.
-    own: BTreeSet<usize>,
+    addresses: BTreeSet<usize>,
 }
 
 fn address(command: &Command) -> usize {
@@ -109,7 +109,7 @@ fn address(command: &Command) -> usize {
 /// Identifies a command in a nested script. Such a script is parsed again on every execution, possibly with
 /// different hosts, ports and IDs.
 fn label(command: &Command) -> (u32, String) {
-    let mut words = tree::sketches(command);
+    let mut words = tree::render_words(command);
     words.retain(|word| word.chars().all(|c| c.is_ascii_alphabetic() || c == '-'));
     (command.line, words.join(" "))
 }
@@ -118,8 +118,8 @@ impl Outline {
     /// The statements must not move in memory while the outline is in use.
     pub fn of(statements: &[Statement]) -> Outline {
         let all = tree::all(statements);
-        let own = all.iter().map(|(command, _)| address(command)).collect();
-        Outline { effects: Effects::of(&all), fatal: skipped::fatal_functions(&all), own }
+        let addresses = all.iter().map(|(command, _)| address(command)).collect();
+        Outline { effects: Effects::of(&all), fatal: skipped::fatal_functions(&all), addresses }
     }
 
     /// Returns whether these statements are an error handler.
@@ -179,7 +179,7 @@ impl Coverage {
     /// Called when a list starts. Registers the state-changing commands of a nested script.
     pub fn begin_list(&mut self, list: &[Statement]) {
         let outline = &self.runbook.outline;
-        let is_nested = |first: &&Command| !outline.own.contains(&address(first));
+        let is_nested = |first: &&Command| !outline.addresses.contains(&address(first));
         let Some(first) = tree::commands(list).next().filter(is_nested) else { return };
         if self.blocks.contains(&(address(first), label(first))) {
             return;
@@ -207,7 +207,7 @@ impl Coverage {
         let hash = |text: &str| {
             text.bytes().fold(u64::from(command.line), |hash, byte| hash.wrapping_mul(131) ^ u64::from(byte))
         };
-        if self.runbook.outline.own.contains(&address(command)) {
+        if self.runbook.outline.addresses.contains(&address(command)) {
             self.reached.insert(address(command));
             self.current = (line, address(command) as u64);
         } else {
@@ -218,26 +218,26 @@ impl Coverage {
     }
 
     /// Records an unsupported command in this line, if it may change state.
-    pub fn refuse(&mut self, command: &Command, line: u32) {
+    pub fn record_unsupported(&mut self, command: &Command, line: u32) {
         if self.runbook.outline.effects.of_command(command) != Effect::No {
             self.refused.insert(line);
         }
     }
 
     /// Records a server's reply to the current state-changing command.
-    pub fn replied(&mut self, is_error: bool) {
+    pub fn record_reply(&mut self, is_error: bool) {
         *self.accepted.entry(self.current).or_default() |= !is_error;
     }
 
     /// Returns the alternative commands with which a wrapper forwards its arguments (with and without a
     /// password, for example), if one of them ran.
-    fn variants(&self, all: &[tree::Placed<'_>]) -> BTreeSet<usize> {
-        let passes_on = |(command, function): &&tree::Placed<'_>| {
+    fn variants(&self, all: &[tree::ScopedCommand<'_>]) -> BTreeSet<usize> {
+        let forwards_arguments = |(command, function): &&tree::ScopedCommand<'_>| {
             !function.is_empty()
                 && tree::variables(command.words()).any(|variable| matches!(&variable.name[..], "@" | "*"))
                 && self.runbook.outline.effects.of_command(command) == Effect::Depends
         };
-        let passing: Vec<_> = all.iter().filter(passes_on).collect();
+        let passing: Vec<_> = all.iter().filter(forwards_arguments).collect();
         let used: BTreeSet<&str> =
             passing.iter().filter(|it| self.reached.contains(&address(it.0))).map(|it| it.1).collect();
         passing.iter().filter(|it| used.contains(it.1)).map(|it| address(it.0)).collect()
@@ -258,7 +258,7 @@ impl Coverage {
         let (mut called, mut traps, mut is_dispatched) = (BTreeSet::new(), Vec::new(), false);
         for &(command, function) in &all {
             let (words, changes) =
-                (tree::sketches(command), outline.effects.of_command(command) != Effect::No);
+                (tree::render_words(command), outline.effects.of_command(command) != Effect::No);
             if changes && (!is_reached(command) || command.name() == "trap") {
                 let names =
                     words.iter().flat_map(|word| word.split([' ', ';'])).filter(|name| *name != function);
@@ -275,7 +275,8 @@ impl Coverage {
                     reason: Reason::Handler.for_effect(outline.effects.of_command(command)),
                 });
             }
-            is_dispatched |= is_reached(command) && choices.decide(command.words().first(), function);
+            is_dispatched |=
+                is_reached(command) && choices.depend_only_on_inputs(command.words().first(), function);
         }
         for (command, _) in &all {
             let Kind::Function { name, body } = &command.kind else { continue };
@@ -346,7 +347,7 @@ impl Rehearsal {
             };
             let text = format!("`{}`{more} did not run: {why}.", first.text.replace('`', "'"));
             let (level, advice) = if is_gap { (Level::Unchecked, advice) } else { (Level::Note, "") };
-            self.find_at(first.line, level, Topic::NotRun, text, advice);
+            self.add_finding_at(first.line, level, Topic::NotRun, text, advice);
         }
         self.warn_of_ignored_failures();
         tally
@@ -358,7 +359,7 @@ impl Rehearsal {
         for line in failed.map(|((line, _), _)| *line).collect::<BTreeSet<u32>>() {
             if !self.has_finding(|finding| finding.line == line && finding.level <= Level::Warning) {
                 let text = "This command failed each time that it ran, so it changed nothing.";
-                self.find_at(
+                self.add_finding_at(
                     line,
                     Level::Warning,
                     Topic::Reply,

@@ -2,26 +2,26 @@
 
 use super::choices::Choices;
 use super::effect::{Effect, Effects};
-use super::tree::{self, only_command, sketches};
+use super::tree::{self, only_command, render_words};
 use super::{Outline, Reason, Skipped};
 use crate::shell::syntax::{Command, Kind, List, Pipeline, Statement};
 use std::collections::BTreeSet;
 
 /// Returns whether a command is `exit` or `return` with a status that means failure; `None` for other commands.
-fn leaves_with_failure(command: &Command) -> Option<bool> {
-    let words = sketches(command);
+fn exits_with_failure(command: &Command) -> Option<bool> {
+    let words = render_words(command);
     let is_failure = |status: &String| status != "0" && !status.contains("${?}");
     matches!(command.name(), "exit" | "return").then(|| words.get(1).is_some_and(is_failure))
 }
 
 /// Returns the functions that always end the script with a failure, such as `die`.
-pub fn fatal_functions(all: &[tree::Placed<'_>]) -> BTreeSet<String> {
+pub fn fatal_functions(all: &[tree::ScopedCommand<'_>]) -> BTreeSet<String> {
     let fatal = all.iter().filter_map(|(command, _)| {
         let Kind::Function { name, body } = &command.kind else { return None };
         let Kind::Group { body, .. } = &body.kind else { return None };
         let last = only_command(body.last()?)?;
         let can_return = tree::all(body).iter().any(|(inner, _)| inner.name() == "return");
-        (last.name() == "exit" && leaves_with_failure(last)? && !can_return).then(|| name.clone())
+        (last.name() == "exit" && exits_with_failure(last)? && !can_return).then(|| name.clone())
     });
     fatal.collect()
 }
@@ -30,9 +30,9 @@ pub fn fatal_functions(all: &[tree::Placed<'_>]) -> BTreeSet<String> {
 pub fn ends_in_failure(list: &[Statement], fatal: &BTreeSet<String>) -> bool {
     let Some(last) = list.last().and_then(only_command) else { return false };
     // In `exit $status`, the status may well be 0.
-    let is_literal = sketches(last).iter().all(|word| !word.contains('$'));
-    (fatal.contains(last.name()) || (is_literal && leaves_with_failure(last) == Some(true)))
-        && tree::all(list).iter().all(|(command, _)| leaves_with_failure(command) != Some(false))
+    let is_literal = render_words(last).iter().all(|word| !word.contains('$'));
+    (fatal.contains(last.name()) || (is_literal && exits_with_failure(last) == Some(true)))
+        && tree::all(list).iter().all(|(command, _)| exits_with_failure(command) != Some(false))
 }
 
 /// A traversal of a script after it has run.
@@ -88,7 +88,7 @@ impl<'a> Walk<'a> {
     /// query.
     fn means_failure(&self, condition: &Pipeline, previous: Option<&Statement>) -> Option<bool> {
         let command = condition.commands.last()?;
-        let words: Vec<String> = tree::words(command).into_iter().map(tree::sketch).collect();
+        let words: Vec<String> = tree::words(command).into_iter().map(tree::render_word).collect();
         if command.is_question() {
             let at = words.iter().position(|word| word == "${?}")?;
             let is_zero = matches!(words.get(at + 1)?.as_str(), "-eq" | "=" | "==");
@@ -147,7 +147,9 @@ impl<'a> Walk<'a> {
                 self.list(condition, reason);
                 self.list(body, self.reason_for(condition, *until, previous, reason));
             }
-            Kind::Case { word, .. } if is_reached && self.choices.decide([word], self.function) => {
+            Kind::Case { word, .. }
+                if is_reached && self.choices.depend_only_on_inputs([word], self.function) =>
+            {
                 tree::blocks(command).into_iter().for_each(|body| self.list(body, Reason::Choice));
             }
             _ => tree::blocks(command).into_iter().for_each(|body| self.list(body, reason)),

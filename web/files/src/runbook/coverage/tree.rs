@@ -92,16 +92,16 @@ pub fn blocks(command: &Command) -> Vec<&[Statement]> {
 }
 
 /// A command and its enclosing function, whose name is empty at the top level.
-pub type Placed<'a> = (&'a Command, &'a str);
+pub type ScopedCommand<'a> = (&'a Command, &'a str);
 
 /// Returns all commands of a list at any depth, in the order of the text.
-pub fn all(list: &[Statement]) -> Vec<Placed<'_>> {
+pub fn all(list: &[Statement]) -> Vec<ScopedCommand<'_>> {
     let mut found = Vec::new();
     commands(list).for_each(|command| collect(command, "", &mut found));
     found
 }
 
-fn collect<'a>(command: &'a Command, function: &'a str, found: &mut Vec<Placed<'a>>) {
+fn collect<'a>(command: &'a Command, function: &'a str, found: &mut Vec<ScopedCommand<'a>>) {
     found.push((command, function));
     if let Kind::Function { name, body } = &command.kind {
         collect(body, name, found);
@@ -112,7 +112,7 @@ fn collect<'a>(command: &'a Command, function: &'a str, found: &mut Vec<Placed<'
 }
 
 /// Returns a word as text. A variable becomes `${name}`, and any other expansion `${_}`.
-pub fn sketch(word: &Word) -> String {
+pub fn render_word(word: &Word) -> String {
     let piece = |part: &Part| match part {
         Part::Text(text) => text.clone(),
         Part::Variable(variable) => format!("${{{}}}", variable.name),
@@ -121,9 +121,9 @@ pub fn sketch(word: &Word) -> String {
     word.iter().map(|it| piece(&it.part)).collect()
 }
 
-/// Returns the words of a simple command as [`sketch`] does.
-pub fn sketches(command: &Command) -> Vec<String> {
-    command.words().iter().map(sketch).collect()
+/// Returns the words of a simple command as [`render_word`] does.
+pub fn render_words(command: &Command) -> Vec<String> {
+    command.words().iter().map(render_word).collect()
 }
 
 /// Returns whether a variable is an argument, all arguments, or their number.

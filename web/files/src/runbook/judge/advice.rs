@@ -120,7 +120,7 @@ pub fn all() -> impl Iterator<Item = &'static str> {
 }
 
 /// Returns whether an error is transient, so that a retry can succeed.
-pub fn is_passing(error: &str) -> bool {
+pub fn is_transient(error: &str) -> bool {
     let parts = [
         "Could not connect",
         "No answer",

@@ -17,7 +17,7 @@ const OUTAGE_US: u64 = 3 * SECOND_US;
 
 /// The effect of one step on the clients.
 #[derive(Default)]
-pub struct Harm {
+pub struct ClientImpact {
     /// How many operations failed, by the kind of error.
     errors: BTreeMap<Rc<str>, u64>,
     /// When the first and the last failed or slow operation began, in virtual microseconds.
@@ -25,7 +25,7 @@ pub struct Harm {
     longest_wait_us: u64,
 }
 
-impl Harm {
+impl ClientImpact {
     fn has_refused_logins(&self) -> bool {
         REFUSALS.iter().any(|kind| self.errors.contains_key(*kind))
     }
@@ -40,7 +40,7 @@ impl Rehearsal {
     /// Attributes the operations completed since the last call to the current line.
     pub fn count_operations(&mut self) {
         for operation in self.world.take_history().operations {
-            if self.variation.takes(&operation) {
+            if self.variation.count_if_peak(&operation) {
                 continue;
             }
             let wait_us = operation.completed_us - operation.invoked_us;
@@ -48,7 +48,7 @@ impl Rehearsal {
                 Outcome::Error(kind) | Outcome::Unknown(kind) if &*kind != "stopped" => Some(kind),
                 _ => None,
             };
-            let clients = &mut self.notes(self.line).clients;
+            let clients = &mut self.line_report(self.line).clients;
             clients.operations += 1;
             clients.errors += u64::from(error.is_some());
             clients.longest_wait_us = clients.longest_wait_us.max(wait_us);
@@ -58,19 +58,26 @@ impl Rehearsal {
             // A continuing disruption is attributed to the step that started it.
             let (began_us, step) = (
                 operation.invoked_us,
-                self.step_before(operation.completed_us.min(operation.invoked_us + 5_000)),
+                self.step_line_at(operation.completed_us.min(operation.invoked_us + 5_000)),
             );
-            let goes_on =
-                |harm: &Harm| harm.span_us.is_some_and(|(_, last_us)| began_us <= last_us + SECOND_US);
-            let line = self.judge.harm.iter().find(|(_, harm)| goes_on(harm)).map_or(step, |(line, _)| *line);
-            let harm = self.judge.harm.entry(line).or_default();
-            harm.longest_wait_us = harm.longest_wait_us.max(wait_us);
-            harm.span_us = Some(
-                harm.span_us
+            let continues = |impact: &ClientImpact| {
+                impact.span_us.is_some_and(|(_, last_us)| began_us <= last_us + SECOND_US)
+            };
+            let line = self
+                .judge
+                .impact
+                .iter()
+                .find(|(_, impact)| continues(impact))
+                .map_or(step, |(line, _)| *line);
+            let impact = self.judge.impact.entry(line).or_default();
+            impact.longest_wait_us = impact.longest_wait_us.max(wait_us);
+            impact.span_us = Some(
+                impact
+                    .span_us
                     .map_or((began_us, began_us), |(first, last)| (first.min(began_us), last.max(began_us))),
             );
             if let Some(kind) = error {
-                *harm.errors.entry(kind).or_default() += 1;
+                *impact.errors.entry(kind).or_default() += 1;
             }
         }
     }
@@ -78,12 +85,12 @@ impl Rehearsal {
     /// Returns whether the runbook has caused an outage that is reported as refused logins.
     pub(super) fn has_refused_clients(&self) -> bool {
         !self.judge.clients_failed_before
-            && self.judge.harm.values().any(|harm| harm.has_refused_logins() && harm.is_outage())
+            && self.judge.impact.values().any(|impact| impact.has_refused_logins() && impact.is_outage())
     }
 
     /// Returns whether the only disruption was a `CLIENT PAUSE` that protected a failover and ended with it.
-    fn is_planned(&self, harm: &Harm) -> bool {
-        let Some((first_us, last_us)) = harm.span_us else { return false };
+    fn is_planned(&self, impact: &ClientImpact) -> bool {
+        let Some((first_us, last_us)) = impact.span_us else { return false };
         self.judge.failover_pauses.iter().filter(|pause| pause.start <= first_us + SECOND_US).any(|pause| {
             self.judge
                 .promotions
@@ -95,26 +102,26 @@ impl Rehearsal {
     /// Reports the effect on clients as findings.
     pub fn judge_clients(&mut self) {
         self.count_operations();
-        self.note_amounts();
+        self.record_count_changes();
         for (_, finding) in std::mem::take(&mut self.judge.failed_failovers) {
-            self.find_on(None, finding);
+            self.add_node_finding(None, finding);
         }
         let on_outage = format!(
             "Keep a master running for all keys: hand over before you stop one. If the downtime is planned, stop the clients first: `:workload {} stop`.",
             self.judge.load
         );
-        for (line, harm) in std::mem::take(&mut self.judge.harm) {
-            let (failed, wait) = (harm.errors.values().sum::<u64>(), time(harm.longest_wait_us));
+        for (line, impact) in std::mem::take(&mut self.judge.impact) {
+            let (failed, wait) = (impact.errors.values().sum::<u64>(), time(impact.longest_wait_us));
             let kinds: Vec<String> =
-                harm.errors.iter().map(|(kind, times)| format!("{kind}: {times}")).collect();
+                impact.errors.iter().map(|(kind, times)| format!("{kind}: {times}")).collect();
             // In this case the check is incomplete, and another finding explains why.
             let is_assumed =
-                self.is_rotating() && harm.has_refused_logins() && !harm.errors.contains_key("NOPERM");
-            let is_planned = self.is_planned(&harm);
+                self.is_rotating() && impact.has_refused_logins() && !impact.errors.contains_key("NOPERM");
+            let is_planned = self.is_planned(&impact);
             let level = match () {
                 () if self.judge.clients_failed_before || is_assumed => Level::Note,
                 () if is_planned => Level::Warning,
-                () if harm.is_outage() => Level::Error,
+                () if impact.is_outage() => Level::Error,
                 () => Level::Warning,
             };
             let text = match failed {
@@ -125,9 +132,9 @@ impl Rehearsal {
                     kinds.join(", ")
                 ),
             };
-            let advice = match harm.has_refused_logins() {
+            let advice = match impact.has_refused_logins() {
                 true if self.judge.clients_failed_before || is_assumed => "",
-                true if harm.errors.contains_key("NOPERM") => {
+                true if impact.errors.contains_key("NOPERM") => {
                     "Keep the commands and keys that the application uses in the rules of its user."
                 }
                 true => {
@@ -141,13 +148,13 @@ impl Rehearsal {
                 }
                 false => &on_outage,
             };
-            self.find_at(line, level, Topic::Clients, text, advice);
+            self.add_finding_at(line, level, Topic::Clients, text, advice);
         }
         self.judge_losses();
     }
 
     fn judge_losses(&mut self) {
-        let mut alike = BTreeMap::<_, (u64, String)>::new();
+        let mut groups = BTreeMap::<_, (u64, String)>::new();
         let losses = self.world.ledger_counts().map(|summary| summary.losses).unwrap_or_default();
         for loss in losses.into_iter().filter(|loss| loss.cause.at_us >= self.start_us) {
             // The old master discards its writes some time after the step that replaced it.
@@ -162,17 +169,17 @@ impl Rehearsal {
             let is_restore =
                 self.judge.restores.get(&loss.owner).is_some_and(|&at_us| loss.first_us <= at_us)
                     && matches!(loss.cause.kind, CauseKind::OldSnapshot | CauseKind::OtherFiles);
-            alike
+            groups
                 .entry((
-                    self.step_before(if is_replaced { at_us } else { loss.cause.at_us }),
+                    self.step_line_at(if is_replaced { at_us } else { loss.cause.at_us }),
                     loss.cause.kind,
                     is_restore,
                 ))
                 .or_insert((0, loss.cause.text))
                 .0 += loss.count;
         }
-        for ((line, kind, is_restore), (lost, why)) in alike {
-            self.notes(line).clients.lost += lost;
+        for ((line, kind, is_restore), (lost, why)) in groups {
+            self.line_report(line).clients.lost += lost;
             let text = format!(
                 "{} lost: {}.",
                 count(lost, "acknowledged write is", "acknowledged writes are"),
@@ -185,7 +192,7 @@ impl Rehearsal {
                 ),
                 false => (Level::Error, advice::on_loss(kind)),
             };
-            self.find_at(line, level, Topic::Lost, text, advice);
+            self.add_finding_at(line, level, Topic::Lost, text, advice);
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Observes changes while the runbook runs, and reports the mistakes that are visible at that moment.
 
-use super::seen::{Seen, setting};
-use super::{Aspect, Failover, Forgetting, NewId};
+use super::node_state::{NodeState, setting};
+use super::{Aspect, Failover, Forget, NewId};
 use crate::numbers::thousands;
-use crate::runbook::rehearsal::{Rehearsal, WHO};
+use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::words::{clipped, count, names, short_id, verb};
 use crate::runbook::{Finding, Level, SECOND_US, Topic};
 use std::collections::BTreeMap;
@@ -12,43 +12,45 @@ use vitrine_core::sim::Life;
 
 /// The maximum interval between observations, in virtual microseconds. Large clusters are observed less
 /// often.
-const LOOK_US: u64 = 100_000;
+const OBSERVE_INTERVAL_US: u64 = 100_000;
 /// Redis aborts a manual failover after 5 s (`CLUSTER_MF_TIMEOUT`). A forced one needs slightly longer.
 const FAILOVER_US_MAX: u64 = 6 * SECOND_US;
 
 impl Rehearsal {
     /// Compares the nodes with their state at the previous observation, and records the changes.
-    pub fn look(&mut self) {
+    pub fn observe(&mut self) {
         self.count_operations();
         self.end_peak();
         let before = self.judge.nodes.clone();
-        let now: Vec<Seen> =
-            (0..).map_while(|node| Seen::of(&self.world, node, before.get(node as usize))).collect();
-        let look_us = self.judge.data.look_us.map_or(LOOK_US, |wanted| wanted.min(LOOK_US));
-        self.judge.next_look_us = self.now_us() + look_us.max(now.len() as u64 * 2000);
+        let now: Vec<NodeState> =
+            (0..).map_while(|node| NodeState::of(&self.world, node, before.get(node as usize))).collect();
+        let interval_us =
+            self.judge.data.interval_us.map_or(OBSERVE_INTERVAL_US, |wanted| wanted.min(OBSERVE_INTERVAL_US));
+        self.judge.next_observation_us = self.now_us() + interval_us.max(now.len() as u64 * 2000);
         for (node, now) in (0..).zip(&now) {
             match before.get(node as usize) {
                 Some(before) => {
                     self.compare_process(node, before, now);
                     self.compare_role(node, before, now);
                 }
-                None => self.note(node, Aspect::Process, format!("{} was added.", now.name)),
+                None => self.record_node_change(node, Aspect::Process, format!("{} was added.", now.name)),
             }
         }
         self.judge.nodes = now;
-        self.follow_keys(&before);
-        self.follow_failovers();
+        self.track_keys(&before);
+        self.track_failovers();
     }
 
-    fn note(&mut self, node: u32, aspect: Aspect, text: String) {
+    fn record_node_change(&mut self, node: u32, aspect: Aspect, text: String) {
         self.judge.causes.insert((node, aspect), self.last_step().1);
-        self.changed(self.line, text);
+        self.record_change(self.line, text);
     }
 
-    fn compare_process(&mut self, node: u32, before: &Seen, now: &Seen) {
+    fn compare_process(&mut self, node: u32, before: &NodeState, now: &NodeState) {
         let (name, is_restarted) = (&now.name, now.starts != before.starts);
-        if before.runs() && (is_restarted || !now.runs()) && before.is_ready && before.is_master() {
-            self.master_stopped(node, before);
+        if before.is_running() && (is_restarted || !now.is_running()) && before.is_ready && before.is_master()
+        {
+            self.judge_master_stop(node, before);
         }
         if is_restarted || before.life != now.life {
             let started = if !is_restarted {
@@ -59,10 +61,10 @@ impl Rehearsal {
                 "started"
             };
             let text = self.world.trouble_of(node).unwrap_or_else(|| format!("{name} {started}"));
-            self.note(node, Aspect::Process, text + ".");
+            self.record_node_change(node, Aspect::Process, text + ".");
             if matches!(now.life, Life::Refused { .. } | Life::Exited { code: 1.. }) {
                 let text = format!("{name} does not run.{}", self.last_warning(name));
-                self.find_at(
+                self.add_finding_at(
                     self.last_step().1,
                     Level::Error,
                     Topic::Process,
@@ -71,7 +73,7 @@ impl Rehearsal {
                 );
             }
         }
-        if is_restarted && now.runs() {
+        if is_restarted && now.is_running() {
             self.compare_settings(node);
         }
     }
@@ -93,21 +95,21 @@ impl Rehearsal {
         )
     }
 
-    fn compare_role(&mut self, node: u32, before: &Seen, now: &Seen) {
+    fn compare_role(&mut self, node: u32, before: &NodeState, now: &NodeState) {
         let name = &now.name;
-        if now.names_master != before.names_master
-            && let Some(place) = &now.names_master
+        if now.sentinel_master != before.sentinel_master
+            && let Some(place) = &now.sentinel_master
         {
-            self.note(
+            self.record_node_change(
                 node,
                 Aspect::Role,
                 format!("{name} names {} as the master.", self.world.name_at_place(place)),
             );
         }
         if now.id != before.id && !before.id.is_empty() {
-            self.note(
+            self.record_node_change(
                 node,
-                Aspect::Known,
+                Aspect::KnownNodes,
                 format!("{name} has the new id {} and knows no other node.", short_id(&now.id)),
             );
             let is_restarted = !before.is_ready || before.starts != now.starts;
@@ -121,7 +123,7 @@ impl Rehearsal {
         let has_new_role =
             now.is_replica != before.is_replica || (now.master.is_some() && now.master != before.master);
         if has_new_role && now.is_replica {
-            self.note(
+            self.record_node_change(
                 node,
                 Aspect::Role,
                 format!("{name} is a replica of {}.", self.world.master_name(node)),
@@ -129,32 +131,35 @@ impl Rehearsal {
         } else if has_new_role {
             self.judge.promotions.push((self.now_us(), name.clone()));
             self.judge.former_masters.extend(before.master.map(|master| (node, master)));
-            self.note(
+            self.record_node_change(
                 node,
                 Aspect::Role,
                 format!("{name} is a master{}.", if now.is_master() { "" } else { " without slots" }),
             );
         }
         if now.in_sync && !before.in_sync {
-            self.changed(self.line, format!("{name} is in sync with {}.", self.world.master_name(node)));
+            self.record_change(
+                self.line,
+                format!("{name} is in sync with {}.", self.world.master_name(node)),
+            );
         }
         let has_lost_keys = now.keys < before.keys / 2 && before.keys >= 10;
-        let amounts = [
+        let counts = [
             (Aspect::Slots, before.slots, now.slots, !has_new_role),
             (Aspect::OpenSlots, before.open_slots, now.open_slots, true),
-            (Aspect::Known, before.known, now.known, now.id == before.id),
+            (Aspect::KnownNodes, before.known_nodes, now.known_nodes, now.id == before.id),
             (Aspect::Keys, before.keys, if has_lost_keys { now.keys } else { before.keys }, true),
         ];
-        for (aspect, from, to, is_news) in amounts.into_iter().filter(|(_, from, to, _)| from != to) {
+        for (aspect, from, to, is_reported) in counts.into_iter().filter(|(_, from, to, _)| from != to) {
             self.judge.causes.insert((node, aspect), self.last_step().1);
-            if is_news {
-                self.judge.amounts.entry((self.line, aspect, node)).or_insert((from, to)).1 = to;
+            if is_reported {
+                self.judge.counts.entry((self.line, aspect, node)).or_insert((from, to)).1 = to;
             }
         }
     }
 
     /// Judges the stop of a master. `judge.nodes` still holds the previous observation.
-    fn master_stopped(&mut self, node: u32, master: &Seen) {
+    fn judge_master_stop(&mut self, node: u32, master: &NodeState) {
         if self.world.named_master(node).is_some_and(|named| named != node) {
             return;
         }
@@ -162,12 +167,12 @@ impl Rehearsal {
             .judge
             .nodes
             .iter()
-            .filter(|other| other.runs() && other.is_replica && other.master == Some(node));
+            .filter(|other| other.is_running() && other.is_replica && other.master == Some(node));
         let (name, line) = (&master.name, self.last_step().1);
         let Some(replica) = replicas.max_by_key(|replica| replica.in_sync).cloned() else {
             if self.judge.nodes.len() > 1 && !master.id.is_empty() {
                 let text = format!("{name} was stopped while it served slots and had no running replica.");
-                self.find_at(
+                self.add_finding_at(
                     line,
                     Level::Warning,
                     Topic::NoHandover,
@@ -180,7 +185,7 @@ impl Rehearsal {
         let other = &replica.name;
         if !replica.in_sync {
             let text = format!("The master {name} was stopped before its replica {other} was in sync.");
-            self.find_at(line, Level::Error, Topic::NotInSync, text, wait_for_sync(other));
+            self.add_finding_at(line, Level::Error, Topic::NotInSync, text, wait_for_sync(other));
         }
         let is_handing_over = self.judge.failovers.iter().any(|failover| self.name(failover.node) == *other);
         let handover = match () {
@@ -198,7 +203,7 @@ impl Rehearsal {
             ),
         };
         let text = format!("{name} was stopped while it was still a master.");
-        self.find_at(
+        self.add_finding_at(
             line,
             Level::Warning,
             Topic::NoHandover,
@@ -207,10 +212,10 @@ impl Rehearsal {
         );
     }
 
-    fn follow_failovers(&mut self) {
+    fn track_failovers(&mut self) {
         for mut failover in std::mem::take(&mut self.judge.failovers) {
-            let seen = &self.judge.nodes[failover.node as usize];
-            if !seen.is_replica {
+            let state = &self.judge.nodes[failover.node as usize];
+            if !state.is_replica {
                 let earlier =
                     self.judge.failed_failovers.iter_mut().filter(|(node, _)| *node == failover.node);
                 earlier.for_each(|(_, finding)| finding.level = Level::Warning);
@@ -222,7 +227,7 @@ impl Rehearsal {
                 continue;
             }
             let why = failover.obstacle.map_or_else(String::new, |why| format!(": {why}"));
-            let text = format!("{} answered OK, but did not become a master{why}.", seen.name);
+            let text = format!("{} answered OK, but did not become a master{why}.", state.name);
             let advice = "OK only means that the failover begins. Check `ROLE` afterwards, and try again later if it still says `slave`.";
             let finding = Finding {
                 line: failover.line,
@@ -244,11 +249,11 @@ impl Rehearsal {
         for ((_, name), (line, value)) in own {
             if setting(&config, &name).is_some_and(|now| now != value) {
                 let text = format!(
-                    "The new value of `{name}` was lost when {WHO} restarted in line {}.",
+                    "The new value of `{name}` was lost when {NODE_NAMES} restarted in line {}.",
                     self.last_step().1
                 );
                 let advice = "Send `CONFIG REWRITE` after the change, or change redis.conf too.".into();
-                self.find_on(
+                self.add_node_finding(
                     Some(node),
                     Finding { line, level: Level::Error, topic: Topic::Config, text, advice },
                 );
@@ -258,11 +263,11 @@ impl Rehearsal {
 
     /// Records that a node accepted a command. `words` must be lowercase. `was_behind` means that the node
     /// was an out-of-sync replica.
-    pub fn accepted(&mut self, node: u32, words: &[&str], was_behind: bool) {
+    pub fn record_accepted(&mut self, node: u32, words: &[&str], was_behind: bool) {
         let (line, now_us, name) = (self.line, self.now_us(), self.name(node));
         if was_behind && matches!(words, ["cluster", "failover", ..] | ["replicaof" | "slaveof", "no", "one"])
         {
-            self.find(
+            self.add_finding(
                 Level::Warning,
                 Topic::NotInSync,
                 format!("{name} was told to take over before it was in sync."),
@@ -292,12 +297,12 @@ impl Rehearsal {
                 return self.judge.failovers.push(Failover { node, line, at_us: now_us, obstacle: None });
             }
             ["cluster", "forget", id] => {
-                let forgetting = self
+                let forget = self
                     .judge
                     .forgotten
                     .entry((*id).to_owned())
-                    .or_insert(Forgetting { line, told: BTreeMap::new() });
-                forgetting.told.insert(node, now_us);
+                    .or_insert(Forget { line, accepted_at: BTreeMap::new() });
+                forget.accepted_at.insert(node, now_us);
                 return;
             }
             ["config", "set", pairs @ ..] => pairs.iter().step_by(2).copied().collect(),
@@ -316,41 +321,45 @@ impl Rehearsal {
     /// Warns about FORCE or TAKEOVER while the master is running. The window for lost writes is so short that
     /// a run can miss it.
     fn judge_forced_failover(&mut self, node: u32, options: &[&str]) {
-        let seen = |node: u32| self.judge.nodes.get(node as usize);
-        let master = seen(node).and_then(|it| it.master).or(self.judge.former_masters.get(&node).copied());
-        if let (Some(master), [option]) = (master.and_then(seen).filter(|master| master.runs()), options) {
+        let state = |node: u32| self.judge.nodes.get(node as usize);
+        let master = state(node).and_then(|it| it.master).or(self.judge.former_masters.get(&node).copied());
+        if let (Some(master), [option]) =
+            (master.and_then(state).filter(|master| master.is_running()), options)
+        {
             let text = format!(
                 "The master {} still runs, and {} does not stop its writes. What it acknowledges meanwhile is lost.",
                 master.name,
                 option.to_uppercase()
             );
             let advice = "While the master runs, use `CLUSTER FAILOVER` without FORCE or TAKEOVER.";
-            self.find(Level::Warning, Topic::Failover, text, advice);
+            self.add_finding(Level::Warning, Topic::Failover, text, advice);
         }
     }
 
     /// Returns whether a node is a replica that is out of sync with a running master.
     pub fn is_behind(&self, node: u32) -> bool {
-        let seen = |node: u32| self.judge.nodes.get(node as usize);
-        seen(node).is_some_and(|replica| {
-            replica.is_replica && !replica.in_sync && replica.master.and_then(seen).is_some_and(Seen::runs)
+        let state = |node: u32| self.judge.nodes.get(node as usize);
+        state(node).is_some_and(|replica| {
+            replica.is_replica
+                && !replica.in_sync
+                && replica.master.and_then(state).is_some_and(NodeState::is_running)
         })
     }
 
     /// Records the changed counts for each line. Nodes with the same change share a sentence.
-    pub(super) fn note_amounts(&mut self) {
-        let mut alike = BTreeMap::<_, Vec<String>>::new();
-        for ((line, aspect, node), (from, to)) in std::mem::take(&mut self.judge.amounts) {
-            alike.entry((line, aspect, from, to)).or_default().push(self.name(node));
+    pub(super) fn record_count_changes(&mut self) {
+        let mut groups = BTreeMap::<_, Vec<String>>::new();
+        for ((line, aspect, node), (from, to)) in std::mem::take(&mut self.judge.counts) {
+            groups.entry((line, aspect, from, to)).or_default().push(self.name(node));
         }
-        for ((line, aspect, from, to), nodes) in alike.into_iter().filter(|((.., from, to), _)| from != to) {
+        for ((line, aspect, from, to), nodes) in groups.into_iter().filter(|((.., from, to), _)| from != to) {
             let (does, one, many) = match aspect {
                 Aspect::Slots => (verb(&nodes, "serves", "serve"), "slot", "slots"),
                 Aspect::OpenSlots => (verb(&nodes, "has", "have"), "open slot", "open slots"),
-                Aspect::Known => (verb(&nodes, "knows", "know"), "node", "nodes"),
+                Aspect::KnownNodes => (verb(&nodes, "knows", "know"), "node", "nodes"),
                 _ => (verb(&nodes, "has", "have"), "key", "keys"),
             };
-            self.changed(
+            self.record_change(
                 line,
                 format!("{} {does} {} (before: {}).", names(&nodes), count(to, one, many), thousands(from)),
             );

@@ -1,18 +1,22 @@
 //! Determines which complaints of `redis-cli --cluster check` predate the runbook.
 
-use super::seen::Seen;
+use super::node_state::NodeState;
 use crate::runbook::rehearsal::Rehearsal;
 use std::collections::BTreeSet;
 
 /// Returns the number of slots that have a running master.
-pub(super) fn served_slots(nodes: &[Seen]) -> u64 {
-    nodes.iter().filter(|seen| seen.is_ready && seen.runs() && !seen.is_replica).map(|seen| seen.slots).sum()
+pub(super) fn served_slots(nodes: &[NodeState]) -> u64 {
+    nodes
+        .iter()
+        .filter(|state| state.is_ready && state.is_running() && !state.is_replica)
+        .map(|state| state.slots)
+        .sum()
 }
 
 impl Rehearsal {
     /// Returns the slots that any node is migrating or importing.
     pub(super) fn open_slots(&self) -> BTreeSet<u32> {
-        let open = (0..).zip(&self.judge.nodes).filter(|(_, seen)| seen.is_ready && seen.open_slots > 0);
+        let open = (0..).zip(&self.judge.nodes).filter(|(_, state)| state.is_ready && state.open_slots > 0);
         let views = open.filter_map(|(node, _)| self.world.node_at(node)?.cluster_glance());
         views
             .flat_map(|view| [view.migrating, view.importing].concat())
@@ -27,19 +31,19 @@ impl Rehearsal {
             let slots = complaint.trim_end().trim_end_matches('.').rsplit(' ').next().unwrap_or_default();
             return slots
                 .split(',')
-                .all(|slot| slot.parse::<u32>().is_ok_and(|slot| judge.first_open.contains(&slot)));
+                .all(|slot| slot.parse::<u32>().is_ok_and(|slot| judge.initial_open_slots.contains(&slot)));
         }
         if complaint.contains("slots are covered") {
-            let before = served_slots(&judge.first);
-            return before < super::ending::SLOTS && served_slots(&judge.nodes) >= before;
+            let before = served_slots(&judge.initial);
+            return before < super::final_state::SLOTS && served_slots(&judge.nodes) >= before;
         }
         if complaint.contains("don't agree") {
             return self.last_step().1 == 0;
         }
-        let is_still_off = |node: u32, first: &Seen, now: &Seen| {
-            node != asked && !first.runs() && !now.runs() && first.starts == now.starts
+        let is_still_off = |node: u32, first: &NodeState, now: &NodeState| {
+            node != asked && !first.is_running() && !now.is_running() && first.starts == now.starts
         };
-        (0..).zip(judge.first.iter().zip(&judge.nodes)).any(|(node, (first, now))| {
+        (0..).zip(judge.initial.iter().zip(&judge.nodes)).any(|(node, (first, now))| {
             is_still_off(node, first, now)
                 && self.world.node_entry(node).is_some_and(|entry| {
                     let address = format!("{}:{}", entry.ip, entry.port);

@@ -148,11 +148,11 @@ impl Rehearsal {
         self.judge.lockouts.first = first;
         self.probe();
         let state = &mut self.judge.lockouts;
-        state.inherited = std::mem::take(&mut state.all).into_keys().map(shared).collect();
+        state.inherited = std::mem::take(&mut state.all).into_keys().map(normalize_key).collect();
     }
 
     /// Probes the nodes if the last step may have changed who can connect.
-    pub fn follow_lockouts(&mut self) {
+    pub fn track_lockouts(&mut self) {
         let (matters, adds) = self.judge.lockouts.read_actions(&self.world);
         if matters && self.judge.nodes.len() <= NODES_MAX {
             self.probe();
@@ -177,7 +177,7 @@ impl Rehearsal {
         for (name, login) in state.logins.iter().filter(|it| !is_replaced || state.running.contains(it.0)) {
             for (node, barrier) in self.barriers_of(name, login) {
                 let key = (name.clone(), barrier, node);
-                if !state.inherited.contains(&shared(key.clone())) {
+                if !state.inherited.contains(&normalize_key(key.clone())) {
                     let lockout =
                         state.all.entry(key).or_insert(Lockout { line, is_active: true, lasted_us: 0 });
                     lockout.is_active = true;
@@ -191,19 +191,19 @@ impl Rehearsal {
     fn barriers_of(&self, name: &str, login: &Login) -> Vec<(u32, Barrier)> {
         let (world, mut found) = (&self.world, Vec::new());
         let seeds = world.workload_seeds(name).unwrap_or_default();
-        for (node, seen) in (0..).zip(&self.judge.nodes) {
-            let own = if seen.has_data {
-                (seen.is_replica || seen.is_master()).then(|| login.clone())
+        for (node, state) in (0..).zip(&self.judge.nodes) {
+            let own = if state.is_data_node {
+                (state.is_replica || state.is_master()).then(|| login.clone())
             } else {
-                let conf = world.setup().nodes.get(node as usize).filter(|_| seeds.contains(&seen.name));
+                let conf = world.setup().nodes.get(node as usize).filter(|_| seeds.contains(&state.name));
                 let config = conf.and_then(|it| Config::parse_sentinel(&it.conf).ok());
                 config.map(|it| {
                     Login::with_password(&String::from_utf8_lossy(&it.requirepass.unwrap_or_default()))
                 })
             };
             // A node's initial settings are known only if it was probed before the first line.
-            let ran = self.judge.first.get(node as usize).is_some_and(|first| {
-                first.runs() && (!first.has_data || first.is_replica || first.is_master())
+            let ran = self.judge.initial.get(node as usize).is_some_and(|first| {
+                first.is_running() && (!first.is_data_node || first.is_replica || first.is_master())
             });
             let all = own.and_then(|login| barriers(world, node, &login)).unwrap_or_default().into_iter();
             found.extend(all.filter(|it| ran || !matches!(it, Barrier::Setting(_))).map(|it| (node, it)));
@@ -219,22 +219,22 @@ impl Rehearsal {
 
     /// Reports the lockouts that remain after the last line, and those that lasted a while.
     pub(super) fn judge_lockouts(&mut self) {
-        self.follow_lockouts();
+        self.track_lockouts();
         self.probe();
         // The client errors already report this.
         if self.has_refused_clients() && !self.is_rotating() {
             return;
         }
-        let mut alike = BTreeMap::<_, (u32, u64, Vec<String>)>::new();
+        let mut groups = BTreeMap::<_, (u32, u64, Vec<String>)>::new();
         for ((name, barrier, node), it) in &self.judge.lockouts.all {
             if it.is_active || it.lasted_us >= LONG_WAIT_US {
                 let key = (name.clone(), barrier.clone(), it.is_active);
-                let (line, lasted_us, nodes) = alike.entry(key).or_insert((it.line, 0, Vec::new()));
+                let (line, lasted_us, nodes) = groups.entry(key).or_insert((it.line, 0, Vec::new()));
                 (*line, *lasted_us) = (it.line.min(*line), it.lasted_us.max(*lasted_us));
                 nodes.push(self.name(*node));
             }
         }
-        for ((name, barrier, is_active), (line, lasted_us, nodes)) in alike {
+        for ((name, barrier, is_active), (line, lasted_us, nodes)) in groups {
             let (name, nodes) = (show_name(&name), names(&nodes));
             let (why, advice) = explanation(&barrier, &name);
             let (level, text) = match is_active {
@@ -253,13 +253,13 @@ impl Rehearsal {
                     ),
                 ),
             };
-            self.find_at(line, level, Topic::Clients, text, advice);
+            self.add_finding_at(line, level, Topic::Clients, text, advice);
         }
     }
 }
 
 /// Returns the key without its workload if the barrier is the same for all workloads.
-fn shared((name, barrier, node): Key) -> Key {
+fn normalize_key((name, barrier, node): Key) -> Key {
     (if matches!(barrier, Barrier::Login(_)) { name } else { String::new() }, barrier, node)
 }
 

@@ -57,7 +57,7 @@ impl Rehearsal {
     }
 
     /// Adds a finding for each stopped workload. `is_own` means that the user started them, not the check.
-    pub fn tell_of_refused(&mut self, refused: &[Refused], is_own: bool) {
+    pub fn report_refused(&mut self, refused: &[Refused], is_own: bool) {
         let without = if self.running_workloads().is_empty() { "load" } else { "them" };
         for Refused { name, why: (error, meaning) } in refused {
             let name = show_name(name);
@@ -73,7 +73,7 @@ impl Rehearsal {
             let advice = format!(
                 "{first} Start a workload that can log in, such as `:workload app user NAME password SECRET`, and check again."
             );
-            self.find_at(0, Level::Unchecked, Topic::Clients, text, advice);
+            self.add_finding_at(0, Level::Unchecked, Topic::Clients, text, advice);
         }
     }
 }

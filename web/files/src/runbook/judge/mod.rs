@@ -9,18 +9,18 @@
 pub mod advice;
 mod clients;
 mod data;
-mod ending;
 mod events;
+mod final_state;
 mod inherited;
 mod lockouts;
 mod logins;
-mod seen;
+mod node_state;
 
 pub use clients::LONG_WAIT_US;
 
 use super::rehearsal::Rehearsal;
 use super::{Clients, Finding, Run, SECOND_US};
-use seen::Seen;
+use node_state::NodeState;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::scenario::show_name;
 
@@ -31,7 +31,7 @@ enum Aspect {
     Role,
     Slots,
     OpenSlots,
-    Known,
+    KnownNodes,
     Keys,
 }
 
@@ -45,10 +45,10 @@ struct NewId {
 }
 
 /// The `CLUSTER FORGET` commands for one ID.
-struct Forgetting {
+struct Forget {
     line: u32,
     /// The nodes that accepted one, each with the virtual time.
-    told: BTreeMap<u32, u64>,
+    accepted_at: BTreeMap<u32, u64>,
 }
 
 /// A failover that a replica has accepted.
@@ -63,22 +63,22 @@ struct Failover {
 #[derive(Default)]
 pub struct Judge {
     /// The time of the next observation, in virtual microseconds.
-    pub next_look_us: u64,
+    pub next_observation_us: u64,
     /// The nodes at the last observation, and before the first line.
-    nodes: Vec<Seen>,
-    first: Vec<Seen>,
+    nodes: Vec<NodeState>,
+    initial: Vec<NodeState>,
     /// The problems that existed before the first line.
-    known_troubles: Vec<String>,
+    initial_problems: Vec<String>,
     /// The slots that were open before the first line.
-    first_open: BTreeSet<u32>,
-    data: data::Data,
+    initial_open_slots: BTreeSet<u32>,
+    data: data::KeySample,
     lockouts: lockouts::Lockouts,
     /// The line that last changed each aspect of each node.
     causes: BTreeMap<(u32, Aspect), u32>,
     /// The first and last value of each count that changed during a line, by line, aspect and node.
-    amounts: BTreeMap<(u32, Aspect, u32), (u64, u64)>,
+    counts: BTreeMap<(u32, Aspect, u32), (u64, u64)>,
     new_ids: Vec<NewId>,
-    forgotten: BTreeMap<String, Forgetting>,
+    forgotten: BTreeMap<String, Forget>,
     failovers: Vec<Failover>,
     /// Failovers that did not happen, by node. They are downgraded to warnings if a later attempt succeeds.
     failed_failovers: Vec<(u32, Finding)>,
@@ -103,7 +103,7 @@ pub struct Judge {
     /// The name of a workload that ran before the first line.
     load: String,
     /// The effect on clients, by the line that caused it.
-    harm: BTreeMap<u32, clients::Harm>,
+    impact: BTreeMap<u32, clients::ClientImpact>,
     /// The clients were already failing before the first line, so their errors are not attributed to the
     /// runbook.
     clients_failed_before: bool,
@@ -116,15 +116,15 @@ impl Judge {
 
     /// Returns whether a node is a replica, or was one when it last ran.
     pub fn is_replica(&self, node: u32) -> bool {
-        self.nodes.get(node as usize).is_some_and(|seen| seen.is_replica)
+        self.nodes.get(node as usize).is_some_and(|state| state.is_replica)
     }
 }
 
 /// Returns whether a running data node is still loading, syncing, or waiting for the cluster to come up.
-fn is_busy(seen: &Seen) -> bool {
-    seen.runs()
-        && seen.has_data
-        && (!seen.is_ready || (seen.is_replica && !seen.in_sync) || (seen.slots > 0 && !seen.serves))
+fn is_busy(state: &NodeState) -> bool {
+    state.is_running()
+        && state.is_data_node
+        && (!state.is_ready || (state.is_replica && !state.in_sync) || (state.slots > 0 && !state.cluster_ok))
 }
 
 impl Rehearsal {
@@ -132,17 +132,17 @@ impl Rehearsal {
     pub fn begin_judging(&mut self, before: Clients) {
         let nodes = std::mem::take(&mut self.judge.nodes);
         // Clients that wait for a slot without a master may not have failed yet.
-        let lacks_slots =
-            nodes.iter().any(|seen| !seen.id.is_empty()) && inherited::served_slots(&nodes) < ending::SLOTS;
+        let lacks_slots = nodes.iter().any(|state| !state.id.is_empty())
+            && inherited::served_slots(&nodes) < final_state::SLOTS;
         let clients_failed_before = before.errors > 0 || before.operations == 0 || lacks_slots;
-        self.judge = Judge { first: nodes.clone(), nodes, clients_failed_before, ..Judge::default() };
-        self.judge.data = data::Data::of(&self.world, &self.judge.nodes, before.operations);
+        self.judge = Judge { initial: nodes.clone(), nodes, clients_failed_before, ..Judge::default() };
+        self.judge.data = data::KeySample::of(&self.world, &self.judge.nodes, before.operations);
         self.judge.load = self.running_workloads().first().map_or("NAME".into(), |name| show_name(name));
         self.begin_lockouts();
-        self.judge.first_open = self.open_slots();
-        self.judge.known_troubles = self.troubles().into_iter().map(|trouble| trouble.text).collect();
+        self.judge.initial_open_slots = self.open_slots();
+        self.judge.initial_problems = self.problems().into_iter().map(|problem| problem.text).collect();
         self.remarks.extend(
-            self.judge.known_troubles.iter().take(5).map(|text| format!("Before the first line: {text}")),
+            self.judge.initial_problems.iter().take(5).map(|text| format!("Before the first line: {text}")),
         );
         if clients_failed_before && !self.running_workloads().is_empty() {
             self.remarks.push("The clients were not served well before the first line, so their errors count only as notes.".into());
@@ -166,20 +166,20 @@ impl Rehearsal {
     }
 
     /// Advances time by `least_us`, and then by up to `most_us` more until the servers are stable.
-    pub async fn rest(&mut self, least_us: u64, most_us: u64) -> Run<()> {
-        self.pass(least_us).await?;
-        let until_us = self.now_us() + most_us;
+    pub async fn wait_until_stable(&mut self, min_us: u64, extra_us: u64) -> Run<()> {
+        self.advance(min_us).await?;
+        let until_us = self.now_us() + extra_us;
         loop {
-            self.look();
-            let is_forming = self.judge.first.is_empty()
+            self.observe();
+            let is_forming = self.judge.initial.is_empty()
                 && self
                     .world
                     .formation()
                     .is_some_and(|status| status.done_at_us.is_none() && status.error.is_none());
             // Sentinels demote a replaced master only some seconds after it answers again.
-            let is_replaced = |(node, seen): (u32, &Seen)| {
-                seen.runs()
-                    && seen.is_master()
+            let is_replaced = |(node, state): (u32, &NodeState)| {
+                state.is_running()
+                    && state.is_master()
                     && self.world.named_master(node).is_some_and(|named| named != node)
             };
             let is_busy = self.judge.nodes.iter().any(is_busy)
@@ -189,7 +189,7 @@ impl Rehearsal {
             if !(is_busy || is_forming) || self.now_us() >= until_us {
                 return Ok(());
             }
-            self.pass(SECOND_US / 2).await?;
+            self.advance(SECOND_US / 2).await?;
         }
     }
 }

@@ -10,15 +10,15 @@ const WORDS_MAX: usize = 200;
 /// The maximum distance between a sentence and the code that it introduces, in lines.
 const INTRODUCED_LINES: usize = 12;
 /// Programs whose names are not English words, so they can be recognised without backticks.
-const DISTINCT: &str =
+const UNAMBIGUOUS_PROGRAMS: &str =
     "redis-cli valkey-cli systemctl pkill killall ansible-playbook supervisorctl redis-trib.rb";
 /// Programs whose names also occur in prose. They count only if one of [`VERBS`] follows.
 const MANAGERS: &str = "docker docker-compose compose podman kubectl systemctl";
 const VERBS: &str = "stop start restart kill pause rm down up delete rollout scale apply";
 /// Words that mark a line as a command if they come first.
-const TYPED: &str = "ssh sudo docker docker-compose kubectl service helm ansible rm kill reboot flushall flushdb cluster config";
+const COMMAND_STARTS: &str = "ssh sudo docker docker-compose kubectl service helm ansible rm kill reboot flushall flushdb cluster config";
 /// Patterns that indicate a step in another language: a client library call or an Ansible task.
-const FOREIGN: [&str; 6] =
+const OTHER_LANGUAGE_STEPS: [&str; 6] =
     [".flushall(", ".flushdb(", "state: restarted", "state=restarted", "state: stopped", "state=stopped"];
 /// Words that introduce a step.
 const IMPERATIVES: &str = "run send execute issue type enter call use then with do";
@@ -48,20 +48,25 @@ pub fn explains(line: &str, command: &Skipped, code: &[String]) -> bool {
     let has_host =
         text.contains(|c: char| c.is_ascii_digit()) || text.contains("ssh ") || text.contains(" -h ");
     // An instruction is a separate step, unless the code right below it executes it.
-    let is_order =
+    let is_instruction =
         words_of(&line.to_lowercase()).iter().any(|word| is_in("run send execute issue then", word));
-    let (first, len) = if is_order { (command.line as usize, INTRODUCED_LINES) } else { (0, code.len()) };
+    let (first, len) =
+        if is_instruction { (command.line as usize, INTRODUCED_LINES) } else { (0, code.len()) };
     !has_host && code.iter().skip(first).take(len).any(|line| line.contains(&text))
 }
 
 /// Returns a step that appears in a text without backticks.
-fn bare(line: &str) -> Option<String> {
+fn unquoted_step(line: &str) -> Option<String> {
     let words = words_of(line);
     let starts = |&at: &usize| {
         let name = file_name(&words[at]);
         let has_verb = words.get(at + 1).is_some_and(|verb| is_in(VERBS, verb));
         !words[at].contains('=')
-            && if is_in(MANAGERS, name) { has_verb && name != "compose" } else { is_in(DISTINCT, name) }
+            && if is_in(MANAGERS, name) {
+                has_verb && name != "compose"
+            } else {
+                is_in(UNAMBIGUOUS_PROGRAMS, name)
+            }
             && !forbids(&words[at.saturating_sub(3)..at].join(" "))
     };
     (0..words.len()).filter(starts).map(|at| words[at..].join(" ")).find(|text| is_step(text))
@@ -73,9 +78,9 @@ pub fn in_output(line: &str) -> Option<String> {
     let first = text.split(' ').next().unwrap_or_default();
     let is_typed = (is_redis_command(first) && first == first.to_uppercase())
         || first.starts_with("./")
-        || is_in(TYPED, first);
-    let is_foreign = FOREIGN.iter().any(|sign| text.to_lowercase().contains(sign));
-    if is_foreign || (is_typed && is_step(text)) { Some(text.to_owned()) } else { bare(text) }
+        || is_in(COMMAND_STARTS, first);
+    let is_foreign = OTHER_LANGUAGE_STEPS.iter().any(|sign| text.to_lowercase().contains(sign));
+    if is_foreign || (is_typed && is_step(text)) { Some(text.to_owned()) } else { unquoted_step(text) }
 }
 
 /// Returns the steps in a line of prose.
@@ -93,12 +98,12 @@ pub fn in_prose(line: &str) -> Vec<String> {
         let first = span.split(' ').next().unwrap_or_default();
         // Prose often mentions Redis commands and programs, but rarely a whole command line that is not meant
         // to be run.
-        let is_only_named = is_redis_command(first) || !(span.contains(' ') || span.starts_with("./"));
-        let is_ordered =
+        let may_be_mention = is_redis_command(first) || !(span.contains(' ') || span.starts_with("./"));
+        let is_instruction =
             words_of(&before.to_lowercase()).iter().rev().take(2).any(|word| is_in(IMPERATIVES, word))
                 || line.trim_matches(['`', '.']) == span;
-        is_step(span) && !forbids(before) && (is_ordered || !is_only_named)
+        is_step(span) && !forbids(before) && (is_instruction || !may_be_mention)
     });
-    let outside = parts.iter().step_by(2).filter_map(|text| bare(text));
+    let outside = parts.iter().step_by(2).filter_map(|text| unquoted_step(text));
     spans.map(|at| parts[at].to_owned()).chain(outside).collect()
 }

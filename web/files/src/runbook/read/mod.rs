@@ -11,7 +11,7 @@ pub use crate::shell::placeholder_in;
 pub use text::{SourceLine, is_redis_command, uses_redis_cli};
 
 use super::coverage::{Outline, Skipped};
-use super::inputs::Wanted;
+use super::inputs::ScriptInputs;
 use super::words::ranges;
 use super::{Inputs, LINES_MAX, Need, Section, TEXT_LEN_MAX};
 use crate::numbers::thousands;
@@ -35,7 +35,7 @@ pub struct Runbook {
     pub unread: Vec<Skipped>,
     pub sections: Vec<Section>,
     pub placeholders: Vec<Need>,
-    pub wanted: Wanted,
+    pub script_inputs: ScriptInputs,
     pub outline: Outline,
 }
 
@@ -51,7 +51,7 @@ pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
             TEXT_LEN_MAX >> 10
         ));
     }
-    let text::Sorted { mut source, mut remarks, mut unread, headings } = text::sort_lines(text);
+    let text::Classified { mut source, mut remarks, mut unread, headings } = text::classify_lines(text);
     let sections = sections::select(&headings, &inputs.sections, &mut source, &mut unread)?;
     if sections.iter().any(|section| !section.ran) {
         let left_out = ranges(sections.iter().filter(|section| !section.ran).map(|section| section.line));
@@ -59,7 +59,7 @@ pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
             "Sections that you did not select were not run. They start at these lines: {left_out}."
         ));
     }
-    let placeholders = inputs.fill_in(&mut source)?;
+    let placeholders = inputs.replace_placeholders(&mut source)?;
     let code: Vec<&str> = source.iter().map(|line| line.code.as_str()).collect();
     let (statements, starts) = parse(&code.join("\n"), DIALECT, None);
     if statements.is_empty() {
@@ -67,12 +67,22 @@ pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
                     in Markdown, put them into a code block."
             .into());
     }
-    let (wanted, outline) = (Wanted::of(&statements, &source), Outline::of(&statements));
-    Ok(Runbook { source, statements, starts, remarks, unread, sections, placeholders, wanted, outline })
+    let (script_inputs, outline) = (ScriptInputs::of(&statements, &source), Outline::of(&statements));
+    Ok(Runbook {
+        source,
+        statements,
+        starts,
+        remarks,
+        unread,
+        sections,
+        placeholders,
+        script_inputs,
+        outline,
+    })
 }
 
 /// Parses a script nested in a line of the runbook, such as the one after `ssh HOST`.
-pub fn parse_within(text: &str, line: u32) -> List {
+pub fn parse_nested(text: &str, line: u32) -> List {
     parse(text, DIALECT, Some(line)).0
 }
 

@@ -78,7 +78,7 @@ impl Remark {
 }
 
 /// The state of the classification.
-struct Sorter<'a> {
+struct Classifier<'a> {
     text: Vec<&'a str>,
     lines: Vec<SourceLine>,
     remarks: BTreeMap<Remark, BTreeSet<u32>>,
@@ -87,7 +87,7 @@ struct Sorter<'a> {
 }
 
 /// A text whose lines have been classified.
-pub struct Sorted {
+pub struct Classified {
     pub source: Vec<SourceLine>,
     /// Sentences about the lines that are not run.
     pub remarks: Vec<String>,
@@ -97,28 +97,28 @@ pub struct Sorted {
 }
 
 /// Classifies the lines of a text.
-pub fn sort_lines(text: &str) -> Sorted {
+pub fn classify_lines(text: &str) -> Classified {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
     let text: Vec<&str> = text.lines().collect();
-    let mut sorter = Sorter {
+    let mut classifier = Classifier {
         lines: vec![SourceLine::default(); text.len()],
         text,
         remarks: BTreeMap::new(),
         unread: Vec::new(),
         headings: Vec::new(),
     };
-    let is_script = sorter.text.first().is_some_and(|line| line.starts_with("#!"));
-    if !is_script && sorter.text.iter().any(|line| fence(line).is_some()) {
-        sorter.markdown();
+    let is_script = classifier.text.first().is_some_and(|line| line.starts_with("#!"));
+    if !is_script && classifier.text.iter().any(|line| fence(line).is_some()) {
+        classifier.markdown();
     } else {
-        sorter.block(0..sorter.text.len(), !is_script);
+        classifier.block(0..classifier.text.len(), !is_script);
     }
-    let Sorter { text, lines: source, remarks, mut unread, headings, .. } = sorter;
+    let Classifier { text, lines: source, remarks, mut unread, headings, .. } = classifier;
     // Prose often explains a command that a code block runs.
     let code: Vec<String> = source.iter().map(|line| line.code.to_lowercase()).collect();
     unread.retain(|one| !mentions::explains(text[one.line as usize - 1], one, &code));
     let remarks = remarks.iter().map(|(remark, lines)| remark.sentence(lines)).collect();
-    Sorted { source, remarks, unread, headings }
+    Classified { source, remarks, unread, headings }
 }
 
 /// Returns whether a line runs redis-cli or starts with its prompt.
@@ -213,7 +213,7 @@ fn is_prose(line: &str) -> bool {
 }
 
 /// Replaces a word processor's quotes, dashes and spaces with their ASCII equivalents.
-fn plain(line: &str) -> String {
+fn normalize(line: &str) -> String {
     let line = line
         .replace(['“', '”', '„'], "\"")
         .replace(['‘', '’'], "'")
@@ -232,24 +232,24 @@ fn plain(line: &str) -> String {
 
 /// The constructs that continue a command on the next line.
 #[derive(Default)]
-struct Open {
+struct Continuation {
     quote: Option<char>,
     /// The delimiter of an open here-document.
-    document: Option<String>,
+    heredoc: Option<String>,
     /// The line ended with a backslash or an operator.
     continues: bool,
     /// The number of unclosed parentheses, as in an array.
     brackets: u32,
 }
 
-impl Open {
+impl Continuation {
     fn is_open(&self) -> bool {
-        self.quote.is_some() || self.document.is_some() || self.continues || self.brackets > 0
+        self.quote.is_some() || self.heredoc.is_some() || self.continues || self.brackets > 0
     }
 
-    fn follow(&mut self, code: &str) {
-        if self.document.is_some() {
-            self.document.take_if(|tag| tag == code.trim());
+    fn scan(&mut self, code: &str) {
+        if self.heredoc.is_some() {
+            self.heredoc.take_if(|tag| tag == code.trim());
             return;
         }
         let (mut chars, mut end) = (code.char_indices(), code.len());
@@ -267,7 +267,7 @@ impl Open {
                 (None, '<') if code[at..].starts_with("<<") && !code[..at].ends_with('<') => {
                     let tag = code[at + 2..].trim_start_matches(['-', ' ', '\'', '"', '\\']);
                     let tag: String = tag.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect();
-                    self.document = Some(tag).filter(|tag| !tag.is_empty());
+                    self.heredoc = Some(tag).filter(|tag| !tag.is_empty());
                 }
                 _ => {}
             }
@@ -276,22 +276,22 @@ impl Open {
     }
 }
 
-impl Sorter<'_> {
+impl Classifier<'_> {
     fn remark(&mut self, remark: Remark, at: usize) {
         self.remarks.entry(remark).or_default().insert(at as u32 + 1);
     }
 
     /// Records state-changing commands in a line that is not run.
-    fn leave_unread(&mut self, at: usize, commands: impl IntoIterator<Item = String>) {
+    fn record_unread(&mut self, at: usize, commands: impl IntoIterator<Item = String>) {
         let skipped =
             |text: String| Skipped { line: at as u32 + 1, text: clipped(&text, 1), reason: Reason::Unread };
         self.unread.extend(commands.into_iter().take(UNREAD_PER_LINE_MAX).map(skipped));
     }
 
     /// Skips a line of output, or a line of a block in another language.
-    fn leave_out(&mut self, remark: Remark, at: usize) {
+    fn skip_line(&mut self, remark: Remark, at: usize) {
         self.remark(remark, at);
-        self.leave_unread(at, mentions::in_output(self.text[at]));
+        self.record_unread(at, mentions::in_output(self.text[at]));
     }
 
     fn markdown(&mut self) {
@@ -322,13 +322,13 @@ impl Sorter<'_> {
                         .is_some_and(|text| uses_redis_cli(text) || mentions::is_step(text))
             };
             let is_unnamed = matches!(language.as_str(), "" | "text" | "txt" | "plaintext");
-            let is_head = lines.first().is_some_and(|line| line.starts_with("vitrine "));
-            if is_head
+            let is_scenario = lines.first().is_some_and(|line| line.starts_with("vitrine "));
+            if is_scenario
                 || !(LANGUAGES.contains(&language.as_str()) || (is_unnamed && lines.iter().any(is_step)))
             {
-                body.for_each(|at| self.leave_out(Remark::OtherBlock, at));
+                body.for_each(|at| self.skip_line(Remark::OtherBlock, at));
             } else if language == "vitrine" {
-                body.for_each(|at| self.page_line(at));
+                body.for_each(|at| self.scenario_line(at));
             } else {
                 self.block(body, false);
             }
@@ -336,7 +336,7 @@ impl Sorter<'_> {
         }
     }
 
-    fn page_line(&mut self, at: usize) {
+    fn scenario_line(&mut self, at: usize) {
         let line = self.text[at].trim().trim_start_matches(':');
         if !line.is_empty() && !line.starts_with('#') {
             self.lines[at] =
@@ -374,17 +374,17 @@ impl Sorter<'_> {
             [] if !forbidden.is_empty() => self.remark(Remark::Inline, at),
             [] if line.is_empty() || line.starts_with('#') => {}
             [] => self.remark(Remark::Prose, at),
-            [span] if line.trim_matches(['`', '.']) == span => self.take(at, span, None),
-            _ if runs_spans => self.take(at, &spans.join("; "), None),
+            [span] if line.trim_matches(['`', '.']) == span => self.keep_as_code(at, span, None),
+            _ if runs_spans => self.keep_as_code(at, &spans.join("; "), None),
             _ => self.remark(Remark::Inline, at),
         }
         let mut steps = mentions::in_prose(line);
-        steps.retain(|step| !self.lines[at].code.contains(&plain(step)));
-        self.leave_unread(at, steps);
+        steps.retain(|step| !self.lines[at].code.contains(&normalize(step)));
+        self.record_unread(at, steps);
     }
 
-    fn take(&mut self, at: usize, code: &str, host: Option<&str>) {
-        let plain = plain(code);
+    fn keep_as_code(&mut self, at: usize, code: &str, host: Option<&str>) {
+        let plain = normalize(code);
         if plain != code && !code.trim_start().starts_with('#') {
             self.remark(Remark::Typography, at);
         }
@@ -395,7 +395,7 @@ impl Sorter<'_> {
 
     /// Classifies lines of shell. After a prompt, a line without one is output, unless it is a known command.
     fn block(&mut self, lines: std::ops::Range<usize>, may_have_prose: bool) {
-        let (mut open, mut prompted) = (Open::default(), None::<usize>);
+        let (mut open, mut prompted) = (Continuation::default(), None::<usize>);
         // `# redis-cli …` is a comment in a script, and root's prompt where nothing else is a command.
         let as_root =
             !self.text[lines.clone()].iter().any(|line| is_command(line) || has_prompt(line.trim()));
@@ -411,12 +411,12 @@ impl Sorter<'_> {
             let root = root.or(line.strip_prefix("> ").filter(is_typed).map(|text| (None, text)));
             if open.is_open() || second_prompt.is_some() {
                 // Spaces after a backslash are an artifact of copying.
-                self.take(at, second_prompt.unwrap_or(whole.trim_end()), None);
+                self.keep_as_code(at, second_prompt.unwrap_or(whole.trim_end()), None);
             } else if let Some((host, text)) = shell_prompt(line).or(root) {
-                self.take(at, text, host);
+                self.keep_as_code(at, text, host);
                 prompted = Some(at);
             } else if let Some((address, _)) = redis_prompt(line) {
-                self.take(at, line, None);
+                self.keep_as_code(at, line, None);
                 // `A1>` is scenario syntax. A prompt with a port was copied from a terminal, so output may
                 // follow it.
                 prompted = if address.contains(':') { Some(at) } else { prompted };
@@ -424,11 +424,11 @@ impl Sorter<'_> {
             } else if let Some(item) =
                 item.filter(|item| is_command(item) && !item.contains('`') && looks_typed(item))
             {
-                self.take(at, item, None);
+                self.keep_as_code(at, item, None);
             } else if let Some(above) = prompted.filter(|_| !(is_command(line) && looks_typed(line))) {
                 self.lines[above].output += &format!("{line}\n");
                 if !line.is_empty() {
-                    self.leave_out(Remark::Output, at);
+                    self.skip_line(Remark::Output, at);
                 }
             } else if may_have_prose && (item.is_some() || is_prose(line)) {
                 self.prose(at, true);
@@ -436,15 +436,15 @@ impl Sorter<'_> {
                 // Markdown without fences. A single `#` is a comment.
                 let heading = Heading::of(at as u32 + 1, whole).filter(|it| may_have_prose && it.level > 1);
                 self.headings.extend(heading.filter(|it| it.title.contains(char::is_alphanumeric)));
-                self.take(at, whole.trim_end(), None);
+                self.keep_as_code(at, whole.trim_end(), None);
                 match after_root_prompt(line).filter(|text| mentions::is_step(text)) {
-                    Some(text) if has_prompts => self.leave_unread(at, [text.to_owned()]),
+                    Some(text) if has_prompts => self.record_unread(at, [text.to_owned()]),
                     Some(_) => self.remark(Remark::Comment, at),
                     None => {}
                 }
             }
             if !self.lines[at].code.trim_start().starts_with(':') {
-                open.follow(&self.lines[at].code);
+                open.scan(&self.lines[at].code);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! Shell builtins and small utilities that do not touch a server.
 
 use super::Shell;
-use crate::runbook::read::parse_within;
+use crate::runbook::read::parse_nested;
 use crate::runbook::tools::is_program;
 use crate::runbook::words::clipped;
 use crate::runbook::{Halt, Level, Run, Topic};
@@ -16,7 +16,7 @@ const NAMES: &str = "alias bash cd command env exit logout mktemp nohup printenv
 /// as shell.
 const AMBIGUOUS: &str = ". exec hash id nice source su type which";
 /// The known commands that are bash builtins. The others are programs with a path.
-const OF_BASH: &str = ". : [ alias break cd command continue declare echo eval exec exit export false getopts hash let local \
+const BASH_BUILTINS: &str = ". : [ alias break cd command continue declare echo eval exec exit export false getopts hash let local \
                        mapfile printf pwd read readonly return set shift shopt source test trap true type unset wait";
 /// The number of bytes that `yes` prints before its reader is assumed to close the pipe.
 const YES_LEN: usize = 1 << 16;
@@ -33,8 +33,8 @@ pub fn is_builtin(name: &str) -> bool {
     is_among(NAMES, name) || (name != "let" && crate::shell::is_builtin(name))
 }
 
-/// Returns whether [`Shell::own_builtin`] implements a command.
-pub fn is_own(name: &str) -> bool {
+/// Returns whether [`Shell::runbook_builtin`] implements a command.
+pub fn is_runbook_builtin(name: &str) -> bool {
     is_among(NAMES, name) || is_among(AMBIGUOUS, name)
 }
 
@@ -69,25 +69,25 @@ fn tput(args: &[&str]) -> Option<String> {
 
 impl Shell {
     /// Runs one of [`NAMES`] or [`AMBIGUOUS`].
-    pub(super) async fn own_builtin(&mut self, name: &str, args: &[String]) -> Run {
+    pub(super) async fn runbook_builtin(&mut self, name: &str, args: &[String]) -> Run {
         let first = args.first().map_or("", String::as_str);
         match name {
             "sleep" if !args.is_empty() => {
                 let us = args
                     .iter()
                     .try_fold(0u64, |sum, arg| duration_us(arg).map(|us| sum.saturating_add(us)))?;
-                self.rehearsal.pass(us.min(self.time_left_us())).await.map(|()| 0)
+                self.rehearsal.advance(us.min(self.time_left_us())).await.map(|()| 0)
             }
             "source" | "." if !args.is_empty() => boxed(|| self.source_file(first, &args[1..])).await,
             "command" if first == "-v" => self.look_up("command", &args[1..]),
             "sh" | "bash" | "sudo" | "su" | "env" | "nohup" | "nice" | "time" | "command" | "exec"
-            | "watch" | "timeout" => boxed(|| self.wrapped(name, args)).await,
-            _ => self.at_once(name, args),
+            | "watch" | "timeout" => boxed(|| self.run_wrapper(name, args)).await,
+            _ => self.instant_builtin(name, args),
         }
     }
 
     /// Runs a command that takes no virtual time.
-    fn at_once(&mut self, name: &str, args: &[String]) -> Run {
+    fn instant_builtin(&mut self, name: &str, args: &[String]) -> Run {
         let words: Vec<&str> = args.iter().map(String::as_str).collect();
         let unknown = || {
             let command = clipped(&format!("{name} {}", args.join(" ")), 1);
@@ -153,7 +153,7 @@ impl Shell {
             return Err("bash does not expand aliases in a script. Write a function.".into());
         }
         let command = if text.starts_with(&format!("{name} ")) { "command " } else { "" };
-        let mut list = parse_within(&format!("{{ {command}{text} \"$@\"; }}"), self.line());
+        let mut list = parse_nested(&format!("{{ {command}{text} \"$@\"; }}"), self.line());
         let body = list.pop().and_then(|mut statement| statement.first.commands.pop());
         self.scope.functions.extend(body.map(|body| (name.to_owned(), body.into())));
         Ok(0)
@@ -165,11 +165,11 @@ impl Shell {
         options.only(program, if program == "type" { "p P" } else { "" })?;
         for name in &options.rest {
             let base = name.rsplit('/').next().unwrap_or(name);
-            let is_internal = self.scope.functions.contains_key(name) || is_among(OF_BASH, name);
+            let is_internal = self.scope.functions.contains_key(name) || is_among(BASH_BUILTINS, name);
             let path = if name.contains('/') { name.clone() } else { format!("/usr/bin/{name}") };
             let line = match (program, is_internal) {
                 ("command", true) => name.clone(),
-                _ if is_internal || !(is_program(base) || is_own(base)) => {
+                _ if is_internal || !(is_program(base) || is_runbook_builtin(base)) => {
                     let name = clipped(name, 1);
                     return Err(
                         format!("It is not known whether `{name}` is installed. Remove this test.").into()
@@ -206,7 +206,7 @@ impl Shell {
     fn exit(&mut self, status: i32) -> Run {
         // At the top level the depth is 2: one for the command and one for the program.
         let is_typed = self.depth <= 2;
-        match is_typed.then(|| self.logins.pop()).flatten() {
+        match is_typed.then(|| self.login_scopes.pop()).flatten() {
             Some(scope) => self.scope = scope,
             None => return Err(Halt::Exit(status)),
         }
@@ -215,7 +215,7 @@ impl Shell {
 
     /// Reports an assumption that the check makes because it cannot see the real machine.
     pub fn assume(&mut self, text: impl Into<String>, advice: &str) {
-        self.rehearsal.find(Level::Note, Topic::Script, text, advice);
+        self.rehearsal.add_finding(Level::Note, Topic::Script, text, advice);
     }
 
     /// Returns whether the script consumes the current command's output, rather than only displaying it.

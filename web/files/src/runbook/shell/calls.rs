@@ -9,14 +9,14 @@ use crate::shell::syntax::{Command, Kind, Part, Redirect, Statement, Word};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Commands that only set up a function or return from it.
-const PREPARING: [&str; 7] = ["local", "declare", "typeset", "readonly", "export", "shift", "return"];
+const BOOKKEEPING: [&str; 7] = ["local", "declare", "typeset", "readonly", "export", "shift", "return"];
 
 /// An active function call.
 struct Call {
     name: String,
     /// The source line of the call, and the report line that it is attributed to.
-    from: u32,
-    shown: u32,
+    caller_line: u32,
+    report_line: u32,
     /// The function has several call sites, or is called from one that has.
     is_shared: bool,
     is_wrapper: bool,
@@ -26,10 +26,10 @@ struct Call {
 #[derive(Default)]
 pub struct Calls {
     /// The number of call sites of each command.
-    places: BTreeMap<String, u32>,
+    call_sites: BTreeMap<String, u32>,
     /// The functions that are not wrappers, each with the first line of its body.
-    long: BTreeSet<(String, u32)>,
-    running: Vec<Call>,
+    non_wrappers: BTreeSet<(String, u32)>,
+    stack: Vec<Call>,
     /// The source line being executed.
     pub line: u32,
 }
@@ -38,32 +38,35 @@ impl Calls {
     /// Analyses the statements before they run.
     pub fn of(statements: &[Statement]) -> Calls {
         let mut calls = Calls::default();
-        calls.read_list(statements, &mut BTreeSet::new());
+        calls.scan_list(statements, &mut BTreeSet::new());
         calls
     }
 
     /// Returns the report line that currently gets the results.
-    pub fn shown(&self) -> u32 {
-        self.running
+    pub fn report_line(&self) -> u32 {
+        self.stack
             .last()
             .filter(|call| call.is_shared || call.is_wrapper)
-            .map_or(self.line, |call| call.shown)
+            .map_or(self.line, |call| call.report_line)
     }
 
     /// Returns the current function and source line, if their results go to another line.
-    pub fn within(&self) -> Option<(String, u32)> {
-        self.running.last().filter(|_| self.shown() != self.line).map(|call| (call.name.clone(), self.line))
+    pub fn in_function(&self) -> Option<(String, u32)> {
+        self.stack
+            .last()
+            .filter(|_| self.report_line() != self.line)
+            .map(|call| (call.name.clone(), self.line))
     }
 
     /// Pushes a call, from the current line, of the function whose body begins at `body_line`.
     pub fn begin(&mut self, name: &str, body_line: u32) {
-        let is_shared = self.places.get(name).is_some_and(|places| *places > 1)
-            || self.running.last().is_some_and(|outer| outer.is_shared);
-        let is_wrapper = !self.long.contains(&(name.to_owned(), body_line));
-        self.running.push(Call {
+        let is_shared = self.call_sites.get(name).is_some_and(|call_sites| *call_sites > 1)
+            || self.stack.last().is_some_and(|outer| outer.is_shared);
+        let is_wrapper = !self.non_wrappers.contains(&(name.to_owned(), body_line));
+        self.stack.push(Call {
             name: name.to_owned(),
-            from: self.line,
-            shown: self.shown(),
+            caller_line: self.line,
+            report_line: self.report_line(),
             is_shared,
             is_wrapper,
         });
@@ -71,27 +74,27 @@ impl Calls {
 
     /// Pops the current call. Returns the line of the caller.
     pub fn end(&mut self) -> u32 {
-        self.running.pop().map_or(self.line, |call| call.from)
+        self.stack.pop().map_or(self.line, |call| call.caller_line)
     }
 
     /// Counts call sites, and adds the lines that do work to `work_lines`.
-    fn read_list(&mut self, list: &[Statement], working: &mut BTreeSet<u32>) {
+    fn scan_list(&mut self, list: &[Statement], work_lines: &mut BTreeSet<u32>) {
         for statement in list {
             let pipelines = [&statement.first].into_iter().chain(statement.rest.iter().map(|(_, next)| next));
             for command in pipelines.flat_map(|pipeline| &pipeline.commands) {
-                self.read_command(command, working);
+                self.scan_command(command, work_lines);
             }
         }
     }
 
-    fn read_command(&mut self, command: &Command, working: &mut BTreeSet<u32>) {
+    fn scan_command(&mut self, command: &Command, work_lines: &mut BTreeSet<u32>) {
         let (mut lists, mut words) = (Vec::<&[Statement]>::new(), Vec::<&Word>::new());
         match &command.kind {
             Kind::Simple { assignments, words: own } => {
                 words.extend(assignments.iter().flat_map(|assignment| &assignment.values).chain(own));
-                if !own.is_empty() && !PREPARING.contains(&command.name()) {
-                    working.insert(command.line);
-                    *self.places.entry(called_by(command).to_owned()).or_default() += 1;
+                if !own.is_empty() && !BOOKKEEPING.contains(&command.name()) {
+                    work_lines.insert(command.line);
+                    *self.call_sites.entry(called_by(command).to_owned()).or_default() += 1;
                 }
             }
             Kind::If { branches, otherwise } => {
@@ -110,12 +113,12 @@ impl Calls {
             }
             Kind::Function { name, body } => {
                 let mut own = BTreeSet::new();
-                self.read_command(body, &mut own);
-                self.long.extend((own.len() > 1).then(|| (name.clone(), body.line)));
+                self.scan_command(body, &mut own);
+                self.non_wrappers.extend((own.len() > 1).then(|| (name.clone(), body.line)));
             }
             Kind::Arithmetic(word) => words.push(word),
             Kind::Test(own) => words.extend(own),
-            Kind::Page(_) | Kind::Prompted { .. } | Kind::Wrong(_) => working.extend([command.line]),
+            Kind::Page(_) | Kind::Prompted { .. } | Kind::Wrong(_) => work_lines.extend([command.line]),
         }
         for redirect in &command.redirects {
             match redirect {
@@ -136,7 +139,7 @@ impl Calls {
                 }
             }
         }
-        lists.into_iter().for_each(|list| self.read_list(list, working));
+        lists.into_iter().for_each(|list| self.scan_list(list, work_lines));
     }
 }
 

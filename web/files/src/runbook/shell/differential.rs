@@ -107,7 +107,7 @@ fn assert_none(differences: &[String]) {
 }
 
 #[test]
-fn one_liners_give_what_bash_gave() {
+fn one_liners_match_recorded_bash_results() {
     let all = corpus().into_iter().flat_map(|file| differences(&cases_in(&file), &recording(&file)));
     assert_none(&all.collect::<Vec<_>>());
 }
@@ -193,7 +193,7 @@ mod live {
     /// `VITRINE_ONE_LINERS` names a file to run instead of the corpus.
     #[test]
     #[cfg_attr(target_vendor = "apple", ignore = "needs bash 5 and the GNU tools")]
-    fn one_liners_give_what_bash_gives() {
+    fn one_liners_match_bash() {
         let bash = Bash::new();
         if let Some(file) = std::env::var_os("VITRINE_ONE_LINERS") {
             return assert_none(&survey(&bash, Path::new(&file)));

@@ -1,6 +1,6 @@
 //! The shell's [`Host`] for runbooks: programs, files, time and findings.
 
-use super::{FILTERS, NAMES_MAX, Shell, TIMED_OUT, is_own};
+use super::{FILTERS, NAMES_MAX, Shell, TIMED_OUT, is_runbook_builtin};
 use crate::numbers::thousands;
 use crate::runbook::read::DIALECT;
 use crate::runbook::tools::{HOME, Place};
@@ -57,8 +57,10 @@ impl Host for Shell {
     async fn foreign_line(&mut self, kind: &Kind) -> Run {
         self.begin_program("");
         match kind {
-            Kind::Page(line) => self.page_line(&self.with_variables(line)).await,
-            Kind::Prompted { address, text } => self.prompted(address, &self.with_variables(text)).await,
+            Kind::Page(line) => self.scenario_line(&self.with_variables(line)).await,
+            Kind::Prompted { address, text } => {
+                self.run_prompt_line(address, &self.with_variables(text)).await
+            }
             _ => Ok(0),
         }
     }
@@ -105,7 +107,7 @@ impl Host for Shell {
         word: &str,
         command: Option<&[String]>,
     ) -> Run<Option<Vec<String>>> {
-        self.spend(pattern.len().saturating_mul(self.files.made.len() + 1).saturating_mul(64))?;
+        self.spend(pattern.len().saturating_mul(self.files.created.len() + 1).saturating_mul(64))?;
         self.expand_pattern(pattern, word, command)
     }
 
@@ -135,10 +137,10 @@ impl Host for Shell {
         if self.scope.withheld.contains(name) && !self.scope.settings.nounset {
             let text = format!("`${name}` is empty here, because this shell has not inherited it.");
             let advice = "Export it. `sudo` also needs `-E`, or `NAME=value` after it.";
-            self.rehearsal.find(Level::Warning, Topic::Script, text, advice);
+            self.rehearsal.add_finding(Level::Warning, Topic::Script, text, advice);
             return Ok(());
         }
-        self.lacks_variable(name)
+        self.handle_unset_variable(name)
     }
 
     fn add_variable(&mut self) -> Run<()> {
@@ -163,7 +165,7 @@ impl Host for Shell {
         if self.rehearsal.needs_peak() {
             Box::pin(self.rehearsal.begin_peak()).await?;
         }
-        self.rehearsal.breathe().await
+        self.rehearsal.yield_if_due().await
     }
 
     fn spend(&mut self, cost: usize) -> Run<()> {
@@ -190,7 +192,7 @@ impl Host for Shell {
             return Err(why.into());
         }
         self.output.clear();
-        self.rehearsal.unchecked(&why);
+        self.rehearsal.mark_unchecked(&why);
         Ok(0)
     }
 
@@ -200,10 +202,10 @@ impl Host for Shell {
 
     fn enter(&mut self, line: u32) {
         self.calls.line = line;
-        self.rehearsal.enter(self.calls.shown());
-        self.rehearsal.within = self.calls.within();
+        self.rehearsal.enter(self.calls.report_line());
+        self.rehearsal.in_function = self.calls.in_function();
         // Mark the line as reached, even if its results go to another line.
-        self.rehearsal.notes(line);
+        self.rehearsal.line_report(line);
     }
 
     fn begin_list(&mut self, list: &[Statement]) {
@@ -215,7 +217,7 @@ impl Host for Shell {
     }
 
     fn unclear_command(&mut self, command: &Command, why: String) -> Run {
-        self.rehearsal.coverage.refuse(command, self.rehearsal.line);
+        self.rehearsal.coverage.record_unsupported(command, self.rehearsal.line);
         Err(why.into())
     }
 
@@ -250,12 +252,12 @@ impl Host for Shell {
         let text = format!("This loop still waits after {}, so the script hangs here.", time(WAIT_US_MAX));
         let advice = "Look at the last reply. Lines of INFO end with `\\r`: take it away with `tr -d '\\r'` before you compare. \
                       Give the loop a limit, so that it fails with a message.";
-        self.rehearsal.find(Level::Error, Topic::Script, text, advice);
+        self.rehearsal.add_finding(Level::Error, Topic::Script, text, advice);
         Err(Halt::Over(String::new()))
     }
 
     fn show(&mut self, output: &str) {
-        self.rehearsal.say(&without_colours(output), 6);
+        self.rehearsal.record_output(&without_colours(output), 6);
     }
 
     fn show_errors(&mut self, errors: &str) {
@@ -270,7 +272,12 @@ impl Host for Shell {
 
     fn compared_carriage_return(&mut self) {
         let text = "This compares a value that ends with a carriage return, as the lines of INFO and the output of `docker exec -t` and `ssh -t` do.";
-        self.rehearsal.find(Level::Warning, Topic::Script, text, "Take it away first: `| tr -d '\\r'`.");
+        self.rehearsal.add_finding(
+            Level::Warning,
+            Topic::Script,
+            text,
+            "Take it away first: `| tr -d '\\r'`.",
+        );
     }
 }
 
@@ -280,13 +287,13 @@ impl Shell {
         self.has_started_server = name.ends_with("-server") || name.ends_with("-sentinel");
         if let Some((line, _)) = self.background.take_if(|_| name != "wait") {
             let (text, advice) = NO_BACKGROUND.split_at(NO_BACKGROUND.find(" Remove").unwrap_or(0));
-            self.rehearsal.find_at(line, Level::Unchecked, Topic::Unchecked, text, advice.trim());
+            self.rehearsal.add_finding_at(line, Level::Unchecked, Topic::Unchecked, text, advice.trim());
         }
     }
 
     async fn named_program(&mut self, name: &str, args: &[String]) -> Run {
         if name == "read" && self.input.is_none() && !args.iter().any(|arg| arg.starts_with("-u")) {
-            return boxed(|| self.read_typed(args)).await;
+            return boxed(|| self.read_from_keyboard(args)).await;
         }
         if name == "return" && !self.is_in_function() && self.sourced == 0 {
             return self.print_error("return: can only `return' from a function or sourced script", 2);
@@ -304,7 +311,7 @@ impl Shell {
         let is_filter = FILTERS.contains(&name) && !(name == "diff" && args.iter().any(is_unknown));
         match boxed(|| self.builtin(name, args)).await {
             Some(result) => result,
-            None if is_own(name) => boxed(|| self.own_builtin(name, args)).await,
+            None if is_runbook_builtin(name) => boxed(|| self.runbook_builtin(name, args)).await,
             None if is_filter => filter(self, name, args),
             None => {
                 let name = name.to_lowercase();

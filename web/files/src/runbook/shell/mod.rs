@@ -1,16 +1,16 @@
 //! Runs a runbook in [`crate::shell`], with the programs of [`super::tools`] in place of real ones.
 
-mod asking;
 mod builtins;
 mod calls;
 #[cfg(all(test, not(target_family = "wasm")))]
 mod differential;
 mod host;
+mod inputs;
 mod wrappers;
 
 pub use crate::shell::filters::FILTERS;
 pub use crate::shell::{backup_path, matches_glob, options, sed};
-pub use builtins::{is_builtin, is_own};
+pub use builtins::{is_builtin, is_runbook_builtin};
 pub use wrappers::TIMED_OUT;
 
 use super::read::Runbook;
@@ -44,7 +44,7 @@ pub struct Shell {
     state: State<Place>,
     /// The scopes suspended by interactive logins, such as `ssh HOST` without a command. `exit` restores the
     /// last one.
-    pub logins: Vec<Scope>,
+    pub login_scopes: Vec<Scope>,
     pub connections: Connections,
     pub files: Files,
     /// The virtual time at which `timeout` interrupts the running command.
@@ -85,10 +85,10 @@ pub async fn run(runbook: &Rc<Runbook>, inputs: &Rc<Inputs>, rehearsal: Rehearsa
     let mut shell = Shell::new(rehearsal, runbook.clone(), inputs.clone());
     if let Err(Halt::Over(why) | Halt::Unclear(why)) = shell.run_all(&runbook.statements).await {
         shell.rehearsal.coverage.is_cut_short = true;
-        shell.rehearsal.give_up(&why);
+        shell.rehearsal.report_abort(&why);
     }
     if let Err(Halt::Over(why)) = shell.rehearsal.settle().await {
-        shell.rehearsal.give_up(&why);
+        shell.rehearsal.report_abort(&why);
     }
     shell.judge_restores();
     let needs = shell.all_needs();
@@ -100,11 +100,11 @@ impl Shell {
         Shell {
             rehearsal,
             pace: inputs.pace,
-            needs: runbook.wanted.optional.clone(),
+            needs: runbook.script_inputs.optional.clone(),
             runbook,
             inputs,
             state: State::new(Scope::new()),
-            logins: Vec::new(),
+            login_scopes: Vec::new(),
             connections: Connections::default(),
             files: Files::default(),
             deadline_us: None,
@@ -123,14 +123,14 @@ impl Shell {
         self.calls = Calls::of(statements);
         self.rehearsal.warm_up().await?;
         self.read_shebang();
-        self.take_inputs()?;
+        self.apply_inputs()?;
         self.rehearsal.stand_ins.given.clone_from(&self.inputs.variables);
         self.make_backups().await?;
         for (at, statement) in statements.iter().enumerate() {
             let (next, began_us) = (statements.get(at + 1), self.rehearsal.now_us());
-            match self.typed(statement).await {
+            match self.run_statement(statement).await {
                 Err(Halt::Exit(status) | Halt::Return(status)) => {
-                    self.ended_early(status, &statements[at + 1..]);
+                    self.judge_early_exit(status, &statements[at + 1..]);
                     self.status = status;
                     break;
                 }
@@ -142,16 +142,17 @@ impl Shell {
                 && did_something
                 && next.is_some_and(|next| next.line > statement.line)
             {
-                self.rehearsal.pass(PAUSE_US).await?;
+                self.rehearsal.advance(PAUSE_US).await?;
             }
         }
-        let Some(trap) = self.logins.first_mut().unwrap_or(&mut self.state.scope).exit_trap.take() else {
+        let Some(trap) = self.login_scopes.first_mut().unwrap_or(&mut self.state.scope).exit_trap.take()
+        else {
             return Ok(());
         };
         let (line, script) = (trap.line, trap.script);
         self.enter(line);
         let at_us = self.rehearsal.elapsed_us();
-        self.rehearsal.notes(line).at_us = at_us;
+        self.rehearsal.line_report(line).at_us = at_us;
         match self.script(&script).await {
             Err(over @ Halt::Over(_)) => Err(over),
             _ => Ok(()),
@@ -170,12 +171,12 @@ impl Shell {
             && let Err(Halt::Unclear(why)) = self.set_options(&options)
         {
             self.enter(1);
-            self.rehearsal.unchecked(&why);
+            self.rehearsal.mark_unchecked(&why);
         }
     }
 
     /// Runs a statement on the machine that its prompt names.
-    async fn typed(&mut self, statement: &Statement) -> Run {
+    async fn run_statement(&mut self, statement: &Statement) -> Run {
         let host = self.runbook.source.get(statement.line as usize - 1).and_then(|line| line.host.as_ref());
         if let Some(host) = host {
             self.state.scope.place = Place::named(&self.rehearsal, host).ok();
@@ -196,7 +197,7 @@ impl Shell {
     }
 
     /// Like [`Shell::print_reply`], for a line of standard error.
-    pub fn print_remark(&mut self, line: &str) -> Run<()> {
+    pub fn print_diagnostic(&mut self, line: &str) -> Run<()> {
         if self.streams.reader(2).is_some() { self.print_error(line, 0).map(drop) } else { Ok(()) }
     }
 }

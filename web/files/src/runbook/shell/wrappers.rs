@@ -2,7 +2,7 @@
 
 use super::builtins::duration_us;
 use super::{Scope, Shell};
-use crate::runbook::read::parse_within;
+use crate::runbook::read::parse_nested;
 use crate::runbook::words::time;
 use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
 use crate::shell::options::Options;
@@ -14,7 +14,7 @@ pub const TIMED_OUT: i32 = 124;
 const REST_OF_SCRIPT: &str = "\n \n\t\n";
 
 /// Exports the leading `NAME=value` arguments, and returns the command after them.
-fn after_settings<'a>(scope: &mut Scope, args: &'a [String]) -> &'a [String] {
+fn export_assignments<'a>(scope: &mut Scope, args: &'a [String]) -> &'a [String] {
     let settings: Vec<(&str, &str)> = args.iter().map_while(|arg| arg.split_once('=')).collect();
     settings.iter().for_each(|(name, value)| scope.export(name, value));
     &args[settings.len()..]
@@ -28,12 +28,12 @@ impl Shell {
 
     /// Runs a program in another scope: with different variables, or on another machine.
     pub async fn program_in(&mut self, scope: Scope, args: &[String]) -> Run {
-        let (own, logins) = (std::mem::replace(&mut self.scope, scope), self.logins.len());
+        let (own, logins) = (std::mem::replace(&mut self.scope, scope), self.login_scopes.len());
         let result = self.program(args).await;
-        if let Some(left) = self.logins.get_mut(logins) {
+        if let Some(left) = self.login_scopes.get_mut(logins) {
             // The program opened an interactive login, which stays open for the following lines.
             *left = own;
-        } else if self.logins.len() == logins {
+        } else if self.login_scopes.len() == logins {
             self.scope = own;
         }
         if let Err(Halt::Exit(status)) = result { Ok(status) } else { result }
@@ -42,12 +42,12 @@ impl Shell {
     /// Runs a script in a new shell. Conditions around it do not suspend its `set -e`.
     pub async fn child_shell(&mut self, scope: Scope, script: &str) -> Run {
         let (list, guards) = (self.parsed(script)?, std::mem::take(&mut self.guards));
-        let logins = self.logins.len();
+        let logins = self.login_scopes.len();
         self.status = 0;
         let result = boxed(|| self.subshell(scope, &list)).await;
         self.guards = guards;
-        if self.logins.len() > logins {
-            self.logins.truncate(logins);
+        if self.login_scopes.len() > logins {
+            self.login_scopes.truncate(logins);
             return Err(
                 "This opens a shell inside a command. Log in first, and open it in the next line.".into()
             );
@@ -59,13 +59,13 @@ impl Shell {
     pub async fn login_shell(&mut self, scope: Scope) -> Run {
         let outer = std::mem::replace(&mut self.scope, scope);
         let Some(script) = self.input.clone() else {
-            self.logins.push(outer);
+            self.login_scopes.push(outer);
             return Ok(0);
         };
         if script == REST_OF_SCRIPT {
             return Ok(0);
         }
-        let (list, guards) = (parse_within(&script, self.line()), std::mem::take(&mut self.guards));
+        let (list, guards) = (parse_nested(&script, self.line()), std::mem::take(&mut self.guards));
         let mut result = Ok(0);
         for (at, statement) in list.iter().enumerate() {
             let rest = if at + 1 < list.len() { REST_OF_SCRIPT } else { "" };
@@ -87,9 +87,9 @@ impl Shell {
     }
 
     /// Runs a program that runs another one.
-    pub(super) async fn wrapped(&mut self, name: &str, args: &[String]) -> Run {
+    pub(super) async fn run_wrapper(&mut self, name: &str, args: &[String]) -> Run {
         match name {
-            "sh" | "bash" => return boxed(|| self.another_shell(name, args)).await,
+            "sh" | "bash" => return boxed(|| self.run_shell(name, args)).await,
             "sudo" => return boxed(|| self.sudo(args)).await,
             "su" => return self.su(self.scope.inherited(), args).await,
             "timeout" => return boxed(|| self.with_timeout(args)).await,
@@ -121,7 +121,7 @@ impl Shell {
                     scope.variables.insert(name.to_owned(), Default::default());
                 }
                 let command =
-                    if name == "env" { after_settings(&mut scope, &options.rest) } else { &options.rest };
+                    if name == "env" { export_assignments(&mut scope, &options.rest) } else { &options.rest };
                 match command {
                     [] if name == "env" => self.program_in(scope, &["printenv".to_owned()]).await,
                     [] => Err(format!("`{name}` needs a command after it. Add one.").into()),
@@ -154,7 +154,7 @@ impl Shell {
         if options.has("i") {
             scope.folder.clear();
         }
-        match after_settings(&mut scope, &options.rest) {
+        match export_assignments(&mut scope, &options.rest) {
             [] if options.has("i s") => boxed(|| self.login_shell(scope)).await,
             [] if options.has("v k") => Ok(0),
             [] => Err("`sudo` needs a command after it. Add one, or look for an empty variable.".into()),
@@ -179,7 +179,7 @@ impl Shell {
         }
     }
 
-    async fn another_shell(&mut self, name: &str, args: &[String]) -> Run {
+    async fn run_shell(&mut self, name: &str, args: &[String]) -> Run {
         let options = Options::leading(args, "o");
         options.only(name, "c s e u x o l login norc noprofile")?;
         let own = self.scope.inherited();
@@ -231,7 +231,7 @@ impl Shell {
         }
         if self.conditions + self.excuses == 0 {
             let text = format!("This did not end within {}.", time(us.unwrap_or(0)));
-            self.rehearsal.find(
+            self.rehearsal.add_finding(
                 Level::Error,
                 Topic::Script,
                 text,

@@ -29,7 +29,7 @@ fn follow_advice(name: &str, servers: &str, start: &str) {
                 .iter()
                 .filter_map(|line| line.strip_prefix(own).or(Some(*line).filter(shared)))
                 .collect();
-            finish(Check::new(&world, &text.join("\n"), once(Pace::Person)).unwrap())
+            finish(Check::new(&world, &text.join("\n"), single_run(Pace::Person)).unwrap())
         };
         let before = check("- ");
         for part in &parts {
@@ -67,7 +67,7 @@ fn following_the_advice_passes_on_a_cluster() {
 }
 
 #[test]
-fn following_the_advice_on_lines_that_are_not_checked_passes() {
+fn following_the_advice_on_unchecked_lines_passes() {
     follow_advice("TWO", "nodes A1 B1\nworkload app rate 1", "");
     let shared =
         "node A1 ip 10.0.0.1 port 7001\nnode B1 ip 10.0.0.2 port 7001\nnode B2 ip 10.0.0.3 port 7002";
@@ -83,17 +83,19 @@ fn following_the_advice_on_the_shell_and_its_tools_passes() {
 fn following_the_advice_on_the_servers_or_the_load_passes() {
     let open = format!("{SIX}\nrun for 1s\nB1> CLUSTER SETSLOT 7 IMPORTING $id(A1)\nrun for 1s");
     let text = "set -e\nredis-cli --cluster check A1:7001\necho next";
-    finds(&script(&open, text), 2, Topic::Script, "Repair the cluster first");
-    assert!(script(&format!("{open}\nB1> CLUSTER SETSLOT 7 STABLE\nrun for 1s"), text).ok);
+    assert_finding(&check_script(&open, text), 2, Topic::Script, "Repair the cluster first");
+    assert!(check_script(&format!("{open}\nB1> CLUSTER SETSLOT 7 STABLE\nrun for 1s"), text).ok);
 
     let bad =
         format!("{ONE}\nconf all add \"requirepass pw\"\nrun for 1s\nworkload bad rate 50 password old");
-    finds(&script(&bad, "sleep 1"), 0, Topic::Clients, "Start a workload that can log in");
-    assert!(script(&format!("{bad}\nworkload bad stop\nworkload app rate 50 password pw"), "sleep 1").ok);
+    assert_finding(&check_script(&bad, "sleep 1"), 0, Topic::Clients, "Start a workload that can log in");
+    assert!(
+        check_script(&format!("{bad}\nworkload bad stop\nworkload app rate 50 password pw"), "sleep 1").ok
+    );
 }
 
 #[test]
-fn each_advice_on_an_error_reply_or_a_loss_has_a_case() {
+fn all_error_and_loss_advice_has_a_test_case() {
     let parts: Vec<&str> = cases().flat_map(|case| case.1).collect();
     for text in advice::all() {
         assert!(parts.iter().any(|part| text.contains(part)), "no case follows `{text}`");
@@ -104,15 +106,15 @@ fn each_advice_on_an_error_reply_or_a_loss_has_a_case() {
 fn a_pause_is_an_outage_unless_the_runbook_ends_it_with_a_failover() {
     // These Sentinels consider the paused master down, and fail over on their own.
     let text = "redis-cli -h master client pause 8000 write\nsleep 8";
-    let report = script(&format!("{SENTINELS}\nrun for 12s"), text);
-    assert_eq!(finds(&report, 1, Topic::Clients, "failed"), Level::Error);
+    let report = check_script(&format!("{SENTINELS}\nrun for 12s"), text);
+    assert_eq!(assert_finding(&report, 1, Topic::Clients, "failed"), Level::Error);
 }
 
 #[test]
-fn a_pause_that_is_joined_with_its_failover_gets_no_further_advice() {
+fn a_pause_chained_with_its_failover_gets_no_further_advice() {
     let text =
         "redis-cli -h master client pause 15000 write && redis-cli -h S1 -p 26379 sentinel failover mymaster";
-    let report = script(&format!("{SENTINELS}\nrun for 12s"), text);
+    let report = check_script(&format!("{SENTINELS}\nrun for 12s"), text);
     assert!(
         report.ok && report.findings.iter().all(|it| it.topic == Topic::Clients && !it.advice.contains("&&"))
     );
@@ -122,11 +124,11 @@ fn a_pause_that_is_joined_with_its_failover_gets_no_further_advice() {
 fn following_the_advice_on_arguments_passes() {
     let text = "[ $# -eq 1 ] || exit 2\ncase $1 in look) echo fine;; set) redis-cli -h A1 set a 1;; esac";
     let check = |argument: Option<&str>| {
-        let inputs = Inputs { arguments: argument.map(|it| vec![it.into()]), ..once(Pace::Script) };
+        let inputs = Inputs { arguments: argument.map(|it| vec![it.into()]), ..single_run(Pace::Script) };
         finish(Check::new(&world(ONE), text, inputs).unwrap())
     };
-    finds(&check(None), 1, Topic::Script, "Supply the inputs that it expects");
-    finds(&check(Some("look")), 2, Topic::NotRun, "Supply inputs that select a branch");
+    assert_finding(&check(None), 1, Topic::Script, "Supply the inputs that it expects");
+    assert_finding(&check(Some("look")), 2, Topic::NotRun, "Supply inputs that select a branch");
     assert!(check(Some("set")).ok);
 }
 
@@ -134,7 +136,7 @@ fn following_the_advice_on_arguments_passes() {
 fn following_the_advice_on_missing_inputs_passes() {
     let world = world("nodes A1 B1\nworkload app seeds A1 rate 1\nrun for 1s\nkill B1");
     let check = |text: &str, inputs| finish(Check::new(&world, text, inputs).unwrap());
-    let none = || once(Pace::Script);
+    let none = || single_run(Pace::Script);
     let answer = || Inputs { answers: vec!["yes".into()], ..none() };
     let backup = |node: &str| Inputs { variables: [("/b.rdb".into(), node.into())].into(), ..none() };
     for (text, advice, before, after) in [
@@ -160,9 +162,9 @@ fn following_the_advice_on_missing_inputs_passes() {
 }
 
 #[test]
-fn following_the_advice_on_a_text_that_is_refused_passes() {
+fn following_the_advice_on_a_rejected_runbook_passes() {
     let world = world(&format!("{ONE}\nworkload app rate 1"));
-    let (none, ping) = (|| once(Pace::Script), "redis-cli -h 10.0.0.1 -p 7001 PING\n");
+    let (none, ping) = (|| single_run(Pace::Script), "redis-cli -h 10.0.0.1 -p 7001 PING\n");
     let value = |len| Inputs { variables: [("<v>".into(), "a".repeat(len))].into(), ..none() };
     let (long, section) = ("echo <v>\n".repeat(600), Inputs { sections: vec!["Steps".into()], ..none() });
     for (advice, before, after) in [
@@ -187,6 +189,6 @@ fn following_the_advice_on_the_name_of_a_backup_passes() {
         let text = format!("ssh A1\nsystemctl stop redis\ncp /b.rdb {target}\nsystemctl start redis");
         with_variables(ONE, &text, &[("/b.rdb", "A1")])
     };
-    finds(&check("/data/"), 3, Topic::Config, "Copy the backup to that name");
+    assert_finding(&check("/data/"), 3, Topic::Config, "Copy the backup to that name");
     assert!(check("/data/dump.rdb").ok);
 }

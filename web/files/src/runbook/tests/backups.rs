@@ -8,19 +8,19 @@ const RESTORE: &str = "ssh A1\n[ -f FILE ] || exit 1\nsystemctl stop redis\ncp F
 fn a_backup_from_before_the_runbook_is_an_input() {
     for path in ["redis/monday.rdb", "/var/lib/redis/monday.rdb", "/backups/dump.rdb", "/root/monday.rdb"] {
         let text = RESTORE.replace("FILE", path);
-        let report = script(ONE, &text);
-        finds(&report, 4, Topic::Unchecked, "Enter the node whose dump");
+        let report = check_script(ONE, &text);
+        assert_finding(&report, 4, Topic::Unchecked, "Enter the node whose dump");
         assert_eq!(report.verdict, Verdict::Incomplete, "{path}");
         assert!(report.needs.iter().any(|need| need.name == path && need.missing));
         let report = with_variables(ONE, &format!("sleep 1; {text}"), &[(path, "A1")]);
         assert!(report.complete && report.clients.lost > 0, "{path}");
         assert!(report.headline.starts_with("The runbook destroys data"), "{path}");
-        assert_eq!(finds(&report, 4, Topic::Lost, "newer than the backup"), Level::Warning);
+        assert_eq!(assert_finding(&report, 4, Topic::Lost, "newer than the backup"), Level::Warning);
     }
 }
 
 #[test]
-fn the_advice_to_keep_the_present_dump_passes() {
+fn following_the_advice_to_keep_the_current_dump_passes() {
     let text = format!("sleep 1; {}", RESTORE.replace("FILE", "/b.rdb"));
     let report = with_variables(ONE, &text, &[("/b.rdb", "A1")]);
     assert!(report.findings.iter().any(|finding| finding.advice.contains("copy the present dump aside")));
@@ -38,7 +38,10 @@ fn a_restore_does_not_excuse_a_later_loss() {
 #[test]
 fn a_dump_that_the_server_overwrites_restores_nothing() {
     let text = "ssh A1\nredis-cli save\ncp /data/dump.rdb ~/backup/\nsleep 1\ncp ~/backup/dump.rdb /data/\nsystemctl restart redis";
-    assert_eq!(finds(&script(ONE, text), 5, Topic::Config, "nothing was restored"), Level::Error);
+    assert_eq!(
+        assert_finding(&check_script(ONE, text), 5, Topic::Config, "nothing was restored"),
+        Level::Error
+    );
 }
 
 #[test]
@@ -46,12 +49,12 @@ fn a_backup_is_measured_compressed_and_pruned() {
     let text = "set -e\nssh A1\nredis-cli save\nF=/backup/$(openssl rand -hex 4).rdb\ncp /data/dump.rdb $F\n\
                 [ $(stat -c%s $F) -gt 1000 ]\nSIZE=$(du -h $F | cut -f1)\ngzip $F\n[ ! -f $F ]\nsha256sum $F.gz\n\
                 find /backup -name '*.gz' -mtime +7 -delete\ngunzip $F.gz\ntest -f $F\necho ${#F} ${SIZE: -1}";
-    let report = script(ONE, text);
+    let report = check_script(ONE, text);
     assert_eq!((report.verdict, replies(&report).pop()), (Verdict::Clean, Some("20 K")));
 }
 
 #[test]
-fn what_may_reach_a_server_through_an_unknown_file_is_not_checked() {
+fn file_operations_with_unknown_effects_are_unchecked() {
     for (command, words) in [
         ("find /var/lib/redis -mtime +7 -delete", "only prunes"),
         ("find /backup -name '*.rdb' -delete", "only prunes"),
@@ -77,17 +80,22 @@ fn what_may_reach_a_server_through_an_unknown_file_is_not_checked() {
         ("echo x > /data/appendonlydir/manifest", "cannot be edited"),
         ("docker compose down", "depends on volumes"),
     ] {
-        let report = script(ONE, &format!("ssh A1\nredis-cli save\n{command}"));
-        finds(&report, 3, Topic::Unchecked, words);
+        let report = check_script(ONE, &format!("ssh A1\nredis-cli save\n{command}"));
+        assert_finding(&report, 3, Topic::Unchecked, words);
     }
 }
 
 #[test]
-fn other_files_and_units_are_not_taken_for_the_server() {
+fn unrelated_files_and_units_are_not_mistaken_for_the_server() {
     let text = "ssh A1\necho vm.overcommit_memory=1 >> /etc/sysctl.conf\nrm -f /tmp/redis-failover.lock\n\
                 diff /etc/a /etc/b\nsystemctl restart redis";
-    assert_eq!(script(ONE, text).verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, text).verdict, Verdict::Clean);
     for command in ["systemctl stop redis-backup.timer", "pkill redis-cli"] {
-        finds(&script(ONE, &format!("ssh A1 {command}")), 1, Topic::Unchecked, "not a Redis server");
+        assert_finding(
+            &check_script(ONE, &format!("ssh A1 {command}")),
+            1,
+            Topic::Unchecked,
+            "not a Redis server",
+        );
     }
 }

@@ -4,7 +4,7 @@ use super::*;
 use crate::incoming::{Brought, Build, Offer, recognise};
 
 /// Returns the world of a Compose file with one service, `cache`, that has this extra line.
-fn composed(line: &str) -> World {
+fn compose_world(line: &str) -> World {
     let text = format!("services:\n  cache:\n    image: redis:7\n    {line}\n");
     let offers = recognise(vec![Brought::new("docker-compose.yml", text)]).offers().0;
     let Some(Offer::Servers(servers)) = offers.first() else { panic!("no servers") };
@@ -19,20 +19,25 @@ const GUARDED: &str = "docker ps --format '{{.Names}}' | grep -qx shop_kv || exi
 #[test]
 fn a_container_has_the_name_from_its_compose_file() {
     let text = format!("{GUARDED}\nredis-cli -h shop_kv ping");
-    let report = finish(Check::new(&composed("container_name: shop_kv"), &text, once(Pace::Script)).unwrap());
+    let report = finish(
+        Check::new(&compose_world("container_name: shop_kv"), &text, single_run(Pace::Script)).unwrap(),
+    );
     assert!(report.ok && line(&report, 2).changes.contains(&"cache shut down.".to_owned()));
 }
 
 #[test]
-fn docker_ps_shows_an_entered_name_and_an_unknown_one_is_no_error() {
+fn docker_ps_shows_supplied_names_and_unknown_ones_are_unchecked() {
     assert_eq!(with_variables(ONE, GUARDED, &[("shop_kv", "A1"), ("HOST", "A1")]).verdict, Verdict::Clean);
-    assert_eq!(finds(&script(ONE, GUARDED), 1, Topic::Script, "other names"), Level::Unchecked);
+    assert_eq!(
+        assert_finding(&check_script(ONE, GUARDED), 1, Topic::Script, "other names"),
+        Level::Unchecked
+    );
 }
 
 #[test]
 fn compose_acts_on_every_container_of_a_service() {
     let text = "docker compose restart cache\ndocker restart shop-cache-1";
-    let report = finish(Check::new(&composed("scale: 3"), text, once(Pace::Script)).unwrap());
+    let report = finish(Check::new(&compose_world("scale: 3"), text, single_run(Pace::Script)).unwrap());
     let starts = |number| line(&report, number).changes.iter().filter(|it| it.ends_with("started.")).count();
     assert_eq!((starts(1), starts(2)), (3, 1));
 }

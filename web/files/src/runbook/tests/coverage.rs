@@ -5,7 +5,7 @@ use super::*;
 const STOP: &str = "ssh A1 sudo systemctl stop redis-server";
 const SET: &str = "redis-cli -h A1 set a 1";
 
-fn counted(report: &Report) -> (u32, u32) {
+fn command_counts(report: &Report) -> (u32, u32) {
     (report.commands.ran, report.commands.total)
 }
 
@@ -35,8 +35,8 @@ fn a_step_that_is_not_reached_makes_the_check_incomplete() {
         "CLI='redis-cli -h A1'; if false; then $CLI flushdb; fi",
         "if false; then STOP; true && exit 0; exit 1; fi",
     ] {
-        let report = script(ONE, &format!("{SET}\n{}", text.replace("STOP", STOP)));
-        assert_eq!(finds(&report, 2, Topic::NotRun, "did not run"), Level::Unchecked, "{text}");
+        let report = check_script(ONE, &format!("{SET}\n{}", text.replace("STOP", STOP)));
+        assert_eq!(assert_finding(&report, 2, Topic::NotRun, "did not run"), Level::Unchecked, "{text}");
         assert_eq!((report.verdict, report.ok, report.complete), (Verdict::Incomplete, false, false));
         assert!(report.commands.ran == 1 && report.commands.total > 1 && !report.headline.contains("works"));
     }
@@ -49,13 +49,13 @@ fn commands_that_only_read_need_not_run() {
                 if false; then log stop flushall; cli config get save; ssh A1 'systemctl status redis | head'; \
                 docker exec A1 redis-cli --cluster check A1:7001; rm -f /tmp/x; fi\n\
                 for n in 1 2; do ssh A1 \"if [ $n = 2 ]; then redis-cli set b $n; fi\"; done\ncli set c 1";
-    let report = script(ONE, text);
+    let report = check_script(ONE, text);
     assert_eq!(report.headline, "The runbook works. 3 of 3 state-changing commands ran.");
     assert!(report.findings.is_empty());
 }
 
 #[test]
-fn an_error_handler_is_named_and_leaves_the_check_complete() {
+fn a_skipped_error_handler_is_a_note_and_the_check_is_complete() {
     for text in [
         "SET || STOP",
         "SET || { echo failed; STOP; }",
@@ -68,8 +68,8 @@ fn an_error_handler_is_named_and_leaves_the_check_complete() {
         "undo() { STOP; }; trap undo INT; SET",
         "SET; true && exit 0; STOP; exit 1",
     ] {
-        let report = script(ONE, &text.replace("STOP", STOP).replace("SET", SET));
-        assert_eq!(finds(&report, 1, Topic::NotRun, "handles an error"), Level::Note, "{text}");
+        let report = check_script(ONE, &text.replace("STOP", STOP).replace("SET", SET));
+        assert_eq!(assert_finding(&report, 1, Topic::NotRun, "handles an error"), Level::Note, "{text}");
         assert_eq!(
             report.headline,
             "The commands that ran have no errors. 1 of 2 state-changing commands ran."
@@ -79,28 +79,34 @@ fn an_error_handler_is_named_and_leaves_the_check_complete() {
 }
 
 #[test]
-fn a_run_that_changes_nothing_is_not_said_to_work() {
-    let report = script(ONE, "redis-cli -h A1 ping");
-    assert!(report.ok && !report.headline.contains("works") && counted(&report) == (0, 0));
+fn a_run_that_changes_nothing_is_not_reported_as_working() {
+    let report = check_script(ONE, "redis-cli -h A1 ping");
+    assert!(report.ok && !report.headline.contains("works") && command_counts(&report) == (0, 0));
     let watchdog = "redis-cli -h A1 ping || ssh A1 systemctl start redis";
-    let report = script(ONE, watchdog);
-    assert_eq!(finds(&report, 1, Topic::NotRun, "`:kill NODE`"), Level::Unchecked);
+    let report = check_script(ONE, watchdog);
+    assert_eq!(assert_finding(&report, 1, Topic::NotRun, "`:kill NODE`"), Level::Unchecked);
     assert_eq!(report.headline, "The check is incomplete. 0 of 1 state-changing command ran.");
 }
 
 #[test]
-fn what_follows_an_exit_or_is_not_understood_is_counted() {
-    let report = script(ONE, &format!("{SET}\nexit 0\n{STOP}\n{SET}"));
-    assert_eq!((report.verdict, counted(&report), report.findings.len()), (Verdict::Incomplete, (1, 3), 1));
-    let report = script(ONE, &format!("{SET}\nexit 1\n{STOP}"));
-    assert_eq!((report.verdict, report.complete, counted(&report)), (Verdict::Failed, false, (1, 2)));
-    assert_eq!(counted(&script(ONE, "redis-cli -h db9 flushall\nredis-cli -h db9 ping")), (0, 1));
+fn unreached_and_unsupported_commands_count_in_the_total() {
+    let report = check_script(ONE, &format!("{SET}\nexit 0\n{STOP}\n{SET}"));
+    assert_eq!(
+        (report.verdict, command_counts(&report), report.findings.len()),
+        (Verdict::Incomplete, (1, 3), 1)
+    );
+    let report = check_script(ONE, &format!("{SET}\nexit 1\n{STOP}"));
+    assert_eq!((report.verdict, report.complete, command_counts(&report)), (Verdict::Failed, false, (1, 2)));
+    assert_eq!(
+        command_counts(&check_script(ONE, "redis-cli -h db9 flushall\nredis-cli -h db9 ping")),
+        (0, 1)
+    );
 }
 
 #[test]
 fn a_step_that_always_fails_unnoticed_is_a_warning() {
-    let report = script(ONE, "redis-cli -h A1 config set hz many || true");
-    assert_eq!(finds(&report, 1, Topic::Reply, "failed each time"), Level::Warning);
+    let report = check_script(ONE, "redis-cli -h A1 config set hz many || true");
+    assert_eq!(assert_finding(&report, 1, Topic::Reply, "failed each time"), Level::Warning);
 }
 
 #[test]
@@ -125,34 +131,34 @@ fn a_step_outside_of_the_shell_blocks_makes_the_check_incomplete() {
         "```\n# redis-cli -h A1 flushall\n$ redis-cli -h A1 ping\n```",
         "```\n$ redis-cli -h A1\nFLUSHALL\n```",
     ] {
-        let report = script(ONE, &format!("# Patch day\n```sh\n{SET}\n```\n{text}"));
-        assert_eq!((report.verdict, counted(&report)), (Verdict::Incomplete, (1, 2)), "{text}");
+        let report = check_script(ONE, &format!("# Patch day\n```sh\n{SET}\n```\n{text}"));
+        assert_eq!((report.verdict, command_counts(&report)), (Verdict::Incomplete, (1, 2)), "{text}");
         assert_eq!(report.findings[0].topic, Topic::NotRun);
     }
 }
 
 #[test]
-fn prose_that_only_names_a_command_and_comments_are_no_steps() {
+fn mentions_in_prose_and_comments_are_not_steps() {
     let text = "Never run `redis-cli -h A1 flushall`. `FLUSHDB` is as bad, and `redis-server` is the program.\n\
                 We use `CONFIG SET` here, and look with `redis-cli -h A1 info`. Then stop and restart your editor.\n\
                 ```sh\nredis-cli -h A1 config set hz 10\n# redis-cli -h A1 shutdown\n```";
-    let report = script(ONE, text);
-    assert_eq!((report.verdict, counted(&report)), (Verdict::Clean, (1, 1)));
+    let report = check_script(ONE, text);
+    assert_eq!((report.verdict, command_counts(&report)), (Verdict::Clean, (1, 1)));
     assert!(report.remarks.contains(&"Commands in comments were not run: line 5.".to_owned()));
 }
 
 #[test]
 fn commands_at_a_root_prompt_or_a_bare_prompt_run() {
     let text = "```\n$ redis-cli -h A1 ping\nPONG\n```\nAs root:\n```\n# redis-cli -h A1 flushall\nOK\n```";
-    finds(&script(ONE, text), 7, Topic::Lost, "destroys");
-    finds(&script(ONE, "```sh\nredis-cli -h A1\n> FLUSHALL\n```"), 3, Topic::Lost, "destroys");
+    assert_finding(&check_script(ONE, text), 7, Topic::Lost, "destroys");
+    assert_finding(&check_script(ONE, "```sh\nredis-cli -h A1\n> FLUSHALL\n```"), 3, Topic::Lost, "destroys");
 }
 
 #[test]
 fn a_package_upgrade_restarts_the_server() {
-    let report = script(SIX, "for h in A1 B1; do ssh $h sudo apt-get install -y redis-server; done");
-    finds(&report, 1, Topic::NoHandover, "B1 was stopped");
-    finds(&report, 1, Topic::Process, "restarts the server");
+    let report = check_script(SIX, "for h in A1 B1; do ssh $h sudo apt-get install -y redis-server; done");
+    assert_finding(&report, 1, Topic::NoHandover, "B1 was stopped");
+    assert_finding(&report, 1, Topic::Process, "restarts the server");
     for (command, changes) in [
         ("apt upgrade -y", &["A1 shut down.", "A1 started."][..]),
         ("dnf -y update redis", &["A1 shut down.", "A1 started."]),
@@ -161,13 +167,13 @@ fn a_package_upgrade_restarts_the_server() {
         ("apt-get install -y htop redis-tools", &[]),
         ("chown -R redis:redis /var/lib/redis", &[]),
     ] {
-        let report = script(ONE, &format!("ssh A1 {command}"));
+        let report = check_script(ONE, &format!("ssh A1 {command}"));
         assert!(report.complete && line(&report, 1).changes == changes, "{command}");
     }
 }
 
 #[test]
-fn a_system_command_with_an_effect_that_is_not_simulated_is_refused() {
+fn system_commands_with_unsimulated_effects_are_refused() {
     for command in [
         "mount /dev/sdb /var/lib/redis",
         "chown -R root /var/lib/redis",
@@ -179,7 +185,12 @@ fn a_system_command_with_an_effect_that_is_not_simulated_is_refused() {
         "systemctl mask redis-server",
         "systemctl disable redis; reboot",
     ] {
-        finds(&script(ONE, &format!("ssh A1 '{command}'")), 1, Topic::Unchecked, "is not simulated");
+        assert_finding(
+            &check_script(ONE, &format!("ssh A1 '{command}'")),
+            1,
+            Topic::Unchecked,
+            "is not simulated",
+        );
     }
 }
 
@@ -191,7 +202,7 @@ fn a_handler_that_destroys_data_is_not_excused() {
         "SET; if [ $(redis-cli -h A1 dbsize) -gt 99999 ]; then ssh A1 'rm -rf /var/lib/redis/*'; exit 1; fi",
         "wipe() { redis-cli -h A1 flushdb; }; trap wipe ERR; SET",
     ] {
-        let report = script(ONE, &text.replace("SET", SET));
-        assert_eq!(finds(&report, 1, Topic::NotRun, "it destroys data"), Level::Unchecked, "{text}");
+        let report = check_script(ONE, &text.replace("SET", SET));
+        assert_eq!(assert_finding(&report, 1, Topic::NotRun, "it destroys data"), Level::Unchecked, "{text}");
     }
 }

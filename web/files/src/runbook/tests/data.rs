@@ -6,24 +6,24 @@ use super::*;
 const BUSY: &str = "nodes A1\nworkload app rate 200 keys 40\nrun for 2s";
 
 /// Returns the lines that have a warning about lost keys.
-fn warned(report: &Report) -> Vec<u32> {
+fn lost_key_warnings(report: &Report) -> Vec<u32> {
     assert!(report.complete);
     let lost = report.findings.iter().filter(|it| it.topic == Topic::Lost && it.level == Level::Warning);
     lost.map(|finding| finding.line).collect()
 }
 
 #[test]
-fn a_shard_that_is_flushed_is_found_although_clients_fill_it_again() {
-    let report = script(SHOP, "redis-cli -h C1 -a s3cret flushall\nsleep 10");
+fn a_flushed_shard_is_reported_even_if_clients_refill_it() {
+    let report = check_script(SHOP, "redis-cli -h C1 -a s3cret flushall\nsleep 10");
     assert_eq!(report.headline, "The runbook destroys data: 1 warning. 1 of 1 state-changing command ran.");
-    finds(&report, 1, Topic::Lost, "C1 had");
-    finds(&report, 1, Topic::Lost, "`BGSAVE`");
-    let report = script(SIX, "redis-cli --cluster call A1:7001 flushall --cluster-only-masters");
-    finds(&report, 1, Topic::Lost, "A1, B1 and C1 had");
+    assert_finding(&report, 1, Topic::Lost, "C1 had");
+    assert_finding(&report, 1, Topic::Lost, "`BGSAVE`");
+    let report = check_script(SIX, "redis-cli --cluster call A1:7001 flushall --cluster-only-masters");
+    assert_finding(&report, 1, Topic::Lost, "A1, B1 and C1 had");
 }
 
 #[test]
-fn every_way_to_destroy_the_keys_is_found() {
+fn every_kind_of_bulk_deletion_is_reported() {
     for command in [
         "redis-cli -h A1 flushdb async",
         "redis-cli -h A1 eval \"redis.call('flushall')\" 0",
@@ -31,28 +31,35 @@ fn every_way_to_destroy_the_keys_is_found() {
         "redis-cli -h A1 --scan | xargs -n1 redis-cli -h A1 unlink",
         "docker kill A1; ssh A1 'rm -rf /data/*'; docker start A1",
     ] {
-        let report = script(BUSY, &format!("redis-cli -h A1 set a 1\n{command}\nredis-cli -h A1 set b 1"));
-        assert_eq!(warned(&report), [2], "{command}");
+        let report =
+            check_script(BUSY, &format!("redis-cli -h A1 set a 1\n{command}\nredis-cli -h A1 set b 1"));
+        assert_eq!(lost_key_warnings(&report), [2], "{command}");
     }
     let refilled = "redis-cli -h A1 flushall\nsleep 3\nredis-cli -h A1 set a 1\ndocker restart A1";
-    assert_eq!(warned(&script(BUSY, refilled)), [1]);
+    assert_eq!(lost_key_warnings(&check_script(BUSY, refilled)), [1]);
     let small = format!("{BUSY}\nA1> SELECT 3\nA1> MSET a 1 b 2\nrun for 1s");
-    finds(&script(&small, "redis-cli -h A1 -n 3 flushdb"), 1, Topic::Lost, "A1 had 2 keys in database 3");
-    assert_eq!(warned(&script(&small, "redis-cli -h A1 -n 3 del a b")), [0; 0]);
+    assert_finding(
+        &check_script(&small, "redis-cli -h A1 -n 3 flushdb"),
+        1,
+        Topic::Lost,
+        "A1 had 2 keys in database 3",
+    );
+    assert_eq!(lost_key_warnings(&check_script(&small, "redis-cli -h A1 -n 3 del a b")), [0; 0]);
     let again = "redis-cli -h A1 -n 3 flushdb\nredis-cli -h A1 -n 3 mset a 1 b 2";
-    assert_eq!(warned(&script(&small, again)), [0; 0]);
+    assert_eq!(lost_key_warnings(&check_script(&small, again)), [0; 0]);
 }
 
 #[test]
-fn a_master_that_follows_an_empty_one_loses_its_keys() {
+fn replicating_an_empty_master_loses_the_keys() {
     let servers =
         "nodes M E\nconf all add \"repl-diskless-sync-delay 1\"\nrun for 1s\nE> MSET a 1 b 2\nrun for 1s";
-    let report = script(servers, "redis-cli -h E replicaof 10.0.0.1 7001\nredis-cli -h E config rewrite");
-    assert_eq!(finds(&report, 1, Topic::Lost, "This line destroys"), Level::Warning);
+    let report =
+        check_script(servers, "redis-cli -h E replicaof 10.0.0.1 7001\nredis-cli -h E config rewrite");
+    assert_eq!(assert_finding(&report, 1, Topic::Lost, "This line destroys"), Level::Warning);
 }
 
 #[test]
-fn keys_that_come_back_or_live_on_elsewhere_are_not_lost() {
+fn restored_or_moved_keys_are_not_lost() {
     let restored = "ssh A1\nredis-cli save\ncp /data/dump.rdb /backup/\nredis-cli flushall\nsleep 1\nsystemctl stop redis\n\
                     cp /backup/dump.rdb /data/dump.rdb\nsystemctl start redis";
     let pair =
@@ -68,24 +75,28 @@ fn keys_that_come_back_or_live_on_elsewhere_are_not_lost() {
             "redis-cli -h A2 cluster failover\nsleep 2\nredis-cli -h A1 cluster reset hard\nredis-cli -h A1 flushall",
         ),
     ] {
-        assert_eq!(warned(&script(servers, text)), [0; 0], "{text}");
+        assert_eq!(lost_key_warnings(&check_script(servers, text)), [0; 0], "{text}");
     }
 }
 
 #[test]
-fn keys_of_every_type_are_told_from_what_clients_write_in_their_place() {
+fn restored_collections_are_distinguished_from_client_rewrites() {
     let lose = "ssh A1\nredis-cli save\ncp /data/dump.rdb /backup/\nredis-cli flushall\nsleep 3\nsystemctl stop redis";
     for kind in ["hashes", "lists", "sets"] {
         let servers =
             format!("nodes A1\nworkload app rate 200 keys 20 reads 0% strings 0 {kind} 1\nrun for 3s");
         let restored = format!("{lose}\ncp /backup/dump.rdb /data/dump.rdb\nsystemctl start redis");
-        assert_eq!(warned(&script(&servers, &restored)), [0; 0], "{kind}");
-        assert_eq!(warned(&script(&servers, &format!("{lose}\nsystemctl start redis"))), [4], "{kind}");
+        assert_eq!(lost_key_warnings(&check_script(&servers, &restored)), [0; 0], "{kind}");
+        assert_eq!(
+            lost_key_warnings(&check_script(&servers, &format!("{lose}\nsystemctl start redis"))),
+            [4],
+            "{kind}"
+        );
     }
 }
 
 #[test]
-fn what_clients_write_around_a_restart_or_a_failover_restores_nothing() {
+fn client_writes_around_a_restart_or_failover_are_not_a_restore() {
     for kind in ["strings 1", "strings 0 hashes 1"] {
         let load = format!("workload app rate 400 keys 40 reads 0% {kind}\nrun for 3s");
         let logged = format!("nodes A1\nconf all add \"appendonly yes\"\n{load}");
@@ -97,7 +108,7 @@ fn what_clients_write_around_a_restart_or_a_failover_restores_nothing() {
             (&format!("{SIX}\n{load}"), "docker kill A1\nsleep 5\ndocker start A1"),
         ] {
             let text = format!("redis-cli -h A1 flushall\nsleep 3\n{then}\nsleep 3");
-            assert_eq!(warned(&script(servers, &text)), [1], "{kind}: {then}");
+            assert_eq!(lost_key_warnings(&check_script(servers, &text)), [1], "{kind}: {then}");
         }
     }
 }
@@ -105,6 +116,7 @@ fn what_clients_write_around_a_restart_or_a_failover_restores_nothing() {
 #[test]
 fn keys_that_expire_are_not_lost() {
     let fill = "A1> EVAL \"for n = 1, 500 do redis.call('set', n, 1, 'ex', 5) end\" 0";
-    let report = script(&format!("{BUSY}\n{fill}\nrun for 1s"), "docker stop A1\nsleep 4\ndocker start A1");
-    assert_eq!(warned(&report), [0; 0]);
+    let report =
+        check_script(&format!("{BUSY}\n{fill}\nrun for 1s"), "docker stop A1\nsleep 4\ndocker start A1");
+    assert_eq!(lost_key_warnings(&report), [0; 0]);
 }

@@ -43,26 +43,26 @@ fn finish(mut check: Check) -> Report {
 }
 
 /// One run is enough for most tests, and three times as fast.
-fn once(pace: Pace) -> Inputs {
+fn single_run(pace: Pace) -> Inputs {
     Inputs { runs: 1, ..pace.into() }
 }
 
-fn checked(lines: &str, text: &str, pace: Pace) -> Report {
-    finish(Check::new(&world(lines), text, once(pace)).unwrap())
+fn check_at_pace(lines: &str, text: &str, pace: Pace) -> Report {
+    finish(Check::new(&world(lines), text, single_run(pace)).unwrap())
 }
 
-fn script(lines: &str, text: &str) -> Report {
-    checked(lines, text, Pace::Script)
+fn check_script(lines: &str, text: &str) -> Report {
+    check_at_pace(lines, text, Pace::Script)
 }
 
 fn with_variables(lines: &str, text: &str, variables: &[(&str, &str)]) -> Report {
     let variables = variables.iter().map(|&(name, value)| (name.into(), value.into())).collect();
-    finish(Check::new(&world(lines), text, Inputs { variables, ..once(Pace::Script) }).unwrap())
+    finish(Check::new(&world(lines), text, Inputs { variables, ..single_run(Pace::Script) }).unwrap())
 }
 
 /// Asserts that a line has a finding with these words in its text or advice. Returns its level.
 #[track_caller]
-fn finds(report: &Report, line: u32, topic: Topic, words: &str) -> Level {
+fn assert_finding(report: &Report, line: u32, topic: Topic, words: &str) -> Level {
     let fits = |finding: &&Finding| {
         finding.line == line && finding.topic == topic && finding.to_string().contains(words)
     };
@@ -84,13 +84,13 @@ fn replies(report: &Report) -> Vec<&str> {
 }
 
 #[test]
-fn the_disk_change_brings_a_stranger_back_and_leaves_its_old_id() {
-    let report = checked(SHOP, DISK_CHANGE, Pace::Person);
+fn the_disk_change_leaves_a_new_node_id_and_a_stale_one() {
+    let report = check_at_pace(SHOP, DISK_CHANGE, Pace::Person);
     assert_eq!((report.verdict, report.ok, report.complete), (Verdict::Failed, false, true));
-    finds(&report, 22, Topic::Stranger, "A1 came back as a stranger");
-    finds(&report, 22, Topic::OldId, "A2, B1, B2, C1 and C2 still list the old id of A1");
-    finds(&report, 16, Topic::Reply, "could not connect to A1");
-    finds(&report, 18, Topic::Reply, "`$OLD_ID` is empty");
+    assert_finding(&report, 22, Topic::Stranger, "A1 came back as a stranger");
+    assert_finding(&report, 22, Topic::OldId, "A2, B1, B2, C1 and C2 still list the old id of A1");
+    assert_finding(&report, 16, Topic::Reply, "could not connect to A1");
+    assert_finding(&report, 18, Topic::Reply, "`$OLD_ID` is empty");
     assert!(line(&report, 11).changes.contains(&"A2 is a master.".to_owned()));
     assert!(line(&report, 11).clients.operations > 500);
 }
@@ -103,19 +103,19 @@ fn the_corrected_disk_change_is_clean_at_both_paces() {
     );
     let corrected = DISK_CHANGE.replace(&format!("{stop}{id}"), &format!("{id}{stop}"));
     for pace in [Pace::Person, Pace::Script] {
-        let report = checked(SHOP, &corrected, pace);
+        let report = check_at_pace(SHOP, &corrected, pace);
         assert_eq!((report.verdict, report.clients.errors, report.clients.lost), (Verdict::Clean, 0, 0));
-        assert_eq!(finds(&report, 22, Topic::Stranger, "its old id is forgotten"), Level::Note);
+        assert_eq!(assert_finding(&report, 22, Topic::Stranger, "its old id is forgotten"), Level::Note);
     }
 }
 
 #[test]
 fn the_example_fits_the_servers_that_are_open() {
     assert_eq!(example(&world(SHOP)), DISK_CHANGE);
-    let report = script(SIX, &example(&world(&format!("{SIX}\nrun for 1s"))));
+    let report = check_script(SIX, &example(&world(&format!("{SIX}\nrun for 1s"))));
     assert!(report.complete && report.findings.iter().any(|finding| finding.topic == Topic::OldId));
     for lines in [ONE, "sentinels S1 S2 S3 of mymaster quorum 2\nrun for 1s"] {
-        let report = script(lines, &example(&world(lines)));
+        let report = check_script(lines, &example(&world(lines)));
         assert!(report.complete && report.findings.iter().any(|finding| finding.topic == Topic::Config));
     }
 }
@@ -126,13 +126,13 @@ fn the_example_logs_in_as_a_named_user_if_the_default_user_is_off() {
                  conf all add \"masteruser ops\"\nconf all add \"masterauth pw\"";
     let cluster = SIX.replace("formed", &format!("{users}\nformed\nrun for 1s"));
     for (lines, topic) in [(cluster, Topic::OldId), (format!("{ONE}\n{users}"), Topic::Config)] {
-        let report = script(&lines, &example(&world(&lines)));
+        let report = check_script(&lines, &example(&world(&lines)));
         assert!(report.complete && report.findings.iter().any(|finding| finding.topic == topic), "{report}");
     }
 }
 
 #[test]
-fn a_check_leaves_the_world_as_it_is_and_becomes_a_scenario_that_plays_the_same() {
+fn a_check_leaves_the_world_unchanged_and_replays_as_a_scenario() {
     let mut own = world(&format!("{SIX}\nrun for 3s\ncluster> SET a 1\nexpect ok"));
     let mut untouched = own.clone();
     let report =
@@ -146,7 +146,7 @@ fn a_check_leaves_the_world_as_it_is_and_becomes_a_scenario_that_plays_the_same(
 }
 
 #[test]
-fn a_check_tells_its_progress_and_can_be_stopped() {
+fn a_check_reports_progress_and_can_be_stopped() {
     let mut check =
         Check::new(&world(ONE), "redis-cli -p 7001 PING\nsleep 3000\necho never", Pace::Script).unwrap();
     while check.progress().seconds < 2 {
@@ -155,12 +155,12 @@ fn a_check_tells_its_progress_and_can_be_stopped() {
     assert_eq!(check.progress().line, 2);
     check.stop();
     let report = check.go_on().unwrap();
-    finds(&report, 2, Topic::Unchecked, "You stopped");
+    assert_finding(&report, 2, Topic::Unchecked, "You stopped");
     assert_eq!((report.verdict, line(&report, 3).state), (Verdict::Incomplete, LineState::NotReached));
 }
 
 #[test]
-fn every_limit_has_a_sentence() {
+fn every_limit_has_an_error_message() {
     for (text, words) in [
         ("sleep 2h", "one hour"),
         ("while true; do :; done", "commands"),
@@ -171,7 +171,7 @@ fn every_limit_has_a_sentence() {
         ("for n in {1..999999}; do :; done", "words"),
         (&format!("echo {}", "$(".repeat(500)), "levels deep"),
     ] {
-        finds(&script(ONE, text), 1, Topic::Unchecked, words);
+        assert_finding(&check_script(ONE, text), 1, Topic::Unchecked, words);
     }
     let refused = |text: &str| Check::new(&world(ONE), text, Pace::Script).err().unwrap();
     assert!(refused(&"echo\n".repeat(LINES_MAX + 1)).contains("in parts"));
@@ -182,7 +182,7 @@ fn every_limit_has_a_sentence() {
 fn a_runbook_replaces_a_machine() {
     let text = ":add-node A3\nredis-cli --cluster add-node $addr(A3) $addr(A1) --cluster-slave --cluster-master-id $id(A1)\nsleep 15\n\
                 :remove-node A2\nredis-cli -h A2 PING\n";
-    let report = checked(SIX, text, Pace::Person);
+    let report = check_at_pace(SIX, text, Pace::Person);
     let says =
         |number, words: &str| report.findings.iter().any(|it| it.line == number && it.text.contains(words));
     assert!(says(4, "A2 was removed, but") && says(5, "There is no host `A2`"), "{report}");
@@ -193,60 +193,60 @@ fn a_runbook_replaces_a_machine() {
 fn the_scenario_of_a_check_on_large_files_has_generated_keys() {
     let files =
         "nodes A1\nfile A1 dump.rdb keys \"210 string value 100kB\"\nconf A1 \"port 7001\"\nrun for 2s";
-    let report = script(files, "redis-cli -p 7001 DBSIZE");
+    let report = check_script(files, "redis-cli -p 7001 DBSIZE");
     assert!(report.remarks.iter().any(|remark| remark.contains("generated keys")), "{report}");
     let (played, outcome) = Scenario::parse(&report.scenario).unwrap().run(u64::MAX).unwrap();
     assert!(outcome.is_ok() && played.node("A1").unwrap().status().keys >= 210, "{outcome:?}");
 }
 
 #[test]
-fn the_load_logs_in_with_the_password_of_an_aclfile_and_a_forgotten_node_is_no_trouble() {
+fn the_load_uses_the_aclfile_password_and_ignores_a_removed_node() {
     let lines = "nodes A1 B1\nconf A1 \"port 7001\\naclfile users.acl\\nmasterauth pw\"\n\
                  file A1 users.acl text \"user default on >pw ~* +@all\\n\"\nremove-node B1";
-    let report = script(lines, "redis-cli -p 7001 -a pw --no-auth-warning PING\nsleep 1");
+    let report = check_script(lines, "redis-cli -p 7001 -a pw --no-auth-warning PING\nsleep 1");
     assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
     assert!(!report.to_string().contains("B1 was removed"), "{report}");
 }
 
 #[test]
-fn a_password_that_stands_only_in_an_aclfile_is_found() {
+fn a_password_that_is_only_in_the_aclfile_is_found() {
     let lines = "nodes A1\nconf A1 \"port 7001\\naclfile users.acl\"\n\
                  file A1 users.acl text \"user default on >pw ~* +@all\\n\"\nrun for 1s";
     assert!(example(&world(lines)).contains("export REDISCLI_AUTH=pw\n"));
-    let report = script(lines, "sleep 1");
+    let report = check_script(lines, "sleep 1");
     assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
 }
 
 #[test]
 fn the_load_logs_in_as_a_named_user_if_the_default_user_is_off() {
     let users = "conf all add \"user default off\"\nconf all add \"user shop on >pw ~* +@all -@admin\"";
-    let report = script(&format!("{ONE}\n{users}"), "sleep 1");
+    let report = check_script(&format!("{ONE}\n{users}"), "sleep 1");
     assert!(report.complete && report.clients.operations > 0 && report.clients.errors == 0, "{report}");
 }
 
 #[test]
-fn a_load_that_cannot_log_in_is_no_step_and_its_errors_are_not_the_runbooks() {
+fn a_load_that_cannot_log_in_is_not_blamed_on_the_runbook() {
     // The hash of `pw`.
     let users = "conf all add \"user default off\"\nconf all add \"user shop on #30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4 ~* +@all\"";
     for nodes in [ONE, "cluster shards 3 replicas 0"] {
         let formed = if nodes == ONE { "" } else { "formed" };
-        let report = script(&format!("{nodes}\n{users}\n{formed}"), "sleep 2");
+        let report = check_script(&format!("{nodes}\n{users}\n{formed}"), "sleep 2");
         assert_eq!(
             report.headline,
             "The check is incomplete: clients could not log in. No state-changing command was found."
         );
         assert_eq!((report.clients, report.findings.len()), (Clients::default(), 1));
-        finds(&report, 0, Topic::Clients, "without load");
+        assert_finding(&report, 0, Topic::Clients, "without load");
         assert!(!report.to_string().contains("The load was"), "{report}");
-        finds(&report, 0, Topic::Clients, "user NAME password SECRET");
+        assert_finding(&report, 0, Topic::Clients, "user NAME password SECRET");
         assert!(!report.to_string().contains("errors"));
     }
     let own = "run for 1s\nworkload good rate 50 user shop password pw\nworkload bad rate 50 user shop password old";
-    let report = script(&format!("{ONE}\n{users}\n{own}"), "sleep 2\nfrobnicate");
+    let report = check_script(&format!("{ONE}\n{users}\n{own}"), "sleep 2\nfrobnicate");
     assert_eq!(
         report.headline,
         "The check is incomplete: clients could not log in, and 1 step could not be checked. 0 of 1 state-changing command ran."
     );
     assert!(report.clients.operations > 50 && report.clients.errors == 0);
-    finds(&report, 0, Topic::Clients, "`:workload bad stop`");
+    assert_finding(&report, 0, Topic::Clients, "`:workload bad stop`");
 }

@@ -7,8 +7,10 @@ const TWO: &str = "nodes A1 B1\nworkload app rate 1";
 
 /// Returns what a script prints, without the replies of the servers.
 fn printed(text: &str) -> String {
-    let report =
-        script(TWO, &format!("out=$(\n{text}\n)\nprintf 'out:%s' \"${{out//$'\\n'/|}}\" | tr '\\r' '#'"));
+    let report = check_script(
+        TWO,
+        &format!("out=$(\n{text}\n)\nprintf 'out:%s' \"${{out//$'\\n'/|}}\" | tr '\\r' '#'"),
+    );
     assert!(report.complete, "{text}");
     replies(&report).into_iter().find_map(|reply| reply.strip_prefix("out:")).unwrap().to_owned()
 }
@@ -23,22 +25,32 @@ fn assert_prints(cases: &[(&str, &str)]) {
 }
 
 #[test]
-fn ssh_takes_the_input_of_a_loop_unless_it_has_n() {
+fn ssh_consumes_the_input_of_a_loop_without_dash_n() {
     let text =
         "printf '%s\\n' A1 B1 | while read -r host; do\n ssh \"$host\" true\n echo \"did $host\"\ndone";
-    let report = script(TWO, text);
-    assert_eq!(finds(&report, 2, Topic::Script, "`ssh -n`"), Level::Warning);
+    let report = check_script(TWO, text);
+    assert_eq!(assert_finding(&report, 2, Topic::Script, "`ssh -n`"), Level::Warning);
     assert_eq!(replies(&report), ["did A1"]);
     for right in [text.replace("ssh ", "ssh -n "), text.replace("true", "true </dev/null")] {
-        let report = script(TWO, &right);
+        let report = check_script(TWO, &right);
         assert_eq!((replies(&report), report.verdict), (vec!["did A1", "did B1"], Verdict::Clean));
     }
-    finds(&script(TWO, &text.replace("ssh ", "docker exec -i ")), 2, Topic::Script, "Remove `-i`");
-    finds(&script(TWO, "ssh A1 <<E\nssh B1 true\necho lost\nE"), 1, Topic::Unchecked, "rest of this script");
+    assert_finding(
+        &check_script(TWO, &text.replace("ssh ", "docker exec -i ")),
+        2,
+        Topic::Script,
+        "Remove `-i`",
+    );
+    assert_finding(
+        &check_script(TWO, "ssh A1 <<E\nssh B1 true\necho lost\nE"),
+        1,
+        Topic::Unchecked,
+        "rest of this script",
+    );
 }
 
 #[test]
-fn a_terminal_adds_carriage_returns_and_input_needs_i() {
+fn a_tty_adds_carriage_returns_and_stdin_needs_dash_i() {
     assert_prints(&[
         ("docker exec -it A1 redis-cli ping; docker exec A1 redis-cli ping", "PONG#|PONG"),
         (
@@ -50,8 +62,8 @@ fn a_terminal_adds_carriage_returns_and_input_needs_i() {
         ("ssh -qt A1 'echo a >&2'; : | ssh -t A1 echo b; ssh -qntt A1 echo c", "a#|b|c#"),
         ("echo ping | docker compose exec -T A1 redis-cli", "PONG"),
     ]);
-    let report = script(TWO, "[ \"$(docker exec -it A1 redis-cli ping)\" = PONG ] && echo up");
-    finds(&report, 1, Topic::Script, "carriage return");
+    let report = check_script(TWO, "[ \"$(docker exec -it A1 redis-cli ping)\" = PONG ] && echo up");
+    assert_finding(&report, 1, Topic::Script, "carriage return");
     assert!(!replies(&report).contains(&"up"));
 }
 
@@ -81,8 +93,8 @@ fn redis_cli_prints_what_the_real_one_prints() {
 fn a_loop_can_wait_for_an_error_message() {
     let text = "ssh B1 sudo systemctl stop redis\nuntil redis-cli -p 7002 ping 2>&1 | grep -q refused; do sleep 30; done\n\
                 ssh B1 sudo systemctl start redis";
-    assert_eq!(line(&script(TWO, text), 3).changes, ["B1 started."]);
-    finds(&script(TWO, &text.replace(" 2>&1", "")), 2, Topic::Script, "hangs here");
+    assert_eq!(line(&check_script(TWO, text), 3).changes, ["B1 started."]);
+    assert_finding(&check_script(TWO, &text.replace(" 2>&1", "")), 2, Topic::Script, "hangs here");
 }
 
 #[test]
@@ -101,7 +113,7 @@ fn timeout_interrupts_one_command() {
 #[test]
 fn only_exported_variables_are_inherited_and_sudo_drops_them() {
     let servers = "nodes A1\nconf all add \"requirepass pw\"";
-    let verdict = |text: &str| script(servers, &format!("{text} redis-cli -h A1 ping")).verdict;
+    let verdict = |text: &str| check_script(servers, &format!("{text} redis-cli -h A1 ping")).verdict;
     for right in [
         "REDISCLI_AUTH=pw",
         "export REDISCLI_AUTH=pw; sudo -E",
@@ -113,9 +125,9 @@ fn only_exported_variables_are_inherited_and_sudo_drops_them() {
     for wrong in ["REDISCLI_AUTH=pw;", "export REDISCLI_AUTH=pw; sudo", "export REDISCLI_AUTH=pw; env -i"] {
         assert_eq!(verdict(wrong), Verdict::Failed, "{wrong}");
     }
-    let report = script(ONE, "a=1; export b=2; bash -c 'echo \"[$a][$b]\"'");
+    let report = check_script(ONE, "a=1; export b=2; bash -c 'echo \"[$a][$b]\"'");
     assert_eq!(replies(&report), ["[][2]"]);
-    finds(&report, 1, Topic::Script, "has not inherited");
+    assert_finding(&report, 1, Topic::Script, "has not inherited");
 }
 
 #[test]
@@ -161,7 +173,7 @@ fn the_script_knows_its_own_files_its_name_and_the_time() {
 }
 
 #[test]
-fn what_would_differ_is_refused() {
+fn commands_that_cannot_be_simulated_exactly_are_refused() {
     for (text, words) in [
         ("redis-cli -h A1 keys *", "names of files"),
         ("for f in /var/lib/redis/*.rdb; do echo $f; done", "names of files"),
@@ -184,18 +196,18 @@ fn what_would_differ_is_refused() {
         ("echo a | xargs -P4 echo", "parallel"),
         ("command -v ansible", "installed"),
     ] {
-        let report = script(TWO, text);
-        assert_eq!(finds(&report, 1, Topic::Unchecked, words), Level::Unchecked, "{text}");
+        let report = check_script(TWO, text);
+        assert_eq!(assert_finding(&report, 1, Topic::Unchecked, words), Level::Unchecked, "{text}");
     }
     for text in ["sleep 5 & wait", "ssh A1 redis-server /etc/redis/redis.conf & echo a", "df -h | grep data"]
     {
-        assert!(script(TWO, text).complete, "{text}");
+        assert!(check_script(TWO, text).complete, "{text}");
     }
 }
 
 #[test]
-fn the_options_of_the_first_line_apply() {
-    finds(&script(ONE, "#!/bin/bash -e\nfalse\necho no"), 2, Topic::Script, "status 1");
+fn shebang_options_apply() {
+    assert_finding(&check_script(ONE, "#!/bin/bash -e\nfalse\necho no"), 2, Topic::Script, "status 1");
 }
 
 #[test]
@@ -203,7 +215,7 @@ fn common_lines_of_docker_grep_and_read_all_run() {
     let text = "ids=$(docker ps -q)\ndocker inspect --format '{{.NetworkSettings.IPAddress}}' A1\n\
                 redis-cli -h A1 info | grep -oP 'role:\\K\\w+'\nread -p \"Type yes: \" answer; echo $answer\n\
                 echo \"${BASH_SOURCE[0]}\"";
-    let inputs = Inputs { answers: vec!["yes".into()], ..once(Pace::Script) };
+    let inputs = Inputs { answers: vec!["yes".into()], ..single_run(Pace::Script) };
     let report = finish(Check::new(&world(TWO), text, inputs).unwrap());
     assert!(report.complete);
     for (number, printed) in [(2, "10.0.0.1"), (3, "master"), (4, "yes"), (5, "runbook")] {
@@ -214,14 +226,14 @@ fn common_lines_of_docker_grep_and_read_all_run() {
 #[test]
 fn output_that_is_only_shown_need_not_be_exact() {
     for command in ["seq 2 | awk '{n[$1]} END {for (k in n) print k}'", "diff <(seq 2) <(seq 3) || true"] {
-        assert!(script(ONE, command).complete, "{command}");
-        assert!(!script(ONE, &format!("x=$({command})")).complete, "{command}");
+        assert!(check_script(ONE, command).complete, "{command}");
+        assert!(!check_script(ONE, &format!("x=$({command})")).complete, "{command}");
     }
 }
 
 #[test]
-fn an_empty_block_is_named_even_if_its_branch_is_not_taken() {
+fn an_empty_block_is_reported_even_if_its_branch_is_not_taken() {
     let text = "#!/bin/bash\nif false; then\n  # echo a\nfi\necho b";
-    finds(&script(ONE, text), 4, Topic::Unchecked, "block without a command");
-    assert!(script(ONE, &text.replace("# echo", "echo")).complete);
+    assert_finding(&check_script(ONE, text), 4, Topic::Unchecked, "block without a command");
+    assert!(check_script(ONE, &text.replace("# echo", "echo")).complete);
 }

@@ -3,10 +3,10 @@
 use super::*;
 
 #[test]
-fn a_transcript_runs_its_prompts_and_names_its_output() {
+fn a_transcript_runs_its_prompts_and_skips_its_output() {
     let text = "ops@bastion:~$ redis-cli -c -p 7001\n127.0.0.1:7001> set a 1\n-> Redirected to slot [15495] located at 127.0.0.1:7003\nOK\n\
                 127.0.0.1:7003> get a\n\"1\"\n127.0.0.1:7003> exit\n[root@b2 ~]# redis-cli \\\n>   role | head -1\nslave\n$ echo 'it''s'\nit's";
-    let report = script(SIX, text);
+    let report = check_script(SIX, text);
     assert_eq!(
         replies(&report)[1..],
         ["C1: OK", "C1: \"1\"", "B2: 1) \"slave\" … (4 more lines)", "slave", "its"]
@@ -16,10 +16,10 @@ fn a_transcript_runs_its_prompts_and_names_its_output() {
 }
 
 #[test]
-fn markdown_runs_its_blocks_and_says_what_it_leaves_out() {
+fn markdown_runs_its_code_blocks_and_lists_skipped_lines() {
     let text = "# Don't panic\n\nNever run `redis-cli FLUSHALL` here.\n\n1. First:\n\n   ```bash\n   # one\n   echo one\n   ```\n2. `echo two`\n\n\
                 ```yaml\nport: 1\n```\n\n```\nOK\n```\n\n    echo three\n\n~~~console\n# echo four\n~~~\n```vitrine\nA1> PING\nexpect reply PONG\n```";
-    let report = script(ONE, text);
+    let report = check_script(ONE, text);
     assert_eq!(replies(&report), ["one", "two", "three", "four", "A1: PONG", "It holds."]);
     assert!(
         report.remarks[1].contains("inside a sentence were not run: line 3")
@@ -31,20 +31,20 @@ fn markdown_runs_its_blocks_and_says_what_it_leaves_out() {
 #[test]
 fn text_from_a_word_processor_is_read() {
     let text = "\u{feff}Steps for Monday:\r\n1. Redis-cli –h a1 —no-auth-warning set greeting “good day”\r\n2. Then check, it's quick.\r\nredis-cli\u{a0}-h a1 \\ \r\n  get greeting\r\n";
-    let report = script(ONE, text);
+    let report = check_script(ONE, text);
     assert_eq!(replies(&report), ["A1: OK", "A1: \"good day\""]);
     assert!(report.remarks[0].contains("lines 1, 3") && report.remarks[1].contains("A real shell does not"));
 }
 
 #[test]
 fn an_open_redis_cli_takes_the_lines_after_it() {
-    let report = script(ONE, "redis-cli -h A1\nset a 1\nGET a\nquit\nGET a");
+    let report = check_script(ONE, "redis-cli -h A1\nset a 1\nGET a\nquit\nGET a");
     assert_eq!(replies(&report)[1..], ["A1: OK", "A1: \"1\""]);
-    finds(&report, 5, Topic::Unchecked, "which node gets `GET`");
+    assert_finding(&report, 5, Topic::Unchecked, "which node gets `GET`");
 }
 
 #[test]
-fn what_is_not_understood_is_said_at_its_line_and_the_rest_runs() {
+fn unsupported_lines_are_reported_and_the_rest_runs() {
     let cases = [
         ("redis-cli -h A1 CLUSTER FORGET <node-id>", "`<node-id>` is a placeholder"),
         ("redis-cli -h A1 -a \"<your password>\" PING", "placeholder"),
@@ -63,9 +63,9 @@ fn what_is_not_understood_is_said_at_its_line_and_the_rest_runs() {
         ("echo a | awk '{system($1)}'", "`awk`"),
         ("source env.sh", "`source`"),
     ];
-    let report = script(ONE, &(cases.map(|(text, _)| text).join("\n") + "\necho last"));
+    let report = check_script(ONE, &(cases.map(|(text, _)| text).join("\n") + "\necho last"));
     for (number, (_, words)) in (1..).zip(cases) {
-        finds(&report, number, Topic::Unchecked, words);
+        assert_finding(&report, number, Topic::Unchecked, words);
     }
     assert_eq!((report.verdict, report.ok, replies(&report)), (Verdict::Incomplete, false, vec!["last"]));
 }
@@ -111,7 +111,7 @@ fn a_dropped_text_is_a_runbook_unless_it_belongs_to_servers() {
 #[test]
 fn markdown_without_fences_has_sections() {
     let text = "# Drill\n## Last output\nflags\n## Steps\necho one\n# a comment\necho two";
-    let inputs = Inputs { sections: vec!["Steps".into()], ..once(Pace::Script) };
+    let inputs = Inputs { sections: vec!["Steps".into()], ..single_run(Pace::Script) };
     let report = finish(Check::new(&world(ONE), text, inputs).unwrap());
     assert_eq!((report.complete, replies(&report)), (true, vec!["one", "two"]));
 }

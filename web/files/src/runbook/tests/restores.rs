@@ -19,7 +19,7 @@ fn assert_restored(report: &Report) {
 }
 
 #[test]
-fn a_dump_beside_an_aof_is_an_error_unless_the_aof_is_off_at_the_start() {
+fn restoring_a_dump_is_an_error_unless_aof_is_off_at_startup() {
     for steps in [
         COPY.into(),
         format!("{COPY}; rm -f /data/appendonly.aof"),
@@ -27,13 +27,17 @@ fn a_dump_beside_an_aof_is_an_error_unless_the_aof_is_off_at_the_start() {
         format!("{COPY}; :start A1"),
     ] {
         let report = while_stopped(AOF, &steps);
-        assert_eq!(finds(&report, 3, Topic::Config, "does not read this dump"), Level::Error, "{steps}");
+        assert_eq!(
+            assert_finding(&report, 3, Topic::Config, "does not read this dump"),
+            Level::Error,
+            "{steps}"
+        );
     }
     assert_restored(&while_stopped(AOF, &format!("{COPY}\n{AOF_OFF}")));
 }
 
 #[test]
-fn a_dump_that_comes_back_with_its_aof_is_no_error() {
+fn restoring_a_dump_together_with_its_aof_passes() {
     let steps = "mkdir -p /backup/aof; mv /data/appendonlydir/* /backup/aof/; cp /data/dump.rdb /backup/\n\
                  cp /backup/dump.rdb /data/; cp /backup/aof/* /data/appendonlydir/";
     let report = while_stopped(AOF, steps);
@@ -43,16 +47,16 @@ fn a_dump_that_comes_back_with_its_aof_is_no_error() {
 #[test]
 fn a_backup_needs_the_name_that_the_server_reads() {
     let report = while_stopped(ONE, "cp /b.rdb /data/");
-    assert_eq!(finds(&report, 3, Topic::Config, "not b.rdb"), Level::Error);
+    assert_eq!(assert_finding(&report, 3, Topic::Config, "not b.rdb"), Level::Error);
     let renamed = while_stopped("nodes A1\nconf A1 add \"dbfilename other.rdb\"", COPY);
-    assert_eq!(finds(&renamed, 3, Topic::Config, "reads other.rdb, not dump.rdb"), Level::Error);
+    assert_eq!(assert_finding(&renamed, 3, Topic::Config, "reads other.rdb, not dump.rdb"), Level::Error);
     assert_restored(&while_stopped(ONE, "cp /b.rdb /data/\nmv /data/b.rdb /data/dump.rdb"));
 }
 
 #[test]
 fn a_server_that_keeps_running_restores_nothing() {
     let report = with_variables(ONE, &format!("ssh A1\n{COPY}"), &[("/b.rdb", "A1")]);
-    assert_eq!(finds(&report, 2, Topic::Config, "kept running"), Level::Error);
+    assert_eq!(assert_finding(&report, 2, Topic::Config, "kept running"), Level::Error);
     let report = with_variables(ONE, &format!("ssh A1\n{COPY}\n./restart.sh"), &[("/b.rdb", "A1")]);
     assert_eq!(report.verdict, Verdict::Incomplete);
 }
@@ -61,28 +65,28 @@ fn a_server_that_keeps_running_restores_nothing() {
 fn a_replica_does_not_keep_a_backup() {
     let servers =
         "nodes B1 A1\nconf all add \"repl-diskless-sync-delay 0\"\nconf A1 add \"replicaof B1 7001\"";
-    assert_eq!(finds(&while_stopped(servers, COPY), 3, Topic::Config, "is a replica"), Level::Error);
+    assert_eq!(assert_finding(&while_stopped(servers, COPY), 3, Topic::Config, "is a replica"), Level::Error);
     let text = format!("ssh A2\nsystemctl stop redis; {AOF_OFF}\n{COPY}\nsystemctl start redis");
     let report = with_variables(SIX, &text, &[("/b.rdb", "A2")]);
-    assert_eq!(finds(&report, 3, Topic::Config, "is a replica"), Level::Error);
+    assert_eq!(assert_finding(&report, 3, Topic::Config, "is a replica"), Level::Error);
 }
 
 #[test]
-fn a_dump_can_take_the_place_of_a_single_append_only_file() {
+fn a_dump_can_replace_a_legacy_single_file_aof() {
     assert_restored(&while_stopped(AOF, "rm -r /data/appendonlydir; cp /b.rdb /data/appendonly.aof"));
 }
 
 #[test]
-fn the_usual_name_of_the_aof_means_a_generated_one() {
-    let report = script(SIX, "ssh A1 cp /data/appendonlydir/appendonly.aof.manifest /backup/");
+fn the_default_aof_name_maps_to_the_generated_one() {
+    let report = check_script(SIX, "ssh A1 cp /data/appendonlydir/appendonly.aof.manifest /backup/");
     assert!(report.ok, "{report}");
 }
 
 #[test]
 fn an_edit_that_matches_no_line_is_not_checked() {
     for script_of_sed in ["-e 's/^appendonly .*/appendonly no/' -e 's/^# hz .*/hz 20/'", "'/^# hz/c hz 20'"] {
-        let report = script(AOF, &format!("ssh A1\nsed -i {script_of_sed} /etc/redis/redis.conf"));
-        assert_eq!(finds(&report, 2, Topic::Config, "matched no line"), Level::Unchecked);
+        let report = check_script(AOF, &format!("ssh A1\nsed -i {script_of_sed} /etc/redis/redis.conf"));
+        assert_eq!(assert_finding(&report, 2, Topic::Config, "matched no line"), Level::Unchecked);
     }
 }
 
@@ -93,8 +97,8 @@ fn redis_7_has_no_single_append_only_file() {
     }
     assert!(while_stopped(AOF, "rm -r /data/appendonly*").clients.lost > 0);
     let report = while_stopped(AOF, "cp /data/appendonly.aof /backup/a.aof\ncp /backup/a.aof /data/");
-    assert_eq!(finds(&report, 3, Topic::Reply, "`appendonlydir`"), Level::Error);
-    finds(&report, 4, Topic::Reply, "No such file");
+    assert_eq!(assert_finding(&report, 3, Topic::Reply, "`appendonlydir`"), Level::Error);
+    assert_finding(&report, 4, Topic::Reply, "No such file");
     let report = while_stopped(AOF, "cp /data/appendonly.aof /backup/ || cp -r /data/appendonlydir /backup/");
     assert!(report.ok && report.to_string().contains("Copied to /backup/appendonlydir/"));
 }
@@ -112,12 +116,12 @@ fn gzip_writes_a_dump_to_a_redirected_file() {
         ("zcat /b.rdb.gz >> /data/dump.rdb", "mixes"),
         ("gzip -c /b.rdb > /data/dump.rdb", "compressed"),
     ] {
-        finds(&while_stopped(ONE, steps), 3, Topic::Unchecked, words);
+        assert_finding(&while_stopped(ONE, steps), 3, Topic::Unchecked, words);
     }
 }
 
 #[test]
-fn the_folder_of_the_aof_survives_another_name() {
+fn the_aof_folder_survives_a_rename() {
     let report =
         while_stopped(AOF, "cd /data; mv appendonlydir appendonlydir_1; mv appendonlydir_1 appendonlydir");
     assert!(report.ok && report.clients.lost == 0);
@@ -126,8 +130,8 @@ fn the_folder_of_the_aof_survives_another_name() {
 #[test]
 fn a_backup_must_wait_for_bgsave() {
     let text = "ssh A1\nredis-cli bgsave\ncp /data/dump.rdb /backup/";
-    assert_eq!(finds(&script(ONE, text), 3, Topic::Script, "previous dump"), Level::Warning);
+    assert_eq!(assert_finding(&check_script(ONE, text), 3, Topic::Script, "previous dump"), Level::Warning);
     let wait =
         "bgsave; until redis-cli info persistence | grep -q rdb_bgsave_in_progress:0; do sleep 1; done";
-    assert_eq!(script(ONE, &text.replace("bgsave", wait)).verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, &text.replace("bgsave", wait)).verdict, Verdict::Clean);
 }

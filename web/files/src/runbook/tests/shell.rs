@@ -44,7 +44,7 @@ const CASES: &[(&str, &str)] = &[
 #[test]
 fn scripts_print_what_bash_prints() {
     for (text, printed) in CASES {
-        let report = script(ONE, text);
+        let report = check_script(ONE, text);
         assert_eq!(
             (replies(&report).join("\n").as_str(), report.verdict),
             (*printed, Verdict::Clean),
@@ -55,16 +55,16 @@ fn scripts_print_what_bash_prints() {
 
 #[test]
 fn colours_do_not_reach_the_report() {
-    let report = script(ONE, r#"RED='\033[0;31m'; echo -e "${RED}down\e[0m: A1""#);
+    let report = check_script(ONE, r#"RED='\033[0;31m'; echo -e "${RED}down\e[0m: A1""#);
     assert_eq!(replies(&report), ["down: A1"]);
 }
 
 #[test]
-fn what_sed_refuses_or_does_in_another_way_is_not_guessed() {
+fn invalid_or_unsupported_sed_scripts_are_unchecked() {
     for command in
         [r"sed 's/a/\1/' f", r#"v=$'x\ny'; sed "s/a/$v/" f"#, "sed s//x/ f", r"sed -i -z 's/\n/,/' f"]
     {
-        finds(&script(ONE, &format!("echo a > f\n{command}")), 2, Topic::Unchecked, "`sed`");
+        assert_finding(&check_script(ONE, &format!("echo a > f\n{command}")), 2, Topic::Unchecked, "`sed`");
     }
 }
 
@@ -73,31 +73,31 @@ fn awk_sees_the_carriage_return_of_info() {
     let wait = |separator: &str, test: &str| {
         let filter = format!(r#"awk -F'{separator}' '$1=="loading" && {test}' | grep -q loading"#);
         let text = format!("until redis-cli -p 7001 info persistence | {filter}; do sleep 30; done");
-        script("nodes A1\nworkload app rate 5", &text)
+        check_script("nodes A1\nworkload app rate 5", &text)
     };
-    finds(&wait(":", r#"$2=="0""#), 1, Topic::Script, "hangs here");
-    finds(&wait(":", "$2==0"), 1, Topic::Unchecked, "mawk and gawk differ");
+    assert_finding(&wait(":", r#"$2=="0""#), 1, Topic::Script, "hangs here");
+    assert_finding(&wait(":", "$2==0"), 1, Topic::Unchecked, "mawk and gawk differ");
     assert_eq!(wait(r"[:\r]", r#"$2=="0""#).verdict, Verdict::Clean);
 }
 
 #[test]
-fn grep_takes_a_value_from_info_with_a_pattern_of_perl() {
-    let report = script(ONE, r"echo +$(redis-cli -h A1 info | grep -oP 'role:\K\w+')+");
+fn grep_extracts_an_info_field_with_a_perl_regex() {
+    let report = check_script(ONE, r"echo +$(redis-cli -h A1 info | grep -oP 'role:\K\w+')+");
     assert!(report.complete && replies(&report).contains(&"+master+"), "{report}");
 }
 
 #[test]
-fn the_copy_that_sed_keeps_brings_a_configuration_back() {
+fn a_sed_backup_restores_the_configuration() {
     let conf = "/etc/redis/redis.conf";
     let text =
         format!("sed -i.bak '$a hz 77' {conf}\ngrep hz {conf}\ncp {conf}.bak {conf}\ngrep -c 'hz 77' {conf}");
-    let report = script(ONE, &text);
+    let report = check_script(ONE, &text);
     assert!(report.complete && line(&report, 2).replies == ["hz 77"] && line(&report, 4).replies == ["0"]);
 }
 
 #[test]
 fn a_redirection_empties_only_the_file_of_its_own_machine() {
-    let report = script(
+    let report = check_script(
         ONE,
         "docker exec A1 sh -c 'echo a > f'; docker exec A1 cat f > f; echo \"$(cat f)b\" > f; cat f",
     );
@@ -105,30 +105,32 @@ fn a_redirection_empties_only_the_file_of_its_own_machine() {
 }
 
 #[test]
-fn one_command_cannot_work_without_end() {
-    let report = script(ONE, "x=$(seq -sx 1000)\n: {1..999}${x##*}");
-    finds(&report, 2, Topic::Unchecked, "does too much");
+fn the_work_of_one_command_is_limited() {
+    let report = check_script(ONE, "x=$(seq -sx 1000)\n: {1..999}${x##*}");
+    assert_finding(&report, 2, Topic::Unchecked, "does too much");
 }
 
 #[test]
-fn set_e_ends_at_a_failure_but_an_error_reply_is_none() {
-    let report =
-        script(ONE, "set -e\nredis-cli -h A1 NOSUCH\nfalse && echo no\nredis-cli -e -h A1 NOSUCH\necho no");
-    finds(&report, 4, Topic::Script, "ends here with status 1");
+fn set_e_exits_on_failure_but_not_on_an_error_reply() {
+    let report = check_script(
+        ONE,
+        "set -e\nredis-cli -h A1 NOSUCH\nfalse && echo no\nredis-cli -e -h A1 NOSUCH\necho no",
+    );
+    assert_finding(&report, 4, Topic::Script, "ends here with status 1");
     assert_eq!(line(&report, 5).state, LineState::NotReached);
-    assert_eq!(script(ONE, "redis-cli -h A1 NOSUCH || true").verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, "redis-cli -h A1 NOSUCH || true").verdict, Verdict::Clean);
 }
 
 #[test]
-fn a_wait_that_never_ends_is_found() {
+fn an_endless_wait_is_reported() {
     let wait = "until [ \"$(redis-cli -h A1 INFO | grep role | cut -d: -f2)\" = master ]; do sleep 10; done";
     let quiet = "nodes A1\nworkload app rate 5";
-    let report = script(quiet, &format!("{wait}\necho no"));
-    finds(&report, 1, Topic::Script, "carriage return");
-    finds(&report, 1, Topic::Script, "hangs here");
-    assert_eq!(script(quiet, &wait.replace("-f2", "-f2 | tr -d '\\r'")).verdict, Verdict::Clean);
-    finds(
-        &script(quiet, "timeout 5 bash -c 'until false; do sleep 2; done'"),
+    let report = check_script(quiet, &format!("{wait}\necho no"));
+    assert_finding(&report, 1, Topic::Script, "carriage return");
+    assert_finding(&report, 1, Topic::Script, "hangs here");
+    assert_eq!(check_script(quiet, &wait.replace("-f2", "-f2 | tr -d '\\r'")).verdict, Verdict::Clean);
+    assert_finding(
+        &check_script(quiet, "timeout 5 bash -c 'until false; do sleep 2; done'"),
         1,
         Topic::Script,
         "within 5.0",
@@ -137,7 +139,7 @@ fn a_wait_that_never_ends_is_found() {
 
 #[test]
 fn an_alias_and_a_variable_can_stand_for_redis_cli() {
-    let report = script(
+    let report = check_script(
         ONE,
         "alias r='redis-cli -h A1'\nCLI=\"valkey-cli --tls --cacert ca.pem -h A1\"\nr set a 1\necho 'incr a' | $CLI\nn=A1\n:expect keys $n at-least 1",
     );
@@ -146,23 +148,23 @@ fn an_alias_and_a_variable_can_stand_for_redis_cli() {
 
 #[test]
 #[cfg(not(target_family = "wasm"))]
-fn what_nests_without_end_is_refused_within_the_stack_of_a_worker() {
+fn unbounded_nesting_is_refused_within_a_worker_stack() {
     use crate::shell::endless;
     endless::on_small_stack(|| {
         for text in endless::too_deep() {
-            finds(&script(ONE, &text), 1, Topic::Unchecked, "levels deep");
+            assert_finding(&check_script(ONE, &text), 1, Topic::Unchecked, "levels deep");
         }
         for text in endless::not_understood() {
-            let report = script(ONE, &text);
+            let report = check_script(ONE, &text);
             assert_eq!(report.verdict, Verdict::Incomplete);
             assert!(report.findings.iter().all(|finding| finding.text.len() < 400), "{report}");
         }
-        finds(&script(ONE, &"env ".repeat(3000)), 1, Topic::Unchecked, "levels deep");
-        finds(&script(ONE, "echo '. s' > s; . s"), 1, Topic::Unchecked, "levels deep");
+        assert_finding(&check_script(ONE, &"env ".repeat(3000)), 1, Topic::Unchecked, "levels deep");
+        assert_finding(&check_script(ONE, "echo '. s' > s; . s"), 1, Topic::Unchecked, "levels deep");
     });
 }
 
 #[test]
 fn an_index_is_read_only_once() {
-    finds(&script(ONE, "a[1]+"), 1, Topic::Unchecked, "NAME[INDEX]=value");
+    assert_finding(&check_script(ONE, "a[1]+"), 1, Topic::Unchecked, "NAME[INDEX]=value");
 }

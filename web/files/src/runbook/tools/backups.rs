@@ -1,6 +1,6 @@
 //! Backups that predate the runbook, and the programs that compress, measure and prune backups.
 
-use super::files::{Location, Stored};
+use super::files::{FileContent, Location};
 use super::folders::Entry;
 use super::session::Session;
 use crate::login::{Login, logins_of};
@@ -36,7 +36,7 @@ impl Shell {
                     format!("{name} cannot save a dump for `{path}`: {why}. Enter another node.").into()
                 );
             }
-            let aside = self.put_aside(node, &self.config_of(node).dbfilename)?;
+            let aside = self.stash_copy(node, &self.config_of(node).dbfilename)?;
             self.rehearsal.remarks.push(format!(
                 "`{path}` was a dump of {name} from just before the first line. An older backup lacks more writes."
             ));
@@ -68,10 +68,11 @@ impl Shell {
                 clipped(&at.path, 1)
             )
         })?;
-        let file = Stored::Copy { node, path };
-        self.files
-            .made
-            .insert(at.key(), if name.ends_with(".gz") { Stored::Packed(Box::new(file)) } else { file });
+        let file = FileContent::Copy { node, path };
+        self.files.created.insert(
+            at.key(),
+            if name.ends_with(".gz") { FileContent::Gzipped(Box::new(file)) } else { file },
+        );
         Ok(())
     }
 
@@ -90,10 +91,10 @@ impl Shell {
             let from = self.location(path);
             self.find_backup(&from)?;
             let (path, file) =
-                match (self.files.made.get(&from.key()).cloned(), from.path.strip_suffix(".gz")) {
-                    (Some(Stored::Packed(file)), Some(path)) if unpacks => (path.to_owned(), *file),
+                match (self.files.created.get(&from.key()).cloned(), from.path.strip_suffix(".gz")) {
+                    (Some(FileContent::Gzipped(file)), Some(path)) if unpacks => (path.to_owned(), *file),
                     (Some(file), None) if !unpacks => {
-                        (format!("{}.gz", from.path), Stored::Packed(Box::new(file)))
+                        (format!("{}.gz", from.path), FileContent::Gzipped(Box::new(file)))
                     }
                     _ => return Err(unknown().into()),
                 };
@@ -103,7 +104,7 @@ impl Shell {
             }
             self.store(&to, file)?;
             if !options.has("k") {
-                self.forget(&from)?;
+                self.remove_created(&from)?;
             }
         }
         Ok(0)
@@ -117,14 +118,14 @@ impl Shell {
         };
         let (from, target) = (self.location(path), target.clone());
         self.find_backup(&from)?;
-        let file = match (self.files.made.get(&from.key()).cloned(), unpacks) {
-            (Some(Stored::Packed(file)), true) => *file,
-            (Some(file), false) => Stored::Packed(Box::new(file)),
+        let file = match (self.files.created.get(&from.key()).cloned(), unpacks) {
+            (Some(FileContent::Gzipped(file)), true) => *file,
+            (Some(file), false) => FileContent::Gzipped(Box::new(file)),
             (None, false) if is_dump(&from.path) => {
                 let data =
                     self.data_at(&from)?.filter(|data| self.files_of(data).len() == 1).ok_or(UNKNOWN)?;
-                let path = self.put_aside(data.node, &data.pattern)?;
-                Stored::Packed(Box::new(Stored::Copy { node: data.node, path }))
+                let path = self.stash_copy(data.node, &data.pattern)?;
+                FileContent::Gzipped(Box::new(FileContent::Copy { node: data.node, path }))
             }
             _ => return Err(UNKNOWN.into()),
         };
@@ -136,7 +137,8 @@ impl Shell {
     pub(super) fn size_of_copy(&self, name: &str, args: &[String]) -> Option<String> {
         let options = Options::of(args, "c format");
         let [path] = &options.rest[..] else { return None };
-        let Stored::Copy { node, path: own } = self.files.made.get(&self.location(path).key())? else {
+        let FileContent::Copy { node, path: own } = self.files.created.get(&self.location(path).key())?
+        else {
             return None;
         };
         let len = self.rehearsal.world.read_file(&self.rehearsal.name(*node), own)?.len();
@@ -156,7 +158,7 @@ impl Shell {
     pub(super) fn find_files(&mut self, args: &[String]) -> Run {
         let is_action =
             |arg: &String| ["-delete", "-exec", "-ok", "-fpr", "-fls"].iter().any(|it| arg.starts_with(it));
-        let Some(at) = args.iter().position(is_action) else { return self.only_read("find") };
+        let Some(at) = args.iter().position(is_action) else { return self.run_read_only("find") };
         let (tests, action) = (&args[..at], args[at..].join(" "));
         let folders: Vec<&String> = tests.iter().take_while(|arg| !arg.starts_with('-')).collect();
         let is_old = tests.windows(2).any(|pair| pair[0] == "-mtime" && pair[1].starts_with('+'))
@@ -169,12 +171,13 @@ impl Shell {
         if !(is_old && removes) || folders.is_empty() || !folders.iter().all(has_backups) {
             return Err("`find` only prunes a folder for backups or logs here, with `-mtime +DAYS`. For other files, write `rm`.".into());
         }
-        self.rehearsal.say("This removes no file of a server, and none that this run has written.", 1);
+        self.rehearsal
+            .record_output("This removes no file of a server, and none that this run has written.", 1);
         Ok(0)
     }
 
     /// Runs a program that changes nothing, and whose output and status are not simulated.
-    pub(super) fn only_read(&mut self, name: &str) -> Run {
+    pub(super) fn run_read_only(&mut self, name: &str) -> Run {
         // These two fail in ordinary use.
         let ends_script = self.scope.exits_on_error && matches!(name, "diff" | "cmp");
         if self.conditions > 0
@@ -183,7 +186,7 @@ impl Shell {
         {
             return Err(format!("The result of `{name}` is not known here. Take this condition out.").into());
         }
-        self.rehearsal.say(&format!("`{name}` only reads. Its output is not simulated."), 1);
+        self.rehearsal.record_output(&format!("`{name}` only reads. Its output is not simulated."), 1);
         self.print_unknown(name)
     }
 }

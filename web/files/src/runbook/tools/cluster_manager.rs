@@ -2,7 +2,7 @@
 
 use super::hosts::node_at;
 use super::redis_cli::port_of;
-use super::session::{Session, line_of};
+use super::session::{Session, command_line};
 use crate::runbook::coverage::effect::{Effect, of_redis_cli};
 use crate::runbook::judge::advice;
 use crate::runbook::shell::Shell;
@@ -87,15 +87,15 @@ impl Shell {
         words.extend(session.password.iter().flat_map(|password| ["-a".to_owned(), password.clone()]));
         words.extend(args.iter().cloned());
         if of_redis_cli(&args[at..]) != Some(Effect::No) {
-            self.rehearsal.step();
+            self.rehearsal.begin_step();
         }
         if verb == "call" {
-            self.rehearsal.begin_writing(&[&args.join(" ").to_lowercase()]);
+            self.rehearsal.begin_write(&[&args.join(" ").to_lowercase()]);
         }
-        let result = self.converse(&session, line_of(&words)).await;
-        self.rehearsal.end_writing();
+        let result = self.run_dialog(&session, command_line(&words)).await;
+        self.rehearsal.end_write();
         let (output, errors) = result?;
-        self.rehearsal.say(&tail(&output, 4), 4);
+        self.rehearsal.record_output(&tail(&output, 4), 4);
         self.connections.answer = Answer { text: output.clone(), error: !errors.is_empty() };
         if verb == "call" {
             self.judge_call(&output, &args[at + 3..]);
@@ -122,12 +122,12 @@ impl Shell {
         if let Some(error) = errors.first().filter(|_| self.conditions + self.excuses == 0) {
             let advice = errors.iter().map(|error| advice::on_error(error)).find(|advice| !advice.is_empty());
             let text = format!("{opening}redis-cli says: {}", clipped(error, 2));
-            self.rehearsal.find(level, Topic::Reply, text, advice.unwrap_or_default());
+            self.rehearsal.add_finding(level, Topic::Reply, text, advice.unwrap_or_default());
         }
     }
 
     /// Runs the tool to completion, and answers its prompts. Returns its output and the errors in it.
-    async fn converse(&mut self, session: &Session, mut line: String) -> Run<(String, Vec<String>)> {
+    async fn run_dialog(&mut self, session: &Session, mut line: String) -> Run<(String, Vec<String>)> {
         let terminal = self.terminal(session)?;
         let (mut output, mut errors, mut asked) = (String::new(), Vec::new(), Vec::<String>::new());
         loop {
@@ -191,7 +191,7 @@ impl Shell {
                 {
                     self.judge_error(node, reply, &words)
                 }
-                Some(_) => self.rehearsal.accepted(node, &words, false),
+                Some(_) => self.rehearsal.record_accepted(node, &words, false),
                 None => {}
             }
         }

@@ -1,6 +1,6 @@
 //! Operations on the Redis files on a node's disk: rm, ls, cp, scp, mv and mkfs.
 
-use super::files::{Data, Location, Stored};
+use super::files::{DataPath, FileContent, Location};
 use super::folders::Entry;
 use super::hosts::Place;
 use super::machines::has_process;
@@ -31,7 +31,7 @@ impl Shell {
     }
 
     /// Copies a file to a unique path under [`COPIES`] on the same disk. Returns that path.
-    pub(super) fn put_aside(&mut self, node: u32, path: &str) -> Run<String> {
+    pub(super) fn stash_copy(&mut self, node: u32, path: &str) -> Run<String> {
         self.files.copies += 1;
         let aside = format!("{COPIES}/{}/{}", self.files.copies, file_name(path));
         self.copy_file((node, path), (node, &aside)).map(|()| aside)
@@ -41,19 +41,19 @@ impl Shell {
     fn remove_from(&mut self, node: u32, gone: &[String]) -> Run<()> {
         let name = self.rehearsal.name(node);
         if gone.is_empty() {
-            self.rehearsal.say(&format!("{name} has no such file."), 1);
+            self.rehearsal.record_output(&format!("{name} has no such file."), 1);
             return Ok(());
         }
         if has_process(&self.rehearsal.world, node) {
             return Err(format!("{name} still runs, and files cannot be removed under a running server here. Stop it first: it would write them again.").into());
         }
-        self.rehearsal.step();
+        self.rehearsal.begin_step();
         for path in gone.iter().collect::<BTreeSet<_>>() {
             self.rehearsal.act(Action::DeleteFile { node: name.clone(), path: path.clone() })?;
         }
         let mut shown: Vec<&str> = gone.iter().filter_map(|path| path.split('/').next()).collect();
         shown.dedup();
-        self.rehearsal.changed(self.rehearsal.line, format!("{name} lost {}.", names(&shown)));
+        self.rehearsal.record_change(self.rehearsal.line, format!("{name} lost {}.", names(&shown)));
         Ok(())
     }
 
@@ -86,11 +86,11 @@ impl Shell {
                 _ if entry.is_none() && !is_forced && self.guards > 0 => {
                     return Err(format!("It is not known whether `{}` exists. Write `rm -f`.", clipped(path, 1)).into());
                 }
-                _ if entry.is_some_and(|entry| entry != Entry::Folder) || (at.is_aside() && (entry.is_some() || !self.may_be_live(&at))) => {
+                _ if entry.is_some_and(|entry| entry != Entry::Folder) || (at.is_auxiliary() && (entry.is_some() || !self.may_be_live(&at))) => {
                     if entry.is_none() {
-                        self.rehearsal.say(&format!("{path} was not taken for a server's data."), 1);
+                        self.rehearsal.record_output(&format!("{path} was not taken for a server's data."), 1);
                     }
-                    self.forget(&at)?;
+                    self.remove_created(&at)?;
                 }
                 _ => return Err(format!("It is not clear whether `{}` has data of a server. Write `ssh HOST rm -rf /var/lib/redis/*`, or `:wipe NODE`.", clipped(path, 1)).into()),
             }
@@ -100,7 +100,7 @@ impl Shell {
     }
 
     /// Removes the files and folders that the script has created at or below a path or pattern.
-    pub(super) fn forget(&mut self, at: &Location) -> Run<()> {
+    pub(super) fn remove_created(&mut self, at: &Location) -> Run<()> {
         let (machine, pattern) = at.key();
         let (folder, is_pattern) = (format!("{pattern}/"), pattern.contains(['*', '?']));
         let stays = |(own, path): &(Option<u32>, String)| {
@@ -109,17 +109,17 @@ impl Shell {
                     || path.starts_with(&folder)
                     || (is_pattern && matches_glob(&pattern, path)))
         };
-        self.files.made.retain(|key, _| stays(key));
+        self.files.created.retain(|key, _| stays(key));
         self.files.entries.retain(|key, _| stays(key));
         if is_pattern { Ok(()) } else { self.set_entry(at, Entry::Missing) }
     }
 
     /// Runs `mkfs`, which deletes the data files of all servers on this machine.
     pub(super) fn make_file_system(&mut self) -> Run {
-        let mut nodes = self.here("mkfs")?.nodes;
+        let mut nodes = self.current_machine("mkfs")?.nodes;
         nodes.retain(|&node| self.rehearsal.world.program_of(node).is_some_and(|kind| kind.holds_data()));
         for node in nodes {
-            let files = self.files_of(&Data { node, pattern: "*".into(), inner: None });
+            let files = self.files_of(&DataPath { node, pattern: "*".into(), inner: None });
             self.remove_from(node, &files)?;
         }
         Ok(0)
@@ -138,7 +138,7 @@ impl Shell {
             Some(data) => self.files_of(&data),
             None => self
                 .files
-                .made
+                .created
                 .keys()
                 .filter(|(machine, path)| {
                     *machine == at.key().0 && path.starts_with(at.path.trim_end_matches('*'))
@@ -193,9 +193,9 @@ impl Shell {
     fn sources(&self, from: &Location) -> Result<Vec<Source>, String> {
         let (machine, path) = from.key();
         let (folder, name) = path.split_at(path.len() - file_name(&path).len());
-        let copies =
-            self.files.made.iter().filter(|((own, _), _)| *own == machine).filter_map(|((_, own), file)| {
-                let (Stored::Copy { node, path }, below) = (file, own.strip_prefix(folder)?) else {
+        let copies = self.files.created.iter().filter(|((own, _), _)| *own == machine).filter_map(
+            |((_, own), file)| {
+                let (FileContent::Copy { node, path }, below) = (file, own.strip_prefix(folder)?) else {
                     return None;
                 };
                 matches_glob(name, below.split('/').next()?).then(|| Source {
@@ -203,7 +203,8 @@ impl Shell {
                     path: path.clone(),
                     below: below.to_owned(),
                 })
-            });
+            },
+        );
         let copies: Vec<Source> = copies.collect();
         let Some(data) = (if copies.is_empty() { self.data_at(from)? } else { None }) else {
             return Ok(copies);
@@ -245,7 +246,7 @@ impl Shell {
             if sources.is_empty() {
                 status = self.copy_text(&from, &to, is_folder)?;
                 if program == "mv" && self.entry(&from) == Some(Entry::File) {
-                    self.forget(&from)?;
+                    self.remove_created(&from)?;
                 }
             }
             let is_one_file = matches!(&sources[..], [one] if !one.below.contains('/'));
@@ -275,11 +276,11 @@ impl Shell {
     fn copy_text(&mut self, from: &Location, to: &Location, is_folder: bool) -> Run {
         let path = if is_folder { format!("{}/{}", to.path, file_name(&from.path)) } else { to.path.clone() };
         let to = Location { path, ..to.clone() };
-        if let Some(file @ Stored::Packed(_)) = self.files.made.get(&from.key()).cloned() {
+        if let Some(file @ FileContent::Gzipped(_)) = self.files.created.get(&from.key()).cloned() {
             return self.put_file(&to, file).map(|()| 0);
         }
         if let Some(data) = self.data_at(from)? {
-            return self.lacks_file(&data, &from.path, &to);
+            return self.fail_missing_file(&data, &from.path, &to);
         }
         if self.entry(from) == Some(Entry::Missing) {
             let text = format!("cannot stat '{}': No such file or directory", clipped(&from.path, 1));
@@ -291,11 +292,11 @@ impl Shell {
                 clipped(&from.path, 1)
             )
         })?;
-        self.store(&to, Stored::Text(text)).map(|()| 0)
+        self.store(&to, FileContent::Text(text)).map(|()| 0)
     }
 
     /// Fails a copy to `to` because the node does not have the source file.
-    fn lacks_file(&mut self, data: &Data, path: &str, to: &Location) -> Run {
+    fn fail_missing_file(&mut self, data: &DataPath, path: &str, to: &Location) -> Run {
         let text =
             format!("{} has no file {} at this point.", self.rehearsal.name(data.node), file_name(path));
         let is_aof = file_name(path).contains("appendonly") || path.ends_with(".aof");
@@ -309,7 +310,7 @@ impl Shell {
                 "Send `BGSAVE` first, and wait until `INFO persistence` says `rdb_bgsave_in_progress:0`."
             }
         };
-        self.rehearsal.find(
+        self.rehearsal.add_finding(
             if is_expected { Level::Warning } else { Level::Error },
             Topic::Reply,
             text,
@@ -322,10 +323,12 @@ impl Shell {
     }
 
     /// Writes a file that the script has created to any location, including a data folder.
-    pub(super) fn put_file(&mut self, to: &Location, file: Stored) -> Run<()> {
+    pub(super) fn put_file(&mut self, to: &Location, file: FileContent) -> Run<()> {
         match file {
-            Stored::Copy { node, path } => self.place_copy(&Source { node, path, below: String::new() }, to),
-            Stored::Packed(_) if self.data_at(to)?.is_some() => {
+            FileContent::Copy { node, path } => {
+                self.place_copy(&Source { node, path, below: String::new() }, to)
+            }
+            FileContent::Gzipped(_) if self.data_at(to)?.is_some() => {
                 Err("This puts a compressed file into a data folder. Run `gunzip` on it first.".into())
             }
             file => self.store(to, file),
@@ -336,10 +339,10 @@ impl Shell {
         let Some(data) = self.data_at(to)? else {
             let path = match source.path.starts_with(COPIES) {
                 true => self.refuse_in_unknown_folder(to).map(|()| source.path.clone())?,
-                false => self.put_aside(source.node, &source.path)?,
+                false => self.stash_copy(source.node, &source.path)?,
             };
-            self.rehearsal.say(&format!("Copied to {}.", to.path), 1);
-            return self.store(to, Stored::Copy { node: source.node, path });
+            self.rehearsal.record_output(&format!("Copied to {}.", to.path), 1);
+            return self.store(to, FileContent::Copy { node: source.node, path });
         };
         let (config, name) = (self.config_of(data.node), self.rehearsal.name(data.node));
         let path = if data.inner.is_some() || data.pattern == config.appenddirname {
@@ -350,10 +353,10 @@ impl Shell {
         if (source.node, &source.path) == (data.node, &path) {
             return Err("Both paths mean the same file here. Write the full path of the backup.".into());
         }
-        self.rehearsal.step();
+        self.rehearsal.begin_step();
         self.copy_file((source.node, &source.path), (data.node, &path))?;
         self.note_restore(data.node, &source.path, &path);
-        self.rehearsal.changed(self.rehearsal.line, format!("{name} has another {path}."));
+        self.rehearsal.record_change(self.rehearsal.line, format!("{name} has another {path}."));
         Ok(())
     }
 }

@@ -18,7 +18,7 @@ const IMAGE: &str = "redis:7.0.15";
 const SHORT_ID_LEN: usize = 12;
 /// The global options that take a value. They select a daemon or a project, and are ignored because node
 /// names are unique.
-const GLOBAL: &str = "f file p project-name project-directory env-file profile H host context";
+const GLOBAL_OPTIONS: &str = "f file p project-name project-directory env-file profile H host context";
 /// What `docker ps` prints without `--format`.
 const TABLE: &str = "table {{.ID}}   {{.Image}}   {{.Status}}   {{.Ports}}   {{.Names}}";
 
@@ -79,7 +79,7 @@ fn field(name: &str, Container { entry, name: own }: &Container, now_us: u64) ->
 }
 
 /// Fills a Go template with the fields of a container.
-fn filled(template: &str, container: &Container, now_us: u64) -> Run<String> {
+fn render_template(template: &str, container: &Container, now_us: u64) -> Run<String> {
     let mut parts = template.split("{{");
     let mut text = parts.next().unwrap_or_default().to_owned();
     for part in parts {
@@ -106,7 +106,7 @@ impl Shell {
 
     /// Returns a node's container. Its name is the `container_name`, or else the name that the user has
     /// mapped to the node, or else the node's name.
-    fn described(&self, node: u32) -> Option<Container> {
+    fn container_of(&self, node: u32) -> Option<Container> {
         let (world, given) = (&self.rehearsal.world, &self.rehearsal.stand_ins.given);
         let entry = world.node_entry(node)?;
         // This map also holds variables, placeholders, hosts and backups.
@@ -140,11 +140,11 @@ impl Shell {
     pub(super) async fn docker(&mut self, program: &str, args: &[String]) -> Run {
         let (mut args, mut is_compose) = (args.to_vec(), program == "docker-compose");
         for is_first in [true, false] {
-            let options = Options::leading(&args, GLOBAL);
+            let options = Options::leading(&args, GLOBAL_OPTIONS);
             if options.has("version v") {
                 return self.print_unknown("docker --version");
             }
-            options.only(program, GLOBAL)?;
+            options.only(program, GLOBAL_OPTIONS)?;
             args = options.rest;
             if is_first && args.first().is_some_and(|word| word == "compose" || word == "container") {
                 is_compose |= args.remove(0) == "compose";
@@ -160,7 +160,7 @@ impl Shell {
             "inspect" => self.inspect(args),
             "logs" => self.container_logs(is_compose, args),
             "pull" | "stats" | "images" | "info" | "version" | "top" => {
-                self.rehearsal.say(&format!("`docker {verb}` changes nothing in the simulator."), 1);
+                self.rehearsal.record_output(&format!("`docker {verb}` changes nothing in the simulator."), 1);
                 self.print_unknown(&format!("docker {verb}"))
             }
             "stop" | "start" | "restart" | "kill" | "pause" | "unpause" | "up" => {
@@ -203,7 +203,7 @@ impl Shell {
             return Err("Write `docker exec NAME COMMAND`.".into());
         };
         let place = self.container(container)?;
-        match self.running(container, place)? {
+        match self.container_scope(container, place)? {
             Some(scope) => boxed(|| self.attach(scope, is_compose, &options)).await,
             None => Ok(1),
         }
@@ -243,9 +243,9 @@ impl Shell {
         }
         let nodes = self.containers(is_compose, &options.rest)?;
         let seconds = options.number("t time timeout")?;
-        let patience_us = seconds.map_or(STOP_US, |seconds| (seconds as u64).saturating_mul(SECOND_US));
+        let grace_us = seconds.map_or(STOP_US, |seconds| (seconds as u64).saturating_mul(SECOND_US));
         if matches!(verb, "stop" | "restart") || options.has("force-recreate") {
-            self.stop(&nodes, patience_us).await?;
+            self.stop(&nodes, grace_us).await?;
         }
         let status = match verb {
             "kill" => self.signal(&nodes, options.value("s signal").unwrap_or("KILL"))?,
@@ -267,7 +267,7 @@ impl Shell {
         let options = Options::of(args, "f filter format");
         options.only("docker ps", "f filter format a all q quiet services")?;
         let nodes = self.containers(is_compose, &options.rest)?;
-        let mut entries: Vec<Container> = nodes.iter().filter_map(|&node| self.described(node)).collect();
+        let mut entries: Vec<Container> = nodes.iter().filter_map(|&node| self.container_of(node)).collect();
         let (mut names, mut states) = (Vec::new(), Vec::new());
         for filter in options.values("f filter") {
             match filter.split_once('=') {
@@ -283,7 +283,7 @@ impl Shell {
                     let found: Vec<String> =
                         entries.iter().map(|entry| entry.name.clone()).filter(fits).collect();
                     if found.is_empty() {
-                        names.extend(self.described(self.container(part)?.nodes[0]).map(|it| it.name));
+                        names.extend(self.container_of(self.container(part)?.nodes[0]).map(|it| it.name));
                     }
                     names.extend(found);
                 }
@@ -309,7 +309,7 @@ impl Shell {
         self.connections.has_listed_containers |= self.output_matters();
         // The newest container comes first.
         for entry in entries.iter().rev() {
-            text += &filled(&row, entry, self.rehearsal.now_us())?;
+            text += &render_template(&row, entry, self.rehearsal.now_us())?;
         }
         self.print(&text)
     }
@@ -322,9 +322,9 @@ impl Shell {
         }
         let nodes = self.containers(false, &options.rest)?;
         let Some(template) = options.value("f format") else { return self.print_unknown("docker inspect") };
-        let entries = nodes.iter().filter_map(|&node| self.described(node));
+        let entries = nodes.iter().filter_map(|&node| self.container_of(node));
         let text = entries
-            .map(|entry| filled(template, &entry, self.rehearsal.now_us()))
+            .map(|entry| render_template(template, &entry, self.rehearsal.now_us()))
             .collect::<Run<String>>()?;
         self.print(&text)
     }

@@ -4,7 +4,7 @@
 //! a data folder.
 
 use super::folders::{Entry, parent};
-use super::hosts::{Place, nodes_meant};
+use super::hosts::{Place, resolve_nodes};
 use super::restores::Restores;
 use crate::runbook::coverage::effect::is_in;
 use crate::runbook::shell::options::Options;
@@ -23,7 +23,7 @@ const FILE_LEN_MAX: usize = 1 << 20;
 
 /// The content of a file that the script has created.
 #[derive(Clone)]
-pub enum Stored {
+pub enum FileContent {
     Text(String),
     /// A copy of a node's file. It is stored on a node's disk, under a path that Redis does not read.
     Copy {
@@ -31,13 +31,13 @@ pub enum Stored {
         path: String,
     },
     /// A file compressed with gzip.
-    Packed(Box<Stored>),
+    Gzipped(Box<FileContent>),
 }
 
 /// The files that the script has created, by machine (its lowest node number) and path.
 #[derive(Default)]
 pub struct Files {
-    pub made: BTreeMap<(Option<u32>, String), Stored>,
+    pub created: BTreeMap<(Option<u32>, String), FileContent>,
     /// The folders that it has created, and the paths that it has removed.
     pub entries: BTreeMap<(Option<u32>, String), Entry>,
     /// The most recent glob patterns that the shell passed unexpanded to a program.
@@ -48,7 +48,7 @@ pub struct Files {
     pub backups: BTreeMap<String, (u32, String)>,
     pub restores: Restores,
     /// A file that a program has printed, and the path that its output is redirected to.
-    pub output: Option<(String, Stored)>,
+    pub output: Option<(String, FileContent)>,
 }
 
 /// A path on a machine. Without a place, it is on the operator's machine.
@@ -60,7 +60,7 @@ pub struct Location {
 
 /// A set of files in a node's data folder.
 #[derive(PartialEq, Eq)]
-pub struct Data {
+pub struct DataPath {
     pub node: u32,
     /// A pattern for the path within the folder, using the node's configured file names.
     pub pattern: String,
@@ -86,7 +86,7 @@ impl Location {
         name.ends_with(".conf")
             && !name.contains('*')
             && !is_nodes_conf(name)
-            && !self.is_aside()
+            && !self.is_auxiliary()
             && !is_foreign
     }
 
@@ -115,7 +115,7 @@ impl Location {
         let name = file_name(&self.path);
         let is_copy = (name.contains(".conf") && !name.ends_with(".conf")) || name.ends_with(".bak");
         (self.is_system() && !self.is_tuning() && !is_copy && !name.ends_with(".txt"))
-            || (name.ends_with(".acl") && !self.is_aside())
+            || (name.ends_with(".acl") && !self.is_auxiliary())
     }
 
     /// Returns whether it is in a folder for backups or logs.
@@ -124,7 +124,7 @@ impl Location {
     }
 
     /// Returns whether it is in a backup, log, temporary or home folder.
-    pub fn is_aside(&self) -> bool {
+    pub fn is_auxiliary(&self) -> bool {
         self.is_backup() || self.has_word("tmp run home root ~")
     }
 }
@@ -160,7 +160,7 @@ impl Shell {
     }
 
     fn node_of(&self, at: &Location) -> Result<u32, String> {
-        match nodes_meant(&self.rehearsal.world, at.place.as_ref(), &at.path)?[..] {
+        match resolve_nodes(&self.rehearsal.world, at.place.as_ref(), &at.path)?[..] {
             [node] => Ok(node),
             _ => Err(format!(
                 "Several servers run on this machine. Put the port into the path `{}`.",
@@ -170,7 +170,7 @@ impl Shell {
     }
 
     /// Returns the files in a node's data folder that a path refers to, if any.
-    pub(super) fn data_at(&self, at: &Location) -> Result<Option<Data>, String> {
+    pub(super) fn data_at(&self, at: &Location) -> Result<Option<DataPath>, String> {
         let parts: Vec<&str> = at.path.split('/').collect();
         let is_file = |part: &&str| {
             part.contains(['*', '?'])
@@ -185,7 +185,7 @@ impl Shell {
         };
         let is_data_folder =
             folder.last().map_or(at.place.is_some(), |last| folder.iter().any(is_own) && !last.contains('.'));
-        if !is_data_folder || at.is_aside() || at.path.starts_with("/etc") || at.is_conf() {
+        if !is_data_folder || at.is_auxiliary() || at.path.starts_with("/etc") || at.is_conf() {
             return Ok(None);
         }
         let node = self.node_of(at)?;
@@ -202,7 +202,7 @@ impl Shell {
             "appendonlydir" => config.appenddirname,
             name => name.to_owned(),
         };
-        Ok(Some(Data { node, pattern, inner }))
+        Ok(Some(DataPath { node, pattern, inner }))
     }
 
     /// Returns whether a path in a home or temporary directory may belong to a server, as `~/cluster/7001` does.
@@ -211,7 +211,7 @@ impl Shell {
         let is_named = at.has_part("redis valkey data cluster appendonly dump nodes")
             || nodes.iter().any(|node| at.has_word(&format!("{} {}", node.port, node.name.to_lowercase())));
         let may_have_data = name.rsplit_once('.').is_none_or(|(_, end)| is_in("rdb aof conf *", end));
-        at.is_aside() && !at.is_backup() && is_named && may_have_data
+        at.is_auxiliary() && !at.is_backup() && is_named && may_have_data
     }
 
     /// Refuses to write a dump or a configuration into a folder that may belong to a server, unless the
@@ -229,7 +229,7 @@ impl Shell {
 
     /// Returns a node's files that match a pattern. Its redis.conf and its ACL file are not in the data
     /// folder.
-    pub(super) fn files_of(&self, data: &Data) -> Vec<String> {
+    pub(super) fn files_of(&self, data: &DataPath) -> Vec<String> {
         let users = self.config_of(data.node).aclfile;
         let files = self.rehearsal.world.node_entry(data.node).map(|entry| entry.files).unwrap_or_default();
         let is_meant = |path: &String| {
@@ -255,10 +255,10 @@ impl Shell {
                 .read_file(world.name_of_host(node), path)
                 .map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
         };
-        let found = match self.files.made.get(&at.key()) {
-            Some(Stored::Text(text)) => Some(text.clone()),
-            Some(Stored::Copy { node, path }) => on_disk(*node, path),
-            Some(Stored::Packed(_)) => None,
+        let found = match self.files.created.get(&at.key()) {
+            Some(FileContent::Text(text)) => Some(text.clone()),
+            Some(FileContent::Copy { node, path }) => on_disk(*node, path),
+            Some(FileContent::Gzipped(_)) => None,
             None if at.path == "/dev/null" || at.path.starts_with("/dev/tcp/") => Some(String::new()),
             None if self.entry(at) == Some(Entry::Missing) => None,
             None if at.path.ends_with(".pid") => {
@@ -309,19 +309,21 @@ impl Shell {
         }
         let before = match append.then(|| self.text_at(&at)) {
             // It may be the configuration of a server that runs in a home directory.
-            Some(Err(why)) if path.ends_with(".conf") && at.is_aside() && self.entry(&at).is_none() => {
+            Some(Err(why)) if path.ends_with(".conf") && at.is_auxiliary() && self.entry(&at).is_none() => {
                 return Err(why.into());
             }
             text => text.and_then(Result::ok).unwrap_or_default(),
         };
         let line_end = if before.is_empty() || before.ends_with('\n') || !at.is_conf() { "" } else { "\n" };
-        self.store(&at, Stored::Text(format!("{before}{line_end}{text}")))
+        self.store(&at, FileContent::Text(format!("{before}{line_end}{text}")))
     }
 
     /// Writes a file outside the data folders.
-    pub(super) fn store(&mut self, at: &Location, file: Stored) -> Run<()> {
-        let is_too_long = matches!(&file, Stored::Text(text) if text.len() > FILE_LEN_MAX);
-        if is_too_long || (self.files.made.len() >= NAMES_MAX && !self.files.made.contains_key(&at.key())) {
+    pub(super) fn store(&mut self, at: &Location, file: FileContent) -> Run<()> {
+        let is_too_long = matches!(&file, FileContent::Text(text) if text.len() > FILE_LEN_MAX);
+        if is_too_long
+            || (self.files.created.len() >= NAMES_MAX && !self.files.created.contains_key(&at.key()))
+        {
             return Err(format!(
                 "A runbook can write {NAMES_MAX} files of {} MiB. Write less.",
                 FILE_LEN_MAX >> 20
@@ -329,19 +331,19 @@ impl Shell {
             .into());
         }
         match file {
-            Stored::Text(conf) if at.is_conf() => {
+            FileContent::Text(conf) if at.is_conf() => {
                 let node = self.node_of(at)?;
                 self.rehearsal.judge.edits.insert(node, self.rehearsal.line);
                 let node = self.rehearsal.name(node);
-                self.rehearsal.step();
-                self.rehearsal.changed(
+                self.rehearsal.begin_step();
+                self.rehearsal.record_change(
                     self.rehearsal.line,
                     format!("{node} has another configuration file from its next start on."),
                 );
                 self.rehearsal.act(Action::WriteConf { node, conf }).map(drop)
             }
-            Stored::Text(_)
-                if !at.is_aside()
+            FileContent::Text(_)
+                if !at.is_auxiliary()
                     && (at.path.contains(".rdb")
                         || at.path.contains(".aof")
                         || at.path.contains("appendonly")
@@ -358,7 +360,7 @@ impl Shell {
                 if at.path.ends_with(".conf") {
                     self.refuse_in_unknown_folder(at)?;
                 }
-                self.files.made.insert(at.key(), file);
+                self.files.created.insert(at.key(), file);
                 Ok(())
             }
         }
@@ -377,10 +379,10 @@ impl Shell {
                     clipped(file, 1)
                 );
                 let advice = "Open your own redis.conf before the check, or append the directive with `>>`.";
-                self.rehearsal.find(Level::Unchecked, Topic::Config, text, advice);
+                self.rehearsal.add_finding(Level::Unchecked, Topic::Config, text, advice);
             }
             if after == before {
-                self.rehearsal.say(&format!("`sed` changed nothing in {file}."), 1);
+                self.rehearsal.record_output(&format!("`sed` changed nothing in {file}."), 1);
             } else {
                 self.write_file(file, &after, false)?;
             }

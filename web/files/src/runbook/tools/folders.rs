@@ -3,7 +3,7 @@
 //! The check knows the paths that the script has created or removed, and a node's data and configuration. It
 //! does not guess about any other path.
 
-use super::files::{HOME, Location, Stored};
+use super::files::{FileContent, HOME, Location};
 use crate::runbook::shell::options::Options;
 use crate::runbook::shell::{NAMES_MAX, Shell, matches_glob};
 use crate::runbook::words::{clipped, file_name};
@@ -11,10 +11,10 @@ use crate::runbook::{Pace, Run};
 use crate::shell::streams::{Reader, Sink};
 
 /// Folders that every machine has.
-const STANDARD: &str =
+const STANDARD_FOLDERS: &str =
     "/ /etc /home /mnt /opt /root /srv /tmp /usr /usr/bin /usr/local /usr/local/bin /var /var/lib /var/log";
 /// Programs that match a glob against a node's files themselves, or whose effect on files is not simulated.
-const TAKE_PATTERNS: [&str; 9] = ["rm", "cp", "mv", "scp", "rsync", "ls", "chown", "chmod", "du"];
+const GLOB_AWARE_PROGRAMS: [&str; 9] = ["rm", "cp", "mv", "scp", "rsync", "ls", "chown", "chmod", "du"];
 
 /// What is at a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -35,11 +35,11 @@ pub(super) fn parent(at: &Location) -> Option<Location> {
 impl Shell {
     /// Returns what is at a path, if that is known without looking at a node.
     pub(super) fn entry(&self, at: &Location) -> Option<Entry> {
-        if self.files.made.contains_key(&at.key()) {
+        if self.files.created.contains_key(&at.key()) {
             return Some(Entry::File);
         }
         let own = |at: &Location| self.files.entries.get(&at.key()).copied();
-        let is_standard = at.path.is_empty() || STANDARD.split(' ').any(|path| path == at.path);
+        let is_standard = at.path.is_empty() || STANDARD_FOLDERS.split(' ').any(|path| path == at.path);
         let around = || std::iter::successors(parent(at), parent).take(16).find_map(|folder| own(&folder));
         own(at)
             .or(is_standard.then_some(Entry::Folder))
@@ -60,7 +60,7 @@ impl Shell {
         let (machine, prefix) = (folder.key().0, format!("{}/", folder.key().1));
         let folders =
             self.files.entries.iter().filter(|(_, entry)| **entry != Entry::Missing).map(|(key, _)| key);
-        let paths = self.files.made.keys().chain(folders).filter(|(own, _)| *own == machine);
+        let paths = self.files.created.keys().chain(folders).filter(|(own, _)| *own == machine);
         let names = paths.filter_map(|(_, path)| path.strip_prefix(&prefix)?.split('/').next());
         let names: std::collections::BTreeSet<&str> = names.collect();
         Some(names.into_iter().map(str::to_owned).collect())
@@ -82,7 +82,9 @@ impl Shell {
             names.retain(|own| matches_glob(name, own) && (!own.starts_with('.') || name.starts_with('.')));
             return Ok(Some(names.into_iter().map(|own| format!("{folder}{own}")).collect()));
         }
-        if command.is_some_and(|words| words.iter().any(|word| TAKE_PATTERNS.contains(&file_name(word)))) {
+        if command
+            .is_some_and(|words| words.iter().any(|word| GLOB_AWARE_PROGRAMS.contains(&file_name(word))))
+        {
             let key = self.location(word).key();
             self.files.patterns.truncate(NAMES_MAX);
             self.files.patterns.insert(0, key);
@@ -93,7 +95,7 @@ impl Shell {
             || (word.contains('*') && (is_path || command.is_none()));
         let (here, at) = (self.location(word).key(), clipped(word, 1));
         let matches_own =
-            self.files.made.keys().any(|(own, path)| *own == here.0 && matches_glob(&here.1, path));
+            self.files.created.keys().any(|(own, path)| *own == here.0 && matches_glob(&here.1, path));
         if means_files || matches_own || self.scope.settings.nullglob {
             return Err(format!(
                 "The shell replaces `{at}` with the names of files, which are not known here. Put it in quotes, or write the names."
@@ -151,7 +153,8 @@ impl Shell {
                 })?,
             },
         };
-        let is_empty = matches!(self.files.made.get(&at.key()), Some(Stored::Text(text)) if text.is_empty());
+        let is_empty =
+            matches!(self.files.created.get(&at.key()), Some(FileContent::Text(text)) if text.is_empty());
         Ok(match (operator, entry) {
             ("-e" | "-r" | "-w" | "-f" | "-d" | "-s" | "-x" | "-L", Entry::Missing) => false,
             ("-e" | "-r" | "-w", _) => true,
@@ -271,7 +274,7 @@ impl Shell {
         let at = self.location(&path);
         match options.has("d directory") {
             true => self.set_entry(&at, Entry::NewFolder)?,
-            false => self.store(&at, Stored::Text(String::new()))?,
+            false => self.store(&at, FileContent::Text(String::new()))?,
         }
         self.print(&(path + "\n"))
     }
@@ -282,7 +285,7 @@ impl Shell {
         for path in &options.rest {
             let at = self.location(path);
             if self.text_at(&at).is_err() && self.entry(&at).is_none_or(|entry| entry == Entry::Missing) {
-                self.store(&at, Stored::Text(String::new()))?;
+                self.store(&at, FileContent::Text(String::new()))?;
             }
         }
         Ok(0)

@@ -40,7 +40,7 @@ fn has_port(text: &str, port: u16) -> bool {
 }
 
 /// Returns a list of the nodes.
-fn known(world: &World) -> String {
+fn list_nodes(world: &World) -> String {
     let all: Vec<String> = world
         .present_nodes()
         .iter()
@@ -49,11 +49,11 @@ fn known(world: &World) -> String {
     names(&all)
 }
 
-fn unknown(world: &World, kind: &str, name: &str) -> String {
+fn unknown_place(world: &World, kind: &str, name: &str) -> String {
     format!(
         "There is no {kind} `{}` here. Open the files of your servers first, or enter which of these it is: {}.",
         clipped(name, 1),
-        known(world)
+        list_nodes(world)
     )
 }
 
@@ -123,7 +123,7 @@ impl Place {
         Place::with(Label::Container.nodes(world, host), true)
             .or_else(|| Place::machine(world, host))
             .or_else(|| Place::machine(world, rehearsal.stand_in(host, HINT)?))
-            .ok_or_else(|| unknown(world, "host", host))
+            .ok_or_else(|| unknown_place(world, "host", host))
     }
 
     /// Resolves the name of a container or a pod. It has one node, unless its start script runs several.
@@ -140,7 +140,7 @@ impl Place {
             .or_else(|| called(name))
             .or_else(by_port)
             .or_else(|| called(rehearsal.stand_in(name, HINT)?))
-            .ok_or_else(|| unknown(world, "container", name))
+            .ok_or_else(|| unknown_place(world, "container", name))
     }
 }
 
@@ -174,7 +174,7 @@ pub fn node_at(
         }
         ([], _) => Err(format!(
             "No node listens on port {wanted}. Open the files of your servers first, or use one of these: {}.",
-            known(world)
+            list_nodes(world)
         )),
         _ => Err(format!("Several nodes listen on port {wanted}. Say which with `-h HOST`.")),
     }
@@ -182,7 +182,7 @@ pub fn node_at(
 
 /// Returns the nodes at a place that a unit, a pattern or a path refers to: `redis@7001`, `redis-sentinel`,
 /// `/var/lib/redis/7001`.
-pub fn nodes_meant(world: &World, here: Option<&Place>, text: &str) -> Result<Vec<u32>, String> {
+pub fn resolve_nodes(world: &World, here: Option<&Place>, text: &str) -> Result<Vec<u32>, String> {
     let mut all = world.present_nodes();
     all.retain(|node| here.is_none_or(|here| here.nodes.contains(&node)));
     let pick = |fits: &dyn Fn(u32, &NodeEntry) -> bool| {

@@ -1,6 +1,6 @@
 //! Processes and machines: systemctl, redis-server, kill and reboot.
 
-use super::hosts::nodes_meant;
+use super::hosts::resolve_nodes;
 use crate::runbook::shell::Shell;
 use crate::runbook::shell::options::Options;
 use crate::runbook::words::{clipped, time};
@@ -23,7 +23,7 @@ pub fn has_process(world: &World, node: u32) -> bool {
 
 impl Shell {
     /// Returns the nodes that a systemd unit or a pkill pattern refers to.
-    pub(super) fn meant(&self, text: &str) -> Result<Vec<u32>, String> {
+    pub(super) fn nodes_for_unit(&self, text: &str) -> Result<Vec<u32>, String> {
         let is_redis = ["redis", "valkey", "sentinel", ":"].iter().any(|word| text.contains(word))
             || text.parse::<u16>().is_ok();
         if !is_redis || COMPANIONS.split(' ').any(|part| text.contains(part)) {
@@ -32,19 +32,19 @@ impl Shell {
                 clipped(text, 1)
             ));
         }
-        nodes_meant(&self.rehearsal.world, self.scope.place.as_ref(), text)
+        resolve_nodes(&self.rehearsal.world, self.scope.place.as_ref(), text)
     }
 
     /// Sends SIGTERM, and SIGKILL if any process is still running after the grace period.
-    pub(super) async fn stop(&mut self, nodes: &[u32], patience_us: u64) -> Run<()> {
+    pub(super) async fn stop(&mut self, nodes: &[u32], grace_us: u64) -> Run<()> {
         self.signal(nodes, "TERM")?;
         if !self
             .rehearsal
-            .wait(patience_us, |world| nodes.iter().all(|&node| !has_process(world, node)))
+            .wait_until(grace_us, |world| nodes.iter().all(|&node| !has_process(world, node)))
             .await?
         {
-            let text = format!("The server did not end within {}, and was killed.", time(patience_us));
-            self.rehearsal.find(
+            let text = format!("The server did not end within {}, and was killed.", time(grace_us));
+            self.rehearsal.add_finding(
                 Level::Warning,
                 Topic::Process,
                 text,
@@ -52,29 +52,29 @@ impl Shell {
             );
             self.signal(nodes, "KILL")?;
         }
-        self.rehearsal.look();
+        self.rehearsal.observe();
         Ok(())
     }
 
     /// Starts the nodes that are not running. With `waits`, blocks until they have loaded their data, as
     /// systemd does.
     pub(super) async fn start(&mut self, nodes: &[u32], waits: bool) -> Run {
-        self.rehearsal.step();
+        self.rehearsal.begin_step();
         for &node in nodes {
             let name = self.rehearsal.name(node);
             if has_process(&self.rehearsal.world, node) {
-                self.rehearsal.say(&format!("{name} runs already."), 1);
+                self.rehearsal.record_output(&format!("{name} runs already."), 1);
             } else {
                 self.check_restore(node);
                 self.rehearsal.act(Action::Start { node: name })?;
             }
         }
-        self.rehearsal.pass(super::START_US).await?;
+        self.rehearsal.advance(super::START_US).await?;
         let is_loaded = |world: &World| {
             nodes.iter().filter_map(|&node| world.node_at(node)).all(|server| !server.status().loading)
         };
-        self.rehearsal.wait(if waits { SYSTEMD_US } else { 0 }, is_loaded).await?;
-        self.rehearsal.look();
+        self.rehearsal.wait_until(if waits { SYSTEMD_US } else { 0 }, is_loaded).await?;
+        self.rehearsal.observe();
         Ok(i32::from(!nodes.iter().all(|&node| has_process(&self.rehearsal.world, node))))
     }
 
@@ -86,7 +86,7 @@ impl Shell {
         {
             let node = entry.name;
             if !entry.process.has_process() {
-                self.rehearsal.say(&format!("{node} does not run."), 1);
+                self.rehearsal.record_output(&format!("{node} does not run."), 1);
                 continue;
             }
             status = 0;
@@ -103,15 +103,15 @@ impl Shell {
                     .into());
                 }
             };
-            self.rehearsal.step();
+            self.rehearsal.begin_step();
             self.rehearsal.act(action)?;
         }
-        self.rehearsal.look();
+        self.rehearsal.observe();
         Ok(status)
     }
 
     /// Runs `redis-server FILE`, which starts a node with its existing redis.conf.
-    pub(super) async fn server(&mut self, name: &str, args: &[String]) -> Run {
+    pub(super) async fn start_server(&mut self, name: &str, args: &[String]) -> Run {
         let options = Options::of(args, "port daemonize");
         if options.has("v version") {
             return self.print("Redis server v=7.0.15\n");
@@ -119,7 +119,7 @@ impl Shell {
         if options.only(name, "port daemonize sentinel").is_err() {
             return Err("A node starts with its redis.conf here, and takes no other settings. Put them into the file.".into());
         }
-        let nodes = self.meant(&format!("{name} {} {}", self.scope.folder, args.join(" ")))?;
+        let nodes = self.nodes_for_unit(&format!("{name} {} {}", self.scope.folder, args.join(" ")))?;
         self.start(&nodes, false).await
     }
 
@@ -143,11 +143,11 @@ impl Shell {
                         )
                     })?);
                 }
-                None => nodes.extend(self.meant(arg)?),
+                None => nodes.extend(self.nodes_for_unit(arg)?),
             }
         }
         if nodes.is_empty() && self.conditions + self.excuses == 0 {
-            self.rehearsal.find(
+            self.rehearsal.add_finding(
                 Level::Error,
                 Topic::Reply,
                 format!("`{name}` got no process."),
@@ -162,7 +162,7 @@ impl Shell {
         let nodes = match (name, &self.scope.place) {
             ("ps", Some(place)) => place.nodes.clone(),
             ("ps", None) => (0..world.node_entries().len() as u32).collect(),
-            _ => self.meant(args.last().map_or("", String::as_str))?,
+            _ => self.nodes_for_unit(args.last().map_or("", String::as_str))?,
         };
         let running = nodes
             .iter()
@@ -185,8 +185,8 @@ impl Shell {
 
     /// Shuts down a machine's servers cleanly, and then powers it off. After a reboot they start
     /// automatically.
-    pub(super) async fn power(&mut self, name: &str, args: &[String]) -> Run {
-        let nodes = self.here(name)?.nodes;
+    pub(super) async fn power_off_or_reboot(&mut self, name: &str, args: &[String]) -> Run {
+        let nodes = self.current_machine(name)?.nodes;
         let comes_back = name == "reboot" || Options::of(args, "").has("r");
         self.stop(&nodes, SYSTEMD_US).await?;
         for node in nodes {
@@ -202,13 +202,15 @@ impl Shell {
                 }
             }
         }
-        self.rehearsal.look();
+        self.rehearsal.observe();
         if comes_back {
-            self.rehearsal
-                .say(&format!("The machine is off for {}, and then starts its servers.", time(REBOOT_US)), 1);
+            self.rehearsal.record_output(
+                &format!("The machine is off for {}, and then starts its servers.", time(REBOOT_US)),
+                1,
+            );
         }
         // The shutdown closes the ssh session.
-        if let Some(scope) = self.logins.pop() {
+        if let Some(scope) = self.login_scopes.pop() {
             self.scope = scope;
         }
         Ok(0)

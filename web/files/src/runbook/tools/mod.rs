@@ -10,10 +10,10 @@ mod folders;
 mod hosts;
 mod machines;
 mod packages;
-mod page_lines;
 mod redis_cli;
 mod remote;
 mod restores;
+mod scenario_lines;
 mod session;
 mod systemd;
 mod usage;
@@ -72,7 +72,7 @@ const TOOLS: [&str; 38] = [
     "openssl",
 ];
 /// Programs that change nothing that is simulated.
-const WITHOUT_EFFECT: [&str; 19] = [
+const NO_EFFECT_PROGRAMS: [&str; 19] = [
     "add-apt-repository",
     "apt",
     "apt-get",
@@ -100,7 +100,7 @@ const START_US: u64 = 10_000;
 
 /// Returns whether a name is a known program or shell builtin.
 pub fn is_program(name: &str) -> bool {
-    [&TOOLS[..], &WITHOUT_EFFECT, &FILTERS].iter().any(|known| known.contains(&name))
+    [&TOOLS[..], &NO_EFFECT_PROGRAMS, &FILTERS].iter().any(|known| known.contains(&name))
         || is_in(READERS, name)
         || is_builtin(name)
         || name.starts_with("mkfs.")
@@ -130,7 +130,7 @@ impl Shell {
             return Err(format!("`{name}` is not known here. {instead}").into());
         }
         usage::check(name, args)?;
-        self.rehearsal.pass(START_US).await?;
+        self.rehearsal.advance(START_US).await?;
         self.refuse_hidden_effect(name, args)?;
         if let Some(change) = package_change(name, args) {
             return self.change_package(name, change).await;
@@ -145,13 +145,13 @@ impl Shell {
             "kubectl" => boxed(|| self.kubectl(args)).await,
             "systemctl" | "service" => boxed(|| self.systemctl(name, args)).await,
             "redis-server" | "valkey-server" | "redis-sentinel" | "valkey-sentinel" => {
-                self.server(name, args).await
+                self.start_server(name, args).await
             }
             "kill" | "pkill" | "killall" => self.kill(name, args),
             "pgrep" | "pidof" | "ps" => self.list_processes(name, args),
-            "reboot" | "poweroff" | "shutdown" => self.power(name, args).await,
+            "reboot" | "poweroff" | "shutdown" => self.power_off_or_reboot(name, args).await,
             "hostname" => {
-                let entry = self.rehearsal.world.node_entry(self.here("hostname")?.nodes[0]);
+                let entry = self.rehearsal.world.node_entry(self.current_machine("hostname")?.nodes[0]);
                 let own = entry.map(|entry| {
                     if args.iter().any(|arg| arg.eq_ignore_ascii_case("-i")) { entry.ip } else { entry.name }
                 });
@@ -167,11 +167,13 @@ impl Shell {
             "gzip" | "gunzip" | "zcat" => self.gzip(name, args),
             "uname" if args.iter().all(|arg| arg == "-s") => self.print("Linux\n"),
             "openssl" => self.random_hex(args),
-            _ if is_in(READERS, name) => self.only_read(name),
+            _ if is_in(READERS, name) => self.run_read_only(name),
             _ if name.starts_with("mkfs") => self.make_file_system(),
-            _ if WITHOUT_EFFECT.contains(&name) && self.conditions == 0 => {
-                self.rehearsal
-                    .say(&format!("`{name}` changes nothing in the simulator, and takes no time."), 1);
+            _ if NO_EFFECT_PROGRAMS.contains(&name) && self.conditions == 0 => {
+                self.rehearsal.record_output(
+                    &format!("`{name}` changes nothing in the simulator, and takes no time."),
+                    1,
+                );
                 if matches!(name, "chown" | "chmod" | "logger") { Ok(0) } else { self.print_unknown(name) }
             }
             _ => Err(format!("The result of `{name}` is not known here. Take this condition out.").into()),

@@ -50,7 +50,7 @@ pub fn package_change(name: &str, args: &[String]) -> Option<PackageChange> {
 impl Shell {
     /// Installs, upgrades or removes the package of a server. Its scripts restart or stop the server.
     pub(super) async fn change_package(&mut self, name: &str, change: PackageChange) -> Run {
-        let (mut nodes, world) = (self.here(name)?.nodes, &self.rehearsal.world);
+        let (mut nodes, world) = (self.current_machine(name)?.nodes, &self.rehearsal.world);
         nodes.retain(|&node| world.program_of(node).is_some_and(|kind| change.programs.contains(&kind)));
         // An RPM restarts only running servers. Debian's package also starts stopped ones.
         nodes.retain(|&node| name.starts_with("apt") || super::machines::has_process(world, node));
@@ -61,7 +61,7 @@ impl Shell {
         let text = format!(
             "`{name}` restarts the server when it upgrades the package. The check assumes an upgrade, and keeps the version."
         );
-        self.rehearsal.find(Level::Note, Topic::Process, text, "");
+        self.rehearsal.add_finding(Level::Note, Topic::Process, text, "");
         self.start(&nodes, true).await
     }
 

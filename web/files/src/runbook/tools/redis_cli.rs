@@ -29,7 +29,7 @@ struct Invocation {
     /// `-e`.
     fails_on_error: bool,
     /// `--no-raw` or `--raw`.
-    formats: Option<bool>,
+    is_formatted: Option<bool>,
     is_csv: bool,
     uses_tls: bool,
     /// `--no-auth-warning`.
@@ -39,7 +39,7 @@ struct Invocation {
     repeats: Option<String>,
     interval: Option<String>,
     /// `--scan`.
-    scans: bool,
+    is_scan: bool,
     pattern: Option<String>,
     /// `--cluster` and its arguments.
     manager: Vec<String>,
@@ -62,7 +62,7 @@ fn percent_decoded(text: &str) -> String {
 impl Invocation {
     fn read(args: &[String]) -> Result<Invocation, String> {
         args.iter().try_for_each(|arg| placeholder_in(arg))?;
-        let (mut own, mut args) = (Invocation::default(), args.iter());
+        let (mut invocation, mut args) = (Invocation::default(), args.iter());
         while let Some(arg) = args.next() {
             let mut value = || {
                 args.next().cloned().ok_or_else(|| {
@@ -70,23 +70,23 @@ impl Invocation {
                 })
             };
             match arg.as_str() {
-                "-h" => own.host = Some(value()?),
-                "-p" => own.port = Some(value()?),
-                "-a" | "--pass" => own.session.password = Some(value()?),
-                "--user" => own.session.user = Some(value()?),
-                "-n" => own.session.database = Some(value()?),
-                "-u" => own.read_address(&value()?)?,
-                "-r" => own.repeats = Some(value()?),
-                "-i" => own.interval = Some(value()?),
-                "--pattern" => own.pattern = Some(value()?),
-                "--scan" => own.scans = true,
-                "-c" => own.session.follows = true,
-                "-e" => own.fails_on_error = true,
-                "-x" => own.reads_last_argument = true,
-                "--no-raw" | "--raw" => own.formats = Some(arg == "--no-raw"),
-                "--no-auth-warning" => own.is_quiet = true,
-                "--csv" => own.is_csv = true,
-                "--tls" => own.uses_tls = true,
+                "-h" => invocation.host = Some(value()?),
+                "-p" => invocation.port = Some(value()?),
+                "-a" | "--pass" => invocation.session.password = Some(value()?),
+                "--user" => invocation.session.user = Some(value()?),
+                "-n" => invocation.session.database = Some(value()?),
+                "-u" => invocation.parse_uri(&value()?)?,
+                "-r" => invocation.repeats = Some(value()?),
+                "-i" => invocation.interval = Some(value()?),
+                "--pattern" => invocation.pattern = Some(value()?),
+                "--scan" => invocation.is_scan = true,
+                "-c" => invocation.session.follows_redirects = true,
+                "-e" => invocation.fails_on_error = true,
+                "-x" => invocation.reads_last_argument = true,
+                "--no-raw" | "--raw" => invocation.is_formatted = Some(arg == "--no-raw"),
+                "--no-auth-warning" => invocation.is_quiet = true,
+                "--csv" => invocation.is_csv = true,
+                "--tls" => invocation.uses_tls = true,
                 option if TLS_OPTIONS.contains(&option) => drop(value()?),
                 // Newer versions have these options. The check gives up on an unresponsive node after a
                 // second anyway.
@@ -95,9 +95,9 @@ impl Invocation {
                 option
                     if option.starts_with("--cluster")
                         || option == "--verbose"
-                        || !own.manager.is_empty() =>
+                        || !invocation.manager.is_empty() =>
                 {
-                    own.manager.push(arg.clone())
+                    invocation.manager.push(arg.clone())
                 }
                 "--askpass" => return Err("Nobody is here to type the password. Write `-a PASSWORD`.".into()),
                 option if option.starts_with('-') => {
@@ -106,14 +106,14 @@ impl Invocation {
                         clipped(option, 1)
                     ));
                 }
-                _ => own.command = [arg].into_iter().chain(args.by_ref()).cloned().collect(),
+                _ => invocation.command = [arg].into_iter().chain(args.by_ref()).cloned().collect(),
             }
         }
-        Ok(own)
+        Ok(invocation)
     }
 
     /// Parses `redis://user:password@host:port/database`.
-    fn read_address(&mut self, uri: &str) -> Result<(), String> {
+    fn parse_uri(&mut self, uri: &str) -> Result<(), String> {
         let (_, rest) = uri
             .split_once("://")
             .ok_or("This is no address for `-u`. Write `redis://user:password@host:port`.")?;
@@ -175,61 +175,71 @@ impl Shell {
         if matches!(args, [only] if only == "--version" || only == "-v") {
             return self.print("redis-cli 7.0.15\n");
         }
-        let mut own = Invocation::read(args)?;
+        let mut invocation = Invocation::read(args)?;
         self.connections.sessions += 1;
-        if own.session.password.is_some() && !own.is_quiet {
-            self.print_remark("Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.")?;
+        if invocation.session.password.is_some() && !invocation.is_quiet {
+            self.print_diagnostic("Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.")?;
         }
-        if own.uses_tls {
+        if invocation.uses_tls {
             self.assume("TLS is not simulated. The check assumes that the certificates are right.", "");
         }
-        let password = own
+        let password = invocation
             .session
             .password
             .take()
             .or_else(|| self.scope.environment("REDISCLI_AUTH"))
             .or_else(|| self.scope.environment("VALKEYCLI_AUTH"));
-        let mut session = Session { number: self.connections.sessions, password, ..own.session.clone() };
-        if !own.manager.is_empty() {
-            return self.cluster_manager(session, own.manager).await;
+        let mut session =
+            Session { number: self.connections.sessions, password, ..invocation.session.clone() };
+        if !invocation.manager.is_empty() {
+            return self.cluster_manager(session, invocation.manager).await;
         }
-        let port = own.port.as_deref().map(port_of).transpose()?;
-        session.node = node_at(&self.rehearsal, self.scope.place.as_ref(), own.host.as_deref(), port)?;
-        if own.scans {
-            return self.scan(&own, &mut session).await;
+        let port = invocation.port.as_deref().map(port_of).transpose()?;
+        session.node = node_at(&self.rehearsal, self.scope.place.as_ref(), invocation.host.as_deref(), port)?;
+        if invocation.is_scan {
+            return self.scan(&invocation, &mut session).await;
         }
-        if own.reads_last_argument {
+        if invocation.reads_last_argument {
             let input = self.input.as_mut().map(std::mem::take);
-            own.command.push(input.ok_or("`-x` reads the keyboard here. Give it a pipe or a file.")?);
+            invocation.command.push(input.ok_or("`-x` reads the keyboard here. Give it a pipe or a file.")?);
         }
-        if !own.command.is_empty() {
-            return self.repeated(&own, &mut session, own.repeats.as_deref(), &own.command).await;
+        if !invocation.command.is_empty() {
+            return self
+                .send_repeatedly(
+                    &invocation,
+                    &mut session,
+                    invocation.repeats.as_deref(),
+                    &invocation.command,
+                )
+                .await;
         }
         let Some(input) = self.input.as_mut().map(std::mem::take) else {
-            self.rehearsal
-                .say(&format!("redis-cli waits for commands to {}.", self.rehearsal.name(session.node)), 1);
+            self.rehearsal.record_output(
+                &format!("redis-cli waits for commands to {}.", self.rehearsal.name(session.node)),
+                1,
+            );
             self.connections.open = Some(Session { is_interactive: true, ..session });
             return Ok(0);
         };
         // When it reads commands from a pipe, redis-cli continues after any error and exits with 0.
-        (session.reads_lines, own.fails_on_error) = (true, false);
+        (session.reads_lines, invocation.fails_on_error) = (true, false);
         for line in input.lines() {
             match &self.split_line(line)?[..] {
                 [] => {}
-                args if leaves(args) => break,
+                args if is_quit(args) => break,
                 [count, args @ ..] if !args.is_empty() && count.parse::<u32>().is_ok() => {
-                    self.repeated(&own, &mut session, Some(count), args).await?;
+                    self.send_repeatedly(&invocation, &mut session, Some(count), args).await?;
                 }
-                args => drop(self.repeated(&own, &mut session, None, args).await?),
+                args => drop(self.send_repeatedly(&invocation, &mut session, None, args).await?),
             }
         }
         Ok(0)
     }
 
     /// Sends a command `count` times, and prints the replies. Returns the status.
-    async fn repeated(
+    async fn send_repeatedly(
         &mut self,
-        own: &Invocation,
+        invocation: &Invocation,
         session: &mut Session,
         count: Option<&str>,
         args: &[String],
@@ -237,66 +247,73 @@ impl Shell {
         let count = count.map_or(Some(1), |text| text.parse().ok().filter(|count| *count <= REPEATS_MAX));
         let count = count
             .ok_or_else(|| format!("`-r` repeats up to {REPEATS_MAX} times here. Write a smaller number."))?;
-        let interval: f64 = own.interval.as_deref().and_then(|text| text.parse().ok()).unwrap_or(0.0);
+        let interval: f64 = invocation.interval.as_deref().and_then(|text| text.parse().ok()).unwrap_or(0.0);
         let name = args[..args.len().min(2)].join(" ").to_lowercase();
         let is_verbatim =
             VERBATIM.split(',').any(|known| known == name || args[0].eq_ignore_ascii_case(known));
-        let formats = own.formats.unwrap_or(self.streams.reader(1) == Some(&Reader::Terminal));
+        let is_formatted =
+            invocation.is_formatted.unwrap_or(self.streams.reader(1) == Some(&Reader::Terminal));
         for _ in 0..count {
             let Reply { shown, value, is_error } = self.send(session, args).await?;
             match value {
-                None if is_error => return self.not_reached(own, &shown).await,
+                None if is_error => return self.fail_unreachable(invocation, &shown).await,
                 None => {}
                 // An error reply is a success for the shell, unless `-e` is given.
-                Some(value) if is_error && own.fails_on_error => {
-                    return self.print_remark(raw(&value).trim_end()).map(|()| 1);
+                Some(value) if is_error && invocation.fails_on_error => {
+                    return self.print_diagnostic(raw(&value).trim_end()).map(|()| 1);
                 }
                 Some(value) if is_verbatim => drop(self.print_reply(&raw(&value))?),
-                Some(value) if own.is_csv => drop(self.print_reply(&(csv(&value) + "\n"))?),
-                Some(value) => drop(self.print_reply(&(if formats { shown } else { raw(&value) } + "\n"))?),
+                Some(value) if invocation.is_csv => drop(self.print_reply(&(csv(&value) + "\n"))?),
+                Some(value) => {
+                    self.print_reply(&(if is_formatted { shown } else { raw(&value) } + "\n"))?;
+                }
             }
-            self.rehearsal.pass(((interval * 1e6) as u64).min(self.time_left_us())).await?;
+            self.rehearsal.advance(((interval * 1e6) as u64).min(self.time_left_us())).await?;
         }
         Ok(0)
     }
 
     /// Fails a redis-cli whose node did not reply. Returns the exit status.
-    async fn not_reached(&mut self, own: &Invocation, error: &str) -> Run {
+    async fn fail_unreachable(&mut self, invocation: &Invocation, error: &str) -> Run {
         let is_silent = error.starts_with("No answer");
         if (is_silent || error.ends_with("timed out")) && self.time_left_us() < u64::MAX {
-            self.rehearsal.pass(self.time_left_us()).await?;
+            self.rehearsal.advance(self.time_left_us()).await?;
             return Err(Halt::Exit(TIMED_OUT));
         }
         if is_silent && self.conditions + self.excuses > 0 {
             let text = "The node does not answer. The check gives up after a second, but redis-cli would keep waiting.";
             self.assume(text, "Put `timeout 1` before redis-cli.");
         }
-        let line = match error
-            .strip_prefix("Could not connect to Redis at ")
-            .and_then(|rest| rest.split_once(": "))
-        {
-            Some((address, why)) => {
-                let (host, port) = (own.host.as_deref().unwrap_or("127.0.0.1"), address.rsplit(':').next());
-                format!("Could not connect to Redis at {host}:{}: {why}", port.unwrap_or_default())
-            }
-            None => error.to_owned(),
-        };
-        self.print_remark(&line).map(|()| 1)
+        let line =
+            match error.strip_prefix("Could not connect to Redis at ").and_then(|rest| rest.split_once(": "))
+            {
+                Some((address, why)) => {
+                    let (host, port) =
+                        (invocation.host.as_deref().unwrap_or("127.0.0.1"), address.rsplit(':').next());
+                    format!("Could not connect to Redis at {host}:{}: {why}", port.unwrap_or_default())
+                }
+                None => error.to_owned(),
+            };
+        self.print_diagnostic(&line).map(|()| 1)
     }
 
     /// Runs `--scan`.
-    async fn scan(&mut self, own: &Invocation, session: &mut Session) -> Run {
+    async fn scan(&mut self, invocation: &Invocation, session: &mut Session) -> Run {
         let mut cursor = "0".to_owned();
         loop {
-            let args = ["SCAN", &cursor, "MATCH", own.pattern.as_deref().unwrap_or("*"), "COUNT", SCAN_COUNT];
+            let args =
+                ["SCAN", &cursor, "MATCH", invocation.pattern.as_deref().unwrap_or("*"), "COUNT", SCAN_COUNT];
             let reply = self.send(session, &args.map(str::to_owned)).await?;
-            let Some(value) = reply.value else { return self.not_reached(own, &reply.shown).await };
-            let Some([next, keys]) = value.as_array() else {
-                return self.print_remark(&format!("SCAN error: {}", raw(&value).trim_end())).map(|()| 1);
+            let Some(value) = reply.value else {
+                return self.fail_unreachable(invocation, &reply.shown).await;
             };
-            let formats = own.formats.unwrap_or(self.streams.reader(1) == Some(&Reader::Terminal));
+            let Some([next, keys]) = value.as_array() else {
+                return self.print_diagnostic(&format!("SCAN error: {}", raw(&value).trim_end())).map(|()| 1);
+            };
+            let is_formatted =
+                invocation.is_formatted.unwrap_or(self.streams.reader(1) == Some(&Reader::Terminal));
             for key in keys.as_array().unwrap_or_default() {
-                self.print_reply(&if formats { key.to_string() } else { raw(key) + "\n" })?;
+                self.print_reply(&if is_formatted { key.to_string() } else { raw(key) + "\n" })?;
             }
             cursor = raw(next);
             if cursor == "0" {
@@ -312,12 +329,12 @@ impl Shell {
             return Err(format!("It is not clear which node gets `{}`. Put `redis-cli -h HOST -p PORT` or a prompt such as `{name}>` before it.", clipped(&args[0], 1)).into());
         };
         let result = self.at_prompt(&mut session, args).await;
-        self.connections.open = Some(session).filter(|_| !leaves(args));
+        self.connections.open = Some(session).filter(|_| !is_quit(args));
         result
     }
 
     /// Runs a line at a redis-cli prompt. The address may also be a node's name, `each` or `cluster`.
-    pub async fn prompted(&mut self, address: &str, text: &str) -> Run {
+    pub async fn run_prompt_line(&mut self, address: &str, text: &str) -> Run {
         let args = self.split_line(text)?;
         if let Some(variable) = args.iter().find(|arg| {
             arg.strip_prefix('$').is_some_and(|name| name.starts_with(|c: char| c.is_uppercase() || c == '{'))
@@ -346,17 +363,17 @@ impl Shell {
         let mut status = 0;
         for node in nodes {
             let mut session = Session { node, is_interactive: true, ..open.clone().unwrap_or_default() };
-            session.follows |= address == "cluster";
+            session.follows_redirects |= address == "cluster";
             status = self.at_prompt(&mut session, &args).await?;
         }
-        self.connections.open.take_if(|_| leaves(&args));
+        self.connections.open.take_if(|_| is_quit(&args));
         Ok(status)
     }
 
     async fn at_prompt(&mut self, session: &mut Session, args: &[String]) -> Run {
         match args.first().map(String::as_str) {
             None => Ok(0),
-            Some(_) if leaves(args) => Ok(0),
+            Some(_) if is_quit(args) => Ok(0),
             Some("redis-cli") => Box::pin(self.redis_cli(&args[1..])).await,
             Some("--cluster") => Box::pin(self.redis_cli(args)).await,
             // An error at a prompt does not end the script.
@@ -365,6 +382,6 @@ impl Shell {
     }
 }
 
-fn leaves(args: &[String]) -> bool {
+fn is_quit(args: &[String]) -> bool {
     args.first().is_some_and(|name| name.eq_ignore_ascii_case("exit") || name.eq_ignore_ascii_case("quit"))
 }

@@ -36,23 +36,23 @@ pub enum Remote<'a> {
 
 impl Shell {
     /// Returns the machine that commands currently run on.
-    pub(super) fn here(&self, what: &str) -> Result<Place, String> {
+    pub(super) fn current_machine(&self, what: &str) -> Result<Place, String> {
         let world = &self.rehearsal.world;
         let only = || Place::named(&self.rehearsal, "localhost").ok().filter(|place| place.nodes.len() == 1);
         self.scope.place.clone().or_else(only).ok_or_else(|| unknown_machine(world, what))
     }
 
-    pub(super) fn life(&self, node: u32) -> Option<Life> {
+    pub(super) fn process_state(&self, node: u32) -> Option<Life> {
         self.rehearsal.world.node_entry(node).map(|entry| entry.process)
     }
 
     /// Fails a program with a message. This is reported as an error, unless the script tests or ignores the
     /// status.
     pub(super) fn fail(&mut self, text: String, advice: &str, status: i32) -> Run {
-        self.rehearsal.say(&text, 1);
-        self.print_remark(&text)?;
+        self.rehearsal.record_output(&text, 1);
+        self.print_diagnostic(&text)?;
         if self.conditions + self.excuses == 0 {
-            self.rehearsal.find(Level::Error, Topic::Reply, text, advice);
+            self.rehearsal.add_finding(Level::Error, Topic::Reply, text, advice);
         }
         Ok(status)
     }
@@ -64,13 +64,13 @@ impl Shell {
         if has_more && self.is_read_by_lines && self.loops > 0 {
             let text =
                 format!("`{program}` reads the rest of the loop's input, so the loop skips its other lines.");
-            self.rehearsal.find(Level::Warning, Topic::Script, text, advice);
+            self.rehearsal.add_finding(Level::Warning, Topic::Script, text, advice);
         }
         if !has_input
             && !self.is_read_by_lines
             && self.input.as_ref().is_some_and(|input| !input.trim().is_empty())
         {
-            self.rehearsal.say(&format!("`{program}` does not pass its standard input on."), 1);
+            self.rehearsal.record_output(&format!("`{program}` does not pass its standard input on."), 1);
         }
         if has_more && has_terminal && self.output_matters() {
             return Err("A terminal would echo this input. Write the line without `-t`.".into());
@@ -122,8 +122,8 @@ impl Shell {
             Some(place) => place,
             None => Place::named(&self.rehearsal, host)?,
         };
-        if place.nodes.iter().all(|&node| self.life(node) == Some(Life::PowerLost)) {
-            self.rehearsal.pass(wait_us.min(self.time_left_us())).await?;
+        if place.nodes.iter().all(|&node| self.process_state(node) == Some(Life::PowerLost)) {
+            self.rehearsal.advance(wait_us.min(self.time_left_us())).await?;
             let text = format!("ssh: connect to host {host} port 22: Connection timed out");
             return self.fail(text, "The machine is off. Wait until it is up again.", SSH_FAILED);
         }
@@ -137,14 +137,14 @@ impl Shell {
         let attached = Attached { program: "ssh", advice: "Write `ssh -n`.", has_input, has_terminal };
         let status = self.run_attached(attached, Scope::at(place), remote).await?;
         if has_terminal && values("q").count() == 0 {
-            self.print_remark(&format!("Connection to {host} closed.\r"))?;
+            self.print_diagnostic(&format!("Connection to {host} closed.\r"))?;
         }
         Ok(status)
     }
 
     /// Returns the scope of a command in a container; `None`, after an error message, if the container does not run.
-    pub(super) fn running(&mut self, container: &str, place: Place) -> Run<Option<Scope>> {
-        let state = match self.life(place.nodes[0]) {
+    pub(super) fn container_scope(&mut self, container: &str, place: Place) -> Run<Option<Scope>> {
+        let state = match self.process_state(place.nodes[0]) {
             Some(Life::Running) => return Ok(Some(Scope::at(place))),
             Some(Life::Paused) => "paused",
             _ => "not running",
@@ -156,16 +156,18 @@ impl Shell {
 
     /// Returns true if a TCP connection to a node succeeds, as it does for a process that is paused.
     pub async fn is_listening(&mut self, host: &str, port: &str) -> Run<bool> {
-        self.rehearsal.pass(super::START_US).await?;
+        self.rehearsal.advance(super::START_US).await?;
         let port = port_of(port)?;
         if port == 22 {
             let nodes = Place::named(&self.rehearsal, host)?.nodes;
-            return Ok(nodes.iter().any(|&node| self.life(node) != Some(Life::PowerLost)));
+            return Ok(nodes.iter().any(|&node| self.process_state(node) != Some(Life::PowerLost)));
         }
         let node = node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), Some(port))?;
-        let is_open = self.life(node).is_some_and(|life| life.has_process());
+        let is_open = self.process_state(node).is_some_and(|life| life.has_process());
         if !is_open {
-            self.print_remark(&format!("connect to {host} port {port} (tcp) failed: Connection refused"))?;
+            self.print_diagnostic(&format!(
+                "connect to {host} port {port} (tcp) failed: Connection refused"
+            ))?;
         }
         Ok(is_open)
     }
@@ -185,7 +187,7 @@ impl Shell {
 
     async fn kubectl_exec(&mut self, options: &Options<'_>) -> Run {
         let pod = &options.rest[1];
-        let Some(scope) = self.running(pod, Place::container(&self.rehearsal, pod)?)? else {
+        let Some(scope) = self.container_scope(pod, Place::container(&self.rehearsal, pod)?)? else {
             return Ok(1);
         };
         let has_input = options.has("i stdin");
@@ -207,7 +209,7 @@ impl Shell {
             ["exec", _, _, ..] => return boxed(|| self.kubectl_exec(&options)).await,
             ["cp", ..] => return self.copy("kubectl", &options.rest[1..]),
             ["get" | "logs" | "describe", ..] if !self.output_matters() => {
-                self.rehearsal.say("This changes nothing in the simulator.", 1);
+                self.rehearsal.record_output("This changes nothing in the simulator.", 1);
                 return Ok(0);
             }
             ["delete", "pod" | "pods" | "po", pods @ ..] if !pods.is_empty() => pods,
@@ -227,7 +229,8 @@ impl Shell {
                 .await?;
             }
             self.start(&nodes, false).await?;
-            self.rehearsal.say("The pod starts again at once here, with its disk and its address.", 1);
+            self.rehearsal
+                .record_output("The pod starts again at once here, with its disk and its address.", 1);
         }
         Ok(0)
     }

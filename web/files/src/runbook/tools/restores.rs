@@ -70,7 +70,7 @@ impl Shell {
 
     fn not_restored(&mut self, node: u32, line: u32, why: &str, advice: &str) {
         let text = format!("{} {why}, so nothing was restored.", self.rehearsal.name(node));
-        self.rehearsal.find_at(line, Level::Error, Topic::Config, text, advice);
+        self.rehearsal.add_finding_at(line, Level::Error, Topic::Config, text, advice);
     }
 
     /// Checks that a node that is about to start will load the dump that was copied to it.
@@ -114,7 +114,7 @@ impl Shell {
     }
 
     /// Tracks the commands that load a dump, save one, or query the save status. `words` must be lowercase.
-    pub(super) fn follow_dump(&mut self, node: u32, words: &[&str]) {
+    pub(super) fn track_dump(&mut self, node: u32, words: &[&str]) {
         let restores = &mut self.files.restores;
         match words {
             ["debug", "reload", ..] if words.contains(&"nosave") => drop(restores.pending.remove(&node)),
@@ -133,7 +133,7 @@ impl Shell {
         {
             let text = "Nothing waits for `BGSAVE` to finish. With more data, this copies the previous dump.";
             let advice = "Wait until `INFO persistence` says `rdb_bgsave_in_progress:0`.";
-            self.rehearsal.find(Level::Warning, Topic::Script, text, advice);
+            self.rehearsal.add_finding(Level::Warning, Topic::Script, text, advice);
         }
     }
 

@@ -5,8 +5,8 @@ use super::hosts::{is_loopback, node_at};
 use crate::runbook::coverage::effect::changes_server;
 use crate::runbook::judge::advice;
 use crate::runbook::read::{is_redis_command, placeholder_in};
-use crate::runbook::rehearsal::WHO;
-use crate::runbook::shell::{Shell, TIMED_OUT, is_own};
+use crate::runbook::rehearsal::NODE_NAMES;
+use crate::runbook::shell::{Shell, TIMED_OUT, is_runbook_builtin};
 use crate::runbook::words::{clipped, time};
 use crate::runbook::{Finding, Halt, Level, Run, SECOND_US, Topic};
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ pub struct Session {
     pub password: Option<String>,
     pub database: Option<String>,
     /// `-c`.
-    pub follows: bool,
+    pub follows_redirects: bool,
     /// It reads commands from a pipe, and therefore prints redirections.
     pub reads_lines: bool,
     /// The node has refused its login.
@@ -44,7 +44,7 @@ pub struct Session {
 struct Terminal {
     number: u32,
     /// The session's number, and the node's start count when the session connected.
-    holder: Option<(u32, u32)>,
+    owner: Option<(u32, u32)>,
 }
 
 /// The state of all redis-cli invocations.
@@ -83,7 +83,7 @@ impl Reply {
 }
 
 /// Joins arguments into a terminal line, with quotes where needed.
-pub fn line_of<S: AsRef<str>>(args: &[S]) -> String {
+pub fn command_line<S: AsRef<str>>(args: &[S]) -> String {
     let is_plain =
         |arg: &str| !arg.is_empty() && arg.chars().all(|c| c.is_ascii_graphic() && !"\"'\\".contains(c));
     let word = |arg: &S| {
@@ -106,7 +106,7 @@ impl Shell {
         }
         let target = Target::Node(self.rehearsal.name(session.node));
         let number = self.rehearsal.act(Action::OpenTerminal { target })?.unwrap_or_default();
-        self.connections.terminals.insert(key, Terminal { number, holder: None });
+        self.connections.terminals.insert(key, Terminal { number, owner: None });
         Ok(number)
     }
 
@@ -119,7 +119,7 @@ impl Shell {
     ) -> Run<Vec<TermLine>> {
         self.rehearsal.act(Action::TypeLine { terminal, line })?;
         let left_us = self.time_left_us();
-        if !self.rehearsal.wait(limit_us.min(left_us), |world| !world.terminal_busy(terminal)).await? {
+        if !self.rehearsal.wait_until(limit_us.min(left_us), |world| !world.terminal_busy(terminal)).await? {
             self.rehearsal.act(Action::Interrupt { terminal })?;
             self.rehearsal.world.take_terminal_output(terminal);
             if left_us <= limit_us {
@@ -134,20 +134,20 @@ impl Shell {
         Ok(self.rehearsal.world.take_terminal_output(terminal))
     }
 
-    async fn ask<S: AsRef<str>>(&mut self, terminal: u32, args: &[S]) -> Run<Reply> {
-        self.type_line(terminal, line_of(args), BLOCK_US_MAX).await.map(Reply::of)
+    async fn request<S: AsRef<str>>(&mut self, terminal: u32, args: &[S]) -> Run<Reply> {
+        self.type_line(terminal, command_line(args), BLOCK_US_MAX).await.map(Reply::of)
     }
 
     /// Opens a new connection for a session if necessary, and sends `AUTH` and `SELECT`. Returns the failure
     /// if the node is unreachable.
     async fn connect(&mut self, session: &mut Session, terminal: u32) -> Run<Option<Reply>> {
         let Some(entry) = self.rehearsal.world.node_entry(session.node) else { return Ok(None) };
-        let holder = Some((session.number, entry.starts));
+        let owner = Some((session.number, entry.starts));
         let own = self.connections.terminals.get_mut(&(session.node, session.is_interactive));
-        match own.map(|own| std::mem::replace(&mut own.holder, holder)) {
-            Some(before) if before == holder => return Ok(None),
+        match own.map(|own| std::mem::replace(&mut own.owner, owner)) {
+            Some(before) if before == owner => return Ok(None),
             Some(Some(_)) => {
-                drop(self.ask(terminal, &["connect", &entry.ip, &entry.port.to_string()]).await?)
+                drop(self.request(terminal, &["connect", &entry.ip, &entry.port.to_string()]).await?)
             }
             _ => {}
         }
@@ -161,7 +161,7 @@ impl Shell {
             .filter(|database| *database != "0")
             .map(|database| vec!["SELECT", database]);
         for args in login.into_iter().chain(select) {
-            let reply = self.ask(terminal, &args).await?;
+            let reply = self.request(terminal, &args).await?;
             let Some(error) = reply.value.as_ref().and_then(Value::as_error) else {
                 if reply.is_error {
                     return Ok(Some(reply));
@@ -170,7 +170,7 @@ impl Shell {
             };
             // redis-cli 7.0 prints the error and sends the command anyway.
             let step = if args[0] == "AUTH" { "AUTH".to_owned() } else { args.join(" ") };
-            self.print_remark(&format!("{step} failed: {}", String::from_utf8_lossy(error)))?;
+            self.print_diagnostic(&format!("{step} failed: {}", String::from_utf8_lossy(error)))?;
             let is_needless = reply.shown.contains("without any password configured");
             self.judge_error(session.node, &reply.shown, if is_needless { &["auth"] } else { &[] });
             if !is_needless {
@@ -215,35 +215,35 @@ impl Shell {
         }
         let (args, is_step) = (self.with_addresses(args, &words), changes_server(&words));
         if is_step {
-            self.rehearsal.step();
-            self.rehearsal.begin_writing(&words);
+            self.rehearsal.begin_step();
+            self.rehearsal.begin_write(&words);
         }
         let was_behind = self.rehearsal.is_behind(session.node);
-        let reply = self.exchange(session, &args).await.inspect_err(|_| self.rehearsal.end_writing())?;
+        let reply = self.exchange(session, &args).await.inspect_err(|_| self.rehearsal.end_write())?;
         let shown = if reply.shown.is_empty() { "(no reply)" } else { &reply.shown };
         let name = self.rehearsal.name(session.node);
-        self.rehearsal.say(&format!("{name}: {shown}"), if self.is_captured() { 1 } else { 8 });
+        self.rehearsal.record_output(&format!("{name}: {shown}"), if self.is_captured() { 1 } else { 8 });
         if ["Failed to bind to", "Unable to listen on"]
             .iter()
             .any(|part| reply.is_error && reply.shown.contains(part))
         {
-            self.rehearsal.end_writing();
+            self.rehearsal.end_write();
             return Err("A simulated server cannot change its addresses while it runs. Put the new value into redis.conf, and restart it.".into());
         }
         self.connections.answer = Answer { text: reply.shown.clone(), error: reply.is_error };
         if !reply.is_error {
-            self.rehearsal.accepted(session.node, &words, was_behind);
-            self.follow_dump(session.node, &words);
+            self.rehearsal.record_accepted(session.node, &words, was_behind);
+            self.track_dump(session.node, &words);
         } else if session.is_refused && reply.shown.contains("NOAUTH") {
             // The failed login has already been reported.
-        } else if !(advice::is_passing(&reply.shown)
+        } else if !(advice::is_transient(&reply.shown)
             && (self.conditions > 0 || (self.loops + self.guards > 0 && is_poll(&words))))
         {
             self.judge_error(session.node, &reply.shown, &words);
         }
         if is_step {
-            self.rehearsal.coverage.replied(reply.is_error);
-            self.rehearsal.end_writing();
+            self.rehearsal.coverage.record_reply(reply.is_error);
+            self.rehearsal.end_write();
         }
         Ok(reply)
     }
@@ -256,9 +256,9 @@ impl Shell {
                 return Ok(failure);
             }
             if asks {
-                self.ask(terminal, &["ASKING"]).await?;
+                self.request(terminal, &["ASKING"]).await?;
             }
-            let reply = self.ask(terminal, args).await?;
+            let reply = self.request(terminal, args).await?;
             let error =
                 String::from_utf8_lossy(reply.value.as_ref().and_then(Value::as_error).unwrap_or_default())
                     .into_owned();
@@ -268,7 +268,7 @@ impl Shell {
             let node = address
                 .rsplit_once(':')
                 .and_then(|(host, port)| node_at(&self.rehearsal, None, Some(host), port.parse().ok()).ok());
-            let Some(node) = node.filter(|_| session.follows && redirects < REDIRECTS_MAX) else {
+            let Some(node) = node.filter(|_| session.follows_redirects && redirects < REDIRECTS_MAX) else {
                 return Ok(reply);
             };
             if session.reads_lines {
@@ -310,12 +310,12 @@ impl Shell {
             || (matches!(words, ["cluster", "forget", id] if id.len() == 40)
                 && error.contains("Unknown node"));
         let text = match error.strip_prefix("Could not connect") {
-            Some(_) => format!("redis-cli could not connect to {WHO}."),
-            None => format!("{WHO} answered: {error}"),
+            Some(_) => format!("redis-cli could not connect to {NODE_NAMES}."),
+            None => format!("{NODE_NAMES} answered: {error}"),
         };
-        let text = self.rehearsal.located(text);
+        let text = self.rehearsal.with_location(text);
         let level = if is_harmless { Level::Warning } else { Level::Error };
-        self.rehearsal.find_on(
+        self.rehearsal.add_node_finding(
             Some(node),
             Finding { line: self.rehearsal.line, level, topic: Topic::Reply, text, advice },
         );
@@ -335,8 +335,10 @@ impl Shell {
     pub fn is_for_redis_cli(&self, args: &[String]) -> bool {
         let name = args[0].as_str();
         let is_open = self.connections.open.is_some() && self.input.is_none();
-        let leaves = name.eq_ignore_ascii_case("exit") || name.eq_ignore_ascii_case("quit");
-        (is_open && (leaves || (is_redis_command(name) && name != "echo")))
-            || (is_redis_command(name) && !super::is_program(name) && !(is_own(name) && args.len() > 1))
+        let is_quit = name.eq_ignore_ascii_case("exit") || name.eq_ignore_ascii_case("quit");
+        (is_open && (is_quit || (is_redis_command(name) && name != "echo")))
+            || (is_redis_command(name)
+                && !super::is_program(name)
+                && !(is_runbook_builtin(name) && args.len() > 1))
     }
 }

@@ -28,10 +28,13 @@ impl Shell {
             ("systemctl", [verb, units @ ..]) => (verb.as_str(), units),
             _ => return Err("Write `systemctl stop UNIT` or `service UNIT stop`.".into()),
         };
-        let nodes =
-            units.iter().map(|unit| self.meant(unit)).collect::<Result<Vec<_>, _>>().map(|all| all.concat());
+        let nodes = units
+            .iter()
+            .map(|unit| self.nodes_for_unit(unit))
+            .collect::<Result<Vec<_>, _>>()
+            .map(|all| all.concat());
         let verb = match verb {
-            "reboot" | "poweroff" => return self.power(verb, &[]).await,
+            "reboot" | "poweroff" => return self.power_off_or_reboot(verb, &[]).await,
             "enable" if options.has("now") => "start",
             "disable" | "mask" if options.has("now") => "stop",
             "disable" if nodes.as_ref().is_ok_and(|nodes| !nodes.is_empty()) => {
@@ -40,7 +43,7 @@ impl Shell {
                 return Ok(0);
             }
             "enable" | "disable" | "mask" | "unmask" | "daemon-reload" | "reset-failed" => {
-                self.rehearsal.say("This starts and stops nothing.", 1);
+                self.rehearsal.record_output("This starts and stops nothing.", 1);
                 return Ok(0);
             }
             "cat" | "list-units" | "list-unit-files" => {
@@ -71,7 +74,7 @@ impl Shell {
     fn describe_units(&mut self, verb: &str, options: &Options<'_>, nodes: &[u32]) -> Run {
         let (mut text, mut answers) = (String::new(), Vec::new());
         for &node in nodes {
-            let (state, detail) = unit_state(self.life(node));
+            let (state, detail) = unit_state(self.process_state(node));
             let pid = self
                 .rehearsal
                 .world

@@ -2,9 +2,9 @@
 //! to it.
 
 use super::inherited::served_slots;
-use super::seen::{Seen, setting};
+use super::node_state::{NodeState, setting};
 use super::{Aspect, NewId};
-use crate::runbook::rehearsal::{Rehearsal, WHO};
+use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::words::{count, names, ranges, short_id, time, verb};
 use crate::runbook::{Finding, Level, Topic};
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ const PAUSE_LEFT_MAX_US: u64 = 30_000_000;
 pub(super) const SLOTS: u64 = 16_384;
 
 /// For each node ID, the other running nodes that list it.
-type Lists = BTreeMap<String, Vec<u32>>;
+type ListedBy = BTreeMap<String, Vec<u32>>;
 
 fn finding(line: u32, level: Level, topic: Topic, text: String, advice: impl Into<String>) -> Finding {
     Finding { line, level, topic, text, advice: advice.into() }
@@ -29,20 +29,20 @@ fn finding(line: u32, level: Level, topic: Topic, text: String, advice: impl Int
 impl Rehearsal {
     /// Judges the state that the runbook has left.
     pub fn judge_end(&mut self) {
-        self.look();
-        for trouble in self.troubles() {
-            if !self.judge.known_troubles.contains(&trouble.text) {
-                self.find_on(None, trouble);
+        self.observe();
+        for problem in self.problems() {
+            if !self.judge.initial_problems.contains(&problem.text) {
+                self.add_node_finding(None, problem);
             }
         }
-        self.lasting_pauses();
-        self.unsaved_settings();
-        self.invalid_files();
-        self.missing_keys();
+        self.report_lasting_pauses();
+        self.report_unsaved_settings();
+        self.report_invalid_configs();
+        self.report_missing_keys();
         self.judge_lockouts();
     }
 
-    fn all(&self) -> impl Iterator<Item = (u32, &Seen)> {
+    fn all(&self) -> impl Iterator<Item = (u32, &NodeState)> {
         (0..).zip(&self.judge.nodes)
     }
 
@@ -51,14 +51,14 @@ impl Rehearsal {
     }
 
     /// Returns all current problems.
-    pub(super) fn troubles(&self) -> Vec<Finding> {
-        let mut lists = Lists::new();
+    pub(super) fn problems(&self) -> Vec<Finding> {
+        let mut listed_by = ListedBy::new();
         // A node that has left the cluster still lists its nodes. Only members count: masters with slots, and
         // their replicas.
-        let has_slots = |node: u32| self.judge.nodes.get(node as usize).is_some_and(|seen| seen.slots > 0);
-        let is_member = |(node, seen): &(u32, &Seen)| {
+        let has_slots = |node: u32| self.judge.nodes.get(node as usize).is_some_and(|state| state.slots > 0);
+        let is_member = |(node, state): &(u32, &NodeState)| {
             has_slots(*node)
-                || (seen.master.is_some_and(has_slots) && !self.judge.forgotten.contains_key(&seen.id))
+                || (state.master.is_some_and(has_slots) && !self.judge.forgotten.contains_key(&state.id))
         };
         let views = self
             .all()
@@ -68,67 +68,73 @@ impl Rehearsal {
             for other in
                 view.nodes.into_iter().filter(|other| !other.myself && !other.flags.contains("handshake"))
             {
-                lists.entry(other.name).or_default().push(node);
+                listed_by.entry(other.name).or_default().push(node);
             }
         }
         let mut found: Vec<Finding> =
-            self.judge.new_ids.iter().filter_map(|new| self.stranger(new, &lists)).collect();
-        found.extend(lists.iter().filter_map(|(id, nodes)| self.old_id(id, nodes)));
-        found.extend(self.all().filter_map(|(node, seen)| {
-            self.outsider(node, seen, &lists).or_else(|| self.replication(node, seen))
+            self.judge.new_ids.iter().filter_map(|new| self.new_id_problem(new, &listed_by)).collect();
+        found.extend(listed_by.iter().filter_map(|(id, nodes)| self.stale_id_problem(id, nodes)));
+        found.extend(self.all().filter_map(|(node, state)| {
+            self.membership_problem(node, state, &listed_by).or_else(|| self.replication_problem(node, state))
         }));
-        found.extend(self.slots());
-        found.extend(self.rival_masters());
+        found.extend(self.slot_problems());
+        found.extend(self.split_brain());
         found
     }
 
     /// Reports a node that restarted with a new ID.
-    fn stranger(&self, new: &NewId, lists: &Lists) -> Option<Finding> {
-        let seen = self.judge.nodes.get(new.node as usize).filter(|_| new.is_restarted)?;
-        let (name, old) = (&seen.name, short_id(&new.old));
+    fn new_id_problem(&self, new: &NewId, listed_by: &ListedBy) -> Option<Finding> {
+        let state = self.judge.nodes.get(new.node as usize).filter(|_| new.is_restarted)?;
+        let (name, old) = (&state.name, short_id(&new.old));
         let came = format!(
             "{name} came back as a stranger: without its nodes.conf it has a new id and knows no other node."
         );
         let join = format!(
             "Send it `CLUSTER MEET`, wait until it knows its master, then send `CLUSTER REPLICATE`. Or keep {name}'s nodes.conf."
         );
-        let (level, text, advice) = match (lists.contains_key(&seen.id), lists.contains_key(&new.old)) {
-            (true, false) => {
-                (Level::Note, format!("{came} It joined again, and its old id is forgotten."), String::new())
-            }
-            (true, true) => (
-                Level::Warning,
-                format!("{came} It joined again, but the others do not take it for the old {name} ({old})."),
-                String::new(),
-            ),
-            (false, _) => (Level::Error, format!("{came} It is still not in the cluster."), join),
-        };
+        let (level, text, advice) =
+            match (listed_by.contains_key(&state.id), listed_by.contains_key(&new.old)) {
+                (true, false) => (
+                    Level::Note,
+                    format!("{came} It joined again, and its old id is forgotten."),
+                    String::new(),
+                ),
+                (true, true) => (
+                    Level::Warning,
+                    format!(
+                        "{came} It joined again, but the others do not take it for the old {name} ({old})."
+                    ),
+                    String::new(),
+                ),
+                (false, _) => (Level::Error, format!("{came} It is still not in the cluster."), join),
+            };
         Some(finding(new.line, level, Topic::Stranger, text, advice))
     }
 
     /// Reports an ID that `nodes` still list but should have forgotten.
-    fn old_id(&self, id: &str, nodes: &[u32]) -> Option<Finding> {
+    fn stale_id_problem(&self, id: &str, nodes: &[u32]) -> Option<Finding> {
         let replaced = self.judge.new_ids.iter().find(|new| new.old == id);
-        let owner = self.all().find(|(_, seen)| seen.id == id);
-        let forgetting = self.judge.forgotten.get(id);
+        let owner = self.all().find(|(_, state)| state.id == id);
+        let forget = self.judge.forgotten.get(id);
         let what = match (replaced, owner) {
             (Some(new), _) => format!("the old id of {} ({})", self.name(new.node), short_id(id)),
             // It may have rejoined through `CLUSTER MEET`.
-            (None, Some((_, seen)))
-                if seen.in_sync
-                    && forgetting.is_some_and(|own| nodes.iter().all(|node| own.told.contains_key(node))) =>
+            (None, Some((_, state)))
+                if state.in_sync
+                    && forget
+                        .is_some_and(|own| nodes.iter().all(|node| own.accepted_at.contains_key(node))) =>
             {
                 return None;
             }
-            (None, Some((_, seen))) => forgetting.map(|_| seen.name.clone())?,
+            (None, Some((_, state))) => forget.map(|_| state.name.clone())?,
             (None, None) if self.world.node_of_id(id).is_some() => return None,
             (None, None) => format!("the id {}, which no node has", short_id(id)),
         };
         let mut text = format!("{} still {} {what}.", self.names_of(nodes), verb(nodes, "lists", "list"));
-        if let Some(forgetting) = forgetting {
+        if let Some(forget) = forget {
             let missed: Vec<u32> =
-                nodes.iter().copied().filter(|node| !forgetting.told.contains_key(node)).collect();
-            let spread_us = forgetting.told.values().max()? - forgetting.told.values().min()?;
+                nodes.iter().copied().filter(|node| !forget.accepted_at.contains_key(node)).collect();
+            let spread_us = forget.accepted_at.values().max()? - forget.accepted_at.values().min()?;
             text += &match &missed[..] {
                 [] => format!(
                     " `CLUSTER FORGET` reached them over {}, and gossip brought the node back.",
@@ -140,33 +146,33 @@ impl Rehearsal {
                 ),
             };
         }
-        let line = forgetting.map(|forgetting| forgetting.line).or(replaced.map(|new| new.line)).unwrap_or(0);
+        let line = forget.map(|forget| forget.line).or(replaced.map(|new| new.line)).unwrap_or(0);
         let advice = "Read the id while the node still runs, and send `CLUSTER FORGET` with it to every other node within 60 s.";
         Some(finding(line, Level::Error, Topic::OldId, text, advice))
     }
 
     /// Reports a node that is down or is no longer a member of the cluster.
-    fn outsider(&self, node: u32, seen: &Seen, lists: &Lists) -> Option<Finding> {
-        let (name, line) = (&seen.name, self.judge.cause(node, Aspect::Process));
-        let is_listed = seen.id.is_empty() || lists.is_empty() || lists.contains_key(&seen.id);
-        match seen.life {
+    fn membership_problem(&self, node: u32, state: &NodeState, listed_by: &ListedBy) -> Option<Finding> {
+        let (name, line) = (&state.name, self.judge.cause(node, Aspect::Process));
+        let is_listed = state.id.is_empty() || listed_by.is_empty() || listed_by.contains_key(&state.id);
+        match state.life {
             // This was reported when it happened.
             Life::Refused { .. } | Life::Exited { code: 1.. } => None,
-            Life::Running if !is_listed && seen.known > 1 => {
+            Life::Running if !is_listed && state.known_nodes > 1 => {
                 let text = format!("The others have forgotten {name}, but it still runs and lists them.");
                 Some(finding(
-                    self.judge.forgotten.get(&seen.id)?.line,
+                    self.judge.forgotten.get(&state.id)?.line,
                     Level::Warning,
                     Topic::Stranger,
                     text,
                     "Send it `CLUSTER RESET`, or stop it.",
                 ))
             }
-            Life::Running if seen.known == 1 && lists.contains_key(&seen.id) => {
+            Life::Running if state.known_nodes == 1 && listed_by.contains_key(&state.id) => {
                 let text = format!("{name} knows no other node, but the others still list it.");
                 let advice = "Send it `CLUSTER MEET`, or send `CLUSTER FORGET` to all others.";
                 Some(finding(
-                    self.judge.cause(node, Aspect::Known),
+                    self.judge.cause(node, Aspect::KnownNodes),
                     Level::Error,
                     Topic::Stranger,
                     text,
@@ -174,7 +180,7 @@ impl Rehearsal {
                 ))
             }
             Life::Running => None,
-            _ if self.world.is_removed(node) => lists.contains_key(&seen.id).then(|| {
+            _ if self.world.is_removed(node) => listed_by.contains_key(&state.id).then(|| {
                 let text = format!("{name} was removed, but the others still list it.");
                 finding(
                     line,
@@ -185,8 +191,8 @@ impl Rehearsal {
                 )
             }),
             // The clients are still retrying, so none of their operations has failed yet.
-            _ if seen.has_data
-                && !self.all().any(|(_, other)| other.has_data && other.runs())
+            _ if state.is_data_node
+                && !self.all().any(|(_, other)| other.is_data_node && other.is_running())
                 && !self.running_workloads().is_empty() =>
             {
                 let text = format!("{name} does not run, and no server is left for the clients.");
@@ -213,14 +219,14 @@ impl Rehearsal {
         }
     }
 
-    fn replication(&self, node: u32, seen: &Seen) -> Option<Finding> {
-        let name = &seen.name;
-        if !seen.runs() || !seen.has_data {
+    fn replication_problem(&self, node: u32, state: &NodeState) -> Option<Finding> {
+        let name = &state.name;
+        if !state.is_running() || !state.is_data_node {
             return None;
         }
         let last_change =
             |node: u32| self.judge.cause(node, Aspect::Role).max(self.judge.cause(node, Aspect::Process));
-        if seen.is_replica && !seen.in_sync {
+        if state.is_replica && !state.in_sync {
             let text = format!(
                 "The replica {name} is not in sync with {}.{}",
                 self.world.master_name(node),
@@ -230,23 +236,25 @@ impl Rehearsal {
             let advice = "Check that its master runs, and that its `masterauth` is the master's password.";
             return Some(finding(line, Level::Error, Topic::Replication, text, advice));
         }
-        let first = self.judge.first.get(node as usize);
+        let first = self.judge.initial.get(node as usize);
         let first_master = first.and_then(|first| first.master).unwrap_or(node);
         // Another node from its original shard.
-        let is_mate = |(at, first): &(u32, &Seen)| {
-            *at != node && first.runs() && (*at == first_master || first.master == Some(first_master))
+        let is_peer = |(at, first): &(u32, &NodeState)| {
+            *at != node && first.is_running() && (*at == first_master || first.master == Some(first_master))
         };
-        let mate = (0..).zip(&self.judge.first).find(is_mate).map(|(at, _)| at);
-        let is_alone = seen.is_master()
-            && !self.judge.new_ids.iter().any(|new| new.node == node && seen.known == 1)
-            && !self.all().any(|(_, other)| other.runs() && other.is_replica && other.master == Some(node));
+        let peer = (0..).zip(&self.judge.initial).find(is_peer).map(|(at, _)| at);
+        let is_alone = state.is_master()
+            && !self.judge.new_ids.iter().any(|new| new.node == node && state.known_nodes == 1)
+            && !self
+                .all()
+                .any(|(_, other)| other.is_running() && other.is_replica && other.master == Some(node));
         let is_new = first.is_none_or(|first| !first.is_master() && !first.is_replica)
-            && self.judge.first.iter().any(|first| first.is_replica);
-        if !is_alone || !(mate.is_some() || is_new) {
+            && self.judge.initial.iter().any(|first| first.is_replica);
+        if !is_alone || !(peer.is_some() || is_new) {
             return None;
         }
-        let line = mate.map_or(self.judge.cause(node, Aspect::Slots), last_change);
-        let command = if seen.id.is_empty() { "REPLICAOF" } else { "CLUSTER REPLICATE" };
+        let line = peer.map_or(self.judge.cause(node, Aspect::Slots), last_change);
+        let command = if state.id.is_empty() { "REPLICAOF" } else { "CLUSTER REPLICATE" };
         let text = format!("The master {name} is left without a replica, so nothing can replace it.");
         Some(finding(
             line,
@@ -257,13 +265,13 @@ impl Rehearsal {
         ))
     }
 
-    fn slots(&self) -> Vec<Finding> {
+    fn slot_problems(&self) -> Vec<Finding> {
         let mut found = Vec::new();
         let last_line =
             |aspect: Aspect| self.all().map(|(node, _)| self.judge.cause(node, aspect)).max().unwrap_or(0);
         let open: Vec<u32> = self
             .all()
-            .filter(|(_, seen)| seen.is_ready && seen.open_slots > 0)
+            .filter(|(_, state)| state.is_ready && state.open_slots > 0)
             .map(|(node, _)| node)
             .collect();
         if !open.is_empty() {
@@ -275,16 +283,16 @@ impl Rehearsal {
         let served = served_slots(&self.judge.nodes);
         let down: Vec<u32> = self
             .all()
-            .filter(|(_, seen)| seen.is_ready && seen.slots > 0 && !seen.serves)
+            .filter(|(_, state)| state.is_ready && state.slots > 0 && !state.cluster_ok)
             .map(|(node, _)| node)
             .collect();
-        if self.all().any(|(_, seen)| !seen.id.is_empty()) && served < SLOTS {
+        if self.all().any(|(_, state)| !state.id.is_empty()) && served < SLOTS {
             let text = format!("No running master serves {}.", count(SLOTS - served, "slot", "slots"));
             let advice =
                 "Start their master, let a replica take over, or assign them with `CLUSTER ADDSLOTS`.";
             let off = self
                 .all()
-                .find(|(_, seen)| !seen.runs() && seen.slots > 0)
+                .find(|(_, state)| !state.is_running() && state.slots > 0)
                 .map(|(node, _)| self.judge.cause(node, Aspect::Process));
             found.push(finding(
                 off.unwrap_or(last_line(Aspect::Slots)),
@@ -308,14 +316,14 @@ impl Rehearsal {
     }
 
     /// Outside cluster mode, reports a promoted replica whose old master is still a master.
-    fn rival_masters(&self) -> Option<Finding> {
+    fn split_brain(&self) -> Option<Finding> {
         let is_master = |node: u32| {
             self.judge
                 .nodes
                 .get(node as usize)
-                .is_some_and(|seen| seen.is_ready && seen.id.is_empty() && seen.is_master())
+                .is_some_and(|state| state.is_ready && state.id.is_empty() && state.is_master())
         };
-        let (new, old) = (0..).zip(&self.judge.first).find_map(|(node, first)| {
+        let (new, old) = (0..).zip(&self.judge.initial).find_map(|(node, first)| {
             Some((node, first.master.filter(|&old| is_master(node) && is_master(old))?))
         })?;
         let text = format!(
@@ -328,34 +336,42 @@ impl Rehearsal {
     }
 
     /// Reports an edited redis.conf that has not been loaded yet and that would make the next start fail.
-    fn invalid_files(&mut self) {
+    fn report_invalid_configs(&mut self) {
         for (node, line) in std::mem::take(&mut self.judge.edits) {
             let file = self.world.read_file(&self.name(node), CONF_PATH).unwrap_or_default();
             let text = String::from_utf8_lossy(&file);
-            let runs = self.judge.nodes.get(node as usize).is_some_and(|seen| seen.runs() && seen.has_data);
+            let runs = self
+                .judge
+                .nodes
+                .get(node as usize)
+                .is_some_and(|state| state.is_running() && state.is_data_node);
             let includes = text.lines().any(|line| line.trim_start().starts_with("include"));
             if runs && !includes && Config::parse(&text).is_err() {
-                let text = format!("Redis 7.0 refuses the new redis.conf of {WHO}, so the next start fails.");
+                let text =
+                    format!("Redis 7.0 refuses the new redis.conf of {NODE_NAMES}, so the next start fails.");
                 let advice = "Fix this file now. To see the reason, add a restart and check again.";
-                self.find_on(Some(node), finding(line, Level::Warning, Topic::Config, text, advice));
+                self.add_node_finding(Some(node), finding(line, Level::Warning, Topic::Config, text, advice));
             }
         }
     }
 
     /// Reports a pause that outlasts the runbook. On a replica, the workload would not notice it.
-    fn lasting_pauses(&mut self) {
+    fn report_lasting_pauses(&mut self) {
         for (node, (end_us, line)) in std::mem::take(&mut self.judge.pause_ends) {
             if end_us > self.now_us() + PAUSE_LEFT_MAX_US && self.world.pauses_clients(node, true) {
                 let text = format!(
-                    "`CLIENT PAUSE` still holds {WHO} long after the last line. A paused replica applies no writes."
+                    "`CLIENT PAUSE` still holds {NODE_NAMES} long after the last line. A paused replica applies no writes."
                 );
                 let advice = "Use a shorter timeout, or pause only `WRITE` and end it with `CLIENT UNPAUSE`.";
-                self.find_on(Some(node), finding(line, Level::Warning, Topic::Clients, text, advice));
+                self.add_node_finding(
+                    Some(node),
+                    finding(line, Level::Warning, Topic::Clients, text, advice),
+                );
             }
         }
     }
 
-    fn unsaved_settings(&mut self) {
+    fn report_unsaved_settings(&mut self) {
         for ((node, name), (line, _)) in std::mem::take(&mut self.judge.settings) {
             let file = self.world.read_file(&self.name(node), CONF_PATH).unwrap_or_default();
             let saved = Config::parse(&String::from_utf8_lossy(&file))
@@ -364,10 +380,10 @@ impl Rehearsal {
             let running = self.world.node_at(node).and_then(|server| setting(server.config(), &name));
             if saved.zip(running).is_some_and(|(saved, running)| saved != running) {
                 let text = format!(
-                    "The new value of `{name}` is not in the redis.conf of {WHO}, so the next restart loses it."
+                    "The new value of `{name}` is not in the redis.conf of {NODE_NAMES}, so the next restart loses it."
                 );
                 let advice = "Send `CONFIG REWRITE` after the change, or change redis.conf too.";
-                self.find_on(Some(node), finding(line, Level::Warning, Topic::Config, text, advice));
+                self.add_node_finding(Some(node), finding(line, Level::Warning, Topic::Config, text, advice));
             }
         }
     }

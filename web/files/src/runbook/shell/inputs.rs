@@ -23,7 +23,7 @@ impl Shell {
     }
 
     /// Sets the arguments and variables before the first line.
-    pub(super) fn take_inputs(&mut self) -> Run<()> {
+    pub(super) fn apply_inputs(&mut self) -> Run<()> {
         let (runbook, inputs) = (self.runbook.clone(), self.inputs.clone());
         self.rehearsal.coverage.has_arguments = inputs.arguments.is_some();
         self.scope.arguments =
@@ -31,21 +31,21 @@ impl Shell {
         for (name, value) in inputs.variables.iter().filter(|(name, _)| is_name(name)) {
             let value = self.resolved(value)?;
             self.scope.export(name, &value);
-            if runbook.wanted.assigned.contains(name) {
+            if runbook.script_inputs.assigned.contains(name) {
                 self.rehearsal
                     .remarks
                     .push(format!("The runbook sets `{name}` itself, which replaces your value."));
             } else {
                 self.rehearsal.coverage.supplied.insert(name.clone());
             }
-            if runbook.wanted.external.contains(name) {
-                self.need(NeedKind::Variable, name, false);
+            if runbook.script_inputs.external.contains(name) {
+                self.record_need(NeedKind::Variable, name, false);
             }
         }
         Ok(())
     }
 
-    fn need(&mut self, kind: NeedKind, name: &str, missing: bool) {
+    fn record_need(&mut self, kind: NeedKind, name: &str, missing: bool) {
         let line = self.rehearsal.line;
         match self.needs.iter().position(|need| need.kind == kind && need.name == name) {
             Some(at) => self.needs[at].missing |= missing,
@@ -55,16 +55,16 @@ impl Shell {
     }
 
     /// Handles a read of an unset variable. Fails unless the script only tests whether it is set.
-    pub(super) fn lacks_variable(&mut self, name: &str) -> Run<()> {
+    pub(super) fn handle_unset_variable(&mut self, name: &str) -> Run<()> {
         let is_argument = name.parse::<usize>().is_ok();
         let is_input = match is_argument {
             true => self.needs.iter().any(|need| need.kind == NeedKind::Arguments),
-            false => self.runbook.wanted.external.contains(name),
+            false => self.runbook.script_inputs.external.contains(name),
         };
         let missing = !self.asks_whether_set;
         match (is_input, is_argument) {
-            (true, true) => self.need(NeedKind::Arguments, "arguments", missing),
-            (true, false) => self.need(NeedKind::Variable, name, missing),
+            (true, true) => self.record_need(NeedKind::Arguments, "arguments", missing),
+            (true, false) => self.record_need(NeedKind::Variable, name, missing),
             _ => {}
         }
         if !missing {
@@ -93,7 +93,7 @@ impl Shell {
     }
 
     /// Runs `read` with the keyboard as its input.
-    pub(super) async fn read_typed(&mut self, args: &[String]) -> Run {
+    pub(super) async fn read_from_keyboard(&mut self, args: &[String]) -> Run {
         let options = Options::of(args, "p t n N a d u i");
         let mut names: Vec<&str> =
             options.rest.iter().map(String::as_str).chain(options.value("a")).collect();
@@ -121,7 +121,7 @@ impl Shell {
     }
 
     /// Judges an `exit` that skips the statements in `rest`.
-    pub(super) fn ended_early(&mut self, status: i32, rest: &[Statement]) {
+    pub(super) fn judge_early_exit(&mut self, status: i32, rest: &[Statement]) {
         let has_gaps = self.rehearsal.has_finding(|finding| finding.level == Level::Unchecked);
         let has_begun = self.connections.sessions > 0 || !self.rehearsal.coverage.changed.is_empty();
         let asks = |kind| self.needs.iter().any(|need| need.kind == kind);
@@ -173,7 +173,7 @@ impl Shell {
             ),
         };
         self.rehearsal.coverage.is_cut_short = true;
-        self.rehearsal.find(level, Topic::Script, text, advice);
+        self.rehearsal.add_finding(level, Topic::Script, text, advice);
     }
 
     /// Returns all inputs that the user can supply or has supplied.

@@ -6,13 +6,13 @@ use vitrine_core::sim::world::World;
 
 /// The state of a node. A node that is down or loading keeps its last known role and ID.
 #[derive(Clone, Debug)]
-pub struct Seen {
+pub struct NodeState {
     pub name: String,
     pub life: Life,
     /// How often its process was started.
     pub starts: u32,
     /// It is a Redis server, not a Sentinel.
-    pub has_data: bool,
+    pub is_data_node: bool,
     /// It is running and has finished loading.
     pub is_ready: bool,
     /// Its cluster node ID; empty without cluster mode.
@@ -26,23 +26,23 @@ pub struct Seen {
     /// How many slots it is migrating or importing.
     pub open_slots: u64,
     /// How many nodes it knows, including itself.
-    pub known: u64,
+    pub known_nodes: u64,
     /// It reports `cluster_state:ok`.
-    pub serves: bool,
+    pub cluster_ok: bool,
     pub keys: u64,
     /// If it is a Sentinel, the master address that it reports to clients.
-    pub names_master: Option<(String, u16)>,
+    pub sentinel_master: Option<(String, u16)>,
 }
 
-impl Seen {
+impl NodeState {
     /// Reads the current state of a node; `None` if there is no such node.
-    pub fn of(world: &World, node: u32, before: Option<&Seen>) -> Option<Seen> {
+    pub fn of(world: &World, node: u32, before: Option<&NodeState>) -> Option<NodeState> {
         let entry = world.node_entry(node)?;
-        let mut seen = before.cloned().unwrap_or_else(|| Seen {
+        let mut state = before.cloned().unwrap_or_else(|| NodeState {
             name: entry.name,
             life: Life::Exited { code: 0 },
             starts: 0,
-            has_data: world.program_of(node).is_some_and(|kind| kind.holds_data()),
+            is_data_node: world.program_of(node).is_some_and(|kind| kind.holds_data()),
             is_ready: false,
             id: String::new(),
             is_replica: false,
@@ -50,40 +50,41 @@ impl Seen {
             in_sync: false,
             slots: 0,
             open_slots: 0,
-            known: 0,
-            serves: false,
+            known_nodes: 0,
+            cluster_ok: false,
             keys: 0,
-            names_master: None,
+            sentinel_master: None,
         });
-        (seen.life, seen.starts, seen.is_ready, seen.in_sync) = (entry.process, entry.starts, false, false);
-        seen.names_master =
-            world.sentinel_belief(node, None).map(|master| master.address).or(seen.names_master);
-        let Some(server) = world.node_at(node) else { return Some(seen) };
+        (state.life, state.starts, state.is_ready, state.in_sync) =
+            (entry.process, entry.starts, false, false);
+        state.sentinel_master =
+            world.sentinel_belief(node, None).map(|master| master.address).or(state.sentinel_master);
+        let Some(server) = world.node_at(node) else { return Some(state) };
         let (status, view) = (server.status(), server.cluster_glance());
         if status.loading || (server.config().cluster_enabled && view.is_none()) {
-            return Some(seen);
+            return Some(state);
         }
-        (seen.is_ready, seen.keys, seen.is_replica) = (true, status.keys, status.master.is_some());
-        (seen.master, seen.in_sync) =
+        (state.is_ready, state.keys, state.is_replica) = (true, status.keys, status.master.is_some());
+        (state.master, state.in_sync) =
             (world.master_followed_by(node), status.master.is_some_and(|link| link.up));
         if let Some(view) = view {
             let own = view.nodes.iter().filter(|other| other.myself);
-            seen.is_replica = own.clone().any(|own| own.replica);
-            seen.slots =
+            state.is_replica = own.clone().any(|own| own.replica);
+            state.slots =
                 own.flat_map(|own| &own.slots).map(|(first, last)| u64::from(last - first) + 1).sum();
-            seen.open_slots = (view.migrating.len() + view.importing.len()) as u64;
-            (seen.id, seen.known, seen.serves) = (view.name, view.known as u64, view.ok);
+            state.open_slots = (view.migrating.len() + view.importing.len()) as u64;
+            (state.id, state.known_nodes, state.cluster_ok) = (view.name, view.known as u64, view.ok);
         }
-        Some(seen)
+        Some(state)
     }
 
-    pub fn runs(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.life == Life::Running
     }
 
     /// Returns whether it is, or last was, a master that clients write to.
     pub fn is_master(&self) -> bool {
-        self.has_data && !self.is_replica && (self.slots > 0 || self.id.is_empty())
+        self.is_data_node && !self.is_replica && (self.slots > 0 || self.id.is_empty())
     }
 }
 
