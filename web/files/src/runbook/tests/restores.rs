@@ -54,6 +54,27 @@ fn a_backup_needs_the_name_that_the_server_reads() {
 }
 
 #[test]
+fn a_users_own_numbered_dump_is_not_mistaken_for_a_generated_one() {
+    let own = "nodes A1\nconf A1 add \"dbfilename dump-1.rdb\"";
+    let report = while_stopped(own, COPY);
+    assert_eq!(assert_finding(&report, 3, Topic::Config, "reads dump-1.rdb, not dump.rdb"), Level::Error);
+    assert_restored(&while_stopped(own, "cp /b.rdb /data/dump-1.rdb"));
+}
+
+#[test]
+fn the_default_dump_name_maps_to_the_generated_one_until_the_runbook_changes_it() {
+    let servers =
+        format!("{SIX}\nrun for 1s\nA1> CONFIG REWRITE\nrun for 1s\nadd-node D1 like A1\nrun for 1s");
+    let backup = "redis-cli save\ncp /data/dump.rdb /backup/";
+    for node in ["B1", "D1"] {
+        assert!(check_script(&servers, &format!("ssh {node}\n{backup}")).ok, "{node}");
+    }
+    let rename = "redis-cli save\nsed -i s/dump-2/dump-1/ /etc/redis/redis.conf\nsystemctl restart redis";
+    let report = check_script(&servers, &format!("ssh B1\n{rename}\n{backup}"));
+    assert_finding(&report, 6, Topic::Reply, "B1 has no file dump.rdb");
+}
+
+#[test]
 fn a_server_that_keeps_running_restores_nothing() {
     let report = with_variables(ONE, &format!("ssh A1\n{COPY}"), &[("/b.rdb", "A1")]);
     assert_eq!(assert_finding(&report, 2, Topic::Config, "kept running"), Level::Error);

@@ -14,7 +14,8 @@ use crate::runbook::{Level, Run, Topic};
 use std::collections::BTreeMap;
 use vitrine_core::config::Config;
 use vitrine_core::sim::Action;
-use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::setup::{CONF_PATH, Setup};
+use vitrine_core::sim::world::World;
 
 /// The operator's home directory, in which a script starts.
 pub const HOME: &str = "/root";
@@ -129,10 +130,26 @@ impl Location {
     }
 }
 
-/// Returns whether the dump has a name that the simulator gives, such as `dump-1.rdb`. A runbook calls that file `dump.rdb`.
-fn is_generated(config: &Config) -> bool {
+/// Returns whether a node still uses file names that the simulator generated, such as `dump-1.rdb`. A runbook
+/// calls that file `dump.rdb`.
+///
+/// Users choose such names too, so the name alone proves nothing. The node must have been created with all
+/// the file name directives that the generator writes for that number.
+fn has_generated_names(world: &World, node: u32, config: &Config) -> bool {
     let number = config.dbfilename.strip_prefix("dump-").and_then(|rest| rest.strip_suffix(".rdb"));
-    number.and_then(|number| number.parse::<u16>().ok()).is_some_and(|number| number != config.port)
+    let number = number.and_then(|number| number.parse::<usize>().ok());
+    let generated = number.and_then(|number| Setup::cluster(0, number, 0, 0).nodes.pop());
+    let Some((generated, initial)) = generated.zip(world.setup().nodes.get(node as usize)) else {
+        return false;
+    };
+    let names_file = |line: &&str| {
+        line.split_once(' ')
+            .is_some_and(|(name, _)| is_in("dbfilename appendfilename cluster-config-file", name))
+    };
+    // An added node may copy a file in which `CONFIG REWRITE` has quoted the values.
+    let is_initial = |line: &str| initial.conf.lines().any(|own| own.replace('"', "") == line);
+    Config::parse(&generated.conf).is_ok_and(|generated| generated.dbfilename == config.dbfilename)
+        && generated.conf.lines().filter(names_file).all(is_initial)
 }
 
 impl Shell {
@@ -190,14 +207,15 @@ impl Shell {
         }
         let node = self.node_of(at)?;
         let config = self.config_of(node);
+        let is_generated = has_generated_names(&self.rehearsal.world, node, &config);
         // Where the names are generated, `appendonly.aof.manifest` means `node-1.aof.manifest`.
-        let stem = config.appendfilename.strip_suffix(".aof").filter(|_| is_generated(&config));
+        let stem = config.appendfilename.strip_suffix(".aof").filter(|_| is_generated);
         let inner = rest.get(1).map(|name| match (stem, name.strip_prefix("appendonly")) {
             (Some(stem), Some(end)) => format!("{stem}{end}"),
             _ => (*name).to_owned(),
         });
         let pattern = match rest.first().copied().unwrap_or("*") {
-            "dump.rdb" if is_generated(&config) => config.dbfilename,
+            "dump.rdb" if is_generated => config.dbfilename,
             name if is_nodes_conf(name) => config.cluster_config_file,
             "appendonlydir" => config.appenddirname,
             name => name.to_owned(),
