@@ -304,14 +304,14 @@ pub(super) fn configured(files: &[&super::Brought], incoming: &Incoming) -> Resu
     };
     let names: Vec<String> = own.iter().enumerate().map(name).collect();
     let by_name = counts(&names);
-    let by_port = counts(tops.iter().zip(&own).map(|(top, (_, conf))| (*top, conf.config().port)));
-    for (at, (path, conf)) in own.iter().enumerate() {
+    let configs: Vec<Config> = own.iter().map(|(_, conf)| conf.config()).collect();
+    let by_port = counts(tops.iter().zip(&configs).map(|(top, config)| (*top, config.port)));
+    for (at, ((path, conf), config)) in own.iter().zip(&configs).enumerate() {
         let folder = folder_of(path);
-        let config = conf.config();
         let keys = match with_data {
             _ if conf.is_sentinel() => None,
-            1 => pick(incoming.keys.iter(), &config),
-            _ => pick(data.get(folder).into_iter().flatten().copied(), &config),
+            1 => pick(incoming.keys.iter(), config),
+            _ => pick(data.get(folder).into_iter().flatten().copied(), config),
         };
         let keys = keys.cloned();
         // Runbooks know `db1` as the host of `db1-7000`.
