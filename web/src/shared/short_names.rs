@@ -1,7 +1,7 @@
 //! Names of nodes where there is little room. Those from a compose file begin alike, so cutting off their ends would make them all the same.
 
-use crate::protocol::model::Cluster;
 use std::collections::BTreeSet;
+use vitrine_protocol::model::Cluster;
 
 /// Makes a short name of the part of a name that is its own, and of its place in the list.
 type Shorten<'a> = &'a dyn Fn(&str, usize) -> String;

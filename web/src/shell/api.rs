@@ -5,22 +5,22 @@
 //! the answer promises. docs/SCRIPTING.md says when a call waits for time to run.
 
 use super::browser;
-use crate::panels::disk::question::SavedFile;
-use crate::panels::ledger::question::{Class, Ledger, Writes};
 use crate::panels::ledger::words::{Script, row};
-use crate::panels::question::Question;
-use crate::panels::share::question::{RealServers, TraceLines};
 use crate::panels::share::real_servers::now_us;
 use crate::panels::stage::picture;
-use crate::protocol::model::Node;
-use crate::protocol::{Answer, Reply, State, ToEngine, ToHost, ToWorker};
-use crate::shared::seeds::seed_text;
-use crate::shared::words;
-use crate::shell::asking::answer_of;
 use crate::shell::ui::{Done, Make};
 use js_sys::{Array, Object, Promise, Reflect, Uint8Array};
 use serde::Serialize;
 use std::rc::Rc;
+use vitrine_protocol::model::Node;
+use vitrine_protocol::questions::Question;
+use vitrine_protocol::questions::answer_of;
+use vitrine_protocol::questions::disk::SavedFile;
+use vitrine_protocol::questions::ledger::{Class, Ledger, Writes};
+use vitrine_protocol::questions::share::{RealServers, TraceLines};
+use vitrine_protocol::shared::seeds::seed_text;
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, Reply, State, ToEngine, ToHost, ToWorker};
 use wasm_bindgen::prelude::*;
 
 /// The object that `window.vitrine` is.

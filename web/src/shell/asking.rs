@@ -1,9 +1,8 @@
 //! How a panel keeps asking the engine something: again on every beat of the page, never twice at once, with the last answer shown.
-
-use crate::panels::question::Question;
-use crate::protocol::{Answer, ToEngine, wire};
-use crate::shell::ui::{Act, Done, Make, Once};
+use super::ui::{Act, Done, Make, Once};
 use std::rc::Rc;
+use vitrine_protocol::ToEngine;
+use vitrine_protocol::questions::{Question, answer_of};
 use yew::prelude::*;
 
 /// The beats of the page between two questions that cost the engine thousands of commands.
@@ -22,17 +21,6 @@ pub fn ask_once<Q: Question>(
     let make: Make = Box::new(move |id| ToEngine::Ask { id, question }.into());
     let done: Done = Box::new(move |answer| done(answer.and_then(answer_of::<Q>)));
     act.emit(Act::Ask(Once::new(make), Once::new(done)));
-}
-
-/// Reads what the engine answered to a question of this type.
-///
-/// # Errors
-/// It answered another one.
-pub fn answer_of<Q: Question>(answer: Answer) -> Result<Q::Answer, String> {
-    match answer {
-        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
-        _ => Err("The engine answered something else.".into()),
-    }
 }
 
 /// Asks as long as the component is there: at once, when the question changes, and on every beat. A question whose answer is on its way

@@ -5,8 +5,8 @@ use super::state::announcer::Topic;
 use super::tools::Tool;
 use super::ui::Act;
 use crate::panels::code::view::{CodePanel, WAITS};
-use crate::protocol::WaitingCode;
 use crate::shared::snapshot::Shared;
+use vitrine_protocol::WaitingCode;
 use yew::prelude::*;
 
 impl App {

@@ -9,10 +9,10 @@ use super::tools::Tool;
 use super::ui::{Act, Panel};
 use crate::panels::cover::dead_end::{self, DeadEnd};
 use crate::panels::cover::view::CoverCard;
-use crate::panels::cover::words;
-use crate::protocol::cover::{Cover, Happening, Watching};
-use crate::protocol::model::{Boot, SLOTS};
 use crate::shared::snapshot::Shared;
+use vitrine_protocol::cover::words;
+use vitrine_protocol::cover::{Cover, Happening, Watching};
+use vitrine_protocol::model::{Boot, SLOTS};
 use yew::prelude::*;
 
 /// While time moves the card is drawn in steps of this, in virtual microseconds.

@@ -29,13 +29,13 @@ use crate::panels::stage::plate::Plate;
 use crate::panels::tape::view as tape;
 use crate::panels::terminal;
 use crate::panels::why::view as why;
-use crate::protocol::lesson::TaskState;
-use crate::protocol::model::Logins;
-use crate::protocol::model::Phase;
 use crate::shell::app::App;
 use crate::shell::notice::Notice;
 use crate::shell::state::lessons::OpenLesson;
 use crate::shell::ui::{Act, Sheet};
+use vitrine_protocol::lesson::TaskState;
+use vitrine_protocol::model::Logins;
+use vitrine_protocol::model::Phase;
 use yew::prelude::*;
 
 pub fn view(app: &App, act: &Callback<Act>) -> Html {

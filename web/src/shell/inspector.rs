@@ -2,10 +2,10 @@
 
 use crate::panels::Pane;
 use crate::panels::overview::view as overview;
-use crate::protocol::model::{Cluster, Node, NodeIndex, Process};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::{Act, MenuTarget, icon, shard_class};
+use vitrine_protocol::model::{Cluster, Node, NodeIndex, Process};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// A Sentinel has no keys, and none of the panes about them.

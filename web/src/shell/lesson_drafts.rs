@@ -7,7 +7,7 @@ use super::notice::Notice;
 use super::state::lessons::{LessonText, Source, Typed};
 use crate::panels::drafts::store::{Draft, Kind};
 use crate::panels::lesson::progress::InThisTab;
-use crate::protocol::lesson::Learn;
+use vitrine_protocol::lesson::Learn;
 
 /// The lesson on the card while a draft that cannot be played is edited.
 const STAND_IN: &str = "# Your draft\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## Fix the error\n\n\

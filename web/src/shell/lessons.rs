@@ -1,15 +1,9 @@
 //! Lessons on the page: how they are opened, what the learner does, and what this browser remembers.
 
 use crate::panels::cover::dead_end::DeadEnd;
-use crate::panels::lesson::course::MERGED;
-use crate::panels::lesson::next::Next;
 use crate::panels::lesson::progress::{InThisTab, Progress};
 use crate::panels::lesson::spoken;
-use crate::panels::lesson::text::{Lesson, Task};
 use crate::panels::share::view::ask;
-use crate::protocol::lesson::{Learn, LessonState};
-use crate::protocol::model::Boot;
-use crate::protocol::{ToEngine, ToHost};
 use crate::shell::app::App;
 use crate::shell::browser::{document, window};
 use crate::shell::card::{NEXT, focus_when_drawn};
@@ -20,6 +14,12 @@ use crate::shell::ui::{Act, Panel};
 use crate::shell::{address, fetch, tab};
 use std::rc::Rc;
 use vitrine_core::sim::scenario::Whom;
+use vitrine_protocol::lesson::course::MERGED;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::lesson::{Learn, LessonState};
+use vitrine_protocol::model::Boot;
+use vitrine_protocol::{ToEngine, ToHost};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;

@@ -33,6 +33,8 @@ mod panel_tabs;
 pub mod preferences;
 mod pressing;
 pub mod run_line;
+#[cfg(test)]
+mod same_instant_tests;
 pub mod select;
 pub mod shortcuts;
 pub mod skips;

@@ -1,8 +1,8 @@
 //! What is said over the stage, with what can be done about it.
 
-use crate::protocol::{Answer, Storage, ToHost};
 use crate::shell::download;
 use crate::shell::ui::{Act, Done, Make, Once};
+use vitrine_protocol::{Answer, Storage, ToHost};
 use yew::prelude::*;
 
 /// Something to say.

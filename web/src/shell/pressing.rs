@@ -6,9 +6,9 @@ use super::state::announcer::Topic;
 use super::ui::{Act, Armed, Panel};
 use crate::panels::faults::first::FIRST;
 use crate::panels::stage::plate;
-use crate::protocol::ToEngine;
-use crate::protocol::cover::Watch;
-use crate::protocol::model::NodeIndex;
+use vitrine_protocol::ToEngine;
+use vitrine_protocol::cover::Watch;
+use vitrine_protocol::model::NodeIndex;
 
 impl App {
     /// A server was pressed. Its plate shows, unless the inspector is in view to say the same.

@@ -1,7 +1,7 @@
 //! A command that a pane types into a node's terminal, shown before it is run, with what became of it.
 
-use crate::protocol::ToEngine;
 use crate::shell::ui::{Act, Done, Make, Once};
+use vitrine_protocol::ToEngine;
 use yew::prelude::*;
 
 /// What became of a line.

@@ -2,12 +2,12 @@
 
 use super::topbar;
 use crate::panels::faults::{On, ROWS, Row, of_node};
-use crate::protocol::model::NodeIndex;
-use crate::shared::words::SPEEDS;
 use crate::shell::app::App;
 use crate::shell::browser::Listener;
 use crate::shell::lessons::LessonAct;
 use crate::shell::ui::{Act, Armed, Pane, Panel, Sheet};
+use vitrine_protocol::model::NodeIndex;
+use vitrine_protocol::shared::words::SPEEDS;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, KeyboardEvent};
 

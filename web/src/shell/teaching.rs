@@ -11,9 +11,9 @@ use crate::panels::result::hand_in::HandIn;
 use crate::panels::result::verdict::VerdictSheet;
 use crate::panels::speaker::view::{Speaker, Talk};
 use crate::panels::speaker::window::SpeakerWindow;
-use crate::protocol::teach::Teach;
-use crate::protocol::{Answer, ToEngine, wire};
 use serde::de::DeserializeOwned;
+use vitrine_protocol::teach::Teach;
+use vitrine_protocol::{Answer, ToEngine, wire};
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 

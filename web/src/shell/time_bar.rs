@@ -1,10 +1,10 @@
 //! The phone's bar of time: clock, steps, speed, and Break.
 
 use super::topbar;
-use crate::shared::words;
 use crate::shell::app::App;
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, value_of};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The speeds to choose from, with what each is good for.

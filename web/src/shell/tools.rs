@@ -4,13 +4,13 @@ use super::app::App;
 use super::card::{NEXT, focus_when_drawn};
 use super::ui::Panel;
 use super::{media, preferences};
-use crate::panels::lesson::next::Next;
-use crate::panels::lesson::text::{Lesson, LessonStep, PanelName, Task};
-use crate::protocol::lesson::{LessonState, TaskState};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::Command;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{Lesson, LessonStep, PanelName, Task};
+use vitrine_protocol::lesson::{LessonState, TaskState};
 use yew::Classes;
 
 /// Where the browser remembers which tools the visitor knows.

@@ -1,9 +1,9 @@
 //! The top bar: time in all its forms, the seed, theme and help.
 
-use crate::protocol::model::Phase;
-use crate::shared::words;
 use crate::shell::lessons::LessonAct;
 use crate::shell::ui::{Act, MenuTarget, Sheet, icon, value_of};
+use vitrine_protocol::model::Phase;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -8,12 +8,12 @@ use crate::panels::cover::dead_end::DeadEnd;
 use crate::panels::free_play::guide::Move;
 use crate::panels::ledger::view as ledger;
 use crate::panels::why::view as why;
-use crate::protocol::model::NodeIndex;
-use crate::protocol::{Answer, ToEngine, ToWorker};
 use crate::shell::file_drop::PageFile;
 use crate::shell::lessons::LessonAct;
 use std::cell::RefCell;
 use std::rc::Rc;
+use vitrine_protocol::model::NodeIndex;
+use vitrine_protocol::{Answer, ToEngine, ToWorker};
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 
@@ -188,7 +188,7 @@ pub fn icon(id: &str) -> Html {
 
 /// The class that carries a shard's hue.
 pub fn shard_class(shard: u16) -> String {
-    if shard == crate::protocol::model::GREY { "sh-grey".into() } else { format!("sh{}", shard % 7) }
+    if shard == vitrine_protocol::model::GREY { "sh-grey".into() } else { format!("sh{}", shard % 7) }
 }
 
 /// What a field or a list has as its value when it says that it changed.

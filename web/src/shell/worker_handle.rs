@@ -3,12 +3,12 @@
 //! The worker is watched from three sides: `error` events (a script or wasm that does not load), the `Fatal` message (a
 //! panic, sent by the worker's panic hook before the trap), and a ping that must come back. Whatever happens is said.
 
-use crate::protocol::wire;
-use crate::protocol::{FromWorker, ToWorker};
 use crate::shell::browser::{describe, window};
-use js_sys::Array;
+use js_sys::{Array, ArrayBuffer, Uint8Array};
 use std::cell::Cell;
 use std::rc::Rc;
+use vitrine_protocol::wire;
+use vitrine_protocol::{FromWorker, ToWorker};
 use wasm_bindgen::prelude::*;
 use web_sys::{ErrorEvent, File, MessageEvent, Worker};
 
@@ -45,7 +45,7 @@ impl WorkerHandle {
         let on_message = {
             let heard = heard.clone();
             Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-                match wire::heard(&event.data()) {
+                match received(&event.data()) {
                     Ok(message) => heard(WorkerEvent::Message(Box::new(message))),
                     Err(error) => {
                         heard(WorkerEvent::Died(format!("The page does not understand its worker: {error}")));
@@ -93,8 +93,9 @@ impl WorkerHandle {
 
     /// Sends a message; a worker that is gone says so by other ways.
     pub fn send(&self, message: &ToWorker, files: &[File]) {
-        let Ok(buffer) = wire::buffer(message) else { return };
-        let data = wire::with_files(&buffer, files);
+        let Ok(bytes) = wire::to_bytes(message) else { return };
+        let buffer = Uint8Array::from(&bytes[..]).buffer();
+        let data = with_files(&buffer, files);
         let _ = self.worker.post_message_with_transfer(&data, &Array::of1(&buffer));
     }
 }
@@ -107,4 +108,25 @@ impl Drop for WorkerHandle {
         self.worker.set_onerror(None);
         self.worker.terminate();
     }
+}
+
+/// What to post for a message's buffer and the files that go with it. The bytes of the files stay where they are.
+fn with_files(buffer: &ArrayBuffer, files: &[File]) -> JsValue {
+    if files.is_empty() {
+        return buffer.into();
+    }
+    let parts = Array::of1(buffer);
+    files.iter().for_each(|file| {
+        parts.push(file);
+    });
+    parts.into()
+}
+
+/// Decodes what the worker posted. A plain string comes from a worker that could not load its program (static/engine.js).
+fn received(data: &JsValue) -> Result<FromWorker, String> {
+    if let Some(cause) = data.as_string() {
+        return Ok(FromWorker::Fatal { cause });
+    }
+    let buffer = data.dyn_ref::<ArrayBuffer>().ok_or("it is no buffer")?;
+    wire::from_bytes(&Uint8Array::new(buffer).to_vec())
 }

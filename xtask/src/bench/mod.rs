@@ -131,7 +131,7 @@ fn code(options: &Options) -> Result<()> {
     let step =
         |name| Step { name, limit: Duration::from_secs(60 * 60), by_hand: "What it printed says why." };
     let mut cargo = process::command("cargo");
-    cargo.args(["test", "--package", "vitrine-web", "--lib", "--", "--ignored", "bench_code"]);
+    cargo.args(["test", "--package", "vitrine-session", "--lib", "--", "--ignored", "bench_code"]);
     cargo.env("VITRINE_ROUNDS", options.rounds.to_string()).env("VITRINE_REPORT", &report);
     tools.with_node(cargo.current_dir(paths::root()));
     step("the counter in the simulator").quietly(cargo)?;

@@ -72,7 +72,7 @@ fn compile(tools: &Tools) -> Result<()> {
     progress::note("the page: compiling it without optimisation, to have one soon …");
     let mut cargo = tools.wasm_command("cargo");
     cargo.args(["build", "--locked", "--target", "wasm32-unknown-unknown", "--package", "vitrine-web"]);
-    cargo.args(["--bins", "--profile", PROFILE]);
+    cargo.args(["--package", "vitrine-worker", "--bins", "--profile", PROFILE]);
     let by_hand = "What cargo printed says why.";
     Step { name: "compile the page", limit: Duration::from_secs(30 * 60), by_hand }.quietly(cargo)
 }

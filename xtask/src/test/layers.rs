@@ -23,7 +23,13 @@ const IN_WEBKIT: &str = "::webkit::";
 const EXAMPLES: &str = "the_example_in_";
 
 /// Modules among the crates' own tests that play whole lessons and runbooks, or need Node.js. The layer `native` runs them, `unit` does not.
-const WHOLE_RUNS: [&str; 2] = ["worker::engine::tests::", "runbook::tests::"];
+const WHOLE_RUNS: [&str; 5] = [
+    "engine::tests::",
+    "panels::compare::tests::",
+    "panels::lesson::tests::",
+    "same_instant_tests::",
+    "runbook::tests::",
+];
 
 impl Steps<'_> {
     pub fn lint(&mut self) {
@@ -288,16 +294,14 @@ fn native_cargo(subcommand: &str) -> Command {
     cargo
 }
 
-/// What rustfmt does not find by itself: the modules of the page's panels, which a macro declares, and the fuzz targets, which are a workspace
-/// of their own.
+/// What rustfmt does not find by itself: the fuzz targets, which are a workspace of their own.
 fn unlisted_sources() -> Vec<PathBuf> {
     let in_folder = |folder: &str| {
         let entries = std::fs::read_dir(paths::root().join(folder)).into_iter().flatten().flatten();
         entries.map(|entry| entry.path())
     };
-    let panels = in_folder("web/src/panels").map(|folder| folder.join("mod.rs"));
     let fuzz = in_folder("tests/fuzz/src").chain(in_folder("tests/fuzz/targets"));
-    panels.chain(fuzz).filter(|file| file.is_file()).collect()
+    fuzz.filter(|file| file.is_file()).collect()
 }
 
 /// The tests of all crates that build natively, but for those that need the page. With the feature `planted` the engine can be given bugs on

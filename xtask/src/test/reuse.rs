@@ -14,7 +14,8 @@ const AGE_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// Documents that no build and no test reads. Measured times are written there after a run.
 const NEVER_READ: [&str; 3] = ["ARCHITECTURE.md", "docs/DEVELOPING.md", "docs/PERFORMANCE.md"];
 /// The crates of the page, which the engine, the server and the simulator's tests do not depend on.
-const PAGE: [&str; 3] = ["web/src/", "web/files/", "tests/browser/"];
+const PAGE: [&str; 6] =
+    ["web/src/", "web/protocol/", "web/session/", "web/worker/", "web/files/", "tests/browser/"];
 
 /// The files that a step's result can depend on.
 #[derive(Clone, Copy, Debug)]

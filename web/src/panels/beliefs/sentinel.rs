@@ -1,9 +1,9 @@
 //! What each Sentinel believes, and how one of them judges the replicas.
 
 use crate::panels::stage::sentinel::words::{doing, unfit};
-use crate::protocol::model::{Cluster, Contender, Node, Process, Verdict, Watch, Watchers};
-use crate::shared::words::{duration, thousands};
 use crate::shell::ui::with_code;
+use vitrine_protocol::model::{Cluster, Contender, Node, Process, Verdict, Watch, Watchers};
+use vitrine_protocol::shared::words::{duration, thousands};
 use yew::prelude::*;
 
 /// The pane for a Sentinel, or for a server that Sentinels watch. Of a server, the Sentinel that has got furthest tells more.

@@ -1,10 +1,10 @@
 //! Who thinks what of whom: a row observes a column.
 
-use crate::protocol::model::{Belief, Cluster, SLOTS, by_shard};
-use crate::shared::geometry::claim_len;
-use crate::shared::words;
 use crate::shell::inspector::Inspected;
 use crate::shell::ui::shard_class;
+use vitrine_protocol::model::claim_len;
+use vitrine_protocol::model::{Belief, Cluster, SLOTS, by_shard};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// From so many nodes on, a shard is one row and one column.
@@ -93,7 +93,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
         html! { <td class={classes!(class, cut)} title={says.clone()} aria-label={says}>
         if !icon.is_empty() { <svg aria-hidden="true"><use href={format!("#{icon}")} /></svg> }</td> }
     };
-    let epochs = |nodes: &[usize], of: fn(&crate::protocol::model::Node) -> u64| {
+    let epochs = |nodes: &[usize], of: fn(&vitrine_protocol::model::Node) -> u64| {
         let all = || nodes.iter().map(|&i| of(&c.nodes[i]));
         let (least, most) = (all().min().unwrap_or(0), all().max().unwrap_or(0));
         (least, if least == most { most.to_string() } else { format!("{least}–{most}") })

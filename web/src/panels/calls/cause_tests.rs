@@ -1,12 +1,12 @@
 //! The causes of calls that are refused or held up.
 
-use super::question::{Callers, Story, WhyCall, WhyStep};
 use super::story;
-use crate::panels::stage::scene::tests::world;
-use crate::panels::tests::{hash, told};
 use crate::panels::why::evidence_tests::check;
-use crate::worker::engine::Engine;
 use vitrine_core::sim::calls::{Ending, Outcome};
+use vitrine_protocol::questions::calls::{Callers, Story, WhyCall, WhyStep};
+use vitrine_session::engine::Engine;
+use vitrine_session::testing::world;
+use vitrine_session::testing::{hash, told};
 
 const THREE: &str = "sentinels S1 S2 S3 of mymaster quorum 2";
 const PAIR: &str =

@@ -1,7 +1,7 @@
 //! The code beside the drawing, with the line of the lit call.
 
-use super::question::{Brief, Class, CodeLine};
 use super::words;
+use vitrine_protocol::questions::calls::{Brief, Class, CodeLine};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 

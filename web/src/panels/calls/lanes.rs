@@ -3,11 +3,11 @@
 use super::labels::Labels;
 use super::labels::Side::{Left, Middle, Right};
 use super::plan::Plan;
-use super::question::{Bar, Brief, Class, Tick, Window};
 use super::words;
 use crate::panels::stage::scene::draw::{self, Rect};
-use crate::shared::words::{clock_short, duration, shortened};
 use vitrine_core::sim::calls::{Ending, Outcome, Step, Waits};
+use vitrine_protocol::questions::calls::{Bar, Brief, Class, Tick, Window};
+use vitrine_protocol::shared::words::{clock_short, duration, shortened};
 use yew::prelude::*;
 
 /// The height of a tick and of a bar, in units.

@@ -1,20 +1,15 @@
 //! What each call of a client went through: lanes of writes and reads under the stage's drawing, the code beside it, and "Why?" of a call.
-
-pub mod cause;
 #[cfg(test)]
 mod cause_tests;
 pub mod code;
 pub mod labels;
 pub mod lanes;
-pub mod marks;
 pub mod plan;
-pub mod question;
 pub mod story;
 #[cfg(test)]
 mod tests;
 pub mod view;
 pub mod why;
-pub mod window;
 pub mod words;
 
 /// The call that the visitor has selected.

@@ -1,10 +1,10 @@
 //! "Why?" of a call in sentences: the answer, each attempt, and the cause. Commands and replies stand between backticks.
 
-use super::question::{Brief, Class, Fate, Story};
 use super::words::of_refusal;
-use crate::shared::join_names::spell;
-use crate::shared::words::{amount, latency, shortened};
 use vitrine_core::sim::calls::{Ending, Outcome, SLOW_US, Step, Waits};
+use vitrine_protocol::questions::calls::{Brief, Class, Fate, Story};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words::{amount, latency, shortened};
 
 /// A line of a list: an instant in virtual microseconds, and what happened from then on.
 pub type Line = (u64, String);

@@ -1,12 +1,12 @@
 //! What the lanes and "Why?" say of the calls of workloads and terminals.
 
 use super::plan::Plan;
-use super::question::{Callers, Class, Lanes, Story, WhyCall, Window};
 use super::{story, words};
-use crate::panels::tests::{hash, told};
-use crate::protocol::ToEngine;
-use crate::worker::engine::Engine;
 use vitrine_core::sim::calls::{Ending, Outcome, Step, Waits};
+use vitrine_protocol::ToEngine;
+use vitrine_protocol::questions::calls::{Callers, Class, Lanes, Story, WhyCall, Window};
+use vitrine_session::engine::Engine;
+use vitrine_session::testing::{hash, told};
 
 /// Plays lines in a cluster without disks, and gives the first client that has made calls.
 fn failover(lines: &str, until_s: u64) -> (Engine, u32) {

@@ -2,7 +2,6 @@
 
 use super::code::Code;
 use super::plan::Plan;
-use super::question::{Callers, Lanes, Neighbours, Window};
 use super::{Picked, lanes, words};
 use crate::panels::stage::{Props, fit, large};
 use crate::shell::asking::{Told, known, use_answer};
@@ -10,6 +9,7 @@ use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, value_of};
 use std::cmp::Reverse;
 use vitrine_core::sim::calls::{Caller, CallerKind};
+use vitrine_protocol::questions::calls::{Callers, Lanes, Neighbours, Window};
 use yew::prelude::*;
 
 /// What the visitor has chosen. It holds until other code starts.

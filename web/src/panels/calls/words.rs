@@ -1,8 +1,8 @@
 //! Calls in a few words: the headline, and what stands beside the lanes and the code.
 
-use super::question::{Brief, Class, Window};
-use crate::shared::words::{amount, duration, latency, shortened, thousands};
 use vitrine_core::sim::calls::{Caller, CallerKind, Ending, Outcome, Step};
+use vitrine_protocol::questions::calls::{Brief, Class, Window};
+use vitrine_protocol::shared::words::{amount, duration, latency, shortened, thousands};
 
 /// The two worst things that have happened to a client's calls, and whether there is any.
 pub fn headline(window: &Window) -> (String, bool) {

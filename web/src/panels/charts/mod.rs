@@ -1,3 +1,1 @@
-pub mod question;
-pub mod samples;
 pub mod view;

@@ -1,11 +1,11 @@
 //! Lines over virtual time: operations a second, latencies, memory, replication; each with a table of the same numbers.
 
-use super::question::{self, ChartLine, Quantity};
-use crate::protocol::model::{Cluster, Node};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::asking::use_answer;
 use crate::shell::ui::{Act, shard_class};
+use vitrine_protocol::model::{Cluster, Node};
+use vitrine_protocol::questions::charts::{ChartLine, Quantity};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The drawing of a chart, in its own units.
@@ -57,7 +57,11 @@ pub fn spark(values: &[f64]) -> Html {
 #[component]
 pub fn Charts(props: &Props) -> Html {
     let whole = use_state(|| false);
-    let told = use_answer(Some(question::Charts { whole: *whole }), props.beat, &props.act);
+    let told = use_answer(
+        Some(vitrine_protocol::questions::charts::Charts { whole: *whole }),
+        props.beat,
+        &props.act,
+    );
     let Some(Ok(found)) = told.as_deref() else { return Html::default() };
     if found.at_s.len() < 2 {
         return html! { <p class="empty">{ "Nothing to plot yet. Press play, and start a workload to see its rates and latencies." }</p> };

@@ -1,10 +1,10 @@
 //! Who is connected to a node, and what they last did.
 
-use super::question::{self, ClientKind, ConnectedClient};
-use crate::shared::words;
 use crate::shell::asking::{shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
 use crate::shell::table::heading;
+use vitrine_protocol::questions::clients::{ClientKind, ConnectedClient};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 pub fn pane(of: &Inspected<'_>) -> Html {
@@ -13,7 +13,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
 
 #[component]
 fn Clients(props: &NodeProps) -> Html {
-    let question = question::Clients { node: props.node.clone() };
+    let question = vitrine_protocol::questions::clients::Clients { node: props.node.clone() };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let clients = match shown(&told) {
         Ok(clients) => clients,

@@ -2,16 +2,16 @@
 
 use super::editor::Editor;
 use super::examples::{EXAMPLES, title};
-use super::question::{Apps, State};
 use super::text::{Change, Text};
 use crate::panels::drafts::store::{Draft, Kind};
 use crate::panels::drafts::view as drafts;
-use crate::protocol::model::Cluster;
 use crate::shared::snapshot::Shared;
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, run_line, value_of};
 use std::rc::Rc;
 use vitrine_core::sim::scenario::{quote, show_name};
+use vitrine_protocol::model::Cluster;
+use vitrine_protocol::questions::code::{Apps, State};
 use yew::prelude::*;
 
 /// How many drafts the menu has. The list of drafts has all.

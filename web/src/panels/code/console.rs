@@ -1,8 +1,8 @@
 //! What an app has printed, and its state in a sentence.
 
-use super::question::{App, Failure, LINES_MAX, Printed, State};
-use crate::protocol::WaitingCode;
-use crate::shared::words::clock_short;
+use vitrine_protocol::WaitingCode;
+use vitrine_protocol::questions::code::{App, Failure, LINES_MAX, Printed, State};
+use vitrine_protocol::shared::words::clock_short;
 use yew::prelude::*;
 
 /// The state of the app. `moves`: whether time goes on.

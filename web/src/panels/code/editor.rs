@@ -1,9 +1,9 @@
 //! The editor (`web/code/src/editor.ts`) as Rust sees it.
 
-use super::question::Failure;
 use super::text::{Change, Text};
 use js_sys::{Function, Promise, Reflect};
 use std::rc::Rc;
+use vitrine_protocol::questions::code::Failure;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use web_sys::Element;

@@ -1,9 +1,9 @@
 //! The examples: which world each needs, and what to break to see its point. Their texts are in `web/code/examples`.
 
 use super::start::{self, Kind};
-use crate::panels::faults::name_in_line;
-use crate::protocol::model::{Cluster, NodeIndex, Watchers};
 use vitrine_core::store::slot::key_slot;
+use vitrine_protocol::faults::name_in_line;
+use vitrine_protocol::model::{Cluster, NodeIndex, Watchers};
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct Example {

@@ -5,7 +5,6 @@ mod bar;
 mod console;
 mod editor;
 mod examples;
-pub mod question;
 mod start;
 mod text;
 pub mod view;

@@ -1,6 +1,6 @@
 //! The code that a visitor starts with: a counter that fits the world, with its addresses and its password.
 
-use crate::protocol::model::{Boot, Cluster, Login, Logins, Node, Watchers};
+use vitrine_protocol::model::{Boot, Cluster, Login, Logins, Node, Watchers};
 
 /// How many addresses a client is given.
 const SEEDS_MAX: usize = 3;

@@ -2,19 +2,19 @@
 
 use super::bar::{self, Buttons, Outcome};
 use super::editor::{Loaded, Shows, use_editor};
-use super::question::{self, App};
 use super::text::{Change, Text};
 use super::{console, examples, start};
 use crate::panels::drafts::store::{Draft, Kind};
 use crate::panels::drafts::view::{DraftNote, Listing};
-use crate::protocol::model::{Boot, Cluster};
-use crate::protocol::{ToHost, WaitingCode};
 use crate::shared::snapshot::Shared;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::tools::Tool;
 use crate::shell::ui::{Act, icon, single_click, value_of, with_code};
 use std::rc::Rc;
 use vitrine_core::sim::scenario::show_name;
+use vitrine_protocol::model::{Boot, Cluster};
+use vitrine_protocol::questions::code::App;
+use vitrine_protocol::{ToHost, WaitingCode};
 use yew::prelude::*;
 
 /// Why time stands still while code waits for the visitor.
@@ -69,7 +69,11 @@ pub fn CodePanel(props: &Props) -> Html {
     let chosen = use_state(|| None::<String>);
     let name = props.waits.as_ref().map(|waits| waits.name.clone()).or((*chosen).clone());
     // While it is closed it does not ask again, and keeps the last answer.
-    let told = use_answer(Some(question::Code { name }), if props.open { props.beat } else { 0 }, act);
+    let told = use_answer(
+        Some(vitrine_protocol::questions::code::Code { name }),
+        if props.open { props.beat } else { 0 },
+        act,
+    );
     let apps = known(&told);
     let app = apps.and_then(|apps| apps.shown.as_ref());
     let waiting = props.waits.as_ref().map(|waits| &*waits.code);

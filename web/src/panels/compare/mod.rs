@@ -1,3 +1,4 @@
-pub mod question;
+#[cfg(test)]
+mod tests;
 pub mod view;
 pub mod words;

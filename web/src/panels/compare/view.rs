@@ -1,13 +1,10 @@
 //! Two futures side by side: which writes each lost, what each holds, and both tapes since they parted. What was done can be done
 //! once more with another setting at a press, which makes the second future.
 
-use super::question::{self, Compared};
 use super::words::{changes, cost, headline, parts};
 use crate::panels::tape::history::Tape;
 use crate::panels::tape::view as tape;
-use crate::protocol::model::{Cluster, TapeItem, Time};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::asking::ask_once;
 use crate::shell::dialog::Dialog;
 use crate::shell::field::Field;
@@ -15,6 +12,9 @@ use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, run_line, shard_class, value_of};
 use std::rc::Rc;
 use vitrine_core::store::float::of_decimal;
+use vitrine_protocol::model::{Cluster, TapeItem, Time};
+use vitrine_protocol::questions::compare::Compared;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The settings that a run can be repeated with. A button names all that it sets.
@@ -79,7 +79,9 @@ pub fn Compare(props: &Props) -> Html {
         use_effect_with((*choice, under_way), move |&(choice, under_way)| {
             found.set(None);
             let Some(ChosenRuns { a, b, at_us }) = choice.filter(|_| !under_way) else { return };
-            ask_once(&act, question::Compare { a, b, at_us }, move |answer| found.set(Some(Rc::new(answer))));
+            ask_once(&act, vitrine_protocol::questions::compare::Compare { a, b, at_us }, move |answer| {
+                found.set(Some(Rc::new(answer)))
+            });
         });
     }
     let attempt = |settings: &'static [&'static str]| {

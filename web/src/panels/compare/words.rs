@@ -1,10 +1,10 @@
 //! How two runs differ, in words.
 
-use super::question::{Compared, KeySample, Load, Node, Run, Setting, Writes};
-use crate::protocol::model::Process;
-use crate::shared::words;
 use std::collections::BTreeSet;
 use vitrine_core::sim::calls::Tally;
+use vitrine_protocol::model::Process;
+use vitrine_protocol::questions::compare::{Compared, KeySample, Load, Node, Run, Setting, Writes};
+use vitrine_protocol::shared::words;
 
 /// A part of the table that compares two runs.
 pub struct TableSection {

@@ -1,4 +1,5 @@
-pub mod question;
 mod rules;
+#[cfg(test)]
+mod tests;
 mod users;
 pub mod view;

@@ -1,7 +1,7 @@
 //! The rules of a user (ACL) in sentences.
 
-use crate::shared::words::count;
 use vitrine_core::sim::users::{Allowed, UserView};
+use vitrine_protocol::shared::words::count;
 
 /// Who can log in as a user.
 pub fn login(user: &UserView) -> String {

@@ -1,11 +1,11 @@
 //! The users of a node: who can log in, and what each may do, with the line of ACL LIST. One can be added, changed and deleted.
 
 use super::rules;
-use crate::shared::words;
 use crate::shell::inspector::NodeProps;
 use crate::shell::run_line::RunLine;
 use crate::shell::ui::value_of;
 use vitrine_core::sim::users::UserView;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -1,13 +1,13 @@
 //! The configuration: what is in force, with what was changed first, and redis.conf as it stands on the disk.
 
-use super::question::{self, Directive};
 use super::users::Users;
-use crate::shared::words;
 use crate::shell::asking::{SLOWLY, shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
 use crate::shell::run_line::RunLine;
 use crate::shell::ui::{Act, focus, icon, value_of};
 use vitrine_core::config::text::quote;
+use vitrine_protocol::questions::config::Directive;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How many directives are shown.
@@ -22,7 +22,7 @@ fn Config(props: &NodeProps) -> Html {
     let find = use_state(String::new);
     // The directive that is being changed, and its new value.
     let edit = use_state(|| None::<(String, String)>);
-    let question = question::Config { node: props.node.clone() };
+    let question = vitrine_protocol::questions::config::Config { node: props.node.clone() };
     let told = use_answer(Some(question), props.beat / SLOWLY, &props.act);
     let config = match shown(&told) {
         Ok(config) => config,

@@ -1,9 +1,9 @@
 //! The length of a shared run as a line, with the marks of the tape on it.
 
-use super::words::position;
 use crate::panels::tape::lane_view::symbol;
-use crate::protocol::cover::{Cover, Happening};
-use crate::protocol::model::TapeMark;
+use vitrine_protocol::cover::words::position;
+use vitrine_protocol::cover::{Cover, Happening};
+use vitrine_protocol::model::TapeMark;
 use yew::prelude::*;
 
 /// The line's width in its own units, which are about pixels.
@@ -93,7 +93,7 @@ pub fn view(cover: &Cover, watched_us: u64) -> Html {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::cover::Moment;
+    use vitrine_protocol::cover::Moment;
 
     #[test]
     fn marks_never_overlap_or_leave_the_line() {

@@ -2,6 +2,4 @@
 
 pub mod dead_end;
 mod line;
-pub mod scout;
 pub mod view;
-pub mod words;

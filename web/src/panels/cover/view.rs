@@ -1,15 +1,16 @@
 //! The card of a shared run: before Play, while it plays, and at its end.
 
-use super::scout::LEAD_US;
-use super::{line, words};
-use crate::protocol::ToEngine;
-use crate::protocol::cover::{Cover, Watch, Watching};
-use crate::protocol::model::SLOTS;
+use super::line;
 use crate::shared::snapshot::Shared;
-use crate::shared::words::amount;
 use crate::shell::card::{Card, NEXT, large_button};
 use crate::shell::tools::Tool;
 use crate::shell::ui::{Act, icon, with_code};
+use vitrine_protocol::ToEngine;
+use vitrine_protocol::cover::LEAD_US;
+use vitrine_protocol::cover::words;
+use vitrine_protocol::cover::{Cover, Watch, Watching};
+use vitrine_protocol::model::SLOTS;
+use vitrine_protocol::shared::words::amount;
 use yew::prelude::*;
 
 /// Skipping is offered if it saves at least so long, in virtual microseconds.

@@ -4,15 +4,15 @@
 //! the last all would be gone (it is in the process); between them lies what the page cache has and the disk may have got to. The pin
 //! says how far it got, and the button cuts the power there.
 
-use super::question::{self, DiskContents, Meaning, OpenedFile, Record, RecordBytes, RecordPart};
-use crate::protocol::model::Process;
-use crate::shared::hex::{hex, printable};
-use crate::shared::words;
 use crate::shell::asking::{ask_once, shown, use_answer};
 use crate::shell::download;
 use crate::shell::inspector::Inspected;
 use crate::shell::ui::{Act, icon};
 use std::rc::Rc;
+use vitrine_protocol::model::Process;
+use vitrine_protocol::questions::disk::{DiskContents, Meaning, OpenedFile, Record, RecordBytes, RecordPart};
+use vitrine_protocol::shared::hex::{hex, printable};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The width of the drawing.
@@ -64,7 +64,8 @@ fn Disk(props: &Props) -> Html {
     let path = use_state(|| None::<String>);
     let at = use_state(|| None::<u64>);
     let pin = use_state(|| None::<u64>);
-    let question = question::Disk { node: props.node.clone(), path: (*path).clone(), at: *at };
+    let question =
+        vitrine_protocol::questions::disk::Disk { node: props.node.clone(), path: (*path).clone(), at: *at };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let found = match shown(&told) {
         Ok(found) => found,
@@ -162,11 +163,15 @@ fn save_file(node: &str, act: &Callback<Act>) -> Callback<String> {
     Callback::from(move |path: String| {
         let name = path.rsplit('/').next().unwrap_or_default().to_owned();
         let said = act.clone();
-        ask_once(&act, question::SavedFile { node: node.clone(), path }, move |answer| {
-            if let Err(why) = answer.and_then(|file| download::bytes(&name, &file)) {
-                said.emit(Act::Notice(Some(why)));
-            }
-        });
+        ask_once(
+            &act,
+            vitrine_protocol::questions::disk::SavedFile { node: node.clone(), path },
+            move |answer| {
+                if let Err(why) = answer.and_then(|file| download::bytes(&name, &file)) {
+                    said.emit(Act::Notice(Some(why)));
+                }
+            },
+        );
     })
 }
 

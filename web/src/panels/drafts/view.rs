@@ -2,12 +2,12 @@
 
 use super::store::{Draft, Kind, StorageError};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::card::focus_when_drawn;
 use crate::shell::dialog::Dialog;
 use crate::shell::download;
 use crate::shell::drafts::DraftAct;
 use crate::shell::ui::{Act, Sheet, single_click};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The drafts, as the editors get them from their context.

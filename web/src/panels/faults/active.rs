@@ -1,9 +1,9 @@
 //! The faults that are in force: what each is, how long it still lasts, and the line that ends it.
 
-use crate::protocol::model::{ActiveFault, Cluster};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::{Act, icon};
+use vitrine_protocol::model::{ActiveFault, Cluster};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

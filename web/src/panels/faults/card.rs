@@ -3,12 +3,12 @@
 use super::first::FIRST;
 use super::menu::form::{Filled, use_filled};
 use super::{FAMILIES, Family, Fit, Row, menu, name_of, of_node, rows_of, targets};
-use crate::protocol::model::{Boot, Cluster, NodeIndex};
-use crate::shared::join_names::spell;
 use crate::shared::snapshot::Shared;
 use crate::shell::browser::document;
 use crate::shell::card::{Card, NEXT, focus_when_drawn, large_button};
 use crate::shell::ui::{Act, Armed, MenuTarget, focus, focus_on, icon};
+use vitrine_protocol::model::{Boot, Cluster, NodeIndex};
+use vitrine_protocol::shared::join_names::spell;
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 

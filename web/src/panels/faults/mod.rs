@@ -7,18 +7,22 @@
 pub mod active;
 pub mod card;
 pub mod first;
+#[cfg(test)]
+mod login_tests;
 pub mod menu;
-pub mod question;
 mod several;
 mod targets;
-
-use crate::protocol::model::{Cluster, Node, NodeIndex, Process};
 use std::fmt;
 use std::sync::LazyLock;
-use vitrine_core::sim::fault::{Direction, Fault};
-pub use vitrine_core::sim::scenario::tool::{Ask, Family, Fit, On, Takes};
+pub use vitrine_core::sim::scenario::tool::Ask;
+pub use vitrine_core::sim::scenario::tool::Family;
+pub use vitrine_core::sim::scenario::tool::Fit;
+pub use vitrine_core::sim::scenario::tool::On;
+pub use vitrine_core::sim::scenario::tool::Takes;
 use vitrine_core::sim::scenario::tool::{Tool, Use};
-use vitrine_core::sim::scenario::{Kind, Verb, table};
+use vitrine_core::sim::scenario::{Kind, Verb};
+use vitrine_protocol::faults::{name_in_line, tools};
+use vitrine_protocol::model::{Cluster, Node, NodeIndex, Process};
 
 /// The families that the card Break lists, in its order.
 pub const FAMILIES: [Family; 5] =
@@ -39,14 +43,8 @@ pub fn name_of(family: Family) -> (&'static str, &'static str) {
 
 /// All rows, in the order in which they are shown.
 pub static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
-    let tools = table::rows().flat_map(|verb| verb.tools.iter().map(move |tool| Row::of(verb, tool)));
-    tools.chain(several::ROWS.iter().cloned()).collect()
+    tools().map(|(verb, tool)| Row::of(verb, tool)).chain(several::ROWS.iter().cloned()).collect()
 });
-
-/// The place of the first row with an icon.
-pub fn row_with(icon: &str) -> Option<u8> {
-    ROWS.iter().position(|row| row.icon == icon).and_then(|at| u8::try_from(at).ok())
-}
 
 /// The rows of a family.
 pub fn rows_of(family: Family) -> impl Iterator<Item = &'static Row> {
@@ -209,32 +207,6 @@ fn fits(fit: Fit, n: &Node) -> bool {
         Fit::Reached => !n.isolated,
         Fit::Master => n.master && n.process.is_up(),
     }
-}
-
-/// What a label says of a fault. On a link its icon says what it is, as long as there is something else to say.
-pub fn label(fault: &Fault, on_link: bool) -> String {
-    let (verb, much) = fault.brief();
-    let Some(link) = fault.link().filter(|_| on_link) else {
-        return format!("{verb} {much}").trim_end().to_owned();
-    };
-    let way = match link.dir {
-        Direction::Both => String::new(),
-        Direction::Forward => format!("{}→{} ", link.a, link.b),
-        Direction::Backward => format!("{}→{} ", link.b, link.a),
-    };
-    let what = if much.is_empty() && way.is_empty() { verb } else { &much };
-    format!("{way}{what}").trim_end().to_owned()
-}
-
-/// A name as a line has it: in quotes if it might be a word of the language, which has no capitals.
-pub fn name_in_line(name: &str) -> String {
-    let plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.:".contains(c));
-    if plain && name.chars().any(|c| c.is_ascii_uppercase()) { name.to_owned() } else { quote(name) }
-}
-
-/// Text in quotes, as a line has it.
-pub fn quote(text: &str) -> String {
-    vitrine_core::sim::scenario::quote(text.as_bytes())
 }
 
 /// The subject that a node is.

@@ -1,8 +1,9 @@
 //! What the menus do with several lines at once, or with a line that is no fault. All else in them is declared in the engine.
 
-use super::{LineSource, Row, RowArguments, fits, name_in_line};
-use crate::protocol::model::{Cluster, Node};
+use super::{LineSource, Row, RowArguments, fits};
 use vitrine_core::sim::scenario::tool::{Ask, Family, Fit, KEPT, LONGER, On, ask};
+use vitrine_protocol::faults::name_in_line;
+use vitrine_protocol::model::{Cluster, Node};
 
 const fn row(
     on: On,

@@ -1,9 +1,9 @@
 //! Choosing the servers for a fault on the card Break. A press on the stage does the same.
 
 use super::On;
-use crate::protocol::model::{Cluster, NodeIndex, Process, by_shard};
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, Armed, shard_class, value_of};
+use vitrine_protocol::model::{Cluster, NodeIndex, Process, by_shard};
 use yew::prelude::*;
 
 /// The list for the server, or for the second end of a link if `place` is 1.

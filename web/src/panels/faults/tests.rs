@@ -2,7 +2,9 @@
 
 use super::*;
 use std::collections::BTreeSet;
+use vitrine_core::sim::fault::Fault;
 use vitrine_core::sim::scenario::{self, Command};
+use vitrine_protocol::faults::quote;
 
 fn cluster() -> Cluster {
     Cluster { claims: Vec::new(), ..Cluster::six() }

@@ -2,4 +2,6 @@
 
 pub mod restore;
 mod running;
+#[cfg(test)]
+mod tests;
 pub mod view;

@@ -1,9 +1,9 @@
 //! Which shard dropped data belongs to, and what it means to restore another one with it.
 
-use crate::protocol::files::Usable;
-use crate::protocol::model::{Cluster, Node, NodeIndex};
-use crate::shared::join_names::spell;
-use crate::shared::words::{amount, thousands};
+use vitrine_protocol::files::Usable;
+use vitrine_protocol::model::{Cluster, Node, NodeIndex};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words::{amount, thousands};
 
 /// The master of a node's shard.
 fn master_of(cluster: &Cluster, node: NodeIndex) -> NodeIndex {

@@ -1,16 +1,17 @@
 //! The part of the dialog for files that takes them into the world that runs, in place of making another one.
 
 use super::restore;
-use crate::panels::nodes::join::{self, Join};
+use crate::panels::nodes::join;
 use crate::panels::share::view::ask;
-use crate::protocol::ToHost;
-use crate::protocol::files::{Usable, Use};
-use crate::protocol::model::{Cluster, Logins, NodeIndex};
-use crate::shared::join_names::spell;
 use crate::shared::snapshot::Shared;
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, value_of};
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_protocol::ToHost;
+use vitrine_protocol::files::{Usable, Use};
+use vitrine_protocol::join::Join;
+use vitrine_protocol::model::{Cluster, Logins, NodeIndex};
+use vitrine_protocol::shared::join_names::spell;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

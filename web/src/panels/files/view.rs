@@ -2,17 +2,17 @@
 
 use super::running::IntoRunning;
 use crate::panels::share::view::ask;
-use crate::protocol::ToHost;
-use crate::protocol::files::{DataSeen, FilesState, OfferSeen, Outlook, Plan, Reading};
-use crate::protocol::model::Logins;
-use crate::protocol::model::{Cluster, NodeIndex};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::dialog::Dialog;
 use crate::shell::field::Field;
 use crate::shell::file_drop::{PageFile, use_file_drop};
 use crate::shell::lessons;
 use crate::shell::ui::{Act, value_of};
+use vitrine_protocol::ToHost;
+use vitrine_protocol::files::{DataSeen, FilesState, OfferSeen, Outlook, Plan, Reading};
+use vitrine_protocol::model::Logins;
+use vitrine_protocol::model::{Cluster, NodeIndex};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// What is offered first when data is to be spread: masters, and replicas of each.

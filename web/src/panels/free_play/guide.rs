@@ -1,14 +1,14 @@
 //! The card beside the stage in free play. It says what this is, and its foot offers first moves one after the other, each of which runs
 //! for real. Its checks are bound to the state of the cluster.
 
-use crate::panels::faults::name_in_line;
 use crate::panels::lesson::view::ticked;
-use crate::protocol::model::{Cluster, LinkState, Node, NodeIndex, Phase, Process, SLOTS, Watchers};
 use crate::shared::snapshot::Shared;
 use crate::shell::card::{Card, NEXT, large_button};
 use crate::shell::tools::Tool;
 use crate::shell::ui::{Act, Panel, Sheet, icon};
 use vitrine_core::store::slot::key_slot;
+use vitrine_protocol::faults::name_in_line;
+use vitrine_protocol::model::{Cluster, LinkState, Node, NodeIndex, Phase, Process, SLOTS, Watchers};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

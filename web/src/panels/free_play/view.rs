@@ -6,14 +6,14 @@
 use super::scenario_fields;
 use crate::panels::free_play::scenario_fields::FieldPlace;
 use crate::panels::share::view::{ask, begin};
-use crate::protocol::{Answer, ToHost};
-use crate::shared::new_cluster::{SIX_NODES, scenario_text};
-use crate::shared::words;
 use crate::shell::dialog::Dialog;
 use crate::shell::file_drop::chosen;
 use crate::shell::notice::bring_back;
 use crate::shell::ui::{Act, value_of};
 use vitrine_core::sim::setup::NODES_MAX;
+use vitrine_protocol::shared::new_cluster::{SIX_NODES, scenario_text};
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, ToHost};
 use yew::prelude::*;
 
 /// What can be begun with: a name, what it is for, and the lines after the seed.

@@ -3,12 +3,12 @@
 use crate::panels::stage::Stage;
 use crate::panels::stage::large::Setting;
 use crate::panels::stage::routes::Routes;
-use crate::protocol::model::Phase;
-use crate::protocol::teach::{Played, Teach};
-use crate::protocol::{ToEngine, ToWorker};
 use crate::shared::snapshot::Shared;
 use crate::shell::state::lessons::LessonText;
 use crate::shell::ui::{Act, Make, Once};
+use vitrine_protocol::model::Phase;
+use vitrine_protocol::teach::{Played, Teach};
+use vitrine_protocol::{ToEngine, ToWorker};
 use yew::prelude::*;
 
 /// The stage is laid out for a box of this size in pixels, and then scaled to the paper.

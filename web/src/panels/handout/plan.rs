@@ -1,7 +1,7 @@
 //! Where the parts of a step stand on paper. What would give an answer away stands with the answers, at the end.
 
-use crate::panels::lesson::markdown::{Block, Inline};
-use crate::panels::lesson::text::{Lesson, LessonPart, Task};
+use vitrine_protocol::lesson::markdown::{Block, Inline};
+use vitrine_protocol::lesson::text::{Lesson, LessonPart, Task};
 
 /// The parts of one step.
 pub struct Plan<'a> {

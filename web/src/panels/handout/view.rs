@@ -5,11 +5,8 @@ use super::plan::Plan;
 use crate::panels::invite::reach::Reach;
 use crate::panels::lesson::spoken::sentence;
 use crate::panels::lesson::step_view::listing;
-use crate::panels::lesson::text::{LessonPart, LineButton, Question, Task};
 use crate::panels::lesson::view::beginning;
 use crate::panels::lesson::words::{Writer, label};
-use crate::protocol::lesson::{SAID_LEN_MAX, TaskState};
-use crate::protocol::teach::{Played, PlayedStep, Teach};
 use crate::shared::snapshot::Shared;
 use crate::shell::address;
 use crate::shell::browser::window;
@@ -18,6 +15,9 @@ use crate::shell::state::lessons::LessonText;
 use crate::shell::teaching::ask;
 use crate::shell::ui::{Act, with_code};
 use vitrine_core::sim::scenario::{Command, Whom};
+use vitrine_protocol::lesson::text::{LessonPart, LineButton, Question, Task};
+use vitrine_protocol::lesson::{SAID_LEN_MAX, TaskState};
+use vitrine_protocol::teach::{Played, PlayedStep, Teach};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

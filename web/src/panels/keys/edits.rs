@@ -1,7 +1,7 @@
 //! What can be done to a value, each as the command that does it.
 
-use super::question::KeyType;
 use vitrine_core::config::text::quote;
+use vitrine_protocol::questions::keys::KeyType;
 
 /// A change of a key or of its value.
 pub struct Edit {

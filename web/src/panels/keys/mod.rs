@@ -1,4 +1,3 @@
 pub mod edits;
-pub mod question;
 pub mod value;
 pub mod view;

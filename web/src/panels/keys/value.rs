@@ -2,16 +2,18 @@
 //! terminal as it is shown here.
 
 use super::edits::Edit;
-use super::question::{self, Cell, ConsumerGroup, Elements, ValueCursor, ValuePage, ValueSummary};
 use super::view::key_name;
-use crate::shared::hex::{hex, printable};
-use crate::shared::words;
 use crate::shell::asking::{shown, use_answer};
 use crate::shell::run_line::RunLine;
 use crate::shell::table::table;
 use crate::shell::ui::{Act, value_of};
 use serde_bytes::ByteBuf;
 use vitrine_core::config::text::quote;
+use vitrine_protocol::questions::keys::{
+    Cell, ConsumerGroup, Elements, ValueCursor, ValuePage, ValueSummary,
+};
+use vitrine_protocol::shared::hex::{hex, printable};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -38,7 +40,8 @@ pub fn Value(props: &Props) -> Html {
     // Where the pages before this one began; the last is this one's.
     let pages = use_state(|| vec![None::<ValueCursor>]);
     let from = pages.last().cloned().flatten();
-    let question = question::Value { node: props.node.clone(), key: props.name.clone(), from };
+    let question =
+        vitrine_protocol::questions::keys::Value { node: props.node.clone(), key: props.name.clone(), from };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let draft = use_state(Draft::default);
     // The list is shorter while a key is open: what was pressed stays in view, and the value comes into it.

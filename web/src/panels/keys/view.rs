@@ -1,15 +1,15 @@
 //! A node's keys: what SCAN finds on a copy of it, so that looking is no part of the run. Pressing one opens its value ([`super::value`]).
 
-use super::question::{self, FoundKeys, Key, KeyType, Order};
 use super::value::Value;
-use crate::protocol::model::{Cluster, Node, SLOTS};
-use crate::shared::words;
 use crate::shell::asking::{SLOWLY, shown, use_answer};
 use crate::shell::field::Field;
 use crate::shell::inspector::Inspected;
 use crate::shell::ui::{Act, icon, value_of};
 use serde_bytes::ByteBuf;
 use vitrine_core::config::text::quote;
+use vitrine_protocol::model::{Cluster, Node, SLOTS};
+use vitrine_protocol::questions::keys::{FoundKeys, Key, KeyType, Order};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 pub fn pane(of: &Inspected<'_>) -> Html {
@@ -46,7 +46,7 @@ struct Filter {
 
 impl Filter {
     /// The question for it, or what is wrong in it.
-    fn question(&self, node: &str) -> Result<question::Keys, &'static str> {
+    fn question(&self, node: &str) -> Result<vitrine_protocol::questions::keys::Keys, &'static str> {
         let slot = match self.slot.as_str() {
             "" => None,
             slot => {
@@ -55,7 +55,14 @@ impl Filter {
             }
         };
         let Filter { pattern, kind, expires, order, .. } = self.clone();
-        Ok(question::Keys { node: node.to_owned(), pattern, kind, expires, slot, order })
+        Ok(vitrine_protocol::questions::keys::Keys {
+            node: node.to_owned(),
+            pattern,
+            kind,
+            expires,
+            slot,
+            order,
+        })
     }
 }
 

@@ -1,11 +1,11 @@
 //! How long clients waited for a node's answers, drawn as bars, its slow log, and what LATENCY says.
 
-use super::question::{self, Waits};
-use crate::shared::words;
 use crate::shell::asking::{SLOWLY, shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
 use crate::shell::table::{heading, said, table};
 use std::fmt::Write as _;
+use vitrine_protocol::questions::latency::Waits;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How many letters of a command are shown.
@@ -24,7 +24,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
 
 #[component]
 fn Latency(props: &NodeProps) -> Html {
-    let question = question::Latency { node: props.node.clone() };
+    let question = vitrine_protocol::questions::latency::Latency { node: props.node.clone() };
     let told = use_answer(Some(question), props.beat / SLOWLY, &props.act);
     let found = match shown(&told) {
         Ok(found) => found,

@@ -1,4 +1,3 @@
-pub mod question;
 pub mod view;
 pub mod words;
 pub mod writes;

@@ -3,21 +3,21 @@
 //!
 //! Everything is what the engine's own ledger says at this instant; the page counts nothing itself.
 
-use super::question::{self, Class, Counts, TICKS};
 use super::words::{sentence, writes};
 use super::writes::Writes;
 use crate::panels::charts::view::{Charts, spark};
 use crate::panels::workload::view::Workloads;
-use crate::protocol::Storage;
-use crate::protocol::model::Cluster;
-use crate::protocol::model::Logins;
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::asking::use_answer;
 use crate::shell::browser::document;
 use crate::shell::dialog::use_focus_back;
 use crate::shell::ui::{Act, icon, tab_key};
-use crate::worker::cluster_snapshot::crowd;
+use vitrine_protocol::Storage;
+use vitrine_protocol::model::Cluster;
+use vitrine_protocol::model::Logins;
+use vitrine_protocol::model::crowd;
+use vitrine_protocol::questions::ledger::{Class, Counts, TICKS};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The distance of ticks, in the units of the drawing.
@@ -64,7 +64,7 @@ pub fn Ledger(props: &Props) -> Html {
     let act = &props.act;
     let tab = props.tray;
     let beat = if crowd(props.cluster.nodes.len()) { props.beat / 8 } else { props.beat };
-    let told = use_answer(Some(question::Ledger), beat, act);
+    let told = use_answer(Some(vitrine_protocol::questions::ledger::Ledger), beat, act);
     let counts = match told.as_deref() {
         Some(Ok(counts)) => counts.clone(),
         _ => Counts::default(),

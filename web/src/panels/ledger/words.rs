@@ -1,38 +1,12 @@
 //! The ledger in words: for the bar, for the lists, and for scripts (`vitrine.ledger`).
 
-use super::question::{Class, Counts, Danger, Holder, InFiles, Reason, Warning, Write};
-use crate::shared::join_names::spell;
-use crate::shared::words;
 use serde::Serialize;
+use vitrine_protocol::questions::ledger::{Class, Counts, Danger, Holder, InFiles, Reason, Warning, Write};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words;
 
 /// How many letters of a key are shown.
 const KEY_LEN: usize = 200;
-
-impl Class {
-    /// What it means that a write is of this class.
-    pub fn meaning(self) -> &'static str {
-        match self {
-            Class::Safe => {
-                "No single failure can lose these writes: their master fsynced them, and most of its shard has them"
-            }
-            Class::AtRisk => "Acknowledged, but a single failure could lose them",
-            Class::Lost => "Acknowledged, but no node can serve them any more",
-        }
-    }
-
-    /// The class of a name that a script gives.
-    ///
-    /// # Errors
-    /// There is none of that name.
-    pub fn named(name: &str) -> Result<Class, String> {
-        match name {
-            "safe" => Ok(Class::Safe),
-            "at-risk" => Ok(Class::AtRisk),
-            "lost" => Ok(Class::Lost),
-            _ => Err(format!("There are no `{name}` writes. Use safe, at-risk or lost.")),
-        }
-    }
-}
 
 /// `1 write`, `2 writes`.
 pub fn writes(n: u64) -> String {

@@ -1,10 +1,10 @@
 //! The newest writes of a class; the nodes that hold them are lit on the stage.
 
-use super::question::{self, Class};
 use super::words::row;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::ui::Act;
 use vitrine_core::sim::ledger::UNFOLDED_US;
+use vitrine_protocol::questions::ledger::Class;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -16,7 +16,8 @@ pub struct Props {
 
 #[component]
 pub fn Writes(props: &Props) -> Html {
-    let told = use_answer(Some(question::Writes(props.class)), props.beat, &props.act);
+    let told =
+        use_answer(Some(vitrine_protocol::questions::ledger::Writes(props.class)), props.beat, &props.act);
     let writes = known(&told).map_or(&[][..], Vec::as_slice);
     let mut holders: Vec<String> =
         writes.iter().flat_map(|write| &write.held).map(|held| held.node.clone()).collect();

@@ -1,7 +1,6 @@
 //! The text of the open lesson beside it: a change shows at once.
 
 use super::rehearsal::{Paces, use_paces, use_rehearsal};
-use super::text::{Lesson, Task};
 use crate::panels::drafts::view::DraftNote;
 use crate::shell::browser::document;
 use crate::shell::lessons::{LessonAct, read};
@@ -9,6 +8,7 @@ use crate::shell::state::lessons::{LessonText, Source};
 use crate::shell::ui::{Act, value_of};
 use crate::shell::{address, clipboard, download};
 use std::rc::Rc;
+use vitrine_protocol::lesson::text::{Lesson, Task};
 use wasm_bindgen::JsCast;
 use web_sys::HtmlTextAreaElement;
 use yew::prelude::*;

@@ -1,10 +1,10 @@
 //! Which lesson comes after another.
 
-use super::course::{CourseSection, STOP, name_in};
 use super::list::use_groups;
-use super::markdown::{Block, Inline, plain};
-use super::text::{Lesson, LessonPart};
 use crate::shell::state::lessons::LessonText;
+use vitrine_protocol::lesson::course::{CourseSection, STOP, name_in};
+use vitrine_protocol::lesson::markdown::{Block, Inline, plain};
+use vitrine_protocol::lesson::text::{Lesson, LessonPart};
 use yew::prelude::*;
 
 /// The name and the title of the lesson that the last paragraph links to, or else of the next one in the course. After the last stop

@@ -1,20 +1,20 @@
 //! The foot of a lesson's card: the buttons for the next thing to do.
 
-use super::markdown::plain;
-use super::next::Next;
-use super::obstacles::{Obstacle, obstacles};
 use super::spoken::{sentence, verdict};
-use super::text::{LessonPart, LessonStep, Question, Task};
 use super::view::Props;
 use super::words::label;
-use crate::protocol::lesson::{Learn, LessonState, Waiting};
-use crate::shared::words::shortened;
 use crate::shell::card::{NEXT, large_button};
 use crate::shell::lessons::{LessonAct, learning};
 use crate::shell::tools::Tool;
 use crate::shell::topbar::play_pause;
 use crate::shell::ui::{Act, Sheet, icon, shard_class};
 use vitrine_files::numbers::NBSP;
+use vitrine_protocol::lesson::markdown::plain;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::obstacles::{Obstacle, obstacles};
+use vitrine_protocol::lesson::text::{LessonPart, LessonStep, Question, Task};
+use vitrine_protocol::lesson::{Learn, LessonState, Waiting};
+use vitrine_protocol::shared::words::shortened;
 use yew::prelude::*;
 
 /// How much of a line or a title a button shows, and how much the line above the buttons, in characters. The text has all of it.

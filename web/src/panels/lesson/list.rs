@@ -1,6 +1,5 @@
 //! The list of all lessons, with what was done, and the way to free play.
 
-use super::course::{CourseEntry, CourseSection, groups};
 use super::path::Path;
 use super::progress::Progress;
 use crate::shell::browser::document;
@@ -9,6 +8,7 @@ use crate::shell::fetch;
 use crate::shell::file_drop::chosen;
 use crate::shell::lessons::LessonAct;
 use crate::shell::ui::{Act, Sheet, icon};
+use vitrine_protocol::lesson::course::{CourseEntry, CourseSection, groups};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;

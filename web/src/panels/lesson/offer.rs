@@ -1,14 +1,14 @@
 //! A lesson that came from outside, by a link or as a file: its title and first words, before anything of it runs.
 
 use super::rehearsal::use_rehearsal;
-use super::text::Lesson;
 use super::view::beginning;
 use super::words::Writer;
-use crate::shared::words::count;
 use crate::shell::dialog::Dialog;
 use crate::shell::lessons::LessonAct;
 use crate::shell::state::lessons::LessonText;
 use crate::shell::ui::Act;
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_protocol::shared::words::count;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

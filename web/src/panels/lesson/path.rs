@@ -1,7 +1,7 @@
 //! The course as a path: its stops, what branches off at each, and where the learner is.
 
-use super::course::{CourseEntry, CourseSection, STOP};
 use super::progress::Progress;
+use vitrine_protocol::lesson::course::{CourseEntry, CourseSection, STOP};
 
 /// A lesson of the path.
 pub struct Stop<'a> {
@@ -62,8 +62,8 @@ impl<'a> Path<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::panels::lesson::course::{MERGED, groups};
     use crate::panels::lesson::progress::FinishedLesson;
+    use vitrine_protocol::lesson::course::{MERGED, groups};
 
     #[test]
     fn the_learner_is_at_the_open_lesson_or_the_first_stop_not_done() {

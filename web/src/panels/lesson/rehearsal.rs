@@ -1,14 +1,14 @@
 //! What is wrong with a lesson that opens: the worker plays it beside the page's cluster, and the page looks for its pictures.
 
-use super::mistakes::{is_elsewhere, pictures};
 use super::words::Writer;
 use crate::panels::share::view::ask;
-use crate::protocol::{Answer, ToEngine};
 use crate::shell::fetch;
 use crate::shell::state::lessons::LessonText;
 use crate::shell::ui::Act;
 use std::cell::Cell;
 use std::rc::Rc;
+use vitrine_protocol::lesson::mistakes::{is_elsewhere, pictures};
+use vitrine_protocol::{Answer, ToEngine};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

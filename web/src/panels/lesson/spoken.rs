@@ -1,10 +1,10 @@
 //! What a screen reader says when a lesson moves on: the step and its text, a reply, a ticked check, a verdict, and what comes next.
 
-use super::markdown::{Block, plain};
-use super::next::Next;
-use super::text::{Lesson, LessonPart, LessonStep, Question, Task};
-use crate::protocol::lesson::{LessonState, TaskState};
-use crate::shared::words::{amount, shortened};
+use vitrine_protocol::lesson::markdown::{Block, plain};
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{Lesson, LessonPart, LessonStep, Question, Task};
+use vitrine_protocol::lesson::{LessonState, TaskState};
+use vitrine_protocol::shared::words::{amount, shortened};
 
 /// How much of a reply is spoken, in characters. The card has more of it.
 const REPLY_LEN_MAX: usize = 80;

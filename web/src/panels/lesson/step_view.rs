@@ -1,14 +1,14 @@
 //! The text of a step, with its lines, checks and questions as far as the learner has come.
 
 use super::foot::answers_form;
-use super::next::Next;
-use super::text::{LessonPart, LessonStep, LineButton, Question, Task};
 use super::view::{Props, ticked};
 use super::words::Writer;
-use crate::protocol::lesson::{Learn, LessonState, SAID_LEN_MAX, TaskState};
 use crate::shell::lessons::{LessonAct, learning};
 use crate::shell::ui::{Act, icon};
 use vitrine_core::sim::scenario::{Command, Whom};
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{LessonPart, LessonStep, LineButton, Question, Task};
+use vitrine_protocol::lesson::{Learn, LessonState, SAID_LEN_MAX, TaskState};
 use yew::prelude::*;
 
 /// What a step is drawn from.

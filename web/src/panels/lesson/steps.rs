@@ -1,11 +1,11 @@
 //! Where the learner is among the steps, and the list that "Step 2 of 4" opens.
 
 use super::view::Props;
-use crate::protocol::lesson::Learn;
 use crate::shell::lessons::LessonAct;
 use crate::shell::teaching::TeachSheet;
 use crate::shell::tools::Tool;
 use crate::shell::ui::{Act, icon};
+use vitrine_protocol::lesson::Learn;
 use yew::prelude::*;
 
 /// A mark for each of so many steps, of which `done` are done.

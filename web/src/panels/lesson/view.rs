@@ -2,17 +2,10 @@
 
 use super::following::use_following;
 use super::foot::{Foot, preparing};
-use super::markdown::{Block, plain};
-use super::next::Next;
-use super::obstacles::{Obstacle, obstacles};
-use super::sentences::split_first;
 use super::spoken::sentence;
 use super::step_view::StepView;
 use super::steps;
-use super::text::{Lesson, LessonPart};
 use super::words::Writer;
-use crate::protocol::lesson::LessonState;
-use crate::protocol::model::Cluster;
 use crate::shared::snapshot::Shared;
 use crate::shell::browser::{document, window};
 use crate::shell::card::{Card, scroll_text_to};
@@ -22,6 +15,13 @@ use crate::shell::state::lessons::LessonText;
 use crate::shell::teaching::TeachSheet;
 use crate::shell::ui::{Act, Sheet, focus, icon};
 use std::rc::Rc;
+use vitrine_protocol::lesson::LessonState;
+use vitrine_protocol::lesson::markdown::{Block, plain};
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::obstacles::{Obstacle, obstacles};
+use vitrine_protocol::lesson::sentences::split_first;
+use vitrine_protocol::lesson::text::{Lesson, LessonPart};
+use vitrine_protocol::model::Cluster;
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 
@@ -210,7 +210,7 @@ fn intro(lesson: &Lesson, view: &StepView<'_>) -> Html {
 fn ending(props: &Props) -> Html {
     let act = &props.act;
     let actions = props.state.as_ref().map_or(0, |state| state.actions);
-    let taken = crate::shared::words::amount(actions.into(), "action", "actions");
+    let taken = vitrine_protocol::shared::words::amount(actions.into(), "action", "actions");
     html! { <>
         if props.of.lesson.is_challenge() {
             <p>{ match props.fewest.filter(|fewest| *fewest < actions) {

@@ -1,9 +1,5 @@
 //! The text of a lesson on the page. Blocks become elements of the page, never HTML, and words of the glossary explain themselves.
 
-use super::course::name_in;
-use super::markdown::{Block, Inline, Placed, plain};
-use super::mistakes::is_elsewhere;
-use super::text::PanelName;
 use crate::shared::glossary;
 use crate::shell::lessons::LessonAct;
 use crate::shell::tip::explained_word;
@@ -11,6 +7,10 @@ use crate::shell::ui::{Act, Sheet};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use vitrine_core::sim::Setup;
+use vitrine_protocol::lesson::course::name_in;
+use vitrine_protocol::lesson::markdown::{Block, Inline, Placed, plain};
+use vitrine_protocol::lesson::mistakes::is_elsewhere;
+use vitrine_protocol::lesson::text::PanelName;
 use yew::prelude::*;
 
 /// The file with the list of all lessons.

@@ -1,9 +1,9 @@
 //! What the node logged, newest first.
 
-use super::question::{self, LoggedLine};
-use crate::shared::words;
 use crate::shell::asking::{shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
+use vitrine_protocol::questions::log::LoggedLine;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 pub fn pane(of: &Inspected<'_>) -> Html {
@@ -12,7 +12,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
 
 #[component]
 fn Log(props: &NodeProps) -> Html {
-    let question = question::Log { node: props.node.clone() };
+    let question = vitrine_protocol::questions::log::Log { node: props.node.clone() };
     let told = use_answer(Some(question), props.beat, &props.act);
     match shown(&told) {
         Err(instead) => instead,

@@ -1,11 +1,10 @@
 //! What a node's memory is used for, and its biggest keys.
 
-use super::question;
-use crate::shared::words;
 use crate::shell::asking::{SLOWLY, shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
 use crate::shell::table::{facts, said, table};
 use vitrine_core::config::text::quote;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How many letters of a key are shown.
@@ -17,7 +16,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
 
 #[component]
 fn Memory(props: &NodeProps) -> Html {
-    let question = question::Memory { node: props.node.clone() };
+    let question = vitrine_protocol::questions::memory::Memory { node: props.node.clone() };
     let told = use_answer(Some(question), props.beat / SLOWLY, &props.act);
     let usage = match shown(&told) {
         Ok(usage) => usage,

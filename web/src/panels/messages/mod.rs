@@ -1,2 +1,3 @@
-pub mod question;
+#[cfg(test)]
+mod tests;
 pub mod view;

@@ -1,7 +1,7 @@
 //! A message under way in words, for the menus.
 
-use super::question::{Content, Message};
-use crate::shared::words;
+use vitrine_protocol::questions::messages::{Content, Message};
+use vitrine_protocol::shared::words;
 
 /// `PING A1 → B1, arrives in 812 µs`.
 pub fn sentence(m: &Message) -> String {

@@ -1,7 +1,6 @@
 //! The dialog that adds nodes to the world that runs.
 
-use super::join::{self, Join};
-use crate::protocol::model::{Cluster, Logins, NodeIndex};
+use super::join;
 use crate::shared::snapshot::Shared;
 use crate::shell::dialog::Dialog;
 use crate::shell::select::Select;
@@ -11,6 +10,8 @@ use vitrine_core::sim::Action;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::setup::shard_name;
+use vitrine_protocol::join::Join;
+use vitrine_protocol::model::{Cluster, Logins, NodeIndex};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -189,7 +190,7 @@ pub fn AddNodes(props: &Props) -> Html {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::Process;
+    use vitrine_protocol::model::Process;
 
     #[test]
     fn the_form_gives_a_line_for_each_name() {

@@ -1,6 +1,5 @@
 //! The dialog that puts nodes into zones.
 
-use crate::protocol::model::{Cluster, by_shard};
 use crate::shared::snapshot::Shared;
 use crate::shell::dialog::Dialog;
 use crate::shell::ui::{Act, run_line, value_of};
@@ -8,6 +7,7 @@ use std::collections::BTreeMap;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::zones::NO_ZONE;
+use vitrine_protocol::model::{Cluster, by_shard};
 use yew::prelude::*;
 
 /// The zones that the button spreads nodes over.

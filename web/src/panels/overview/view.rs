@@ -2,11 +2,11 @@
 
 use crate::panels::slots::view::{SlotMap, world};
 use crate::panels::stage::zones;
-use crate::protocol::model::{Cluster, NodeIndex, SLOTS};
-use crate::shared::geometry::claim_len;
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::{Act, Sheet, shard_class};
+use vitrine_protocol::model::claim_len;
+use vitrine_protocol::model::{Cluster, NodeIndex, SLOTS};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Callback<Act>) -> Html {

@@ -1,10 +1,10 @@
 //! Replication: the backlog with the place of each replica on it, the links, and what INFO says.
 
-use super::question::{self, Backlog, Peer, Replica};
-use crate::shared::words;
 use crate::shell::asking::{shown, use_answer};
 use crate::shell::inspector::{Inspected, NodeProps};
 use crate::shell::table::facts;
+use vitrine_protocol::questions::replication::{Backlog, Peer, Replica};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// From how many seconds on a replica is called silent.
@@ -16,7 +16,7 @@ pub fn pane(of: &Inspected<'_>) -> Html {
 
 #[component]
 fn Replication(props: &NodeProps) -> Html {
-    let question = question::Replication { node: props.node.clone() };
+    let question = vitrine_protocol::questions::replication::Replication { node: props.node.clone() };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let state = match shown(&told) {
         Ok(state) => state,

@@ -4,7 +4,6 @@ use super::verdict::{NAME_LEN_MAX, table, use_verdict};
 use super::words::is_passed;
 use crate::panels::invite::reach::Reach;
 use crate::panels::invite::view::{CopyButton, reach};
-use crate::protocol::teach::{Heading, Teach};
 use crate::shell::address;
 use crate::shell::browser::window;
 use crate::shell::dialog::Dialog;
@@ -12,6 +11,7 @@ use crate::shell::lessons::LessonAct;
 use crate::shell::state::lessons::LessonText;
 use crate::shell::teaching::ask;
 use crate::shell::ui::{Act, value_of, with_code};
+use vitrine_protocol::teach::{Heading, Teach};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

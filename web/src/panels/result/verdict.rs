@@ -1,11 +1,7 @@
 //! What the link to a result opens: the verdict that the judge finds by playing it.
 
 use super::words::{self, Standing};
-use crate::panels::lesson::text::Lesson;
-use crate::protocol::teach::{Heading, Outcome, Teach, Verdict};
-use crate::protocol::{ToHost, WaitingCode};
 use crate::shared::snapshot::Shared;
-use crate::shared::words::shortened;
 use crate::shell::browser::Listener;
 use crate::shell::dialog::Dialog;
 use crate::shell::lessons::path_of;
@@ -13,6 +9,10 @@ use crate::shell::teaching::ask;
 use crate::shell::ui::{Act, icon, single_click, with_code};
 use crate::shell::{address, fetch};
 use std::rc::Rc;
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_protocol::shared::words::shortened;
+use vitrine_protocol::teach::{Heading, Outcome, Teach, Verdict};
+use vitrine_protocol::{ToHost, WaitingCode};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

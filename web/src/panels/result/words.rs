@@ -1,8 +1,8 @@
 //! A verdict in sentences.
 
-use crate::panels::lesson::text::{Lesson, LessonStep, Task};
-use crate::protocol::teach::{Outcome, StepVerdict, Verdict};
-use crate::shared::words::count;
+use vitrine_protocol::lesson::text::{Lesson, LessonStep, Task};
+use vitrine_protocol::shared::words::count;
+use vitrine_protocol::teach::{Outcome, StepVerdict, Verdict};
 
 /// How the text in a link compares with the lesson on this site.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! The report: the verdict, the findings, and then each line.
 
-use crate::shared::words;
 use crate::shell::ui::{icon, with_code};
 use vitrine_files::runbook::{Finding, Level, Line, LineState, Report, Verdict};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// The symbol of a level. It differs in shape, so that colour only repeats it.

@@ -4,9 +4,7 @@ use super::fields::fields;
 use super::report::report;
 use super::state::{Runbook, RunbookAct};
 use crate::panels::share::view::ask;
-use crate::protocol::{Answer, ToEngine, ToHost};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::card::focus_when_drawn;
 use crate::shell::dialog::Dialog;
 use crate::shell::file_drop::chosen;
@@ -14,6 +12,8 @@ use crate::shell::lessons::LessonAct;
 use crate::shell::ui::{Act, Sheet, icon, single_click, value_of, with_code};
 use crate::shell::{browser, clipboard, download};
 use vitrine_files::runbook::{Pace, Progress, Report};
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, ToEngine, ToHost};
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

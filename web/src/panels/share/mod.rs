@@ -1,4 +1,3 @@
-pub mod question;
 pub mod real_servers;
 pub mod save;
 pub mod view;

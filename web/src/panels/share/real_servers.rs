@@ -1,10 +1,10 @@
 //! The sheet that saves the cluster as files of real servers: where they shall be, and afterwards what to do with them.
 
-use super::question::{Archive, RealServers};
 use crate::shell::asking::ask_once;
 use crate::shell::dialog::Dialog;
 use crate::shell::download;
 use crate::shell::ui::{Act, value_of};
+use vitrine_protocol::questions::share::{Archive, RealServers};
 use yew::prelude::*;
 
 /// The name of the archive.

@@ -1,12 +1,12 @@
 //! What of the run can be saved as a file: a button for each. It says that it is at work, and what went wrong.
 
-use super::question::TraceLines;
 use super::view::{ask, open_as_lesson};
 use crate::panels::stage::picture;
-use crate::protocol::{Answer, ToEngine, ToHost};
 use crate::shell::asking::ask_once;
 use crate::shell::download;
 use crate::shell::ui::{Act, Sheet};
+use vitrine_protocol::questions::share::TraceLines;
+use vitrine_protocol::{Answer, ToEngine, ToHost};
 use yew::prelude::*;
 
 /// How much of the trace is saved, in virtual microseconds.

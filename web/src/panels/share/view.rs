@@ -2,10 +2,7 @@
 
 use crate::panels::cover::dead_end::DeadEnd;
 use crate::panels::invite::view::reach_note;
-use crate::panels::share::question::Carried;
 use crate::panels::share::save::Saves;
-use crate::protocol::{Answer, ToEngine, ToHost, ToWorker};
-use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::browser;
 use crate::shell::dialog::Dialog;
@@ -17,6 +14,9 @@ use crate::shell::{address, clipboard, download};
 use std::cell::Cell;
 use std::rc::Rc;
 use vitrine_core::sim::scenario::FILES_LEN_MAX;
+use vitrine_protocol::questions::share::Carried;
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, ToEngine, ToHost, ToWorker};
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 

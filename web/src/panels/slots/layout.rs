@@ -1,6 +1,6 @@
 //! What the slot map reads and draws: slots as text, as areas of a square, and as outlines.
 
-use crate::protocol::model::SLOTS;
+use vitrine_protocol::model::SLOTS;
 
 /// Slots in a row of the map, and rows.
 pub const SIDE: u16 = 128;

@@ -5,12 +5,12 @@
 //! (`0-99, 200`), which pointer and keys only write, so that it can be typed as well.
 
 use super::layout::{SIDE, area, between, outline, ranges};
-use crate::protocol::model::{Cluster, SLOTS};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::shard_class;
 use std::cell::RefCell;
 use std::rc::Rc;
+use vitrine_protocol::model::{Cluster, SLOTS};
+use vitrine_protocol::shared::words;
 use wasm_bindgen::{Clamped, JsCast};
 use yew::prelude::*;
 
@@ -24,7 +24,7 @@ const DRAWS_FROM: i32 = 10;
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub cluster: Shared<Cluster>,
-    /// How full each slot is ([`super::question::SlotMap::levels`]); empty before that is known.
+    /// How full each slot is ([`vitrine_protocol::questions::slots::SlotMap::levels`]); empty before that is known.
     pub levels: Vec<u8>,
     /// Slots on their way.
     pub moving: Vec<(u16, u16)>,

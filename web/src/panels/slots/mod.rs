@@ -1,4 +1,3 @@
 pub mod layout;
 pub mod map;
-pub mod question;
 pub mod view;

@@ -2,11 +2,7 @@
 
 use super::layout::{chosen, count, put, ranges};
 use super::map::Map;
-use super::question::{self, MoveSide, Moving, Progress};
-use crate::protocol::model::{Cluster, SLOTS};
-use crate::protocol::{Answer, ToEngine};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, Done, Make, Once, value_of};
@@ -14,6 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::line_of;
+use vitrine_protocol::model::{Cluster, SLOTS};
+use vitrine_protocol::questions::slots::{MoveSide, Moving, Progress};
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, ToEngine};
 use yew::prelude::*;
 
 /// How many pairs of nodes with moving slots are named, and how many slots of each.
@@ -77,7 +77,7 @@ pub fn SlotMap(props: &Props) -> Html {
         c.nodes.iter().filter(|n| n.master && n.process.is_up()).map(|n| n.name.as_str()).collect();
     let to = if target.is_empty() { masters.first().copied().unwrap_or_default() } else { target.as_str() };
     let choice = ChosenSlots::new(&text, c, to);
-    let question = question::Slots { chosen: choice.rest.clone() };
+    let question = vitrine_protocol::questions::slots::Slots { chosen: choice.rest.clone() };
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let map = known(&told);
     let moving = map.map_or(&[][..], |map| &map.moving);

@@ -1,9 +1,9 @@
 //! What the speaker is told about a step: the notes, the right answers, and what the next press does.
 
-use crate::panels::lesson::markdown::plain;
-use crate::panels::lesson::next::Next;
-use crate::panels::lesson::text::{Lesson, LessonPart, LessonStep, Task};
-use crate::protocol::lesson::{Learn, LessonState, TaskState};
+use vitrine_protocol::lesson::markdown::plain;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{Lesson, LessonPart, LessonStep, Task};
+use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
 
 fn notes_in<'a>(parts: &'a [LessonPart], out: &mut Vec<&'a str>) {
     for part in parts {
@@ -62,7 +62,7 @@ pub fn press(lesson: &Lesson, state: Option<&LessonState>, next: Next) -> Result
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::worker::engine::Engine;
+    use vitrine_session::engine::Engine;
 
     const TEXT: &str = "# T\n\n<!-- Say hello. -->\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n\
         ## Ask\n\nWhich?\n\n- [ ] red\n- [x] blue\n\n<!-- Let them vote. -->\n\n\

@@ -4,15 +4,15 @@ use super::cue;
 use super::window::{Heard, SpeakerWindow};
 use crate::panels::lesson::following::following;
 use crate::panels::lesson::list::use_groups;
-use crate::panels::lesson::next::Next;
-use crate::panels::lesson::text::{LessonPart, LessonStep, Task};
 use crate::panels::lesson::view::beginning;
 use crate::panels::lesson::words::{Writer, label};
-use crate::protocol::lesson::TaskState;
 use crate::shell::browser::wall_ms;
 use crate::shell::lessons::{LessonAct, Shown};
 use crate::shell::state::lessons::LessonText;
 use crate::shell::ui::{Act, with_code};
+use vitrine_protocol::lesson::TaskState;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{LessonPart, LessonStep, Task};
 use yew::prelude::*;
 
 /// Where the talk is.

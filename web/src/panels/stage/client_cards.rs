@@ -1,10 +1,11 @@
 //! The clients of workloads as the stage draws them: how their lines to the nodes look, and where their cards stand ([`places`]).
 
-use super::question::{Clients, Did};
-use crate::protocol::model::{Cluster, LinkState, Node, NodeIndex};
 use crate::shared::geometry::{CARD_HEIGHT, Layout, Point};
-use crate::shared::{short_names, words};
+use crate::shared::short_names;
 use std::ops::Deref;
+use vitrine_protocol::model::{Cluster, LinkState, Node, NodeIndex};
+use vitrine_protocol::questions::stage::{Clients, Did};
+use vitrine_protocol::shared::words;
 
 /// A workload's clients as a card shows them.
 #[derive(Clone, Debug, PartialEq)]
@@ -116,7 +117,7 @@ mod tests {
 
     fn cluster() -> Cluster {
         let mut c = Cluster::six();
-        c.nodes[3].process = crate::protocol::model::Process::Crashed;
+        c.nodes[3].process = vitrine_protocol::model::Process::Crashed;
         c
     }
 
@@ -155,13 +156,13 @@ mod tests {
     #[test]
     fn the_line_to_the_new_master_is_plain_after_a_failover() {
         let mut c = Cluster::six();
-        c.nodes[1].process = crate::protocol::model::Process::Crashed;
+        c.nodes[1].process = vitrine_protocol::model::Process::Crashed;
         (c.nodes[4].master, c.nodes[4].replica_of) = (true, None);
         c.claims[1].node = 4;
         let told = Clients { talks: vec![(1, Did::Answer), (4, Did::Answer)], ..clients("web") };
         assert_eq!(Client::new(&told, &c).lines[1].1, LineStyle::Did(Did::Answer));
         // The old master runs behind a wall: only its own writes will be dropped.
-        c.nodes[1].process = crate::protocol::model::Process::Up;
+        c.nodes[1].process = vitrine_protocol::model::Process::Up;
         c.groups = vec![vec![1], vec![0, 2, 3, 4, 5]];
         assert_eq!(Client::new(&told, &c).lines, [(1, LineStyle::Risk), (4, LineStyle::Did(Did::Answer))]);
     }

@@ -2,15 +2,15 @@
 
 use crate::panels::faults::menu;
 use crate::panels::stage::client_cards::{Card, Client, LineStyle};
-use crate::panels::stage::question::Did;
 use crate::panels::stage::way::Way;
-use crate::protocol::model::NodeIndex;
 use crate::shared::geometry::CARD_HEIGHT;
 use crate::shared::geometry::Layout;
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::{Act, MenuTarget};
 use std::rc::Rc;
+use vitrine_protocol::model::NodeIndex;
+use vitrine_protocol::questions::stage::Did;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How many seeds a card has room for.

@@ -1,8 +1,8 @@
 //! Where the terminal's last command went, for the stage: read from what the terminal printed, so that it can say no more than
 //! the terminal does.
 
-use crate::protocol::{TermEntry, TermKind};
-use crate::shared::secrets::masked;
+use vitrine_protocol::shared::secrets::masked;
+use vitrine_protocol::{TermEntry, TermKind};
 
 /// How many letters of a command the stage has room for, with the ellipsis.
 const WORDS_LEN_MAX: usize = 20;

@@ -2,10 +2,10 @@
 
 use super::large::use_setting;
 use super::shown::{Detail, Shown};
-use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Form, Layout};
 use crate::shared::snapshot::Shared;
-use crate::worker::cluster_snapshot::crowd;
+use vitrine_protocol::model::Cluster;
+use vitrine_protocol::model::crowd;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::prelude::*;

@@ -4,9 +4,9 @@
 use super::labels;
 use super::nodes::Context;
 use super::shown::Detail;
-use crate::protocol::model::{ActiveFault, Belief, Cluster, LinkState, Node, NodeIndex, Process};
 use crate::shared::geometry::{Form, PlacedLabel, Point, Seat, Size, arc_path};
-use crate::shared::words;
+use vitrine_protocol::model::{ActiveFault, Belief, Cluster, LinkState, Node, NodeIndex, Process};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How many peers suspect a node, how many agree that it failed, and how many have an opinion at all.

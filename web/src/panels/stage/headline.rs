@@ -1,10 +1,10 @@
 //! The stage in words: its headline, and what a screen reader says of it.
 
 use super::Props;
-use crate::protocol::model::{Cluster, NodeIndex, Phase, Process, SLOTS, Watchers};
-use crate::shared::join_names::spell;
-use crate::shared::words;
 use std::collections::BTreeSet;
+use vitrine_protocol::model::{Cluster, NodeIndex, Phase, Process, SLOTS, Watchers};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words;
 
 /// The headline: what the cluster as a whole is like, a remark, and whether it is bad news.
 pub fn headline(props: &Props) -> (String, String, bool) {
@@ -139,11 +139,11 @@ mod tests {
 
     #[test]
     fn the_news_is_the_fault_and_then_who_has_taken_over() {
-        use crate::panels::tests::{formed, typed};
+        use vitrine_session::testing::{formed, typed};
         let mut engine = formed();
         let mut after = |lines: &[&str]| {
             typed(&mut engine, lines);
-            news(&crate::worker::memory::Memory::cluster(engine.world()))
+            news(&vitrine_session::memory::Memory::cluster(engine.world()))
         };
         assert_eq!(after(&["PING"; 140]), None);
         assert_eq!(after(&[":crash A1"]), Some(("A1 lost power".into(), true)));
@@ -161,10 +161,10 @@ mod tests {
 
     #[test]
     fn the_news_of_a_blackout_names_each_server() {
-        use crate::panels::tests::{formed, typed};
+        use vitrine_session::testing::{formed, typed};
         let mut engine = formed();
         typed(&mut engine, &[":blackout A1 B1"]);
-        let said = news(&crate::worker::memory::Memory::cluster(engine.world()));
+        let said = news(&vitrine_session::memory::Memory::cluster(engine.world()));
         assert_eq!(said, Some(("A1 and B1 lost power".into(), true)));
     }
 }

@@ -9,10 +9,10 @@ use super::{press, zoom};
 use crate::panels::faults::menu;
 use crate::panels::stage::heat_layout::{ArrowKey, Cell, FIELD, Metric, bars, cells, label, neighbour};
 use crate::panels::stage::viewport::View;
-use crate::protocol::model::{Cluster, DENSITY_PARTS, NodeIndex, Process};
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::{Act, Armed, MenuTarget, focus, value_of};
 use std::fmt::Write;
+use vitrine_protocol::model::{Cluster, DENSITY_PARTS, NodeIndex, Process};
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

@@ -4,10 +4,10 @@
 //! news is seen to spread over a picture that stands still. The shade is all that tells a number; marks in lines and
 //! warm colour tell a state. Nothing here knows of the browser, so all of it is tested natively.
 
-use crate::protocol::model::{Belief, Cluster, DENSITY_PARTS, Node, NodeIndex, SLOTS};
-use crate::shared::geometry::claim_len;
-use crate::shared::words;
 use std::collections::BTreeMap;
+use vitrine_protocol::model::claim_len;
+use vitrine_protocol::model::{Belief, Cluster, DENSITY_PARTS, Node, NodeIndex, SLOTS};
+use vitrine_protocol::shared::words;
 
 /// The part of the stage that the blocks fill, in its units: left, top, width, height.
 pub const FIELD: (f64, f64, f64, f64) = (118.0, 100.0, 660.0, 372.0);
@@ -244,8 +244,8 @@ pub fn bars(c: &Cluster) -> [Option<f64>; DENSITY_PARTS] {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::beliefs::{Beliefs, Row};
-    use crate::protocol::model::Claim;
+    use vitrine_protocol::beliefs::{Beliefs, Row};
+    use vitrine_protocol::model::Claim;
 
     /// So many shards of a master and two replicas each.
     fn cluster(shards: u16) -> Cluster {

@@ -2,9 +2,9 @@
 
 use super::heat::Props;
 use super::heat_layout::{Cell, doubted};
-use crate::protocol::model::{Belief, NodeIndex};
 use crate::shared::geometry::main_group;
 use std::fmt::Write;
+use vitrine_protocol::model::{Belief, NodeIndex};
 
 /// The cells around which something is drawn, by what it is.
 #[derive(Default)]

@@ -3,9 +3,9 @@
 use super::glyph::{self, Jury};
 use super::nodes::Context;
 use super::shown::{Detail, Shown};
-use crate::protocol::model::{ActiveFault, Cluster, LinkState, Node, NodeIndex, Process};
 use crate::shared::geometry::{Form, Size};
-use crate::shared::words;
+use vitrine_protocol::model::{ActiveFault, Cluster, LinkState, Node, NodeIndex, Process};
+use vitrine_protocol::shared::words;
 
 pub struct LabelLine {
     pub text: String,

@@ -1,12 +1,12 @@
 //! What connects nodes on the stage: replication, cuts, and faults that let something through.
 
 use crate::panels::faults::menu;
-use crate::protocol::model::{ActiveFault, Cluster, LinkState, NodeIndex};
 use crate::shared::geometry::large::Area;
 use crate::shared::geometry::{Layout, Point};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::{Act, MenuTarget, shard_class};
+use vitrine_protocol::model::{ActiveFault, Cluster, LinkState, NodeIndex};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -4,10 +4,10 @@ use crate::panels::faults::menu;
 use crate::panels::stage::clients::PlacedClients;
 use crate::panels::stage::packets::Mark;
 use crate::panels::stage::ring::DIAL_RAISED;
-use crate::protocol::model::{Kind, NodeIndex, Traffic};
 use crate::shared::geometry::{Layout, Point};
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::{Act, MenuTarget};
+use vitrine_protocol::model::{Kind, NodeIndex, Traffic};
 use yew::prelude::*;
 
 /// How far apart two names are to be in one direction or the other, in units of the stage.

@@ -1,15 +1,15 @@
 //! The nodes of the ring as buttons: what a click and keys do, and the way from one to the next.
 
-use super::key_places::KeyPlaces;
 use super::sentinel::eye;
 use super::shown::{Detail, Shown};
 use super::{glyph, labels, large, links};
 use crate::panels::faults::menu;
-use crate::protocol::model::{Candidate, Cluster, NodeIndex, Process};
 use crate::shared::geometry::{Form, Layout, PlacedLabel, Seat, Size};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::{Act, Armed, MenuTarget, focus, shard_class};
+use vitrine_protocol::model::{Candidate, Cluster, NodeIndex, Process};
+use vitrine_protocol::questions::stage::KeyPlaces;
 use yew::prelude::*;
 
 /// What a node is drawn from.

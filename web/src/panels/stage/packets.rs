@@ -6,8 +6,8 @@
 //! it. When time is held, marks stay where they are. When the world goes elsewhere at once, forward or back, none is left on the way
 //! that belongs to another instant.
 
-use crate::protocol::model::{Frame, Message};
-use crate::shared::words::SPEEDS;
+use vitrine_protocol::model::{Frame, Message};
+use vitrine_protocol::shared::words::SPEEDS;
 
 /// How long a mark is on the stage at the least, in milliseconds of wall time.
 pub const SHOWN_MS_MIN: f64 = 480.0;
@@ -85,7 +85,7 @@ impl Marks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::{Kind, Phase};
+    use vitrine_protocol::model::{Kind, Phase};
 
     fn frame(now_us: u64, sent_us: &[u64]) -> Frame {
         let message = |&sent_us: &u64| Message {

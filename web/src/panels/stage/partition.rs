@@ -1,9 +1,9 @@
 //! A partition: a straight hatched wall with a handle that heals it.
 
-use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Form, Layout, WALL_WIDTH};
-use crate::shared::words::amount;
 use crate::shell::ui::Act;
+use vitrine_protocol::model::Cluster;
+use vitrine_protocol::shared::words::amount;
 use yew::prelude::*;
 
 /// The lines that end all walls. What else is wrong with the network stays so.

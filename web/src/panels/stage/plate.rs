@@ -2,11 +2,11 @@
 
 use super::viewport::View;
 use super::{fit, glyph};
-use crate::protocol::model::{Cluster, LinkState, NodeIndex, Process};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::browser::{Listener, window};
 use crate::shell::ui::Act;
+use vitrine_protocol::model::{Cluster, LinkState, NodeIndex, Process};
+use vitrine_protocol::shared::words;
 use wasm_bindgen::prelude::*;
 use web_sys::{Element, HtmlElement};
 use yew::prelude::*;

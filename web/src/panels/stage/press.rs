@@ -3,9 +3,9 @@
 
 use super::zoom;
 use crate::panels::stage::viewport::View;
-use crate::protocol::model::NodeIndex;
 use crate::shared::geometry::Point;
 use crate::shell::ui::{Act, MenuTarget};
+use vitrine_protocol::model::NodeIndex;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
 use yew::prelude::*;

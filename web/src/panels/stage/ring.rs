@@ -1,12 +1,13 @@
 //! The slot ring and its dial.
 
-use crate::panels::slots::question::MovingRange;
-use crate::protocol::model::{Claim, Cluster, DENSITY_PARTS, NodeIndex, SLOTS};
-use crate::shared::geometry::{Layout, Point, arc_path, claim_len, slot_angle};
+use crate::shared::geometry::{Layout, Point, arc_path, slot_angle};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::ui::shard_class;
 use std::rc::Rc;
+use vitrine_protocol::model::claim_len;
+use vitrine_protocol::model::{Claim, Cluster, DENSITY_PARTS, NodeIndex, SLOTS};
+use vitrine_protocol::questions::slots::MovingRange;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -1,9 +1,9 @@
 //! The last command in the middle of the ring, with an arrow to each node that it was sent to.
 
 use crate::panels::stage::command_route::{CommandEnd, Route, Stop};
-use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Form, Layout, Point, Seat};
-use crate::shared::words;
+use vitrine_protocol::model::Cluster;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// Half the height of the command's box, in units of the stage.

@@ -1,8 +1,8 @@
 //! Which command stands on the stage: the last one of any terminal. Earlier ones are kept, for when time goes back.
 
 use super::command_route::{Route, follow};
-use crate::panels::lesson::text::{Lesson, Task};
-use crate::protocol::{TermEntry, TermKind};
+use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::{TermEntry, TermKind};
 
 /// How many commands are kept.
 const KEPT_MAX: usize = 200;

@@ -1,8 +1,8 @@
 //! What the stage shows beside the servers. In a lesson, each detail comes with the first step that speaks of it (docs/LESSONS.md).
 
-use crate::panels::lesson::markdown::{Block, Inline};
-use crate::panels::lesson::text::{Lesson, LessonPart, LessonStep, Task};
 use vitrine_core::sim::scenario::Command;
+use vitrine_protocol::lesson::markdown::{Block, Inline};
+use vitrine_protocol::lesson::text::{Lesson, LessonPart, LessonStep, Task};
 
 /// Something that the stage can leave out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

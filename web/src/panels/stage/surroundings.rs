@@ -4,15 +4,15 @@
 use super::Props;
 use super::client_cards::{Client, places};
 use super::clients::PlacedClients;
-use super::key_places::KeyPlaces;
-use super::question::{Around, Clients};
 use super::ring::densities;
 use super::shown::names;
-use crate::panels::slots::question::MovingRange;
 use crate::shared::geometry::Layout;
 use crate::shared::snapshot::Shared;
 use crate::shell::asking::{known, use_answer};
 use std::rc::Rc;
+use vitrine_protocol::questions::slots::MovingRange;
+use vitrine_protocol::questions::stage::KeyPlaces;
+use vitrine_protocol::questions::stage::{Around, Clients};
 use yew::prelude::*;
 
 #[derive(Clone, PartialEq)]

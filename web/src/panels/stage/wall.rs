@@ -3,9 +3,9 @@
 //! A wall is one fault, with its sides. To move a node, that fault is ended and another begun at the same virtual instant, so that nothing
 //! gets through between the two.
 
-use crate::panels::faults::name_in_line;
-use crate::protocol::model::{Cluster, NodeIndex};
 use crate::shared::geometry::{Layout, Point};
+use vitrine_protocol::faults::name_in_line;
+use vitrine_protocol::model::{Cluster, NodeIndex};
 
 /// Beside which node another one comes to stand if it is let go at a place: the nearest on that side of the wall. None without a wall.
 pub fn beside(l: &Layout, node: NodeIndex, at: Point) -> Option<NodeIndex> {
@@ -49,7 +49,7 @@ pub fn moved(c: &Cluster, node: NodeIndex, to: NodeIndex, now_us: u64) -> Option
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::ActiveFault;
+    use vitrine_protocol::model::ActiveFault;
 
     fn parted(sides: &str, until_us: Option<u64>) -> Cluster {
         let mut c = Cluster::six();

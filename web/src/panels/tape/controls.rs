@@ -5,11 +5,11 @@ use crate::panels::tape::history::{Mark, Tape};
 use crate::panels::tape::lane_view::mark_key;
 use crate::panels::tape::scale::{Extent, Scale, Window};
 use crate::panels::tape::view::Props;
-use crate::protocol::model::NodeIndex;
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::{Act, run_line};
 use std::cell::RefCell;
 use std::rc::Rc;
+use vitrine_protocol::model::NodeIndex;
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

@@ -1,6 +1,6 @@
 //! The tape's memory: per node, since when it has been in which state, and the marks on it.
 
-use crate::protocol::model::{LaneState, NodeIndex, TapeItem, TapeMark};
+use vitrine_protocol::model::{LaneState, NodeIndex, TapeItem, TapeMark};
 
 /// The most entries a lane keeps; the oldest go first.
 const LANE_MAX: usize = 4000;

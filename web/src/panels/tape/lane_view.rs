@@ -2,8 +2,8 @@
 
 use crate::panels::faults::ROWS;
 use crate::panels::tape::history::{Lane, Mark};
-use crate::protocol::model::{LaneState, TapeMark};
-use crate::shared::words;
+use vitrine_protocol::model::{LaneState, TapeMark};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How far a mark stands from where it belongs at the most so that it can be seen, in widths of a mark.

@@ -3,7 +3,6 @@
 pub mod controls;
 pub mod history;
 pub mod lane_view;
-pub mod lanes;
 pub mod rows;
 pub mod scale;
 pub mod view;

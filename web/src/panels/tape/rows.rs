@@ -1,10 +1,9 @@
 //! Which lines the tape has: one for each node, or of a crowd one for each shard or for several.
 
 use crate::panels::tape::history::{Lane, Tape, merged};
-use crate::protocol::model::{Node, by_shard};
-use crate::shared::words;
-use crate::worker::cluster_snapshot;
 use std::borrow::Cow;
+use vitrine_protocol::model::{Node, by_shard};
+use vitrine_protocol::shared::words;
 
 /// Lanes are narrow and stand under their shard's name from here on.
 const CROWD_FROM: usize = 13;
@@ -29,7 +28,7 @@ pub struct TapeRow<'a> {
 /// The lines of the tape, shard by shard.
 pub fn rows<'a>(nodes: &[Node], tape: &'a Tape, future: Option<&'a Tape>) -> Vec<TapeRow<'a>> {
     let order = by_shard(nodes);
-    if cluster_snapshot::crowd(nodes.len()) {
+    if vitrine_protocol::model::crowd(nodes.len()) {
         return shared_rows(&order, nodes, tape, future);
     }
     let row = |i: usize| TapeRow {

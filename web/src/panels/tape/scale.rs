@@ -1,7 +1,7 @@
 //! What part of a run the tape shows, and what stands where on it. There is no browser in it.
 
-use crate::protocol::model::Time;
-use crate::shared::words;
+use vitrine_protocol::model::Time;
+use vitrine_protocol::shared::words;
 
 /// The least and the most time that the tape shows, in virtual microseconds.
 const SPAN_MIN_US: f64 = 1_000.0;
@@ -193,7 +193,7 @@ pub fn where_in_run(time: &Time, now_us: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::Run;
+    use vitrine_protocol::model::Run;
 
     const EXTENT: Extent = Extent { start_us: 0.0, now_us: 60e6, end_us: 60e6, in_past: false };
 

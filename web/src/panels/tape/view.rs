@@ -11,12 +11,12 @@ use crate::panels::tape::lane_view::flag_percent;
 use crate::panels::tape::rows::TapeRow;
 use crate::panels::tape::scale::{Fork, Ruler, Window, where_in_run};
 use crate::panels::why::view::About;
-use crate::protocol::model::{Cluster, NodeIndex, Time};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, shard_class, value_of};
 use std::rc::Rc;
+use vitrine_protocol::model::{Cluster, NodeIndex, Time};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// Longer names have more room beside the lanes.
@@ -94,7 +94,7 @@ fn header(props: &Props, controls: &Rc<Controls>) -> Html {
 /// The choice of a run.
 fn runs(time: &Time, act: &Callback<Act>) -> Html {
     let choose = act.reform(|e: Event| Act::Line(format!("branch {}", value_of(&e))));
-    let name = |run: &crate::protocol::model::Run| match run.from {
+    let name = |run: &vitrine_protocol::model::Run| match run.from {
         Some((from, at)) => {
             format!("run {}, forked from run {from} at {}", run.number, words::clock_short(at))
         }

@@ -1,21 +1,19 @@
 //! The terminal: one tab that follows redirects through the cluster and one per node. Text goes to the DOM as text, never as HTML.
-
-pub mod complete;
 mod paste;
 pub mod prompt;
 pub mod scrollback;
 
 use crate::panels::terminal::prompt::Prompt;
 use crate::panels::terminal::scrollback::{Flood, Newest};
-use crate::protocol::model::{Cluster, NodeIndex, by_shard};
-use crate::protocol::{Answer, ToEngine};
 use crate::shared::snapshot::Shared;
 use crate::shell::state::terminals::TermTab;
 use crate::shell::tools::Tool;
 use crate::shell::ui::{Act, Done, Make, Once, icon};
-use crate::worker::cluster_snapshot::crowd;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_protocol::model::crowd;
+use vitrine_protocol::model::{Cluster, NodeIndex, by_shard};
+use vitrine_protocol::{Answer, ToEngine};
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

@@ -5,11 +5,11 @@
 //! could come next; an answer to an older line is thrown away.
 
 use super::paste;
-use crate::protocol::{Answer, Candidate, Completion, INTERRUPT, Syntax, ToEngine};
 use crate::shell::browser::{Listener, document};
 use crate::shell::ui::{Act, Done, Make, Once, focus};
 use std::cell::RefCell;
 use std::rc::Rc;
+use vitrine_protocol::{Answer, Candidate, Completion, INTERRUPT, Syntax, ToEngine};
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

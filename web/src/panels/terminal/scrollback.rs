@@ -7,9 +7,9 @@
 //! An older block is drawn anew, and later loses its layout (style.css). Chromium keeps a line's layout in whatever page of memory was in use
 //! when the line came, so each of 2,000 lines that come over hours would hold on to a page of its own.
 
-use crate::protocol::{TermEntry, TermKind};
 use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_protocol::{TermEntry, TermKind};
 use yew::prelude::*;
 
 /// How many lines a tab keeps, beside those of the last block.

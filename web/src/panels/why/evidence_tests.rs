@@ -1,10 +1,10 @@
 //! "Why?" names a cause only if the run shows it: errors that Sentinels get, promotions that fail, and syncs that fail.
 
-use super::question::{Fact, Why};
-use crate::panels::stage::scene::tests::{cluster, run_to, world};
 use crate::panels::stage::sentinel::words;
-use crate::panels::tests::{hash, told};
-use crate::worker::engine::Engine;
+use vitrine_protocol::questions::why::{Fact, Why};
+use vitrine_session::engine::Engine;
+use vitrine_session::testing::{cluster, run_to, world};
+use vitrine_session::testing::{hash, told};
 
 const THREE: &str = "sentinels S1 S2 S3 of mymaster quorum 2";
 const PAIR: &str = "nodes M R\nconf all \"port 6379\\nsave \\\"\\\"\\nrepl-diskless-sync-delay 0\"";

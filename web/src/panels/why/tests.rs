@@ -1,12 +1,12 @@
 //! What "Why?" and the stage say in each kind of situation.
 
-use super::question::{Because, Fact, Why};
 use crate::panels::stage::headline::remark;
-use crate::panels::tests::told;
-use crate::protocol::model::{LaneState, TapeItem, TapeMark};
-use crate::protocol::{FromWorker, ToEngine};
-use crate::worker::engine::Engine;
-use crate::worker::memory::Memory;
+use vitrine_protocol::model::{LaneState, TapeItem, TapeMark};
+use vitrine_protocol::questions::why::{Because, Fact, Why};
+use vitrine_protocol::{FromWorker, ToEngine};
+use vitrine_session::engine::Engine;
+use vitrine_session::memory::Memory;
+use vitrine_session::testing::told;
 
 const SIX: &str = "cluster shards 3 replicas 1 timeout 5s\nformed";
 const PAIR: &str = "nodes M R\nconf R add \"replicaof 10.0.0.1 7001\"";

@@ -1,12 +1,12 @@
 //! Why something is so: the answer, then what led to it as a nested list, beside the stage. Every instant in it can be gone to, and the list stays.
 
-use super::question::{Because, Cause, Fact, Why};
-use crate::protocol::model::{Cluster, NodeIndex, Process, TapeMark, Watchers};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::asking::use_answer;
 use crate::shell::dialog::use_focus_back;
 use crate::shell::ui::{Act, icon, value_of, with_code};
+use vitrine_protocol::model::{Cluster, NodeIndex, Process, TapeMark, Watchers};
+use vitrine_protocol::questions::why::{Because, Cause, Fact, Why};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// What is asked.
@@ -39,7 +39,7 @@ fn fits(fact: Fact, cluster: &Cluster, index: NodeIndex) -> bool {
 impl About {
     /// What is most worth asking of a node now.
     pub fn node(cluster: &Cluster, index: NodeIndex) -> About {
-        use crate::protocol::model::Belief;
+        use vitrine_protocol::model::Belief;
         let at = usize::from(index);
         let suspected =
             cluster.beliefs.of(at).any(|(_, belief)| matches!(belief, Belief::Pfail | Belief::Fail));

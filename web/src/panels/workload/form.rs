@@ -1,12 +1,12 @@
 //! The form that makes a `workload` line, as data: its fields, what people want to see first, the line of what is in it, the form of
 //! a line, and what is wrong with it.
 
-use crate::panels::faults::quote;
-use crate::protocol::model::Login;
-use crate::shared::secrets::MASK;
-use crate::shared::words::split_args;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Names, line_of, parse_line, show_name};
+use vitrine_protocol::faults::quote;
+use vitrine_protocol::model::Login;
+use vitrine_protocol::shared::secrets::MASK;
+use vitrine_protocol::shared::words::split_args;
 
 /// What can be chosen, each with the text that it adds to the line.
 pub type FieldOption = (&'static str, &'static str);
@@ -288,8 +288,8 @@ impl Form {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::Logins;
     use vitrine_core::sim::scenario::{Part, table};
+    use vitrine_protocol::model::Logins;
 
     #[test]
     fn a_line_is_put_back_into_the_fields() {

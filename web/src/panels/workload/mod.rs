@@ -1,3 +1,2 @@
 pub mod form;
-pub mod question;
 pub mod view;

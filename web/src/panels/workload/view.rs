@@ -1,14 +1,14 @@
 //! Workloads: a form that makes a `workload` line and shows it before it is run, and what those that run come to.
 
 use super::form::{FIELDS, Field, Form, PASSWORD, PRESETS, stop};
-use super::question::{self, State, Workload};
-use crate::protocol::model::{Cluster, Login};
 use crate::shared::snapshot::Shared;
-use crate::shared::words;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, focus, run_line, value_of};
 use std::collections::BTreeMap;
+use vitrine_protocol::model::{Cluster, Login};
+use vitrine_protocol::questions::workload::{State, Workload};
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -23,7 +23,7 @@ pub struct Props {
 #[component]
 pub fn Workloads(props: &Props) -> Html {
     let form = use_state(|| Form::preset(0, &props.login));
-    let told = use_answer(Some(question::Workloads), props.beat, &props.act);
+    let told = use_answer(Some(vitrine_protocol::questions::workload::Workloads), props.beat, &props.act);
     let workloads = known(&told).map_or(&[][..], Vec::as_slice);
     // What the engine had against the line; what can be known before is said as it is typed.
     let refused = use_state(String::new);

@@ -2,7 +2,7 @@
 
 use super::layout::{anchor_of, ring_angles};
 use super::{HEIGHT, Layout, Point, Seat, Size, WALL_WIDTH, WIDTH};
-use crate::protocol::model::Cluster;
+use vitrine_protocol::model::Cluster;
 
 /// How the cluster is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

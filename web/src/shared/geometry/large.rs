@@ -120,8 +120,8 @@ impl Layout {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::protocol::model::Cluster;
     use crate::shared::geometry::Form;
+    use vitrine_protocol::model::Cluster;
 
     #[test]
     fn every_node_of_six_gets_a_label_that_lies_on_nothing() {

@@ -1,7 +1,8 @@
 //! Who stands where: masters on the ring, replicas outside, and those behind a wall in a bay.
 
-use super::{Form, Point, claim_len, slot_angle};
-use crate::protocol::model::{Claim, Cluster, NodeIndex};
+use super::{Form, Point, slot_angle};
+use vitrine_protocol::model::claim_len;
+use vitrine_protocol::model::{Claim, Cluster, NodeIndex};
 
 /// No two masters sit closer on the ring than this, in degrees, while there is room elsewhere: discs would lie on one another.
 const SEATS_APART: f64 = 18.0;

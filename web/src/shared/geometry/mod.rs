@@ -13,10 +13,15 @@ mod tags;
 mod ways;
 
 pub use forms::Form;
-pub use labels::{LINE, PlacedLabel};
-pub use layout::{CARD_HEIGHT, Layout, Seat, Size, WALL_WIDTH, main_group};
-
-use crate::protocol::model::{Claim, SLOTS};
+pub use labels::LINE;
+pub use labels::PlacedLabel;
+pub use layout::CARD_HEIGHT;
+pub use layout::Layout;
+pub use layout::Seat;
+pub use layout::Size;
+pub use layout::WALL_WIDTH;
+pub use layout::main_group;
+use vitrine_protocol::model::SLOTS;
 
 /// The width of the stage in its own units.
 pub const WIDTH: f64 = 800.0;
@@ -53,11 +58,6 @@ impl Point {
 /// The direction of a slot (or of the border before it), in degrees from twelve o'clock.
 pub fn slot_angle(slot: f64) -> f64 {
     slot / f64::from(SLOTS) * 360.0
-}
-
-/// How many slots a claim covers.
-pub fn claim_len(c: &Claim) -> u32 {
-    u32::from(c.end).saturating_sub(u32::from(c.start)) + 1
 }
 
 /// The path of a circular arc, angles in degrees from twelve o'clock, clockwise.

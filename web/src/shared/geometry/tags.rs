@@ -3,7 +3,7 @@
 use super::labels::{LETTER, LabelSpot, PlacedLabel};
 use super::large::Area;
 use super::{Layout, Point, slot_angle};
-use crate::protocol::model::Claim;
+use vitrine_protocol::model::Claim;
 
 /// The height of a link's tag, in units of the stage.
 const TAG_HEIGHT: f64 = 18.0;
@@ -70,8 +70,8 @@ impl Area {
 
 #[cfg(test)]
 mod tests {
-    use crate::protocol::model::{Claim, Cluster};
     use crate::shared::geometry::{Form, Layout};
+    use vitrine_protocol::model::{Claim, Cluster};
 
     #[test]
     fn slot_numbers_do_not_overlap() {

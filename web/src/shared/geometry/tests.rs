@@ -1,7 +1,8 @@
 //! Nothing on the stage lies on anything else.
 
 use super::*;
-use crate::protocol::model::{Cluster, Node};
+use vitrine_protocol::model::Claim;
+use vitrine_protocol::model::{Cluster, Node};
 
 #[test]
 fn masters_sit_at_the_middle_of_their_arcs() {

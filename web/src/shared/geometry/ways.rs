@@ -1,7 +1,7 @@
 //! Arcs of the ring, and the ways that packets take across it.
 
 use super::{Form, Layout, Point, arc_path, slot_angle};
-use crate::protocol::model::SLOTS;
+use vitrine_protocol::model::SLOTS;
 
 impl Layout {
     /// The path of an arc of the slot ring, at `offset` units outside its middle line, with the gap between arcs.

@@ -3,9 +3,9 @@
 //! A cluster can have news faster than anybody speaks. So news waits while something is being said, and only the latest of a topic is
 //! kept. An answer to the visitor does not wait.
 
-use crate::protocol::model::{Cluster, TapeItem, TapeMark};
-use crate::shared::join_names::spell;
 use std::collections::VecDeque;
+use vitrine_protocol::model::{Cluster, TapeItem, TapeMark};
+use vitrine_protocol::shared::join_names::spell;
 use yew::prelude::*;
 
 /// How long news waits after something was said, in milliseconds. A page cannot know when a screen reader has finished.

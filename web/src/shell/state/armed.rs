@@ -1,7 +1,7 @@
 //! The fault that is chosen on the card Break, and the nodes that it will be done to.
 
 use crate::panels::faults::{On, Row, Subject, of_link, of_node};
-use crate::protocol::model::{Cluster, NodeIndex};
+use vitrine_protocol::model::{Cluster, NodeIndex};
 
 /// A fault with the nodes that were picked for it so far.
 #[derive(Clone, Debug, PartialEq)]

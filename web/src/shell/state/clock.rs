@@ -1,6 +1,6 @@
 //! Virtual time as the page shows it, and the beat by which panels ask again.
 
-use crate::protocol::model::Frame;
+use vitrine_protocol::model::Frame;
 
 /// How often panels ask again, in milliseconds.
 const BEAT_MS: f64 = 200.0;
@@ -62,7 +62,7 @@ impl Clock {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::worker::engine::Engine;
+    use vitrine_session::engine::Engine;
 
     #[test]
     fn panels_do_not_ask_with_every_frame_of_a_fast_forward_but_do_at_its_end() {

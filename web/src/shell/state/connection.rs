@@ -1,9 +1,9 @@
 //! The worker as the page sees it: what is sent and asked, and the watchdog that notices when nothing comes back.
 
-use crate::protocol::{Answer, ToWorker};
 use crate::shell::ui::Done;
 use crate::shell::worker_handle::{WorkerEvent, WorkerHandle};
 use std::collections::BTreeMap;
+use vitrine_protocol::{Answer, ToWorker};
 use web_sys::File;
 
 /// After how many unanswered pings the page says so.

@@ -1,9 +1,9 @@
 //! Files that were brought to the page, until something is made of them or the visitor puts them away.
 
-use crate::protocol::ToHost;
-use crate::protocol::files::FilesState;
 use crate::shared::snapshot::Shared;
 use crate::shell::file_drop::PageFile;
+use vitrine_protocol::ToHost;
+use vitrine_protocol::files::FilesState;
 use web_sys::File;
 
 #[derive(Default)]

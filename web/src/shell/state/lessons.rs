@@ -1,11 +1,11 @@
 //! The lesson that is open on the page, and what this browser remembers of lessons.
 
-use crate::panels::lesson::next::Next;
 use crate::panels::lesson::progress::Progress;
-use crate::panels::lesson::text::Lesson;
 use crate::panels::speaker::window::SpeakerWindow;
-use crate::protocol::lesson::LessonState;
 use std::rc::Rc;
+use vitrine_protocol::lesson::LessonState;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::Lesson;
 
 /// Where a lesson came from.
 #[derive(Clone, Debug, PartialEq, Eq)]

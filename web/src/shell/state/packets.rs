@@ -1,8 +1,8 @@
 //! Packets that are drawn on the stage, one by one or as the weight of lines.
 
 use crate::panels::stage::packets::{Mark, Marks};
-use crate::protocol::model::{Frame, Traffic};
 use crate::shared::snapshot::Shared;
+use vitrine_protocol::model::{Frame, Traffic};
 
 #[derive(Default)]
 pub struct Packets {

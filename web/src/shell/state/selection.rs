@@ -1,8 +1,8 @@
 //! Which nodes are looked at, and what the inspector shows of them.
 
-use crate::protocol::model::{Cluster, NodeIndex};
 use crate::shared::snapshot::Shared;
 use crate::shell::ui::Pane;
+use vitrine_protocol::model::{Cluster, NodeIndex};
 
 pub struct Selection {
     pub node: Option<NodeIndex>,

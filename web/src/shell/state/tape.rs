@@ -1,8 +1,8 @@
 //! The tape's data: what happened in the run, and where in its runs the world is.
 
 use crate::panels::tape::history::Tape;
-use crate::protocol::model::{Frame, Time};
 use crate::shared::snapshot::Shared;
+use vitrine_protocol::model::{Frame, Time};
 
 /// How often the tape's head moves while time goes on, in milliseconds.
 const HEAD_MS: f64 = 48.0;

@@ -2,11 +2,11 @@
 
 use crate::panels::stage::routes::Routes;
 use crate::panels::terminal::scrollback::Scrollback;
-use crate::protocol::{TermEntry, TermKind};
-use crate::shared::words::shortened;
 use crate::shell::preferences;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_protocol::shared::words::shortened;
+use vitrine_protocol::{TermEntry, TermKind};
 
 /// The most lines of a tab's history, and how many bytes of it this browser keeps.
 const HISTORY_LINES_MAX: usize = 500;

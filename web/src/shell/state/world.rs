@@ -1,7 +1,7 @@
 //! The cluster as the worker told it last.
 
-use crate::protocol::model::{Boot, Cluster, Frame, Phase, SLOTS};
 use crate::shared::snapshot::Shared;
+use vitrine_protocol::model::{Boot, Cluster, Frame, Phase, SLOTS};
 
 pub struct WorldState {
     pub phase: Phase,

@@ -1,13 +1,14 @@
 //! What a row takes, to be changed before it is done. The line that will run is shown, and what the engine thinks of it.
 
-use crate::panels::faults::question::CheckLines;
-use crate::panels::faults::{On, Row, Subject, Takes, name_in_line, quote};
-use crate::protocol::model::{Boot, Cluster};
+use crate::panels::faults::{On, Row, Subject, Takes};
 use crate::shared::snapshot::Shared;
 use crate::shell::asking::use_answer;
 use crate::shell::select::Select;
 use crate::shell::ui::{Act, icon, value_of};
 use std::collections::BTreeMap;
+use vitrine_protocol::faults::{name_in_line, quote};
+use vitrine_protocol::model::{Boot, Cluster};
+use vitrine_protocol::questions::faults::CheckLines;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

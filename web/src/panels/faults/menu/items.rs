@@ -3,15 +3,15 @@
 use crate::panels::faults;
 use crate::panels::faults::{Family, On, ROWS, Row, Subject, name_of, rows_of};
 use crate::panels::ledger::view::Tab;
-use crate::panels::messages::question::Message;
 use crate::panels::messages::view::{arrival, sentence};
 use crate::panels::stage::client_cards::Client;
 use crate::panels::stage::wall;
 use crate::panels::stage::zones::words::title;
-use crate::protocol::model::{ActiveFault, Belief, Boot, Cluster, LinkState, Node, NodeIndex, Process};
-use crate::shared::words;
 use crate::shell::ui::{Act, MenuTarget, Sheet};
 use vitrine_core::sim::scenario::{Command, Whom, parse_line};
+use vitrine_protocol::model::{ActiveFault, Belief, Boot, Cluster, LinkState, Node, NodeIndex, Process};
+use vitrine_protocol::questions::messages::Message;
+use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// How many messages are listed at the most; the first to arrive come first.
@@ -43,7 +43,7 @@ impl Looked<'_> {
 
     /// The same as a line has it.
     fn word(&self, c: &Cluster, host: NodeIndex) -> String {
-        faults::name_in_line(&self.name(c, host).unwrap_or_default())
+        vitrine_protocol::faults::name_in_line(&self.name(c, host).unwrap_or_default())
     }
 }
 
@@ -225,7 +225,7 @@ fn node_menu(i: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
 
 fn zone_menu(at: u16, c: &Cluster) -> Option<Menu> {
     let zone = c.zones.get(usize::from(at))?;
-    let name = faults::name_in_line(&zone.name);
+    let name = vitrine_protocol::faults::name_in_line(&zone.name);
     let does = |symbol, text, verb: &str| line(symbol, text, &format!("{verb} zone {name}"));
     let nodes = || zone.nodes.iter().filter_map(|&node| c.nodes.get(node as usize));
     let mut out = Vec::new();
@@ -253,13 +253,17 @@ fn machines(i: NodeIndex, n: &Node) -> Vec<MenuItem> {
     vec![
         MenuItem::Do("i-plus", "Add nodes like this …".into(), Todo::Sheet(Sheet::AddNodes(Some(i)))),
         MenuItem::Do("i-side", "Zones …".into(), Todo::Sheet(Sheet::Zones)),
-        line("i-minus", "Remove, with its disk", &format!("remove-node {}", faults::name_in_line(&n.name))),
+        line(
+            "i-minus",
+            "Remove, with its disk",
+            &format!("remove-node {}", vitrine_protocol::faults::name_in_line(&n.name)),
+        ),
     ]
 }
 
 fn client_menu(host: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
     let client = looked.client(host)?;
-    let word = faults::name_in_line(&client.name);
+    let word = vitrine_protocol::faults::name_in_line(&client.name);
     let mut out = vec![MenuItem::Do("i-more", "Edit workloads".into(), Todo::Workloads)];
     if client.running {
         out.push(MenuItem::Do("i-power", "Stop".into(), Todo::Line(format!("workload {word} stop"))));
@@ -352,7 +356,7 @@ fn more_menu() -> Menu {
 
 /// A Redis command, typed into the terminal of a node.
 fn typed(node: &Node, command: &str) -> String {
-    let name = faults::name_in_line(&node.name);
+    let name = vitrine_protocol::faults::name_in_line(&node.name);
     if name.starts_with('"') { format!("say {name} {command}") } else { format!("{name}> {command}") }
 }
 

@@ -9,13 +9,13 @@ pub mod items;
 
 use super::Row;
 use crate::panels::faults::menu::items::{Looked, MenuItem, Sub, Todo};
-use crate::panels::messages::question::UnderWay;
 use crate::panels::stage::client_cards::Client;
-use crate::panels::stage::question::Around;
-use crate::protocol::model::{Boot, Cluster};
 use crate::shared::snapshot::Shared;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::ui::{Act, MenuTarget, icon};
+use vitrine_protocol::model::{Boot, Cluster};
+use vitrine_protocol::questions::messages::UnderWay;
+use vitrine_protocol::questions::stage::Around;
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

@@ -1,11 +1,11 @@
 //! Where the line is, and where each server hangs.
 
-use super::question::{Line, Needs};
 use crate::panels::stage::client_cards::Card;
 use crate::panels::stage::scene::Room;
 use crate::panels::stage::scene::draw::Rect;
-use crate::protocol::model::{Cluster, NodeIndex};
 use crate::shared::geometry::{CARD_HEIGHT, Point, Seat};
+use vitrine_protocol::model::{Cluster, NodeIndex};
+use vitrine_protocol::questions::stage::replicas::{Line, Needs};
 
 const CARD_WIDTH: f64 = 168.0;
 
@@ -53,8 +53,10 @@ impl Plan {
     /// Without the `line`, the servers stand as their roles say.
     pub fn of(room: &Room, cluster: &Cluster, line: Option<&Line>) -> Plan {
         let count = cluster.nodes.len();
-        let main =
-            usize::from(line.map_or_else(|| super::question::main(cluster, |_| false), |line| line.main));
+        let main = usize::from(line.map_or_else(
+            || vitrine_protocol::questions::stage::replicas::main(cluster, |_| false),
+            |line| line.main,
+        ));
         let (side, beside, r) = if room.narrow { (12.0, 100.0, 19.0) } else { (24.0, 150.0, 26.0) };
         let free = room.bottom - room.top;
         let lines = [175.0, 210.0, 290.0].iter().filter(|&&least| free >= least).count() + 1;

@@ -2,7 +2,6 @@
 //! can go on with a partial copy, one left of it needs a full copy. A second master is a branch of the line.
 
 pub mod layout;
-pub mod question;
 #[cfg(test)]
 mod tests;
 pub mod view;

@@ -1,13 +1,14 @@
 //! Where servers hang, and that the copy which the scene foretells is the one that comes.
 
 use super::layout::{Plan, Tie};
-use super::question::*;
 use super::words::{Standing, Told};
 use crate::panels::stage::scene::Room;
-use crate::panels::stage::scene::tests::{STAGES, cluster, run_to, world};
+use crate::panels::stage::scene::tests::STAGES;
 use crate::panels::stage::shown::Topics;
-use crate::panels::tests::told;
-use crate::worker::engine::Engine;
+use vitrine_protocol::questions::stage::replicas::*;
+use vitrine_session::engine::Engine;
+use vitrine_session::testing::told;
+use vitrine_session::testing::{cluster, run_to, world};
 
 const PAIR: &str = "nodes a b\nconf all add \"repl-diskless-sync-delay 0\"\nconf all add \"repl-backlog-size 16kb\"\n\
     conf all add \"repl-timeout 2\"\nconf all add \"repl-ping-replica-period 1\"\nconf b add \"replicaof 10.0.0.1 7001\"\n";

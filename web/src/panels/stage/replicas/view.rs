@@ -1,17 +1,17 @@
 //! Draws the line, and what ties each server to it.
 
 use super::layout::{Plan, Tie};
-use super::question::Line;
 use super::words::{Standing, Told};
 use crate::panels::stage::scene::draw::{self, Rect, fitting, left, level, right};
 use crate::panels::stage::scene::{self, Drawn, Room};
 use crate::panels::stage::shown::{Detail, Shown};
 use crate::panels::stage::{Props, links, route_view};
-use crate::protocol::model::{NodeIndex, Process};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
-use crate::shared::words::{amount, bytes, thousands};
 use crate::shell::ui::shard_class;
+use vitrine_protocol::model::{NodeIndex, Process};
+use vitrine_protocol::questions::stage::replicas::Line;
+use vitrine_protocol::shared::words::{amount, bytes, thousands};
 use yew::prelude::*;
 
 /// `line` is missing until the engine has answered.

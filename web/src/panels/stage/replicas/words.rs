@@ -1,10 +1,10 @@
 //! How each server stands to the line, in words.
 
 use super::layout::Tie;
-use super::question::{Line, Needs};
 use crate::panels::stage::scene::draw;
-use crate::protocol::model::{Cluster, LinkState, NodeIndex, Process};
-use crate::shared::words::{amount, bytes};
+use vitrine_protocol::model::{Cluster, LinkState, NodeIndex, Process};
+use vitrine_protocol::questions::stage::replicas::{Line, Needs};
+use vitrine_protocol::shared::words::{amount, bytes};
 
 /// How a server stands, from the most urgent to the most usual.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

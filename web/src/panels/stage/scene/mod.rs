@@ -2,7 +2,6 @@
 //! commands on it. A scene ([`server`], [`replicas`], [`sentinel`]) says where these stand, and draws what lies between them.
 
 pub mod draw;
-pub mod notes;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -16,14 +15,14 @@ use super::{
     Props, fit, headline, labels, large, nodes, partition, replicas, route_view, sentinel, server, zones,
     zoom,
 };
-use crate::panels::lesson::text::Task;
-use crate::protocol::model::{Cluster, Process, Scene};
 use crate::shared::geometry::{Form, Layout, Point, Seat, Size};
 use crate::shared::snapshot::Shared;
 use crate::shell::asking::{known, use_answer};
 use crate::shell::ui::{Act, with_code};
 use draw::Line;
 use std::rc::Rc;
+use vitrine_protocol::lesson::text::Task;
+use vitrine_protocol::model::{Cluster, Process, Scene};
 use yew::prelude::*;
 
 /// A place far outside of the drawing.
@@ -215,10 +214,14 @@ pub fn use_drawn(props: &Props, room: Option<Room>, shown: Shown, around: &Surro
     let clients = around.clients.len();
     let is = |scene| room.is_some_and(|room| room.scene == scene);
     let preview = server::buttons::use_preview(&props.cluster);
-    let asked = is(Scene::Server).then_some(server::question::Servers { preview: preview.stop });
+    let asked = is(Scene::Server)
+        .then_some(vitrine_protocol::questions::stage::server::Servers { preview: preview.stop });
     let servers = use_answer(asked, props.beat, &props.act);
-    let streams =
-        use_answer(is(Scene::Replicas).then_some(replicas::question::Streams), props.beat, &props.act);
+    let streams = use_answer(
+        is(Scene::Replicas).then_some(vitrine_protocol::questions::stage::replicas::Streams),
+        props.beat,
+        &props.act,
+    );
     let count = props.cluster.nodes.len();
     // Until the engine answers, the last answer may be about another world.
     let servers = known(&servers).filter(|all| all.len() == count).map_or(&[][..], Vec::as_slice);

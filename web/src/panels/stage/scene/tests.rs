@@ -1,26 +1,8 @@
 //! Which scene a world gets, and that it stays.
 
 use super::*;
-use crate::panels::lesson::text::Lesson;
-use crate::protocol::ToEngine;
-use crate::worker::engine::Engine;
-use crate::worker::memory::Memory;
-
-/// The world of some lines of a scenario, at an instant.
-pub fn world(lines: &str, at_ms: u64) -> Engine {
-    let mut engine = Engine::open(&format!("vitrine 1\n{lines}\n"), true).unwrap();
-    run_to(&mut engine, at_ms);
-    engine
-}
-
-pub fn run_to(engine: &mut Engine, at_ms: u64) {
-    engine.handle(ToEngine::RunUntil { id: 0, until_us: at_ms * 1000, relative: false });
-    while engine.advance(&|| 0.0, 1.0) {}
-}
-
-pub fn cluster(engine: &Engine) -> Cluster {
-    Memory::cluster(engine.world())
-}
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_session::testing::{cluster, run_to, world};
 
 /// Stages in pixels: a projector, laptops with and without the inspector, and phones.
 pub const STAGES: [(f64, f64); 7] = [

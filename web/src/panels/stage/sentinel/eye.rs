@@ -3,9 +3,9 @@
 
 use super::layout::EYE_SHAPE;
 use crate::panels::stage::scene::draw;
-use crate::protocol::model::{Cluster, Verdict};
 use crate::shared::geometry::{Point, Seat};
 use crate::shell::ui::shard_class;
+use vitrine_protocol::model::{Cluster, Verdict};
 use yew::prelude::*;
 
 fn lid(Point { x, y }: Point, r: f64) -> String {

@@ -2,8 +2,8 @@
 
 use crate::panels::stage::client_cards::Card;
 use crate::panels::stage::scene::Room;
-use crate::protocol::model::{Cluster, NodeIndex, by_shard};
 use crate::shared::geometry::{CARD_HEIGHT, Point, Seat};
+use vitrine_protocol::model::{Cluster, NodeIndex, by_shard};
 
 const CARD_WIDTH: f64 = 168.0;
 /// How many clients get a card.

@@ -3,15 +3,16 @@
 use super::layout::{EYE_SHAPE, Plan};
 use super::words;
 use crate::panels::stage::scene::Room;
-use crate::panels::stage::scene::tests::{STAGES, cluster, run_to, world};
+use crate::panels::stage::scene::tests::STAGES;
 use crate::panels::stage::shown::Topics;
 use crate::panels::stage::{headline, plate};
-use crate::panels::terminal::complete::complete;
-use crate::panels::tests::told;
-use crate::panels::why::question::{Fact, Why};
-use crate::protocol::model::{Decider, LaneState, Scene, Step, TapeItem, TapeMark, Watchers};
-use crate::worker::engine::Engine;
-use crate::worker::memory::Memory;
+use vitrine_protocol::model::{Decider, LaneState, Scene, Step, TapeItem, TapeMark, Watchers};
+use vitrine_protocol::questions::why::{Fact, Why};
+use vitrine_session::complete::complete;
+use vitrine_session::engine::Engine;
+use vitrine_session::memory::Memory;
+use vitrine_session::testing::told;
+use vitrine_session::testing::{cluster, run_to, world};
 
 const THREE: &str = "sentinels S1 S2 S3 of mymaster quorum 2";
 const FIVE: &str = "sentinels S1 S2 S3 S4 S5 of mymaster quorum 2";

@@ -7,12 +7,12 @@ use crate::panels::stage::scene::draw::{self, Rect, SANS, centred, fitting, left
 use crate::panels::stage::scene::{self, Drawn, Room};
 use crate::panels::stage::shown::{Detail, Shown};
 use crate::panels::stage::{Props, glyph, links};
-use crate::protocol::model::{Cluster, Decider, NodeIndex, Process, SLOTS, Step, Verdict, Watch, Watchers};
 use crate::shared::geometry::Point;
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
-use crate::shared::words::thousands;
 use vitrine_core::sentinel::FailoverState;
+use vitrine_protocol::model::{Cluster, Decider, NodeIndex, Process, SLOTS, Step, Verdict, Watch, Watchers};
+use vitrine_protocol::shared::words::thousands;
 use yew::prelude::*;
 
 /// How much wider the letters of a head are.

@@ -1,13 +1,13 @@
 //! What the Sentinels do, in words: beside each eye and server, in the headline, and in the bottom line.
 
 use crate::panels::stage::scene::draw::Line;
-use crate::protocol::model::{
-    Cluster, Contender, Decider, LinkState, NodeIndex, Process, Step, Verdict, Watch, Watchers,
-};
-use crate::shared::join_names::spell;
-use crate::shared::words::{amount, count, duration, thousands};
 use vitrine_core::sentinel::{FailoverState, Unfit};
 use vitrine_core::sim::obstacle::sentinel::FailoverWait;
+use vitrine_protocol::model::{
+    Cluster, Contender, Decider, LinkState, NodeIndex, Process, Step, Verdict, Watch, Watchers,
+};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words::{amount, count, duration, thousands};
 
 /// The wordings of a line, the longest first.
 pub type Wordings = (&'static str, Vec<String>);

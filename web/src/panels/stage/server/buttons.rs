@@ -1,8 +1,8 @@
 //! The two buttons that preview a kill and a power cut: while one is pointed at or has the keyboard's focus, or after it was pressed.
 
-use super::question::Stop;
-use crate::protocol::model::Cluster;
 use crate::shell::ui::icon;
+use vitrine_protocol::model::Cluster;
+use vitrine_protocol::questions::stage::server::Stop;
 use web_sys::Element;
 use yew::prelude::*;
 

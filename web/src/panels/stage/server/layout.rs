@@ -157,7 +157,7 @@ impl Parts {
         let rows_in = |height: f64, most: usize| ((height / ROW) as usize).saturating_sub(1).min(most);
         let table = |x: f64, y: f64, w: f64, rows: usize| Some(Rect { x, y, w, h: (rows + 1) as f64 * ROW });
         if !files {
-            let rows = rows_in(band.h, super::keys::ROWS_MAX);
+            let rows = rows_in(band.h, vitrine_protocol::questions::stage::server::ROWS_MAX);
             return Parts {
                 keys: table(band.x, band.y, band.w.min(720.0), rows),
                 dump: None,

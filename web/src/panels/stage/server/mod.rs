@@ -4,11 +4,8 @@
 //! In the worker, [`question`] reads [`keys`] and the [`log`]; each reads a bounded part, however large memory and files are.
 
 pub mod buttons;
-pub mod keys;
 pub mod layout;
-pub mod log;
 pub mod places;
-pub mod question;
 pub mod tables;
 #[cfg(test)]
 mod tests;

@@ -1,10 +1,10 @@
 //! Memory, cache and disk, with the commands that are in each: as cards, or as counts where there is little room.
 
 use super::layout::ROW;
-use super::question::{Card, DataFile, Dump, Log, Pile, Stop};
 use super::view::Of;
 use super::words;
 use crate::panels::stage::scene::draw::{self, MONO, Rect, centred, cut, fitting, left, level, right};
+use vitrine_protocol::questions::stage::server::{Card, DataFile, Dump, Log, Pile, Stop};
 use yew::prelude::*;
 
 /// The writes in one place, as they are drawn.

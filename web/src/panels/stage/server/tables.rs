@@ -1,11 +1,11 @@
 //! The keys in memory and in the snapshot, row beside row.
 
 use super::layout::{Lower, Parts, ROW};
-use super::question::{After, DataFile, Likeness, Row};
 use super::view::Of;
 use super::words;
 use crate::panels::stage::scene::draw::{self, MONO, Rect, SANS, centred, cut, left, level, right};
-use crate::shared::words::bytes;
+use vitrine_protocol::questions::stage::server::{After, DataFile, Likeness, Row};
+use vitrine_protocol::shared::words::bytes;
 use yew::prelude::*;
 
 pub fn view(of: &Of, parts: &Parts) -> Html {

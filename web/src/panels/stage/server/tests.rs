@@ -1,14 +1,16 @@
 //! What the scene tells of a server is what a real stop does to it.
 
-use super::keys::{HEAD_LEN, ROWS_MAX};
 use super::layout::Plan;
-use super::question::*;
 use super::words;
 use crate::panels::stage::scene::Room;
-use crate::panels::stage::scene::tests::{STAGES, cluster, run_to, world};
+use crate::panels::stage::scene::tests::STAGES;
 use crate::panels::stage::shown::Topics;
-use crate::panels::tests::{hash, told};
-use crate::worker::engine::Engine;
+use vitrine_protocol::questions::stage::server::ROWS_MAX;
+use vitrine_protocol::questions::stage::server::*;
+use vitrine_session::answers::stage::server::keys::HEAD_LEN;
+use vitrine_session::engine::Engine;
+use vitrine_session::testing::{cluster, run_to, world};
+use vitrine_session::testing::{hash, told};
 
 fn server(engine: &mut Engine, preview: Option<Stop>) -> Server {
     told(engine, Servers { preview }).unwrap().remove(0)

@@ -1,14 +1,14 @@
 //! Puts the scene together.
 
 use super::layout::{Label, Lower, Parts, Plan};
-use super::question::{DataFile, Server};
 use super::{places, tables, words};
 use crate::panels::stage::scene::draw::{self, Rect};
 use crate::panels::stage::scene::{self, Drawn, Room};
 use crate::panels::stage::{Props, links};
-use crate::protocol::model::Process;
 use crate::shared::geometry::Seat;
 use crate::shared::snapshot::Shared;
+use vitrine_protocol::model::Process;
+use vitrine_protocol::questions::stage::server::{DataFile, Server};
 use yew::prelude::*;
 
 /// What a band is drawn from.

@@ -1,7 +1,9 @@
 //! A server's memory and files in words.
 
-use super::question::{After, DataFile, Dump, Likeness, NextSave, Pile, Preview, Row, Server, Stop};
-use crate::shared::words::{self, amount};
+use vitrine_protocol::questions::stage::server::{
+    After, DataFile, Dump, Likeness, NextSave, Pile, Preview, Row, Server, Stop,
+};
+use vitrine_protocol::shared::words::{self, amount};
 
 pub fn keys(count: u64) -> String {
     amount(count, "key", "keys")

@@ -2,9 +2,9 @@
 
 use crate::panels::stage::scene::draw::Rect;
 use crate::panels::stage::scene::{NOWHERE, Room};
-use crate::protocol::model::Cluster;
 use crate::shared::geometry::{Point, Seat, Size};
 use std::collections::BTreeMap;
+use vitrine_protocol::model::Cluster;
 
 /// The height of a column's head, and of its foot with two lines.
 pub const HEAD: f64 = 34.0;
@@ -121,8 +121,8 @@ mod tests {
     use super::*;
     use crate::panels::stage::scene::Foot;
     use crate::panels::stage::scene::draw::SANS;
-    use crate::protocol::model::{Node, Scene};
     use vitrine_core::sim::zones::Zone;
+    use vitrine_protocol::model::{Node, Scene};
 
     #[test]
     fn dots_on_a_low_stage_have_room_for_their_names() {

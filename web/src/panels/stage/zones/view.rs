@@ -7,12 +7,12 @@ use crate::panels::stage::Props;
 use crate::panels::stage::scene::draw::{self, Line, Rect, SANS, fitting, left, level, right};
 use crate::panels::stage::scene::{self, Drawn, NOWHERE, Room};
 use crate::panels::stage::shown::{Detail, Shown};
-use crate::protocol::model::{Cluster, LinkState, NodeIndex};
 use crate::shared::geometry::{Layout, Size};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
-use crate::shared::words::ranges;
 use crate::shell::ui::{MenuTarget, shard_class};
+use vitrine_protocol::model::{Cluster, LinkState, NodeIndex};
+use vitrine_protocol::shared::words::ranges;
 use yew::prelude::*;
 
 pub fn drawn(props: &Props, room: &Room, shown: Shown) -> Drawn {
@@ -153,7 +153,7 @@ fn row(cluster: &Cluster, plan: &Plan, nodes: &[usize], y: f64, is_named: bool) 
 /// `Shard A` for A1 and A2. Nodes with names of their own give it the name of their master.
 fn shard_title(cluster: &Cluster, nodes: &[usize]) -> String {
     let all = || nodes.iter().map(|&node| &cluster.nodes[node]);
-    let stem = crate::shared::words::stem(&cluster.nodes[nodes[0]].name);
+    let stem = vitrine_protocol::shared::words::stem(&cluster.nodes[nodes[0]].name);
     let letter = stem.len() == 1
         && cluster.present().all(|(at, node)| node.name.starts_with(stem) == nodes.contains(&at));
     match all().find(|node| node.master) {

@@ -1,9 +1,9 @@
 //! What the loss of a zone means, in words.
 
-use crate::protocol::model::{Cluster, Node, Process};
-use crate::shared::join_names::spell;
-use crate::shared::words::{amount, duration};
 use vitrine_core::sim::zones::{Voters, Zone, ZoneLoss};
+use vitrine_protocol::model::{Cluster, Node, Process};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words::{amount, duration};
 
 /// `Zone a`, or `Machine 10.0.0.1`.
 pub fn title(zone: &Zone) -> String {

@@ -1,0 +1,238 @@
+//! What a cover says. Text between backticks is a command.
+
+use crate::cover::{Cover, Happening, Outline, Watching};
+use crate::model::TapeMark;
+use crate::shared::secrets::{is_login, masked};
+use crate::shared::words::{amount, shortened};
+use vitrine_core::sim::fault::{Action, Fault, Shape};
+use vitrine_core::sim::trace::explain::action_words;
+
+/// How many sentences tell a run.
+const SENTENCES_MAX: usize = 3;
+/// How many letters of a command are shown.
+const COMMAND_LETTERS: usize = 32;
+/// How many letters any other action may take.
+const CLAUSE_LETTERS: usize = 90;
+/// The words that the simulator begins its clauses with. Anything else is a name, whose case must stay.
+const FIRST_WORDS: [&str; 9] =
+    ["the", "nothing", "everything", "message", "messages", "segments", "bits", "connections", "slots"];
+
+/// What is said of AUTH. A story begins with it only if nothing else was typed.
+const LOGS_IN: &str = "Somebody logs in";
+
+/// An action as a sentence in the present tense, without its full stop.
+pub fn clause(action: &Action) -> String {
+    let text = match action {
+        Action::Fault { fault, .. } => fault_clause(fault),
+        Action::TypeLine { line, .. } if is_login(line) => LOGS_IN.to_owned(),
+        Action::TypeLine { line, .. } => {
+            format!("Somebody types `{}`", shortened(&masked(line.trim()), COMMAND_LETTERS).replace('`', "'"))
+        }
+        Action::Send { bytes, .. } => {
+            let commands = vitrine_core::resp::show_requests(bytes);
+            let commands = commands.iter().map(|line| masked(line)).collect::<Vec<_>>().join("; ");
+            format!("A client sends `{}`", shortened(&commands, COMMAND_LETTERS).replace('`', "'"))
+        }
+        Action::StartWorkload { workload, .. } => {
+            format!("{} to send commands", amount(workload.clients as u64, "client begins", "clients begin"))
+        }
+        Action::EndFault { .. } => "A fault ends".to_owned(),
+        other => action_words(other),
+    };
+    let mut text = shortened(&text, CLAUSE_LETTERS);
+    if text.split(' ').next().is_some_and(|word| FIRST_WORDS.contains(&word)) {
+        text[..1].make_ascii_uppercase();
+    }
+    text
+}
+
+/// The simulator's words describe a fault that has begun. Where they do not fit one that is to come, these stand in.
+fn fault_clause(fault: &Fault) -> String {
+    match fault {
+        Fault::PowerLoss { node, .. } | Fault::PowerLossAt { node, .. } => format!("{node} loses its power"),
+        Fault::Kill { node } => format!("{node} is killed"),
+        Fault::Shutdown { node } => format!("{node} is shut down"),
+        Fault::DiskFull { node, .. } => format!("{node}'s disk fills up"),
+        Fault::Bandwidth { .. } => format!("The network carries only {}", fault.words()),
+        Fault::Partition { shape: Shape::Groups { groups } } if groups.len() == 2 => {
+            match groups.iter().map(Vec::as_slice).min_by_key(|group| group.len()) {
+                Some([one]) => format!("{one} is cut off"),
+                Some([one, other]) => format!("{one} and {other} are cut off"),
+                _ => "The network splits".to_owned(),
+            }
+        }
+        Fault::Partition { .. } => "The network splits".to_owned(),
+        other => other.words(),
+    }
+}
+
+/// One thing that happens, without a full stop.
+pub fn happening(what: &Happening) -> String {
+    match what {
+        Happening::Fault(_, text) | Happening::Repair(_, text) | Happening::Command(text) => text.clone(),
+        Happening::Takeover(node) => format!("{node} takes over"),
+        Happening::Loss(count) => format!("{} lost", amount(*count, "write is", "writes are")),
+    }
+}
+
+/// What stands on top of a cover: the run's story, or else its title.
+pub fn heading(cover: &Cover) -> String {
+    let story = if cover.watching == Watching::Winding { String::new() } else { story(&cover.outline) };
+    match cover.watching {
+        _ if !story.is_empty() => story,
+        _ if !cover.title.is_empty() => shortened(&cover.title, CLAUSE_LETTERS),
+        Watching::Winding => "Opening the run…".to_owned(),
+        Watching::Nothing => "Redis servers to try out".to_owned(),
+        _ => "A shared run".to_owned(),
+    }
+}
+
+/// A run in three sentences at most: its faults (or else its commands), who takes over, and what is lost. Empty if nothing happens.
+pub fn story(outline: &Outline) -> String {
+    let loss = (outline.lost > 0).then(|| happening(&Happening::Loss(outline.lost)));
+    let results: Vec<String> = takeovers(outline).into_iter().chain(loss).collect();
+    let sentences = causes(outline, SENTENCES_MAX - results.len()).into_iter().chain(results);
+    sentences.map(|sentence| sentence + ".").collect::<Vec<_>>().join(" ")
+}
+
+/// The faults of a run, or else its commands, in no more than `room` sentences.
+fn causes(outline: &Outline, room: usize) -> Vec<String> {
+    let mut faults = Vec::new();
+    let mut commands = Vec::new();
+    for moment in &outline.moments {
+        match &moment.what {
+            Happening::Fault(mark, text) => faults.push((*mark, text.clone())),
+            Happening::Command(text) => commands.push(text),
+            _ => {}
+        }
+    }
+    let skipped = commands.iter().position(|text| *text != LOGS_IN).unwrap_or(0);
+    let (command, later) = (commands.get(skipped).copied(), outline.commands.saturating_sub(skipped + 1));
+    // The faults that have a mark of their own are the grave ones.
+    let gravest = faults.iter().min_by_key(|(mark, _)| matches!(mark, TapeMark::Other(_)));
+    let repeats = faults.windows(2).any(|pair| pair[0] == pair[1]);
+    match (gravest, command) {
+        (Some((_, text)), _) if outline.faults > room || repeats => {
+            vec![format!("{text}, as one of {}", amount(outline.faults as u64, "fault", "faults"))]
+        }
+        (Some(_), _) => faults.into_iter().map(|(_, text)| text).collect(),
+        (None, Some(text)) if later > 0 => {
+            let more = amount(later as u64, "more command follows", "more commands follow");
+            vec![format!("{text}, and {more}")]
+        }
+        (None, command) => command.cloned().into_iter().collect(),
+    }
+}
+
+fn takeovers(outline: &Outline) -> Option<String> {
+    let mut all = outline.moments.iter().filter_map(|moment| match &moment.what {
+        Happening::Takeover(node) => Some((moment.at_us, node)),
+        _ => None,
+    });
+    let (at_us, first) = all.next()?;
+    Some(match all.next() {
+        None => format!("{first} takes over{}", delay(outline, at_us).unwrap_or_default()),
+        Some((_, second)) if outline.takeovers == 2 && second != first => {
+            format!("{first} and {second} take over")
+        }
+        Some(_) => format!("Replicas take over {} times", outline.takeovers),
+    })
+}
+
+/// ` after 8 s`, if it is clear what that is counted from: all faults begin within a second, before `at_us`.
+fn delay(outline: &Outline, at_us: u64) -> Option<String> {
+    let mut faults = outline.moments.iter().filter(|moment| matches!(moment.what, Happening::Fault(..)));
+    let first_us = faults.next()?.at_us;
+    let after = seconds(at_us.checked_sub(first_us)?);
+    let clear = faults.all(|fault| fault.at_us - first_us <= 1_000_000);
+    (clear && after > 0).then(|| format!(" after {after}\u{a0}s"))
+}
+
+fn seconds(us: u64) -> u64 {
+    us.saturating_add(500_000) / 1_000_000
+}
+
+/// A time as a player shows it: `0:07`, `1:02:03`.
+pub fn position(us: u64) -> String {
+    match seconds(us) {
+        s @ ..3600 => format!("{}:{:02}", s / 60, s % 60),
+        s => format!("{}:{:02}:{:02}", s / 3600, s / 60 % 60, s % 60),
+    }
+}
+
+/// About how long a run is: `23 seconds`, `4 minutes`.
+pub fn length(us: u64) -> String {
+    match seconds(us).max(1) {
+        s @ ..120 => amount(s, "second", "seconds"),
+        s @ ..7200 => amount((s + 30) / 60, "minute", "minutes"),
+        s => amount((s + 1800) / 3600, "hour", "hours"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cover::Moment;
+    use vitrine_core::sim::scenario::{Command, parse_line};
+
+    /// The story of faults that are five seconds apart, followed by takeovers.
+    fn told(lines: &[&str], winners: &[&str], lost: u64) -> String {
+        let faults = lines.iter().map(|line| match parse_line(line).unwrap() {
+            Command::Act(action) => Happening::Fault(TapeMark::Crash, clause(&action)),
+            other => panic!("{other}"),
+        });
+        let all = faults.chain(winners.iter().map(|&node| Happening::Takeover(node.into())));
+        let moments = all.zip(0..).map(|(what, n)| Moment { at_us: n * 5_000_000, what }).collect();
+        story(&Outline { moments, faults: lines.len(), takeovers: winners.len(), lost, ..Outline::default() })
+    }
+
+    #[test]
+    fn a_story_has_three_sentences_at_most() {
+        assert_eq!(told(&[], &[], 0), "");
+        assert_eq!(
+            told(&["crash A1"], &["A2"], 1),
+            "A1 loses its power. A2 takes over after 5\u{a0}s. 1 write is lost."
+        );
+        assert_eq!(
+            told(&["kill cache", "cut A1 B1"], &["A2"], 0),
+            "cache is killed. Nothing gets through between A1 and B1. A2 takes over."
+        );
+        assert_eq!(
+            told(&["partition B1 C1 | A1", "kill B1", "kill C1"], &["A2", "B2"], 12),
+            "A1 is cut off, as one of 3 faults. A2 and B2 take over. 12 writes are lost."
+        );
+        assert_eq!(
+            told(&["pause A1", "pause A1"], &["A2", "A1", "A2"], 0),
+            "A1 is paused, as one of 2 faults. Replicas take over 3 times."
+        );
+    }
+
+    #[test]
+    fn lengths_are_rounded() {
+        assert_eq!(
+            [0, 22_600_000, 200_000_000, 36_000_000_000].map(length),
+            ["1 second", "23 seconds", "3 minutes", "10 hours"]
+        );
+        assert_eq!([6_600_000, 3_723_000_000].map(position), ["0:07", "1:02:03"]);
+    }
+
+    #[test]
+    fn a_story_skips_logins_and_has_no_password() {
+        let typed = |lines: &[&str]| {
+            let moment = |line: &&str| {
+                let action = Action::TypeLine { terminal: 0, line: (*line).into() };
+                Moment { at_us: 0, what: Happening::Command(clause(&action)) }
+            };
+            story(&Outline {
+                moments: lines.iter().map(moment).collect(),
+                commands: lines.len(),
+                ..Outline::default()
+            })
+        };
+        assert_eq!(typed(&["AUTH admin hunter2"]), "Somebody logs in.");
+        assert_eq!(typed(&["auth hunter2", "GET a"]), "Somebody types `GET a`.");
+        assert_eq!(typed(&["CONFIG SET masterauth hunter2"]), "Somebody types `CONFIG SET masterauth ***`.");
+        let bytes = b"*2\r\n$4\r\nAUTH\r\n$7\r\nhunter2\r\n".to_vec();
+        assert_eq!(clause(&Action::Send { client: 0, bytes }), "A client sends `AUTH ***`");
+    }
+}

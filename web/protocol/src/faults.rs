@@ -1,0 +1,41 @@
+//! Faults and node names as labels and as scenario text.
+
+use vitrine_core::sim::fault::{Direction, Fault};
+use vitrine_core::sim::scenario::tool::Tool;
+use vitrine_core::sim::scenario::{Verb, table};
+
+/// The tools of the simulator's table. The page's list of faults starts with these, in this order.
+pub fn tools() -> impl Iterator<Item = (&'static Verb, &'static Tool)> {
+    table::rows().flat_map(|verb| verb.tools.iter().map(move |tool| (verb, tool)))
+}
+
+/// The index in [`tools`] of the first one with an icon.
+pub fn row_with(icon: &str) -> Option<u8> {
+    tools().position(|(_, tool)| tool.icon == icon).and_then(|at| u8::try_from(at).ok())
+}
+
+/// What a label says of a fault. On a link its icon says what it is, as long as there is something else to say.
+pub fn label(fault: &Fault, on_link: bool) -> String {
+    let (verb, much) = fault.brief();
+    let Some(link) = fault.link().filter(|_| on_link) else {
+        return format!("{verb} {much}").trim_end().to_owned();
+    };
+    let way = match link.dir {
+        Direction::Both => String::new(),
+        Direction::Forward => format!("{}→{} ", link.a, link.b),
+        Direction::Backward => format!("{}→{} ", link.b, link.a),
+    };
+    let what = if much.is_empty() && way.is_empty() { verb } else { &much };
+    format!("{way}{what}").trim_end().to_owned()
+}
+
+/// A name as a line has it: in quotes if it might be a word of the language, which has no capitals.
+pub fn name_in_line(name: &str) -> String {
+    let plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.:".contains(c));
+    if plain && name.chars().any(|c| c.is_ascii_uppercase()) { name.to_owned() } else { quote(name) }
+}
+
+/// Text in quotes, as a line has it.
+pub fn quote(text: &str) -> String {
+    vitrine_core::sim::scenario::quote(text.as_bytes())
+}

@@ -1,0 +1,126 @@
+//! How new nodes join a cluster, and the commands that an operator would type for it.
+
+use crate::faults::name_in_line;
+use crate::model::{Belief, Cluster, Logins, Node};
+
+/// What new nodes do.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Join {
+    /// They wait for the visitor's own commands.
+    No,
+    /// The first becomes a master of the cluster and the others its replicas; with `slots`, it gets its share of them.
+    Shard { slots: bool },
+    /// They become replicas of this master.
+    Replicas(String),
+}
+
+/// The masters that run and that new nodes can follow.
+fn masters(cluster: &Cluster) -> impl Iterator<Item = (usize, &Node)> {
+    let serves =
+        |at: usize| cluster.is_outside() || cluster.claims.iter().any(|claim| usize::from(claim.node) == at);
+    cluster.present().filter(move |(at, node)| node.master && node.process.is_up() && serves(*at))
+}
+
+impl Join {
+    /// What there is to choose from in a world.
+    pub fn choices(cluster: &Cluster) -> Vec<Join> {
+        let mut all = vec![Join::No];
+        if !cluster.is_outside() && masters(cluster).next().is_some() {
+            all.extend([Join::Shard { slots: true }, Join::Shard { slots: false }]);
+        }
+        all.extend(masters(cluster).map(|(_, master)| Join::Replicas(master.name.clone())));
+        all
+    }
+
+    /// Its words in the list.
+    pub fn label(&self) -> String {
+        match self {
+            Join::No => "Nothing: I type the commands".to_owned(),
+            Join::Shard { slots: true } => "Join as a new shard, and get slots".to_owned(),
+            Join::Shard { slots: false } => "Join as a new shard without slots".to_owned(),
+            Join::Replicas(master) => format!("Become replicas of {master}"),
+        }
+    }
+
+    /// Why nodes cannot join this cluster with these logins. It is asked before they are added.
+    pub fn obstacle(&self, cluster: &Cluster, logins: &Logins) -> Option<String> {
+        // Time goes on while the dialog is open.
+        let is_offered = Join::choices(cluster).contains(self);
+        match self {
+            Join::No => None,
+            Join::Shard { .. } if !is_offered => Some("No master with slots runs now. Start one, and then add the nodes.".into()),
+            Join::Replicas(master) if !is_offered => Some(format!("{master} no longer serves as a master. Choose another one.")),
+            _ if logins.is_needed && logins.operator.is_empty() => Some(
+                "The nodes need a login, and their files show no password of a user who may manage them. Type a user and a password.".into(),
+            ),
+            _ => None,
+        }
+    }
+
+    /// The lines for nodes that were just added to this cluster. Each waits for what the one before has begun.
+    pub fn lines(&self, cluster: &Cluster, names: &[String], logins: &Logins) -> Vec<String> {
+        let entry = masters(cluster)
+            .find(|(_, node)| !matches!(self, Join::Replicas(master) if *master != node.name));
+        let (Some((at, entry)), Some(first), false) = (entry, names.first(), *self == Join::No) else {
+            return Vec::new();
+        };
+        let entry = &entry.name;
+        if cluster.is_outside() {
+            return names.iter().flat_map(|name| follow(name, entry, logins)).collect();
+        }
+        let cli = format!("cluster> {} --cluster", logins.operator.cli());
+        let is_member = |(other, node): &(usize, &Node)| {
+            node.process.is_up() && cluster.beliefs.get(at, *other) != Some(Belief::Unknown)
+        };
+        let members = cluster.present().filter(is_member).count();
+        let mut lines = Vec::new();
+        for (before, name) in names.iter().enumerate() {
+            let master = match self {
+                Join::Replicas(master) => Some(master),
+                _ => (before > 0).then_some(first),
+            };
+            let role = master.map_or_else(String::new, |master| {
+                format!(" --cluster-slave --cluster-master-id $id({master})")
+            });
+            // A replica meets its own master. Of one without slots it may hear too late otherwise: redis-cli does not wait for that.
+            let entry = master.unwrap_or(entry);
+            if before == 1 && entry == first {
+                // redis-cli adds no node while the new master has not heard of all slots.
+                lines.push(format!("expect cluster ok on {} within 60s", name_in_line(first)));
+            }
+            lines.push(format!("expect role {} master within 60s", name_in_line(name)));
+            lines.push(format!("{cli} add-node $addr({name}) $addr({entry}){role}"));
+            lines.push("expect reply like \"*added correctly*\" within 60s".to_owned());
+            lines.push(format!(
+                "expect known {} at-least {} within 60s",
+                name_in_line(name),
+                members + before
+            ));
+        }
+        if *self == (Join::Shard { slots: true }) {
+            // redis-cli does not rebalance while the nodes disagree.
+            lines.push("expect cluster ok within 60s".to_owned());
+            lines.push(format!("{cli} rebalance $addr({entry}) --cluster-use-empty-masters"));
+        }
+        lines
+    }
+}
+
+/// Outside of a cluster: a server becomes a replica.
+fn follow(name: &str, master: &str, logins: &Logins) -> Vec<String> {
+    let say = |command: String| format!("say {} {command}", name_in_line(name));
+    let at_master = logins.replica.for_replica().or_else(|| logins.operator.for_replica());
+    let login = logins.operator.auth().into_iter().chain(at_master);
+    let commands =
+        login.chain([format!("REPLICAOF $ip({master}) $port({master})"), "CONFIG REWRITE".to_owned()]);
+    commands.map(say).collect()
+}
+
+/// What to do about an expectation that has failed so, if the nodes have refused a login.
+pub fn advice(failure: &str) -> Option<&'static str> {
+    let is_refused = ["NOAUTH", "WRONGPASS", "NOPERM"].iter().any(|code| failure.contains(code));
+    is_refused.then_some(
+        "The nodes have refused the login. redis-cli --cluster takes one as --user NAME -a PASSWORD. \
+         If new nodes could not join, type :remove-node NAME for each, and add them again with a user who may run CLUSTER.",
+    )
+}

@@ -1,0 +1,201 @@
+//! Mistakes that authors make, each with its line and what to write instead.
+//!
+//! [`refusal`] words those that keep a lesson from opening. [`in_text`] finds those that it opens with, such as a block that is not played.
+
+use super::markdown::{Block, Inline, Placed, Problem, blocks, each_block};
+use super::text::{HOLD, PLAYED, as_saved};
+use vitrine_core::sim::scenario::{self, Command, ScenarioError};
+
+/// What a block without its closing fence is answered with.
+pub const NOT_CLOSED: &str = "this block has no end. Close it with a line of three backticks.";
+
+/// What is wrong with a line, and where in it.
+pub fn error_text(error: &ScenarioError) -> String {
+    let text = format!("{error:#}");
+    if text.ends_with('?') { text } else { format!("{text}.") }
+}
+
+/// Why `line` is no line of the language for scenarios. Most often it is a command for Redis that does not say who gets it.
+pub fn refusal(error: &ScenarioError, line: &str) -> String {
+    let line = line.trim();
+    let first = line.split_whitespace().next().unwrap_or_default();
+    let to_node =
+        |command: &str| format!("`A1> {}`, with the name of your node or `cluster>`.", command.trim());
+    if let Some((prompt, command)) = line.split_once('>') {
+        let name = prompt.trim_end();
+        let is_name = !name.is_empty() && !name.contains(char::is_whitespace);
+        if is_name && name.contains(':') {
+            return format!("`{name}>` is the prompt of redis-cli. Write {}", to_node(command));
+        }
+        if is_name && !command.is_empty() && (name != prompt || !command.starts_with(' ')) {
+            return format!("the space belongs after the `>`. Write `{name}> {}`.", command.trim());
+        }
+    }
+    let is_ours = scenario::table::rows().any(|row| row.name == first) || first.ends_with('>');
+    if is_ours
+        || first.is_empty()
+        || !first.chars().all(|letter| letter.is_ascii_alphabetic() || letter == '-')
+    {
+        return error_text(error);
+    }
+    let command = line.strip_prefix("redis-cli ").filter(|rest| !rest.starts_with('-')).unwrap_or(line);
+    let advice = format!("command for Redis needs its server in front: {}", to_node(command));
+    // Capitals are Redis's way to write a command, so a guess at one of our words would mislead.
+    if first.chars().all(|letter| letter.is_ascii_uppercase()) && line.split(' ').count() > 2 {
+        return format!("a {advice}");
+    }
+    format!("{} A {advice}", error_text(error))
+}
+
+/// Whether the next played block begins inside this one, because its own end was forgotten.
+fn runs_into_next(lines: &[(u32, String)]) -> bool {
+    let opens = |text: &str| text.trim_start().strip_prefix("```").is_some_and(|info| info.contains(PLAYED));
+    lines.iter().any(|(_, text)| opens(text))
+}
+
+/// Why a block is not played although it seems meant to be.
+fn not_played(line: u32, language: &str, lines: &[(u32, String)]) -> Option<Problem> {
+    let first = lines.iter().map(|(_, text)| text.trim()).find(|text| !text.is_empty())?;
+    let is_ours = |text: &str| match scenario::parse_line(text) {
+        // A pasted session of redis-cli is there to be read.
+        Ok(Command::Say { .. }) => {
+            !text.split('>').next().is_some_and(|prompt| prompt.contains(':') || prompt == "redis")
+        }
+        Ok(Command::Expect(_) | Command::Act(_)) => true,
+        _ => text == "vitrine 1",
+    };
+    let has_check = lines.iter().any(|(_, text)| text.trim_start().starts_with("expect "));
+    (!["text", "markdown"].contains(&language) && (is_ours(first) || has_check)).then(|| {
+        Problem::new(line, "this block is shown, but not played. Begin it with ```vitrine, or with ```text if it is only to be read.")
+    })
+}
+
+/// The pictures of a text: the line of their paragraph, and where they are said to be.
+pub fn pictures(text: &str) -> Vec<(u32, String)> {
+    fn gather(line: u32, words: &[Inline], found: &mut Vec<(u32, String)>) {
+        for word in words {
+            match word {
+                Inline::Image { from, .. } => found.push((line, from.clone())),
+                Inline::Strong(inner) | Inline::Emphasis(inner) => gather(line, inner, found),
+                _ => {}
+            }
+        }
+    }
+    let mut found = Vec::new();
+    each_block(&blocks(&as_saved(text)).unwrap_or_default(), &mut |Placed { line, block }| match block {
+        Block::Paragraph(words) | Block::Heading { words, .. } => gather(*line, words, &mut found),
+        Block::Table(rows) => rows.iter().flatten().for_each(|words| gather(*line, words, &mut found)),
+        _ => {}
+    });
+    found
+}
+
+/// Whether a picture is on another site, from which the page loads nothing.
+pub fn is_elsewhere(from: &str) -> bool {
+    from.contains(':') || from.starts_with("//")
+}
+
+/// Blocks that are not played as their author means it.
+pub fn of_blocks(text: &str) -> Vec<Problem> {
+    let mut found = Vec::new();
+    each_block(&blocks(&as_saved(text)).unwrap_or_default(), &mut |Placed { line, block }| match block {
+        Block::Code { language, lines, .. } if language != "markdown" && runs_into_next(lines) => {
+            found.push(Problem::new(*line, NOT_CLOSED));
+        }
+        Block::Code { language, lines, .. } if language != PLAYED => {
+            found.extend(not_played(*line, language, lines))
+        }
+        Block::Code { option, .. } if !option.is_empty() && !option.eq_ignore_ascii_case(HOLD) => {
+            let text = format!("`{option}` means nothing here. Only `{HOLD}` can follow ```{PLAYED}.");
+            found.push(Problem::new(*line, text));
+        }
+        _ => {}
+    });
+    found
+}
+
+/// [`of_blocks`], and pictures that cannot be shown.
+pub fn in_text(text: &str) -> Vec<Problem> {
+    let mut found = of_blocks(text);
+    let elsewhere = pictures(text).into_iter().filter(|(_, from)| is_elsewhere(from));
+    found.extend(elsewhere.map(|(line, _)| {
+        Problem::new(
+            line,
+            "a picture from another site is not shown. Put it beside the lesson, and write its file name.",
+        )
+    }));
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::lesson::text::Lesson;
+
+    /// A lesson whose first step has its text on line 10.
+    fn lesson(step: &str) -> String {
+        format!("# T\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## One\n\n{step}\n")
+    }
+
+    fn refused(text: &str) -> String {
+        Lesson::parse(text).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn a_command_for_redis_is_told_its_place() {
+        for line in [
+            "SET x 1",
+            "set x 1",
+            "redis-cli SET x 1",
+            "127.0.0.1:6379> SET x 1",
+            "A1>SET x 1",
+            "A1 > SET x 1",
+        ] {
+            let said = refused(&lesson(&format!("```vitrine\n{line}\n```")));
+            assert!(said.starts_with("Line 11: ") && said.to_lowercase().contains("`a1> set x 1`"), "{said}");
+        }
+        assert!(refused(&lesson("```vitrine\nSHUTDOWN NOSAVE\n```")).contains("`A1> SHUTDOWN NOSAVE`"));
+        assert!(!refused(&lesson("```vitrine\ncrash A9\n```")).contains("for Redis"));
+    }
+
+    #[test]
+    fn a_block_that_runs_into_the_next_one_is_named() {
+        let open = |language: &str| {
+            lesson(&format!("```{language}\nA1> PING\n\n## Two\n\nText.\n\n```vitrine\nA1> PING\n```"))
+        };
+        for language in ["vitrine", "sh"] {
+            assert_eq!(refused(&open(language)), format!("Line 10: {NOT_CLOSED}"));
+        }
+    }
+
+    #[test]
+    fn a_block_without_its_language_is_named() {
+        let not_played = "this block is shown, but not played.";
+        assert!(refused(&lesson("```\nA1> PING\n```")).starts_with(&format!("Line 10: {not_played}")));
+        assert!(
+            refused(&lesson("").replace("```vitrine", "```vitrin"))
+                .starts_with(&format!("Line 3: {not_played}"))
+        );
+        let second = |block: &str| in_text(&lesson(&format!("```Vitrine\nA1> PING\n```\n\n```{block}\n```")));
+        assert!(
+            matches!(&second("\r\ncrash A1")[..], [Problem { line: 14, text }] if text.starts_with(not_played))
+        );
+        assert!(second("vitrine hlod\ncrash A1")[0].text.contains("Only `hold`"));
+        for read in ["text\ncrash A1", "sh\nredis-cli PING", "\n127.0.0.1:6379> PING", "\nport 6379"] {
+            assert_eq!(second(read), [], "{read}");
+        }
+    }
+
+    #[test]
+    fn an_answer_may_name_only_nodes_that_exist() {
+        let said = refused(&lesson("Which?\n\n- [ ] a\n- [x] b `expect role A2 master`"));
+        assert_eq!(said, "Line 13: there is no node `A2`; did you mean `A1`?");
+    }
+
+    #[test]
+    fn pictures_are_found_wherever_they_stand() {
+        let text = lesson("![a](a.png)\n\n> - **![b](https://example.com/b.png)**");
+        assert_eq!(pictures(&text), [(10, "a.png".into()), (12, "https://example.com/b.png".into())]);
+        assert!(matches!(in_text(&text)[..], [Problem { line: 12, .. }]));
+    }
+}

@@ -1,0 +1,207 @@
+//! The next thing to do in a lesson. Every state has one, and the foot of the card shows it.
+
+use super::text::{Check, Lesson, LessonStep, LineButton, Task};
+use crate::lesson::{LessonState, TaskState};
+use vitrine_core::sim::scenario::{Command, TimeCommand, Whom};
+
+/// What the foot offers. A task is given by its place in the present step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Next {
+    /// The world is not ready yet.
+    Preparing,
+    Run(usize),
+    Answer(usize),
+    /// Time has to pass.
+    Wait,
+    /// The learner has to find a way to make this check hold.
+    Solve(usize),
+    /// This check should hold by now, and does not.
+    Stuck(usize),
+    /// The step is done, and another one follows.
+    Step,
+    /// The lesson is done.
+    End,
+    /// Another step than the present one is read. The foot leads to this step.
+    Read(usize),
+}
+
+impl Next {
+    /// The next thing for somebody who reads the step `shown`. `hint` says whether its hint is open.
+    pub fn of(lesson: &Lesson, state: Option<&LessonState>, shown: usize, hint: bool) -> Next {
+        let Some(state) = state.filter(|state| !state.preparing) else { return Next::Preparing };
+        let at = state.step as usize;
+        // After an edit the state is that of the old text for a moment.
+        let Some(step) = lesson.steps.get(at).filter(|step| step.tasks.len() == state.tasks.len()) else {
+            return Next::Preparing;
+        };
+        if shown != at {
+            return Next::Read(at.min(shown + 1));
+        }
+        let awaited = state.tasks.iter().position(TaskState::is_open);
+        let before = awaited.unwrap_or(step.tasks.len());
+        match (step.line_to_run(&state.tasks[..before], false), awaited) {
+            _ if state.busy => Next::Wait,
+            (Some(line), _) => Next::Run(line),
+            (None, Some(task)) => match &step.tasks[task] {
+                Task::Question(_) => Next::Answer(task),
+                _ => Next::for_check(step, state, task, hint),
+            },
+            (None, None) if at + 1 < lesson.steps.len() => Next::Step,
+            (None, None) => Next::End,
+        }
+    }
+
+    /// The next thing while a check does not hold, and all lines above it have run.
+    fn for_check(step: &LessonStep, state: &LessonState, check: usize, hint: bool) -> Next {
+        let may_come = state.foresees || state.waiting.is_some_and(|waiting| waiting.foreseen);
+        let hinted = step.line_to_run(&state.tasks, true);
+        let is_left_open = !step.leads_to(check) || (hinted.is_some() && !may_come);
+        if is_left_open && !step.judges_the_way(check) {
+            let has_hinted_lines =
+                step.tasks.iter().any(|task| matches!(task, Task::Line(line) if line.hinted));
+            let takes_time = matches!(&step.tasks[check], Task::Check(check) if check.takes_time());
+            match hinted {
+                Some(line) if hint => return Next::Run(line),
+                None if has_hinted_lines => {}
+                _ if takes_time && may_come => return Next::Wait,
+                _ => return Next::Solve(check),
+            }
+        }
+        if state.late.is_empty() { Next::Wait } else { Next::Stuck(check) }
+    }
+
+    /// The task that it is about.
+    pub fn task(self) -> Option<usize> {
+        match self {
+            Next::Run(task) | Next::Answer(task) | Next::Solve(task) | Next::Stuck(task) => Some(task),
+            _ => None,
+        }
+    }
+}
+
+impl Lesson {
+    /// Whether time stands still for the line that comes next, be it in a later step. A hint holds time only for somebody who
+    /// `follows_hint`: whoever finds the same line alone has not seen what comes after it.
+    pub fn holds_time(&self, step: usize, states: &[TaskState], follows_hint: bool) -> bool {
+        let text = &self.steps[step];
+        let is_held = |task: &Task| task.line().is_some_and(|line| line.held);
+        if let Some(line) = text.line_to_run(states, false) {
+            return is_held(&text.tasks[line]);
+        }
+        if states.iter().any(TaskState::is_open) {
+            return follows_hint
+                && text.line_to_run(states, true).is_some_and(|line| is_held(&text.tasks[line]));
+        }
+        let mut later = self.steps[step + 1..].iter().flat_map(|step| &step.tasks);
+        later.find(|task| !matches!(task, Task::Question(_))).is_some_and(is_held)
+    }
+}
+
+impl Task {
+    /// The line that it is, if it is one.
+    pub fn line(&self) -> Option<&LineButton> {
+        if let Task::Line(line) = self { Some(line) } else { None }
+    }
+
+    /// Whether it is a line that does what waiting does.
+    pub fn lets_time_pass(&self) -> bool {
+        let command = self.line().map(|line| &line.command);
+        matches!(command, Some(Command::Time(TimeCommand::RunFor { .. } | TimeCommand::RunUntil { .. })))
+    }
+
+    /// Where it is typed, if it is a command for Redis.
+    pub fn terminal(&self) -> Option<&Whom> {
+        match self {
+            Task::Line(LineButton { command: Command::Say { whom, .. }, .. }) => Some(whom),
+            _ => None,
+        }
+    }
+}
+
+impl Check {
+    /// Whether it names a time.
+    pub fn takes_time(&self) -> bool {
+        self.expect.within_us.is_some() || self.expect.for_us.is_some()
+    }
+}
+
+impl LessonStep {
+    /// The lines among `states` that have not run: of those in hints, or of the others. A ticked check has settled the lines above it.
+    pub fn lines_to_run(&self, states: &[TaskState], hinted: bool) -> impl Iterator<Item = usize> {
+        let settled =
+            states.iter().rposition(|state| !hinted && *state == TaskState::Check(true)).unwrap_or(0);
+        self.tasks.iter().zip(states).enumerate().skip(settled).filter_map(move |(at, pair)| {
+            matches!(pair, (Task::Line(line), TaskState::Line { run: false, .. }) if line.hinted == hinted).then_some(at)
+        })
+    }
+
+    /// The first of [`LessonStep::lines_to_run`].
+    pub fn line_to_run(&self, states: &[TaskState], hinted: bool) -> Option<usize> {
+        self.lines_to_run(states, hinted).next()
+    }
+
+    /// Whether it has a command whose reply has many lines to read.
+    pub fn has_long_replies(&self) -> bool {
+        let is_long = |line: &str| {
+            ["--cluster", "cluster nodes"].iter().any(|words| line.to_ascii_lowercase().contains(words))
+        };
+        self.tasks
+            .iter()
+            .filter_map(Task::line)
+            .any(|button| matches!(&button.command, Command::Say { line, .. } if is_long(line)))
+    }
+
+    /// Whether a check is about the reply to this line.
+    pub fn is_judged(&self, line: usize) -> bool {
+        (line..self.tasks.len()).any(|check| self.line_judged_by(check) == Some(line))
+    }
+
+    /// Whether two lines do the same to different nodes, so that their order is free. A hint has no checks that could fix an order.
+    pub fn are_alike(&self, one: usize, other: usize) -> bool {
+        let command = |at: usize| self.tasks[at].line().filter(|line| !line.hinted).map(|line| &line.command);
+        match (command(one), command(other)) {
+            (Some(Command::Say { whom, line }), Some(Command::Say { whom: other, line: same })) => {
+                whom != other && line == same
+            }
+            (Some(one @ Command::Act(_)), Some(other @ Command::Act(_))) => {
+                let (one, other) = (one.to_string(), other.to_string());
+                let differ = |at: usize| one.splitn(3, ' ').nth(at) != other.splitn(3, ' ').nth(at);
+                !differ(0) && differ(1) && !differ(2)
+            }
+            _ => false,
+        }
+    }
+
+    /// The check after which the answer to a question is judged. Without one it is judged at once.
+    pub fn judged_after(&self, question: usize) -> Option<&Check> {
+        self.tasks[question..]
+            .iter()
+            .rev()
+            .find_map(|task| if let Task::Check(check) = task { Some(check) } else { None })
+    }
+
+    /// Whether the text has a line above this task. If it has none, the way is left to the learner.
+    pub fn leads_to(&self, task: usize) -> bool {
+        self.tasks[..task].iter().any(|task| matches!(task, Task::Line(line) if !line.hinted))
+    }
+
+    /// Whether a task judges how a goal was reached: it follows another check, and has to hold from then on.
+    pub fn judges_the_way(&self, task: usize) -> bool {
+        let [.., Task::Check(_), Task::Check(check)] = &self.tasks[..=task] else { return false };
+        check.expect.for_us.is_some() && check.expect.within_us.is_none() && !self.leads_to(task)
+    }
+
+    /// The words of this check and of those right after it. One of them alone can mislead.
+    pub fn goal(&self, check: usize) -> String {
+        let words = (check..).map(|task| self.check_words(task)).take_while(|words| !words.is_empty());
+        format!("Your goal: {}", words.collect::<Vec<_>>().join(", "))
+    }
+
+    /// The words of a task that is a check.
+    pub fn check_words(&self, task: usize) -> &str {
+        match self.tasks.get(task) {
+            Some(Task::Check(check)) => &check.words,
+            _ => "",
+        }
+    }
+}

@@ -1,0 +1,131 @@
+//! What a learner broke besides what the lesson breaks, and the line that mends it.
+
+use super::text::{Lesson, Task};
+use crate::faults::name_in_line;
+use crate::model::{Cluster, NodeIndex, Process};
+use vitrine_core::sim::scenario::{Command, show_name};
+
+/// Something that may keep a check from holding.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Obstacle {
+    /// What it is, in words.
+    pub text: String,
+    /// The line that ends it.
+    pub undo: String,
+}
+
+/// The lines that a lesson has up to a step, those before the first step too.
+#[derive(Clone, Default)]
+pub struct OwnLines(Vec<String>);
+
+fn begins_with(line: &str, words: &str) -> bool {
+    line.strip_prefix(words).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+}
+
+/// Returns whether a line stops, starts or checks the process of a node. `name` is written as in a line.
+fn is_about_process(line: &str, name: &str) -> bool {
+    let verbs = [
+        "kill",
+        "crash",
+        "shutdown",
+        "restart",
+        "start",
+        "disk-full",
+        "disk-errors",
+        "disk-readonly",
+        "expect process",
+    ];
+    let shuts_down = line.split_once("> ").is_some_and(|(whom, typed)| {
+        [name, name.trim_matches('"'), "each", "cluster"].contains(&whom)
+            && begins_with(&typed.to_ascii_lowercase(), "shutdown")
+    });
+    shuts_down || verbs.iter().any(|verb| begins_with(line, &format!("{verb} {name}")))
+}
+
+impl OwnLines {
+    fn of_world(lesson: &Lesson) -> OwnLines {
+        OwnLines(
+            lesson
+                .world
+                .steps
+                .iter()
+                .filter(|step| !step.is_file())
+                .map(|step| step.what.to_string())
+                .collect(),
+        )
+    }
+
+    pub fn of(lesson: &Lesson, step: usize) -> OwnLines {
+        let tasks = lesson.steps.iter().take(step + 1).flat_map(|step| &step.tasks);
+        let of_steps = tasks.filter_map(|task| match task {
+            Task::Line(line) => Some(line.command.to_string()),
+            Task::Check(check) => Some(Command::Expect(check.expect.clone()).to_string()),
+            Task::Question(_) => None,
+        });
+        OwnLines(OwnLines::of_world(lesson).0.into_iter().chain(of_steps).collect())
+    }
+
+    /// Whether this is one of them. A fault is listed without how long it lasts.
+    pub fn have(&self, line: &str) -> bool {
+        self.0.iter().any(|own| own == line) || self.begin_with(&format!("{line} for"))
+    }
+
+    /// Whether one of them begins with these words.
+    pub fn begin_with(&self, words: &str) -> bool {
+        self.0.iter().any(|own| begins_with(own, words))
+    }
+
+    /// Whether they stop a node, or speak of its process. Then the lesson means it to be off.
+    pub fn stop(&self, node: &str) -> bool {
+        let name = show_name(node);
+        self.0.iter().any(|line| is_about_process(line, &name)) || self.black_out(&name)
+    }
+
+    /// Returns whether the last of them that speaks of a node's process leaves it off.
+    fn leave_off(&self, node: &str) -> bool {
+        let name = show_name(node);
+        let runs =
+            [format!("start {name}"), format!("restart {name}"), format!("expect process {name} running")];
+        let last = self.0.iter().rfind(|line| is_about_process(line, &name));
+        last.is_some_and(|line| !runs.iter().any(|words| begins_with(line, words)))
+    }
+
+    /// `name` is written as in a line, where a name such as `master` has quotes.
+    fn black_out(&self, name: &str) -> bool {
+        let names_it = |line: &String| {
+            line.starts_with("blackout ") && format!("{line} ").contains(&format!(" {name} "))
+        };
+        self.have("blackout") || self.begin_with("expect blackout") || self.0.iter().any(names_it)
+    }
+}
+
+/// What is in the way in this step.
+pub fn obstacles(lesson: &Lesson, step: usize, cluster: &Cluster) -> Vec<Obstacle> {
+    let lines = OwnLines::of(lesson, step);
+    let is_own = |line: &str| {
+        lines.have(line) || line.strip_prefix("crash ").is_some_and(|node| lines.black_out(node))
+    };
+    // A process that has exited by itself, as after SHUTDOWN, is listed as a fault without a line.
+    let before =
+        step.checked_sub(1).map_or_else(|| OwnLines::of_world(lesson), |step| OwnLines::of(lesson, step));
+    let of_step = OwnLines(lines.0[before.0.len()..].to_vec());
+    let may_be_off = |node: &NodeIndex| {
+        let node = cluster.nodes.get(usize::from(*node));
+        node.is_some_and(|node| of_step.stop(&node.name) || before.leave_off(&node.name))
+    };
+    let faults = cluster.faults.iter().filter(|fault| match fault.line.as_str() {
+        "" => !fault.nodes.iter().all(may_be_off),
+        line => !is_own(line),
+    });
+    let faults = faults.map(|fault| Obstacle { text: fault.text.clone(), undo: fault.undo.clone() });
+    let down = cluster.nodes.iter().enumerate().filter(|(_, node)| {
+        !node.process.is_up() && !matches!(node.process, Process::Loading | Process::Removed)
+    });
+    let by_fault = |at: usize| cluster.faults.iter().any(|fault| fault.nodes.contains(&(at as NodeIndex)));
+    let down =
+        down.filter(|(at, node)| !by_fault(*at) && !lines.stop(&node.name)).map(|(_, node)| Obstacle {
+            text: format!("{} is off", node.name),
+            undo: format!("start {}", name_in_line(&node.name)),
+        });
+    faults.chain(down).collect()
+}

@@ -1,0 +1,682 @@
+//! A lesson as it is written: Markdown whose blocks of the language for scenarios are played (docs/LESSONS.md).
+//!
+//! All ```` ```vitrine ```` blocks together are one scenario. They are read as one text in which every other line is blank, so whatever is
+//! wrong with a line is said with the line of the lesson.
+
+use super::markdown::{Block, Inline, Placed, Problem, TaskItem, blocks, each_block, plain};
+use super::mistakes::{self, NOT_CLOSED, error_text};
+use crate::lesson::{Learn, LessonState, TaskState};
+use std::rc::Rc;
+use vitrine_core::rng::Rng;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{
+    self, Command, Condition, Expect, Scenario, Step as TimedLine, TimeCommand, When,
+};
+use vitrine_core::store::slot::crc16;
+
+/// The longest text, in bytes: a hundred times what a long lesson has.
+pub const TEXT_LEN_MAX: usize = 1 << 20;
+/// How many steps a lesson has at the most.
+pub const STEPS_MAX: usize = 100;
+/// How many lines and checks it has at the most.
+pub const LINES_MAX: usize = 2_000;
+/// The longest time that a line of a lesson may let pass, in microseconds: a day.
+const RUN_US_MAX: u64 = 86_400_000_000;
+/// The language of the blocks that are played.
+pub const PLAYED: &str = "vitrine";
+/// After the language: time stands still before each line of the block.
+pub const HOLD: &str = "hold";
+
+/// A lesson as it was read from its Markdown.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Lesson {
+    pub title: String,
+    /// What stands before the first step.
+    pub intro: Vec<LessonPart>,
+    /// The world, and what happens in it before the first step.
+    pub world: Scenario,
+    /// The line of each thing that happens before the first step.
+    pub world_lines: Vec<u32>,
+    pub steps: Vec<LessonStep>,
+}
+
+/// A step: a `##` section.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LessonStep {
+    pub title: String,
+    pub line: u32,
+    pub parts: Vec<LessonPart>,
+    /// What is there to do, in the order of the text.
+    pub tasks: Vec<Task>,
+}
+
+/// A panel that a step can speak of: `[ledger](#ledger)`. It has a tab from then on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum PanelName {
+    Ledger,
+    Tape,
+    Inspector,
+    Code,
+}
+
+impl PanelName {
+    pub const ALL: [PanelName; 4] =
+        [PanelName::Ledger, PanelName::Tape, PanelName::Inspector, PanelName::Code];
+
+    /// What a link to it leads to, without the `#`; the id of its element too.
+    pub fn id(self) -> &'static str {
+        match self {
+            PanelName::Ledger => "ledger",
+            PanelName::Tape => "tape",
+            PanelName::Inspector => "inspector",
+            PanelName::Code => "code",
+        }
+    }
+
+    /// The panel that a link leads to.
+    pub fn of_link(to: &str) -> Option<PanelName> {
+        PanelName::ALL.into_iter().find(|panel| to.strip_prefix('#') == Some(panel.id()))
+    }
+}
+
+impl LessonStep {
+    /// The line whose reply a check is about, if it is about one.
+    pub fn line_judged_by(&self, check: usize) -> Option<usize> {
+        let Task::Check(Check { about: Some(_), .. }) = self.tasks.get(check)? else { return None };
+        self.tasks[..check]
+            .iter()
+            .rposition(|task| matches!(task, Task::Line(LineButton { command: Command::Say { .. }, .. })))
+    }
+
+    /// The panels that it speaks of. The text after its tasks counts once it is `done`.
+    pub fn panels(&self, done: bool) -> Vec<PanelName> {
+        let last = self.parts.iter().rposition(|part| !done && matches!(part, LessonPart::Tasks(_)));
+        let mut links = Vec::new();
+        self.parts.iter().take(last.unwrap_or(usize::MAX)).for_each(|part| links_of_part(part, &mut links));
+        links.into_iter().filter_map(PanelName::of_link).collect()
+    }
+}
+
+fn links_of_part<'a>(part: &'a LessonPart, out: &mut Vec<&'a str>) {
+    match part {
+        LessonPart::Text(block) => links_of(block, out),
+        LessonPart::Hint(_, parts) => parts.iter().for_each(|part| links_of_part(part, out)),
+        LessonPart::Tasks(_) | LessonPart::Note(_) => {}
+    }
+}
+
+/// Where the links of a block lead to.
+fn links_of<'a>(block: &'a Block, out: &mut Vec<&'a str>) {
+    fn of_words<'a>(words: &'a [Inline], out: &mut Vec<&'a str>) {
+        for word in words {
+            match word {
+                Inline::Link { to, .. } => out.push(to),
+                Inline::Strong(inner) | Inline::Emphasis(inner) => of_words(inner, out),
+                _ => {}
+            }
+        }
+    }
+    match block {
+        Block::Paragraph(words) | Block::Heading { words, .. } => of_words(words, out),
+        Block::List { items, .. } => items.iter().flatten().for_each(|placed| links_of(&placed.block, out)),
+        Block::Quote(inner) => inner.iter().for_each(|placed| links_of(&placed.block, out)),
+        _ => {}
+    }
+}
+
+/// What a lesson is drawn from.
+#[derive(Clone, Debug, PartialEq)]
+pub enum LessonPart {
+    Text(Block),
+    /// Tasks that stand together, as a range of the step's.
+    Tasks(std::ops::Range<usize>),
+    /// A quote, which is shown when it is asked for: a word for it, and what it says.
+    Hint(String, Vec<LessonPart>),
+    /// What only the speaker is shown.
+    Note(String),
+}
+
+/// Something to do or to reach.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Task {
+    /// A line that a button runs.
+    Line(LineButton),
+    /// Something that is to be so.
+    Check(Check),
+    Question(Question),
+}
+
+/// A line of the language for scenarios, as a button.
+#[derive(Clone, Debug, PartialEq)]
+pub struct LineButton {
+    pub line: u32,
+    pub command: Command,
+    /// What its comment says.
+    pub words: String,
+    /// Whether it stands in a hint.
+    pub hinted: bool,
+    /// Whether time stands still while it is the next line.
+    pub held: bool,
+}
+
+impl LineButton {
+    /// The JavaScript that it starts, if it starts any. It is shown beside the line.
+    pub fn code(&self) -> Option<&str> {
+        match &self.command {
+            Command::Act(Action::StartApp { code, .. }) => Some(code.trim_end()),
+            _ => None,
+        }
+    }
+
+    /// The line as the learner could type it, without its code. Only the present step has a `state`, and knows addresses and ids.
+    pub fn typed(&self, state: Option<&TaskState>) -> String {
+        match (&self.command, state) {
+            (_, Some(TaskState::Line { expanded, .. })) if !expanded.is_empty() => expanded.clone(),
+            (Command::Say { line, .. }, _) => line.split(' ').map(described).collect::<Vec<_>>().join(" "),
+            (Command::Act(Action::StartApp { name, .. }), _) => format!("code {name}"),
+            (command, _) => command.to_string(),
+        }
+    }
+}
+
+/// `<id of A1>` for `$id(A1)`. Other words stay.
+fn described(word: &str) -> String {
+    match word.strip_prefix('$').and_then(|rest| rest.strip_suffix(')')?.split_once('(')) {
+        Some(("addr", node)) => format!("<address of {node}>"),
+        Some((what @ ("id" | "ip" | "port"), node)) => format!("<{what} of {node}>"),
+        _ => word.to_owned(),
+    }
+}
+
+/// An `expect` line, which the card ticks once it holds.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Check {
+    pub line: u32,
+    pub expect: Expect,
+    /// What its comment says, or else the line itself.
+    pub words: String,
+    /// The line for redis-cli whose answer it is about, if it is about one.
+    pub about: Option<String>,
+}
+
+/// A question with its answers.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Question {
+    pub line: u32,
+    /// In the order in which they are shown.
+    pub answers: Vec<Answer>,
+}
+
+impl Question {
+    /// The place of the right answer. Once the cluster has judged, that wins over the text.
+    pub fn right_answer(&self, state: Option<&TaskState>) -> Option<usize> {
+        match state {
+            Some(TaskState::Question { right: Some(right), .. }) => Some(*right as usize),
+            _ => self.answers.iter().position(|answer| answer.right),
+        }
+    }
+}
+
+/// An answer that can be chosen.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Answer {
+    pub words: Vec<Inline>,
+    pub right: bool,
+    /// Its place in the text, from 0.
+    pub written: usize,
+    /// What is so if the answer is right: then the cluster judges, and not the text.
+    pub proof: Option<Condition>,
+}
+
+impl Lesson {
+    /// Reads a lesson.
+    ///
+    /// # Errors
+    /// The first thing that is wrong, with its line and what to do.
+    pub fn parse(text: &str) -> Result<Rc<Lesson>, Problem> {
+        let text = as_saved(text);
+        if text.len() > TEXT_LEN_MAX {
+            let size = crate::shared::words::bytes(TEXT_LEN_MAX as u64);
+            return Err(Problem::new(
+                1,
+                format!("this text is longer than {size}. Make several lessons of it."),
+            ));
+        }
+        // A block that is not played is the likely cause of whatever is missing afterwards.
+        Lesson::read(&text)
+            .map_err(|problem| mistakes::of_blocks(&text).into_iter().next().unwrap_or(problem))
+    }
+
+    fn read(text: &str) -> Result<Rc<Lesson>, Problem> {
+        let placed = blocks(text)?;
+        let mut played = vec![String::new(); text.split('\n').count()];
+        gather(&placed, &mut played)?;
+        let first = played.iter().position(|line| !line.trim().is_empty());
+        let Some(first) = first else {
+            let after = placed.iter().find(|placed| !is_title(placed)).map_or(1, |placed| placed.line);
+            return Err(Problem::new(
+                after,
+                "the lesson has no world. Put a ```vitrine block with the line `vitrine 1` before the first step.",
+            ));
+        };
+        let (world, numbers) = Scenario::parse_numbered(&played.join("\n")).map_err(|error| {
+            let line = error.line.max(first as u32 + 1);
+            Problem::new(
+                line,
+                mistakes::refusal(&error, played.get(line as usize - 1).map_or("", String::as_str)),
+            )
+        })?;
+        check_proofs(&placed, played.clone())?;
+        let mut reader = LessonReader { played: &played, world, numbers, lines: 0 };
+        reader.lesson(placed, first as u32 + 1)
+    }
+
+    /// What somebody does next who follows the text: the first line, question or step that is not done. Nothing while a check is waited for.
+    pub fn next(&self, state: &LessonState) -> Option<Learn> {
+        let step = self.steps.get(state.step as usize)?;
+        // A challenge shows its way in a hint only.
+        let own = step.tasks.iter().any(|task| matches!(task, Task::Line(line) if !line.hinted));
+        let mut waits = false;
+        let to_run = step.line_to_run(&state.tasks, !own);
+        for (at, (task, done)) in step.tasks.iter().zip(&state.tasks).enumerate() {
+            match (task, done) {
+                (Task::Line(line), _) if to_run == Some(at) && (!waits || line.hinted) => {
+                    return Some(Learn::Run { task: at as u32 });
+                }
+                (Task::Check(_), TaskState::Check(false)) => waits = true,
+                (Task::Question(question), TaskState::Question { chosen: None, .. }) if !waits => {
+                    let left =
+                        (0..).zip(&question.answers).filter(|(number, _)| !state.struck.contains(number));
+                    let (answer, _) = left.min_by_key(|(_, answer)| !answer.right)?;
+                    return Some(Learn::Answer { task: at as u32, answer });
+                }
+                _ => {}
+            }
+        }
+        (state.done && state.step as usize + 1 < self.steps.len()).then_some(Learn::Next)
+    }
+
+    /// All that it does: in its world, and by the lines of its steps.
+    pub fn commands(&self) -> impl Iterator<Item = &Command> {
+        let lines = self.steps.iter().flat_map(|step| &step.tasks).filter_map(Task::line);
+        self.world.steps.iter().map(|step| &step.what).chain(lines.map(|line| &line.command))
+    }
+
+    /// Whether it says what is to be reached, and not how.
+    pub fn is_challenge(&self) -> bool {
+        let tasks = || self.steps.iter().flat_map(|step| &step.tasks);
+        tasks().any(|task| matches!(task, Task::Check(_)))
+            && !tasks().any(|task| matches!(task, Task::Line(line) if !line.hinted))
+    }
+}
+
+fn is_title(placed: &Placed) -> bool {
+    matches!(placed.block, Block::Heading { level: 1, .. })
+}
+
+/// The text without what editors add: a byte order mark, and Windows's line ends.
+pub fn as_saved(text: &str) -> String {
+    text.trim_start_matches('\u{feff}').replace("\r\n", "\n")
+}
+
+/// Puts the lines of all blocks that are played to their places in the text.
+fn gather(placed: &[Placed], played: &mut [String]) -> Result<(), Problem> {
+    let mut open = None;
+    each_block(placed, &mut |Placed { line, block }| match block {
+        Block::Code { closed: false, .. } => open = open.or(Some(*line)),
+        Block::Code { language, lines, .. } if language == PLAYED => {
+            for (number, text) in lines {
+                if let Some(place) = played.get_mut(*number as usize - 1) {
+                    place.clone_from(text);
+                }
+            }
+        }
+        _ => {}
+    });
+    open.map_or(Ok(()), |line| Err(Problem::new(line, NOT_CLOSED)))
+}
+
+/// The `expect` that stands behind an answer as code.
+fn proof_of(words: &[Inline]) -> Option<&str> {
+    match words.last()? {
+        Inline::Code(code) if code.starts_with("expect ") => Some(code),
+        _ => None,
+    }
+}
+
+/// Reads the proofs of all answers as lines of the scenario, which knows the names of the nodes.
+fn check_proofs(placed: &[Placed], mut played: Vec<String>) -> Result<(), Problem> {
+    each_block(placed, &mut |placed| {
+        let Block::Tasks(items) = &placed.block else { return };
+        for item in items {
+            if let (Some(proof), Some(place)) =
+                (proof_of(&item.words), played.get_mut(item.line as usize - 1))
+            {
+                *place = proof.to_owned();
+            }
+        }
+    });
+    Scenario::parse(&played.join("\n"))
+        .map(drop)
+        .map_err(|error| Problem::new(error.line, error_text(&error)))
+}
+
+struct LessonReader<'a> {
+    /// The lines that are played, each in its place.
+    played: &'a [String],
+    world: Scenario,
+    /// The line of each step of the scenario.
+    numbers: Vec<u32>,
+    /// How many lines and checks there are so far.
+    lines: usize,
+}
+
+impl LessonReader<'_> {
+    /// `first` is the line on which the world begins.
+    fn lesson(&mut self, placed: Vec<Placed>, first: u32) -> Result<Rc<Lesson>, Problem> {
+        let mut title = None;
+        let mut intro = Vec::new();
+        let mut steps: Vec<(String, u32, Vec<Placed>)> = Vec::new();
+        for placed in placed {
+            match (&placed.block, steps.last_mut()) {
+                (Block::Heading { level: 1, words }, _) if title.is_none() => title = Some(plain(words)),
+                (Block::Heading { level: 1 | 2, words }, _) => {
+                    steps.push((plain(words), placed.line, Vec::new()))
+                }
+                (_, Some((.., blocks))) => blocks.push(placed),
+                (_, None) => intro.push(placed),
+            }
+        }
+        let title = title.ok_or_else(|| {
+            Problem::new(1, "the lesson has no title. Begin with a line such as `# A master fails`.")
+        })?;
+        let Some((_, begin, _)) = steps.first() else {
+            return Err(Problem::new(
+                first,
+                "the lesson has no steps. Begin each with a line such as `## Write a key`.",
+            ));
+        };
+        let begin = *begin;
+        if first > begin {
+            let text = "the world has to stand before the first step: put its ```vitrine block behind the introduction.";
+            return Err(Problem::new(first, text));
+        }
+        if steps.len() > STEPS_MAX {
+            let line = steps[STEPS_MAX].1;
+            return Err(Problem::new(
+                line,
+                format!("a lesson has at most {STEPS_MAX} steps. Make several lessons of it."),
+            ));
+        }
+        let steps = steps
+            .into_iter()
+            .map(|(title, line, blocks)| self.step(title, line, blocks))
+            .collect::<Result<Vec<_>, _>>()?;
+        if !steps.iter().any(|step| !step.tasks.is_empty()) {
+            return Err(Problem::new(
+                begin,
+                "no step has anything to do. Give one a ```vitrine block with an `expect` line, or a question.",
+            ));
+        }
+        // What happens before the first step belongs to the world.
+        let set_up = self.numbers.iter().take_while(|line| **line < begin).count();
+        self.world.steps.truncate(set_up);
+        self.world.title.clone_from(&title);
+        let mut tasks = Vec::new();
+        // The world's own block is no part of the text.
+        let shown =
+            |placed: &Placed| !matches!(&placed.block, Block::Code { language, .. } if language == PLAYED);
+        let intro = self.parts(intro.into_iter().filter(shown).collect(), &mut tasks, false)?;
+        if let Some(Task::Question(question)) = tasks.first() {
+            return Err(Problem::new(
+                question.line,
+                "this question stands before the first step. Put it into a step.",
+            ));
+        }
+        let world_lines = self.numbers[..set_up].to_vec();
+        Ok(Rc::new(Lesson { title, intro, world: self.world.clone(), world_lines, steps }))
+    }
+
+    fn step(&mut self, title: String, line: u32, blocks: Vec<Placed>) -> Result<LessonStep, Problem> {
+        let mut tasks = Vec::new();
+        let parts = self.parts(blocks, &mut tasks, false)?;
+        Ok(LessonStep { title, line, parts, tasks })
+    }
+
+    fn parts(
+        &mut self,
+        placed: Vec<Placed>,
+        tasks: &mut Vec<Task>,
+        hinted: bool,
+    ) -> Result<Vec<LessonPart>, Problem> {
+        let mut parts = Vec::new();
+        for Placed { line, block } in placed {
+            let before = tasks.len();
+            match block {
+                Block::Code { language, option, lines, .. } if language == PLAYED => {
+                    for (number, _) in lines {
+                        self.play(number, tasks, hinted, option.eq_ignore_ascii_case(HOLD))?;
+                    }
+                    parts.push(LessonPart::Tasks(before..tasks.len()));
+                }
+                Block::Tasks(items) => {
+                    tasks.push(Task::Question(question(line, items)?));
+                    parts.push(LessonPart::Tasks(before..tasks.len()));
+                }
+                Block::Quote(inner) => {
+                    let (word, inner) = hint_word(inner);
+                    parts.push(LessonPart::Hint(word, self.parts(inner, tasks, true)?));
+                }
+                Block::Comment(note) => parts.push(LessonPart::Note(note)),
+                block => parts.push(LessonPart::Text(block)),
+            }
+        }
+        Ok(parts)
+    }
+
+    /// What a line of a step is.
+    fn play(&mut self, number: u32, tasks: &mut Vec<Task>, hinted: bool, held: bool) -> Result<(), Problem> {
+        let refuse = |text: String| Err(Problem::new(number, text));
+        for place in (0..self.numbers.len()).filter(|place| self.numbers[*place] == number) {
+            self.lines += 1;
+            if self.lines > LINES_MAX {
+                return refuse(format!(
+                    "a lesson has at most {LINES_MAX} lines to play. Make several lessons of it."
+                ));
+            }
+            let TimedLine { when, what } = self.world.steps[place].clone();
+            if when != When::Next {
+                return refuse(
+                    "in a step the learner decides when something happens. Leave out `at`, `after` and `every`, or put the line into the first block.".into(),
+                );
+            }
+            if let Command::Time(TimeCommand::RunFor { us } | TimeCommand::RunUntil { us, .. }) = what
+                && us > RUN_US_MAX
+            {
+                return refuse("a lesson lets at most a day pass at a time.".into());
+            }
+            let words = scenario::comment(&self.played[number as usize - 1]).to_owned();
+            tasks.push(match what {
+                Command::Expect(expect) => {
+                    let about = expect.what.is_about_answer().then(|| typed_before(tasks)).flatten();
+                    let shown =
+                        if words.is_empty() { Command::Expect(expect.clone()).to_string() } else { words };
+                    let words = shown.strip_prefix("expect ").map_or(shown.clone(), str::to_owned);
+                    Task::Check(Check { line: number, expect, words, about })
+                }
+                command => Task::Line(LineButton { line: number, command, words, hinted, held }),
+            });
+        }
+        Ok(())
+    }
+}
+
+/// The last line for redis-cli before a check.
+fn typed_before(tasks: &[Task]) -> Option<String> {
+    tasks.iter().rev().find_map(|task| match task {
+        Task::Line(LineButton { command: Command::Say { line, .. }, .. }) => Some(line.clone()),
+        _ => None,
+    })
+}
+
+/// The word before the colon with which a hint begins, and the hint without it.
+fn hint_word(mut inner: Vec<Placed>) -> (String, Vec<Placed>) {
+    if let Some(Placed { block: Block::Paragraph(words), .. }) = inner.first_mut()
+        && let Some(Inline::Text(text)) = words.first_mut()
+        && let Some((word, rest)) = text.split_once(':')
+        && !word.is_empty()
+        && !word.contains(char::is_whitespace)
+    {
+        let (word, rest) = (word.to_owned(), rest.trim_start().to_owned());
+        let mut letters = rest.chars();
+        let first: String = letters.next().into_iter().flat_map(char::to_uppercase).collect();
+        *text = first + letters.as_str();
+        return (word, inner);
+    }
+    ("Hint".to_owned(), inner)
+}
+
+/// The answers of a question.
+fn question(line: u32, items: Vec<TaskItem>) -> Result<Question, Problem> {
+    if items.len() < 2 {
+        return Err(Problem::new(line, "a question needs two answers or more."));
+    }
+    let mut right = items.iter().filter(|item| item.checked);
+    match (right.next(), right.next()) {
+        (None, _) => {
+            return Err(Problem::new(line, "this question has no right answer. Mark it with `- [x]`."));
+        }
+        (_, Some(second)) => {
+            return Err(Problem::new(
+                second.line,
+                "this question has two right answers. Leave one `- [x]`, and write `- [ ]` before the others.",
+            ));
+        }
+        _ => {}
+    }
+    let mut answers = items.into_iter().enumerate().map(answer).collect::<Result<Vec<_>, _>>()?;
+    shuffle(&mut answers);
+    Ok(Question { line, answers })
+}
+
+/// Authors tend to write the right answer first. The order depends only on the words, so that a class, its projector and its handout agree.
+fn shuffle(answers: &mut [Answer]) {
+    answers.sort_by_cached_key(|answer| plain(&answer.words));
+    let words: String = answers.iter().map(|answer| plain(&answer.words)).collect();
+    let mut rng = Rng::new(crc16(words.as_bytes()).into());
+    for last in (1..answers.len()).rev() {
+        answers.swap(last, rng.below(last as u64 + 1) as usize);
+    }
+}
+
+/// An answer, with the expectation that stands behind it as code.
+fn answer((written, TaskItem { line, checked, mut words }): (usize, TaskItem)) -> Result<Answer, Problem> {
+    let proof = match proof_of(&words).map(scenario::parse_line) {
+        Some(Ok(Command::Expect(expect))) => Some(expect.what),
+        Some(Err(error)) => return Err(Problem::new(line, error_text(&error))),
+        _ => None,
+    };
+    if proof.is_some() {
+        words.pop();
+        if let Some(Inline::Text(text)) = words.last_mut() {
+            *text = text.trim_end().to_owned();
+        }
+    }
+    Ok(Answer { words, right: checked, written, proof })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const WORLD: &str = "# T\n\nIntro.\n\n```vitrine\nvitrine 1\nseed 7\nexpect formed within 30s\n```\n\n";
+
+    fn refused(text: &str) -> String {
+        Lesson::parse(text).unwrap_err().to_string()
+    }
+
+    #[test]
+    fn a_lesson_is_read_with_its_tasks() {
+        let text = format!(
+            "{WORLD}## One\n\nSay it.\n\n```vitrine\ncluster> SET color blue\nexpect ok   # written\ncrash A1 # no power\nexpect process A1 no-power\n```\n\n\
+             - [x] yes `expect process A1 no-power`\n- [ ] no\n\n> Tipp: look\n>\n> ```vitrine\n> start A1\n> ```\n\n<!-- slowly -->\n\nAfter.\n"
+        );
+        let lesson = Lesson::parse(&text).unwrap();
+        assert_eq!((lesson.title.as_str(), lesson.intro.len(), lesson.world.steps.len()), ("T", 1, 1));
+        let step = &lesson.steps[0];
+        let [
+            Task::Line(set),
+            Task::Check(ok),
+            Task::Line(crash),
+            Task::Check(off),
+            Task::Question(question),
+            Task::Line(start),
+        ] = &step.tasks[..]
+        else {
+            panic!("{:#?}", step.tasks)
+        };
+        assert_eq!((ok.words.as_str(), ok.about.as_deref()), ("written", Some("SET color blue")));
+        assert_eq!((off.words.as_str(), &off.about), ("process A1 no-power", &None));
+        assert_eq!((set.words.as_str(), crash.words.as_str(), crash.line), ("", "no power", 18));
+        let first = question.answers.iter().find(|answer| answer.written == 0).unwrap();
+        assert!(first.proof.is_some() && plain(&first.words) == "yes");
+        assert!(start.hinted && !crash.hinted);
+        assert!(
+            matches!(&step.parts[..], [LessonPart::Text(_), LessonPart::Tasks(block), LessonPart::Tasks(_), LessonPart::Hint(word, _), LessonPart::Note(note), LessonPart::Text(_)]
+            if *block == (0..4) && word == "Tipp" && note == "slowly")
+        );
+        assert!(!lesson.is_challenge());
+    }
+
+    #[test]
+    fn mistakes_are_answered_with_their_line_and_what_to_do() {
+        let step = |lines: &str| format!("{WORLD}## One\n\n```vitrine\n{lines}\n```\n");
+        let cases = [
+            (step("crsh A1"), "Line 14: there is no command `crsh`; did you mean `crash`?"),
+            (step("crash A9"), "Line 14: there is no node `A9`; did you mean `A1`?"),
+            (step("after 2s crash A1"), "Line 14: in a step the learner decides"),
+            (step("vitrine 1"), "Line 14: "),
+            (format!("{WORLD}## One\n\n```vitrine\ncrash A1\n"), "Line 13: this block has no end"),
+            (format!("{WORLD}## One\n\n- [x] a\n- [x] b\n"), "Line 14: this question has two right answers"),
+            (format!("{WORLD}## One\n\n- [ ] a\n- [ ] b\n"), "Line 13: this question has no right answer"),
+            (format!("{WORLD}## One\n\n- [x] a `expect role A1 king`\n- [ ] b\n"), "Line 13: "),
+            (format!("{WORLD}## One\n\nOnly text.\n"), "Line 11: no step has anything to do"),
+            (WORLD.to_owned(), "Line 6: the lesson has no steps"),
+            ("# T\n\nText.\n\n## One\n\nText.\n".to_owned(), "Line 3: the lesson has no world"),
+            (
+                "# T\n\n```vitrine\ncrash A1\n```\n".to_owned(),
+                "Line 4: a scenario begins with the line `vitrine 1`",
+            ),
+            (
+                "# T\n\n## One\n\n```vitrine\nvitrine 1\n```\n".to_owned(),
+                "Line 6: the world has to stand before the first step",
+            ),
+            ("x".repeat(TEXT_LEN_MAX + 1), "Line 1: this text is longer than"),
+        ];
+        for (text, wanted) in cases {
+            let said = refused(&text);
+            assert!(said.starts_with(wanted), "{wanted}\n{said}");
+        }
+        let many = format!("{WORLD}{}", "## Step\n\ntext\n\n".repeat(1000));
+        assert!(refused(&many).contains("at most 100 steps"));
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn no_text_is_too_strange(parts in proptest::collection::vec(proptest::sample::select(vec![
+            "# ", "## ", "- [x] ", "- [ ] ", "- ", "> ", "```vitrine\n", "```", "\n", "\n\n", "vitrine 1\n", "expect ", "crash A1", "A1> ", "*", "**", "`",
+            "[a](b.md)", "![](", "<!--", "-->", "<b>", "| a | b |\n| - | - |\n", "\t", "1. ", "é", "\r\n", "\0", "<<END\n", "END\n", "#",
+        ]), 0..60)) {
+            let _ = Lesson::parse(&parts.concat());
+            let _ = crate::lesson::course::groups(&parts.concat());
+        }
+    }
+
+    /// The box of a task where no item begins was read again and again, for ever.
+    #[test]
+    fn a_box_in_a_strange_place_ends() {
+        let text = "1. | a | b |\n| - | - |\n- [x] - [ ] # ```<<END\n\t- \r\n- [x] vitrine 1\n#1. ```vitrine\nEND\n\n> crash A1\n\
+                    - ```vitrine\nexpect # expect crash A1> #-->| a | b |\n| - | - |\nA1> # # ";
+        let _ = Lesson::parse(text);
+    }
+}

@@ -1,0 +1,265 @@
+//! What the page asks about calls: who makes some, a window of one client's calls, and the story of one call.
+
+use crate::questions::Question;
+use serde::{Deserialize, Serialize};
+use vitrine_core::sim::calls::{Caller, Ending, Outcome, SLOW_US, Stale, Step, Tally, Waits};
+
+/// The clients that make calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Callers;
+
+impl Question for Callers {
+    type Answer = Vec<Caller>;
+}
+
+/// The calls of a client in a window of time, which follows the clock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lanes {
+    pub client: u32,
+    /// The number of the selected call. The window keeps it in view.
+    pub picked: Option<u64>,
+    /// How wide the lanes are, in units of the drawing.
+    pub width: u32,
+    /// Whether lost, stale and doubled calls are told apart.
+    pub verdicts: bool,
+}
+
+/// How a call went, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Class {
+    Answered,
+    Redirected,
+    /// It has no result: it waits, or its program ended first.
+    Open,
+    Failed,
+    Stale,
+    Twice,
+    Lost,
+}
+
+/// A call in short.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Brief {
+    pub number: u64,
+    /// The line of the code, from 1; 0 if there is none.
+    pub line: u32,
+    pub command: String,
+    pub writes: bool,
+    /// When it began, and when it ended or the present instant, in virtual microseconds.
+    pub from_us: u64,
+    pub to_us: u64,
+    pub ending: Option<Ending>,
+    pub class: Class,
+    /// Whether it only waits as it was told to, like BLPOP.
+    pub waits_by_design: bool,
+    /// What a stale read has missed, with the result of that write if the same client made it.
+    pub stale: Option<(Stale, Option<String>)>,
+}
+
+/// The end of one call, or of several that are too close to be told apart.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tick {
+    pub at_us: u64,
+    pub writes: bool,
+    pub count: u32,
+    /// The worst among them.
+    pub class: Class,
+    /// The worst call. There is none for lost writes of a workload that were not followed.
+    pub call: Option<Brief>,
+}
+
+/// A call that is long enough to show its steps.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Bar {
+    pub call: Brief,
+    pub steps: Vec<Step>,
+}
+
+/// A line of the code.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CodeLine {
+    /// From 1.
+    pub number: u32,
+    pub text: String,
+    /// The call that a press on it selects: its worst in the window, or else its last.
+    pub call: Option<u64>,
+}
+
+/// The numbers of the calls that the keys and buttons go to.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Neighbours {
+    pub before: Option<u64>,
+    pub after: Option<u64>,
+    pub trouble_before: Option<u64>,
+    pub trouble_after: Option<u64>,
+}
+
+/// What the lanes show.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Window {
+    pub client: u32,
+    /// Its ends and the present instant, in virtual microseconds.
+    pub from_us: u64,
+    pub to_us: u64,
+    pub now_us: u64,
+    /// Before this instant only calls in trouble are kept.
+    pub whole_from_us: Option<u64>,
+    pub tally: Tally,
+    pub ticks: Vec<Tick>,
+    /// They do not overlap in a lane.
+    pub bars: Vec<Bar>,
+    /// When other long calls wait, for writes and for reads.
+    pub others: [Vec<(u64, u64)>; 2],
+    pub marks: Vec<Mark>,
+    /// The selected call, or else the one most worth a look.
+    pub lit: Option<Brief>,
+    pub neighbours: Neighbours,
+    /// The lines of the code around the lit call.
+    pub code: Vec<CodeLine>,
+}
+
+impl Question for Lanes {
+    type Answer = Window;
+}
+
+/// Everything about one call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WhyCall {
+    pub client: u32,
+    pub number: u64,
+    /// Whether what the ledger says of it is told.
+    pub verdicts: bool,
+}
+
+/// What has become of a call's write.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Fate {
+    Safe,
+    AtRisk,
+    /// Only nodes have it whose data will be replaced.
+    Stranded,
+    /// When, in virtual microseconds, and the ledger's sentence.
+    Lost(u64, String),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Story {
+    pub call: Brief,
+    pub steps: Vec<Step>,
+    pub attempts_left_out: u32,
+    pub fate: Option<Fate>,
+    /// The fault that came before its trouble, and what has happened since.
+    pub marks: Vec<Mark>,
+}
+
+impl Question for WhyCall {
+    type Answer = Story;
+}
+
+impl Brief {
+    /// How long it took or has taken so far, in microseconds.
+    pub fn took_us(&self) -> u64 {
+        self.to_us - self.from_us
+    }
+}
+
+/// Why one step of a call went wrong. It replays a part of the run, so it stays the same while the call waits, and is asked once.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WhyStep {
+    pub client: u32,
+    pub node: String,
+    pub writes: bool,
+    /// The node's error; none if it did not reply.
+    pub error: Option<String>,
+    /// When the node is inspected, in virtual microseconds: at the second instant only if the first shows no cause.
+    pub instants: [u64; 2],
+}
+
+impl WhyStep {
+    /// Returns the question for a call's worst trouble: the error that it ended with, else its longest wait, else its last failed attempt.
+    pub fn of(client: u32, story: &Story) -> Option<WhyStep> {
+        let (call, steps) = (&story.call, &story.steps);
+        let has_failed = |step: &&Step| match &step.outcome {
+            Outcome::Refused(error) => is_about_server(error),
+            Outcome::GivenUp => step.waits != Waits::Library && call.class == Class::Failed,
+            outcome => matches!(outcome, Outcome::NoListener | Outcome::Closed | Outcome::Unreachable),
+        };
+        let is_told_to_wait = call.waits_by_design || call.command.starts_with("WAIT ");
+        let len = |step: &&Step| step.to_us - step.from_us;
+        let is_slow = |step: &&Step| {
+            step.waits != Waits::Library
+                && len(step) >= SLOW_US
+                && !(is_told_to_wait && step.waits == Waits::Reply)
+        };
+        // Of equal failures the first is taken, so that a retry does not change the question.
+        let last = steps.iter().rfind(has_failed);
+        let failed = last.and_then(|last| steps.iter().find(|step| step.outcome == last.outcome));
+        let is_final = last.is_some_and(|last| {
+            matches!(last.outcome, Outcome::Refused(_))
+                && steps.iter().rfind(|step| step.waits == Waits::Reply) == Some(last)
+        });
+        let slow = steps.iter().filter(is_slow).max_by_key(len).filter(|_| !is_final);
+        let (step, instants, error) = match (slow, failed) {
+            (Some(step), _) => (step, [step.from_us + SLOW_US / 2, step.from_us + SLOW_US], None),
+            (None, Some(step)) => {
+                let error =
+                    if let Outcome::Refused(error) = &step.outcome { Some(error.clone()) } else { None };
+                (step, [step.to_us, step.from_us], error)
+            }
+            (None, None) => return None,
+        };
+        Some(WhyStep { client, node: step.node.clone(), writes: call.writes, error, instants })
+    }
+}
+
+impl Question for WhyStep {
+    type Answer = String;
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mark {
+    /// In virtual microseconds.
+    pub at_us: u64,
+    pub text: String,
+    /// Whether it is something that was broken.
+    pub is_fault: bool,
+    /// Whether its words are placed before those of others.
+    pub is_major: bool,
+}
+
+/// The errors that are about a server's state.
+#[derive(Clone, Copy)]
+pub enum Refusal {
+    ReadOnly,
+    Loading,
+    MasterDown,
+    NoReplicas,
+    OutOfMemory,
+    Persistence,
+    ClusterDown,
+    Busy,
+    TooManyClients,
+}
+
+/// How they begin. The page reads this table, so it must not point to the functions below: they would link the engine into the page.
+const ERRORS: [(&str, Refusal); 9] = [
+    ("READONLY", Refusal::ReadOnly),
+    ("LOADING", Refusal::Loading),
+    ("MASTERDOWN", Refusal::MasterDown),
+    ("NOREPLICAS", Refusal::NoReplicas),
+    ("OOM", Refusal::OutOfMemory),
+    ("MISCONF", Refusal::Persistence),
+    ("CLUSTERDOWN", Refusal::ClusterDown),
+    ("BUSY ", Refusal::Busy),
+    ("ERR max number of clients", Refusal::TooManyClients),
+];
+
+pub fn refusal(error: &str) -> Option<Refusal> {
+    let error = error.strip_prefix("EXECABORT Transaction discarded because of: ").unwrap_or(error);
+    ERRORS.iter().find(|(start, _)| error.starts_with(start)).map(|(_, refusal)| *refusal)
+}
+
+/// Returns whether an error is about the server's state. Others, such as WRONGTYPE, state their own cause.
+pub fn is_about_server(error: &str) -> bool {
+    refusal(error).is_some()
+}

@@ -1,0 +1,153 @@
+//! Two runs side by side at one instant: what became of the writes, the keys and the nodes in each, and the tape of each since
+//! they parted, with the settings that differ and their cost. Both are played to that instant again, so this is the one
+//! question that takes a while.
+
+use crate::model::{Process, TapeItem};
+use crate::questions::Question;
+use serde::{Deserialize, Serialize};
+use vitrine_core::sim::calls::Tally;
+
+/// How many keys or writes are named.
+const NAMED_MAX: usize = 8;
+
+/// How two runs differ at an instant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Compare {
+    /// The number of the run at the left.
+    pub a: u32,
+    /// The number of the run at the right.
+    pub b: u32,
+    /// The instant, in virtual microseconds.
+    pub at_us: u64,
+}
+
+/// Two runs at one instant.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Compared {
+    /// The instant, in virtual microseconds.
+    pub at_us: u64,
+    /// When they parted.
+    pub parted_us: u64,
+    /// Whether they are the same to the last byte.
+    pub same: bool,
+    /// The run at the left.
+    pub a: Run,
+    /// The run at the right.
+    pub b: Run,
+    /// Keys that both have, with other values.
+    pub changed: KeySample,
+    /// Nodes that differ: the name, and what each is in the first run and in the second.
+    pub nodes: Vec<(String, Node, Node)>,
+    /// Settings that differ on nodes that run in both.
+    pub settings: Vec<Setting>,
+}
+
+/// A directive with different values in the two runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Setting {
+    pub name: String,
+    /// Its value in the first run.
+    pub a: String,
+    /// Its value in the second.
+    pub b: String,
+    /// The nodes that have these values; empty if all that were compared do.
+    pub nodes: Vec<String>,
+}
+
+/// What the operations of a workload went through since its last start.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Load {
+    pub name: String,
+    pub succeeded: u64,
+    /// The number of failed operations for each kind of error.
+    pub errors: Vec<(String, u64)>,
+    /// Errors plus operations with an unknown outcome.
+    pub failed: u64,
+    pub retries: u64,
+    /// Operations that still wait for their reply.
+    pub waiting: u64,
+    /// The latency of those that succeeded, in microseconds.
+    pub p99_us: u64,
+    /// The longest wait, whether the operation succeeded, failed or still waits.
+    pub longest_us: u64,
+    /// Whether a failed operation may have waited longer: under heavy load, not all of them are timed.
+    pub may_be_longer: bool,
+}
+
+/// One of the runs.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Run {
+    /// Its acknowledged writes; none without a ledger.
+    pub writes: Option<Writes>,
+    /// How many keys its masters hold.
+    pub keys: usize,
+    /// Those that the other run's do not.
+    pub keys_only: KeySample,
+    /// Its tape since they parted, with the state of every node's lane before.
+    pub tape: Vec<TapeItem>,
+    /// The name of each app, and what its calls went through since its last start.
+    pub calls: Vec<(String, Tally)>,
+    pub loads: Vec<Load>,
+    /// Commands that were typed since the runs parted, and not in the other run. A restart may have undone their settings.
+    pub commands_only: KeySample,
+}
+
+/// Acknowledged writes of a run, as its ledger counts them.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Writes {
+    pub safe: u64,
+    pub at_risk: u64,
+    /// Those at risk that the master of their key does not have, so that clients cannot read them.
+    pub stranded: u64,
+    /// Those at risk whose key has no master. The next master decides whether they survive.
+    pub ownerless: u64,
+    /// How many were acknowledged since the runs parted.
+    pub since: u64,
+    /// Those that are lost.
+    pub lost: KeySample,
+    /// Why, in the engine's words.
+    pub why: String,
+}
+
+/// A number of things, and the first of them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeySample {
+    /// How many keys there are, also those that are not named.
+    pub count: usize,
+    /// The names of the first.
+    pub first: Vec<String>,
+}
+
+impl KeySample {
+    pub fn new(count: usize, names: impl IntoIterator<Item = String>) -> KeySample {
+        KeySample { count, first: names.into_iter().take(NAMED_MAX).collect() }
+    }
+}
+
+/// What a node is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Node {
+    /// Whether it runs.
+    pub process: Process,
+    /// What it says of itself; none if it does not run.
+    pub says: Option<Says>,
+}
+
+/// What a node says of itself.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Says {
+    /// Whom it replicates; none for a master.
+    pub master: Option<String>,
+    /// Its config epoch, in a cluster.
+    pub epoch: Option<u64>,
+    /// How many slots it serves.
+    pub slots: u32,
+    /// How many keys it holds.
+    pub keys: u64,
+    /// Whether the cluster serves, in a cluster.
+    pub cluster_ok: Option<bool>,
+}
+
+impl Question for Compare {
+    type Answer = Compared;
+}

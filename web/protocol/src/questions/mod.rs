@@ -1,0 +1,102 @@
+//! Questions about the world that change nothing, and the types of their answers: a module for each panel that asks.
+//!
+//! `vitrine_session::answers` answers them.
+
+pub mod calls;
+pub mod charts;
+pub mod clients;
+pub mod code;
+pub mod compare;
+pub mod config;
+pub mod disk;
+pub mod faults;
+pub mod keys;
+pub mod latency;
+pub mod ledger;
+pub mod log;
+pub mod memory;
+pub mod messages;
+pub mod replication;
+pub mod share;
+pub mod slots;
+pub mod stage;
+pub mod why;
+pub mod workload;
+
+use crate::{Answer, wire};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+/// What a panel asks. [`AnyQuestion`] lists all questions.
+pub trait Question: Clone + PartialEq + Into<AnyQuestion> + 'static {
+    /// What the engine returns.
+    type Answer: Serialize + DeserializeOwned + 'static;
+}
+
+macro_rules! questions {
+    ($( $name:ident($question:ty), )+) => {
+        /// Any question of a panel, on its way to the engine.
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+        pub enum AnyQuestion {
+            $( $name($question), )+
+        }
+
+        $(
+            impl From<$question> for AnyQuestion {
+                fn from(question: $question) -> AnyQuestion {
+                    AnyQuestion::$name(question)
+                }
+            }
+        )+
+
+        #[cfg(any(test, feature = "testing"))]
+        impl AnyQuestion {
+            /// The names of all questions.
+            pub const NAMES: &[&str] = &[ $( stringify!($name), )+ ];
+        }
+    };
+}
+
+questions! {
+    Keys(keys::Keys),
+    Value(keys::Value),
+    Replication(replication::Replication),
+    Disk(disk::Disk),
+    SavedFile(disk::SavedFile),
+    Config(config::Config),
+    Log(log::Log),
+    Latency(latency::Latency),
+    Memory(memory::Memory),
+    Clients(clients::Clients),
+    Callers(calls::Callers),
+    Lanes(calls::Lanes),
+    WhyCall(calls::WhyCall),
+    WhyStep(calls::WhyStep),
+    Charts(charts::Charts),
+    Code(code::Code),
+    Compare(compare::Compare),
+    CheckLines(faults::CheckLines),
+    Ledger(ledger::Ledger),
+    Writes(ledger::Writes),
+    UnderWay(messages::UnderWay),
+    Carried(share::Carried),
+    RealServers(share::RealServers),
+    TraceLines(share::TraceLines),
+    Slots(slots::Slots),
+    Around(stage::Around),
+    Servers(stage::server::Servers),
+    Streams(stage::replicas::Streams),
+    Why(why::Why),
+    Workloads(workload::Workloads),
+}
+
+/// Reads what the engine answered to a question of this type.
+///
+/// # Errors
+/// It answered another one.
+pub fn answer_of<Q: Question>(answer: Answer) -> Result<Q::Answer, String> {
+    match answer {
+        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
+        _ => Err("The engine answered something else.".into()),
+    }
+}

@@ -1,0 +1,8 @@
+//! Text formatting that both the page and the session use.
+
+pub mod hex;
+pub mod join_names;
+pub mod new_cluster;
+pub mod secrets;
+pub mod seeds;
+pub mod words;

@@ -1,0 +1,63 @@
+//! What happened to the servers while calls were made: the faults and takeovers of the tape.
+
+use crate::memory::Memory;
+use vitrine_core::sim::calls::Step;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{TapeItem, TapeMark};
+use vitrine_protocol::questions::calls::{Brief, Fate, Mark};
+
+/// How many marks the lanes show, and how many a call's "Why?" lists.
+const SHOWN_MAX: usize = 24;
+const LISTED_MAX: usize = 8;
+/// Among so many marks before a call its fault is looked for.
+const SEARCHED_MAX: usize = 200;
+
+/// The marks up to an instant, newest first.
+fn until(world: &World, to_us: u64) -> impl Iterator<Item = Mark> {
+    Memory::of(world).tape_until(to_us).filter_map(|item| {
+        let TapeItem::Mark { node, at_us, mark, text } = item else { return None };
+        let name = node.and_then(|node| world.setup().nodes.get(usize::from(node))).map(|node| &node.name);
+        let (text, is_fault) = match (mark, name) {
+            (TapeMark::Fail, Some(name)) => (format!("the others agree that {name} is down"), false),
+            (TapeMark::Up, Some(name)) => (format!("{name} takes over"), false),
+            (TapeMark::Restart | TapeMark::Resume | TapeMark::Heal, _) => (text.clone(), false),
+            (TapeMark::Crash | TapeMark::Kill | TapeMark::Shutdown | TapeMark::Pause | TapeMark::Wall, _)
+            | (TapeMark::Other(Some(_)), _) => (text.clone(), true),
+            _ => return None,
+        };
+        // What follows a semicolon is for those who know more.
+        let text = text.split(';').next()?.to_owned();
+        Some(Mark { at_us: *at_us, text, is_fault, is_major: is_fault || *mark == TapeMark::Up })
+    })
+}
+
+/// The last marks between two instants, oldest first. Of those at one instant, the first stands for all.
+pub fn between(world: &World, from_us: u64, to_us: u64) -> Vec<Mark> {
+    let mut marks: Vec<Mark> =
+        until(world, to_us).take_while(|mark| mark.at_us >= from_us).take(SHOWN_MAX).collect();
+    marks.reverse();
+    marks.dedup_by_key(|mark| mark.at_us);
+    marks
+}
+
+/// The last fault before a call's trouble, and what has happened from then to its end. A fault that names one of its nodes is preferred.
+pub fn behind(world: &World, call: &Brief, steps: &[Step], fate: Option<&Fate>) -> Vec<Mark> {
+    let to_us = if let Some(Fate::Lost(at_us, _)) = fate { call.to_us.max(*at_us) } else { call.to_us };
+    let writer = call.stale.as_ref().map(|(stale, _)| stale.written_on.as_str());
+    let nodes: Vec<&str> =
+        steps.iter().map(|step| step.node.as_str()).chain(writer).filter(|n| !n.is_empty()).collect();
+    let names_one = |mark: &&Mark| mark.text.split([' ', ',', ':']).any(|word| nodes.contains(&word));
+    let faults: Vec<Mark> = until(world, to_us).take(SEARCHED_MAX).filter(|mark| mark.is_fault).collect();
+    // An old fault on a node that the call never met explains nothing.
+    let is_near = |mark: &&Mark| {
+        mark.at_us >= call.from_us || world.active_faults().iter().any(|f| f.since_us == mark.at_us)
+    };
+    let Some(fault) = faults.iter().find(names_one).or_else(|| faults.iter().find(is_near)) else {
+        return Vec::new();
+    };
+    let mut marks = between(world, fault.at_us.min(call.from_us), to_us);
+    marks.retain(|mark| mark.at_us != fault.at_us);
+    marks.drain(..marks.len().saturating_sub(LISTED_MAX - 1));
+    marks.insert(marks.partition_point(|mark| mark.at_us < fault.at_us), fault.clone());
+    marks
+}

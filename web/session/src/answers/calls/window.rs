@@ -1,0 +1,198 @@
+//! Which calls the lanes show, and how they are bundled. The worker does this, so an answer is small however many calls there are.
+
+use super::marks;
+use super::{brief, class};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use vitrine_core::sim::calls::{Call, Report, Tally};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::questions::calls::{Bar, Class, CodeLine, Lanes, Neighbours, Tick, Window};
+use vitrine_protocol::shared::words::shortened;
+
+/// How many units of the drawing a second takes, unless the window would be shorter than [`SPAN_MIN_US`].
+const SECOND_WIDTH: u64 = 88;
+const SPAN_MIN_US: u64 = 8_000_000;
+/// More than two calls within so many units are one tick.
+const BUNDLE_WIDTH: u64 = 20;
+/// A call of at least so many units shows its steps.
+const BAR_WIDTH_MIN: u64 = 6;
+/// How many lines of the code are sent, and how many characters of each.
+const LINES_MAX: usize = 80;
+const LINE_LEN_MAX: usize = 200;
+
+/// Whether a call was slow, or had to be tried again.
+pub fn is_held_up(call: &Call, now_us: u64) -> bool {
+    call.is_retried || call.held_us(now_us) >= vitrine_core::sim::calls::SLOW_US
+}
+
+/// A look at the calls of a client.
+struct Look<'a> {
+    report: &'a Report<'a>,
+    now_us: u64,
+    ask: Lanes,
+    from_us: u64,
+    to_us: u64,
+}
+
+/// The ends of the window. It follows the clock, but stops before the selected call leaves it, and grows for a long one.
+fn ends(started_us: u64, now_us: u64, width: u64, picked: Option<&Call>) -> (u64, u64) {
+    let took_us = picked.map_or(0, |call| call.took_us(now_us));
+    let span_us = (width * 1_000_000 / SECOND_WIDTH).max(SPAN_MIN_US).max(took_us + took_us / 3);
+    let live_us =
+        (now_us + span_us / 20).saturating_sub(span_us).max(started_us.saturating_sub(span_us / 40));
+    let held_us = picked.map(|call| call.began_us.saturating_sub((span_us - took_us) / 2));
+    let from_us = held_us.map_or(live_us, |held_us| held_us.min(live_us));
+    (from_us, from_us + span_us)
+}
+
+/// What the lanes show of a client.
+pub fn of(world: &World, ask: Lanes) -> Option<Window> {
+    let (report, now_us) = (world.calls(ask.client)?, world.now_us());
+    let picked = ask.picked.and_then(|number| report.call(number));
+    let (from_us, to_us) = ends(report.started_us(), now_us, ask.width.into(), picked);
+    let look = Look { report: &report, now_us, ask, from_us, to_us };
+    let seen: Vec<&Call> =
+        report.calls().filter(|call| call.began_us <= to_us && look.end(call) >= from_us).collect();
+    let lit = picked.or_else(|| look.most_notable(&seen));
+    let (writes, reads) = (look.bars(&seen, true, lit), look.bars(&seen, false, lit));
+    let tally = report.tally();
+    let code = world.app_view(ask.client).map(|app| look.code(&app.code, &seen, lit));
+    Some(Window {
+        client: ask.client,
+        from_us,
+        to_us,
+        now_us,
+        whole_from_us: Some(report.whole_from_us())
+            .filter(|&whole_us| whole_us > from_us.max(report.started_us())),
+        tally: if ask.verdicts { tally } else { Tally { lost: 0, stale: 0, twice: 0, ..tally } },
+        ticks: look.ticks(&seen),
+        bars: [writes.0, reads.0].concat(),
+        others: [writes.1, reads.1],
+        marks: marks::between(world, from_us, to_us),
+        lit: lit.map(|call| brief(&report, call, now_us, ask.verdicts)),
+        neighbours: look.neighbours(picked),
+        code: code.unwrap_or_default(),
+    })
+}
+
+impl<'a> Look<'a> {
+    fn end(&self, call: &Call) -> u64 {
+        call.began_us + call.took_us(self.now_us)
+    }
+
+    fn class(&self, call: &Call) -> Class {
+        class(self.report, call, self.ask.verdicts)
+    }
+
+    fn is_troubled(&self, call: &Call) -> bool {
+        self.class(call) > Class::Open || is_held_up(call, self.now_us)
+    }
+
+    /// How long so many units of the drawing are, in microseconds.
+    fn time_of(&self, units: u64) -> u64 {
+        ((self.to_us - self.from_us) * units / u64::from(self.ask.width.max(1))).max(1)
+    }
+
+    /// The call that was held up longest, or else the latest of the worst.
+    fn most_notable(&self, seen: &[&'a Call]) -> Option<&'a Call> {
+        let held_us = |call: &Call| if is_held_up(call, self.now_us) { call.held_us(self.now_us) } else { 0 };
+        let troubled = seen.iter().copied().filter(|call| self.is_troubled(call));
+        troubled.max_by_key(|call| (held_us(call), self.class(call)))
+    }
+
+    /// The ends of calls. Bundles begin at multiples of their length, so they stay the same while the window moves.
+    fn ticks(&self, seen: &[&Call]) -> Vec<Tick> {
+        let bundle_us = self.time_of(BUNDLE_WIDTH);
+        let mut bundles = BTreeMap::<_, Vec<(Class, u64, Option<&Call>)>>::new();
+        for &call in seen.iter().filter(|call| call.end.is_some() && self.end(call) <= self.to_us) {
+            let entry = (self.class(call), self.end(call), Some(call));
+            bundles.entry((call.writes(), entry.1 / bundle_us)).or_default().push(entry);
+        }
+        let beside = self.report.lost_beside().into_iter().filter(|_| self.ask.verdicts);
+        for at_us in beside.filter(|at_us| (self.from_us..=self.to_us).contains(at_us)) {
+            bundles.entry((true, at_us / bundle_us)).or_default().push((Class::Lost, at_us, None));
+        }
+        let mut ticks = Vec::new();
+        for ((writes, place), calls) in bundles {
+            let tick = |(class, at_us, call): (Class, u64, Option<&Call>), count| {
+                let call = call.map(|call| brief(self.report, call, self.now_us, self.ask.verdicts));
+                Tick { at_us, writes, count, class, call }
+            };
+            if calls.len() <= 2 {
+                ticks.extend(calls.into_iter().map(|call| tick(call, 1)));
+            } else if let Some(&(class, _, call)) = calls
+                .iter()
+                .max_by_key(|(class, _, call)| (*class, call.map(|call| call.took_us(self.now_us))))
+            {
+                let at_us =
+                    (place * bundle_us + bundle_us / 2).clamp(self.from_us, self.now_us.min(self.to_us));
+                ticks.push(tick((class, at_us, call), calls.len() as u32));
+            }
+        }
+        ticks
+    }
+
+    /// The long calls of a lane. The lit one and the longest show their steps; of those that overlap these, only the time is told.
+    fn bars(&self, seen: &[&Call], writes: bool, lit: Option<&Call>) -> (Vec<Bar>, Vec<(u64, u64)>) {
+        let is_long = |call: &&Call| {
+            call.writes() == writes && call.took_us(self.now_us) >= self.time_of(BAR_WIDTH_MIN)
+        };
+        let mut long: Vec<&Call> = seen.iter().copied().filter(is_long).collect();
+        long.sort_by_key(|call| {
+            (
+                lit.is_none_or(|lit| lit.number != call.number),
+                Reverse((call.held_us(self.now_us), call.took_us(self.now_us))),
+            )
+        });
+        let (mut bars, mut others) = (Vec::<Bar>::new(), Vec::new());
+        for call in long {
+            let (from_us, to_us) = (call.began_us, self.end(call));
+            if bars.iter().all(|bar| bar.call.to_us <= from_us || to_us <= bar.call.from_us) {
+                let steps = self.report.steps(call);
+                bars.push(Bar { call: brief(self.report, call, self.now_us, self.ask.verdicts), steps });
+            } else if !call.waits_by_design() {
+                others.push((from_us, to_us));
+            }
+        }
+        others.sort_unstable();
+        others.dedup_by(|later, kept| {
+            let overlaps = later.0 <= kept.1;
+            if overlaps {
+                kept.1 = kept.1.max(later.1);
+            }
+            overlaps
+        });
+        (bars, others)
+    }
+
+    /// Without a selected call, the way begins behind the last one.
+    fn neighbours(&self, picked: Option<&Call>) -> Neighbours {
+        let number = picked.map_or(u64::MAX, |call| call.number);
+        let before = || self.report.calls().rev().filter(|call| call.number < number);
+        let after = || self.report.calls().filter(|call| call.number > number);
+        Neighbours {
+            before: before().next().map(|call| call.number),
+            after: after().next().map(|call| call.number),
+            trouble_before: before().find(|call| self.is_troubled(call)).map(|call| call.number),
+            trouble_after: after().find(|call| self.is_troubled(call)).map(|call| call.number),
+        }
+    }
+
+    fn code(&self, code: &str, seen: &[&Call], lit: Option<&Call>) -> Vec<CodeLine> {
+        let mut calls: BTreeMap<u32, u64> =
+            self.report.calls().map(|call| (call.line, call.number)).collect();
+        let mut by_trouble = seen.to_vec();
+        by_trouble.retain(|call| self.is_troubled(call));
+        by_trouble.sort_by_key(|call| (self.class(call), call.held_us(self.now_us)));
+        calls.extend(by_trouble.iter().map(|call| (call.line, call.number)));
+        calls.remove(&0);
+        let middle = lit.map(|call| call.line).filter(|&line| line > 0).or(calls.keys().next().copied());
+        let first = (middle.unwrap_or(0) as usize).saturating_sub(LINES_MAX / 2);
+        let line = |(number, text): (u32, &str)| CodeLine {
+            number,
+            text: shortened(text, LINE_LEN_MAX),
+            call: calls.get(&number).copied(),
+        };
+        (1..).zip(code.lines()).skip(first).take(LINES_MAX).map(line).collect()
+    }
+}

@@ -1,0 +1,11 @@
+//! What is drawn over time: operations a second, latencies, memory, replication.
+
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use vitrine_protocol::questions::charts::{Charts, Lines};
+
+impl Answerable for Charts {
+    fn answer(self, engine: &Engine) -> Result<Lines, String> {
+        Ok(engine.samples().lines(self.whole))
+    }
+}

@@ -1,0 +1,209 @@
+//! Two runs side by side at one instant: what became of the writes, the keys and the nodes in each, and the tape of each since
+//! they parted, with the settings that differ and their cost. Both are played to that instant again, so this is the one
+//! question that takes a while.
+
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use crate::memory::Memory;
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::config;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::ledger::{Risk, Summary, WriteView};
+use vitrine_core::sim::timeline::Comparison;
+use vitrine_core::sim::timeline::compare::NodeFacts;
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{Process, TapeItem};
+use vitrine_protocol::questions::compare::{
+    Compare, Compared, KeySample, Load, Node, Run, Says, Setting, Writes,
+};
+use vitrine_protocol::shared::words;
+
+/// How many characters of a command are shown.
+const COMMAND_LEN_MAX: usize = 200;
+
+impl Answerable for Compare {
+    fn answer(self, engine: &Engine) -> Result<Compared, String> {
+        let (time, Compare { a, b, at_us }) = (engine.timeline(), self);
+        let parted = time.parted(a, b);
+        if a == b {
+            return Err("Choose two different runs.".into());
+        }
+        if at_us < parted.at_us {
+            let when = words::clock_short(parted.at_us);
+            return Err(format!("The runs are identical until {when}. Choose a later time."));
+        }
+        let (world_a, world_b) = (time.world_at(a, at_us)?, time.world_at(b, at_us)?);
+        let Comparison { same, nodes, keys, .. } = Comparison::of(&world_a, &world_b, parted);
+        let both = keys.same + keys.changed.0;
+        let before =
+            time.world_at(a, parted.at_us)?.ledger_counts().map_or(0, |ledger| acknowledged(&ledger));
+        let run = |world: &World, other: &World, only: (usize, Vec<String>)| Run {
+            writes: writes_of(world, before),
+            loads: loads(world),
+            commands_only: commands_only(world, other, parted.at_us),
+            keys: both + only.0,
+            keys_only: KeySample::new(only.0, only.1),
+            tape: tape(world, parted.at_us),
+            calls: world
+                .apps()
+                .into_iter()
+                .filter_map(|app| Some((app.name, world.calls(app.client)?.tally())))
+                .collect(),
+        };
+        let node = |n: &vitrine_core::sim::timeline::compare::NodeDifference| {
+            let (a, b) = (node(&world_a, &n.a), node(&world_b, &n.b));
+            (a != b).then(|| (n.node.clone(), a, b))
+        };
+        Ok(Compared {
+            at_us,
+            parted_us: parted.at_us,
+            same,
+            a: run(&world_a, &world_b, keys.only_a),
+            b: run(&world_b, &world_a, keys.only_b),
+            changed: KeySample::new(keys.changed.0, keys.changed.1),
+            nodes: nodes.iter().filter_map(node).collect(),
+            settings: settings(&world_a, &world_b),
+        })
+    }
+}
+
+fn acknowledged(ledger: &Summary) -> u64 {
+    ledger.safe + ledger.at_risk + ledger.lost
+}
+
+/// Returns the writes of a run, of which `before` were acknowledged before the runs parted.
+fn writes_of(world: &World, before: u64) -> Option<Writes> {
+    let named = |write: &WriteView| {
+        format!("{} {}", write.command.to_ascii_uppercase(), String::from_utf8_lossy(&write.key))
+    };
+    let ledger = world.ledger_summary()?;
+    let mut why: Vec<&str> = ledger.losses.iter().map(|loss| loss.cause.text.as_str()).collect();
+    why.dedup();
+    Some(Writes {
+        safe: ledger.safe,
+        at_risk: ledger.at_risk,
+        stranded: ledger.risks.get(&Risk::Stranded).copied().unwrap_or(0),
+        // A master that is frozen still owns its writes, but serves none.
+        ownerless: ledger.risks.get(&Risk::NoOwner).copied().unwrap_or(0).max(world.unserved_writes()),
+        since: acknowledged(&ledger).saturating_sub(before),
+        lost: KeySample::new(
+            ledger.lost as usize,
+            ledger.losses.iter().flat_map(|loss| loss.writes.iter().map(named)),
+        ),
+        why: why.join(" "),
+    })
+}
+
+fn loads(world: &World) -> Vec<Load> {
+    let (callers, pending) = (world.callers(), world.pending_operations());
+    let load = |name: String| {
+        let stats = world.workload_stats(&name)?;
+        let failed = stats.run.errors + stats.run.unknown;
+        // The workload's own figures time only its successes. Its calls time the failures too.
+        let client = callers.iter().find(|caller| caller.name == name).map(|caller| caller.client);
+        let calls =
+            client.and_then(|client| world.calls(client)).map(|calls| calls.tally()).unwrap_or_default();
+        let waiting = pending.iter().filter(|op| Some(op.id.workload) == client);
+        let waits_us = waiting.map(|op| world.now_us().saturating_sub(op.invoked_us));
+        Some(Load {
+            name,
+            succeeded: stats.run.ok,
+            errors: stats.errors.into_iter().collect(),
+            failed,
+            retries: stats.retried.values().sum(),
+            waiting: stats.pending,
+            p99_us: stats.run.latency.p99_us,
+            longest_us: waits_us.fold(stats.run.latency.max_us.max(calls.longest_us), u64::max),
+            may_be_longer: calls.failed < failed,
+        })
+    };
+    world.workloads().into_iter().filter_map(load).collect()
+}
+
+/// Returns the lines that were typed into terminals since an instant.
+fn typed(world: &World, since_us: u64) -> impl Iterator<Item = &String> {
+    world.actions().iter().filter_map(move |record| match &record.action {
+        Action::TypeLine { line, .. } if record.at_us >= since_us => Some(line),
+        _ => None,
+    })
+}
+
+fn commands_only(world: &World, other: &World, since_us: u64) -> KeySample {
+    let mut seen: BTreeSet<&String> = typed(other, since_us).collect();
+    let only: Vec<&String> = typed(world, since_us).filter(|line| seen.insert(*line)).collect();
+    KeySample::new(only.len(), only.into_iter().map(|line| words::shortened(line, COMMAND_LEN_MAX)))
+}
+
+fn settings(a: &World, b: &World) -> Vec<Setting> {
+    let directives = |world: &World, node: &str| {
+        let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
+        let all = config::get(world.node(node)?.config(), &[b"*".as_slice()]);
+        Some(all.into_iter().map(|(name, value)| (text(name), text(value))).collect::<BTreeMap<_, _>>())
+    };
+    // CONFIG GET lists a directive under its old name too, and the table of nodes has the roles.
+    let is_shown = |name: &str| {
+        !["slave", "ziplist", "lua-time-limit", "replicaof"].iter().any(|old| name.contains(old))
+    };
+    let (mut found, mut compared) = (BTreeMap::<_, Vec<String>>::new(), 0);
+    for node in &a.setup().nodes {
+        let Some((in_a, mut in_b)) = directives(a, &node.name).zip(directives(b, &node.name)) else {
+            continue;
+        };
+        compared += 1;
+        for (name, value) in in_a.into_iter().filter(|(name, _)| is_shown(name)) {
+            if let Some(other) = in_b.remove(&name).filter(|other| *other != value) {
+                found.entry((name, value, other)).or_default().push(node.name.clone());
+            }
+        }
+    }
+    let setting = |((name, a, b), nodes): ((String, String, String), Vec<String>)| Setting {
+        name,
+        a,
+        b,
+        nodes: if nodes.len() == compared { Vec::new() } else { nodes },
+    };
+    found.into_iter().map(setting).collect()
+}
+
+fn node(world: &World, facts: &NodeFacts) -> Node {
+    let named = |addr: &String| {
+        let node =
+            addr.rsplit_once(':').and_then(|(host, port)| world.node_of_address(host, port.parse().ok()?));
+        node.map_or(addr.as_str(), |node| world.name_of_host(node)).to_owned()
+    };
+    Node {
+        process: match facts.process {
+            Life::Running => Process::Up,
+            Life::Paused => Process::Paused,
+            Life::Killed => Process::Killed,
+            Life::PowerLost => Process::Crashed,
+            Life::Exited { .. } | Life::Refused { .. } => Process::Stopped,
+        },
+        says: facts.role.map(|_| Says {
+            master: facts.master.as_ref().map(named),
+            epoch: facts.epoch,
+            slots: facts.slots,
+            keys: facts.keys,
+            cluster_ok: facts.cluster_ok,
+        }),
+    }
+}
+
+/// A world's tape since an instant, with the state of each lane before it.
+fn tape(world: &World, since_us: u64) -> Vec<TapeItem> {
+    let mut before: Vec<Option<TapeItem>> = vec![None; world.setup().nodes.len()];
+    let mut since = Vec::new();
+    for item in Memory::of(world).tape_after(0).cloned() {
+        match &item {
+            TapeItem::Lane { node, at_us, .. } if *at_us < since_us => {
+                if let Some(place) = before.get_mut(usize::from(*node)) {
+                    *place = Some(item);
+                }
+            }
+            TapeItem::Mark { at_us, .. } if *at_us < since_us => {}
+            _ => since.push(item),
+        }
+    }
+    before.into_iter().flatten().chain(since).collect()
+}

@@ -1,0 +1,309 @@
+//! The durability lens: how much of each file is where, and where the records of one of them begin.
+//!
+//! Boundaries come from the file's own format: commands of an append-only file, sections of an RDB file, lines of anything else. Of a
+//! long file the end is read (of an RDB file the beginning); the first boundary in it is the first place from which whole commands follow to the end.
+
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use serde_bytes::ByteBuf;
+use vitrine_core::config::text::quote;
+use vitrine_core::persist::rdb::decode::Cursor;
+use vitrine_core::persist::rdb::opcode;
+use vitrine_core::sim::world::World;
+use vitrine_core::store::limits::Limits;
+use vitrine_protocol::questions::disk::{
+    Disk, DiskContents, File, Meaning, OpenedFile, Record, RecordBytes, RecordPart, SavedFile,
+};
+use vitrine_protocol::shared::hex::{hex, printable};
+
+/// How many bytes of a file are read from its end.
+const TAIL_LEN: u64 = 256 << 10;
+/// How many records are shown.
+const RECORDS_MAX: usize = 160;
+/// How many parts of a record are shown as bytes.
+const PARTS_MAX: usize = 64;
+/// How many bytes of a part are shown.
+const PART_LEN: usize = 64;
+/// How many bytes of a record's words its label has.
+const LABEL_LEN: usize = 60;
+
+/// The labels of a command that breaks off, and of bytes without any whole command.
+pub(crate) const BROKEN: &str = "not a whole command";
+pub(crate) const NONE_WHOLE: &str = "no whole command";
+
+impl Answerable for Disk {
+    fn answer(self, engine: &Engine) -> Result<DiskContents, String> {
+        let world = engine.world();
+        let node = &self.node;
+        let index = world.node_index(node).ok_or_else(|| format!("There is no node {node}."))? as usize;
+        let status = world.node(node).map(|n| n.status());
+        let entries = world.node_entries();
+        let mut files: Vec<File> = (entries[index].files.iter())
+            .map(|f| File {
+                path: f.path.clone(),
+                durable: f.durable_len.min(f.len.saturating_sub(f.dirty.min(f.len))),
+                written: f.len,
+                pending: f.pending,
+            })
+            .collect();
+        files.sort_by_key(|f| (!f.path.ends_with(".incr.aof"), !f.path.contains(".aof."), f.path.clone()));
+        let asked = files.iter().find(|f| Some(&f.path) == self.path.as_ref());
+        let opened = asked.or(files.first()).map(|file| open(world, node, file, self.at));
+        Ok(DiskContents {
+            appendfsync: status.as_ref().map(|s| s.appendfsync.to_owned()),
+            buffered: status.as_ref().map_or(0, |s| s.aof_buffered),
+            files,
+            opened,
+        })
+    }
+}
+
+impl Answerable for SavedFile {
+    fn answer(self, engine: &Engine) -> Result<ByteBuf, String> {
+        let SavedFile { node, path } = self;
+        let file = engine.world().read_file(&node, &path);
+        file.map(ByteBuf::from).ok_or_else(|| format!("{node} has no file {path}."))
+    }
+}
+
+/// Reads the records of a file, and the bytes of the one at `at`.
+fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> OpenedFile {
+    let rdb = world.read_part(node, &file.path, 0, 5) == b"REDIS";
+    let from = if rdb { 0 } else { file.written.saturating_sub(TAIL_LEN) };
+    let tail = world.read_part(node, &file.path, from, TAIL_LEN as usize);
+    let mut spans = if rdb {
+        sections(&tail, file.written as usize)
+    } else if file.path.contains(".aof") && !file.path.ends_with(".manifest") {
+        commands(&tail, from == 0)
+    } else {
+        lines(&tail)
+    };
+    let hidden = spans.len().saturating_sub(RECORDS_MAX);
+    spans.drain(..hidden);
+    let place = |at: usize| from + at as u64;
+    let chosen = at.and_then(|at| spans.iter().find(|(a, b, _)| (place(*a)..place(*b)).contains(&at)));
+    let bytes = chosen.or(spans.last()).map(|(a, b, label)| {
+        let record = &tail[(*a).min(tail.len())..(*b).min(tail.len())];
+        let parts =
+            if record.starts_with(b"*") { words(record) } else { vec![(0, record.len(), Meaning::Plain)] };
+        let part = |(from, to, meaning): (usize, usize, Meaning)| RecordPart {
+            at: place(a + from),
+            bytes: record[from..to.min(from + PART_LEN)].to_vec().into(),
+            meaning,
+        };
+        RecordBytes { label: label.clone(), parts: parts.into_iter().take(PARTS_MAX).map(part).collect() }
+    });
+    let record = |(a, b, label): &Span| Record { from: place(*a), to: place(*b), label: label.clone() };
+    let records = spans.iter().map(record).collect();
+    OpenedFile { file: file.clone(), records, whole: hidden == 0 && from == 0, bytes }
+}
+
+/// A record: where it begins and ends in the bytes that were read, and what it is.
+type Span = (usize, usize, String);
+
+/// The number behind `*` or `$` at a place, and where its line ends.
+fn count(b: &[u8], at: usize, sign: u8) -> Option<(usize, usize)> {
+    if b.get(at) != Some(&sign) {
+        return None;
+    }
+    let end = at + b[at..].iter().take(24).position(|&c| c == b'\n')? + 1;
+    let digits = std::str::from_utf8(b.get(at + 1..end.checked_sub(2)?)?).ok()?;
+    Some((digits.parse().ok()?, end))
+}
+
+/// The words of the command at a place as ranges, and where it ends. `None` if it is no whole command.
+fn command(b: &[u8], at: usize) -> Option<(Vec<(usize, usize)>, usize)> {
+    let (words, mut at) = count(b, at, b'*')?;
+    let mut out = Vec::new();
+    for _ in 0..words {
+        let (len, from) = count(b, at, b'$')?;
+        let end = from.checked_add(len)?;
+        if b.get(end..end + 2)? != b"\r\n" {
+            return None;
+        }
+        out.push((from, end));
+        at = end + 2;
+    }
+    Some((out, at))
+}
+
+fn label(b: &[u8], words: &[(usize, usize)]) -> String {
+    let mut out = String::new();
+    for &(from, to) in words {
+        if out.len() >= LABEL_LEN {
+            out.push_str(" …");
+            break;
+        }
+        let word = &b[from..to.min(from + LABEL_LEN)];
+        let plain = !word.is_empty()
+            && word.iter().all(|c| c.is_ascii_graphic() && !matches!(c, b'"' | b'\\' | b'\''));
+        let text = if plain { String::from_utf8_lossy(word).into_owned() } else { quote(word) };
+        let sep = if out.is_empty() { "" } else { " " };
+        out.push_str(&format!("{sep}{text}{}", if to - from > LABEL_LEN { "…" } else { "" }));
+    }
+    out
+}
+
+/// The commands of an append-only file, or of its end.
+pub(crate) fn commands(b: &[u8], whole: bool) -> Vec<Span> {
+    if b.is_empty() {
+        return Vec::new();
+    }
+    let follow = |mut at: usize| {
+        let mut out: Vec<Span> = Vec::new();
+        while at < b.len() {
+            if b[at] == b'#' {
+                // An annotation: aof-timestamp-enabled.
+                let end = b[at..].iter().position(|&c| c == b'\n').map_or(b.len(), |i| at + i + 1);
+                out.push((at, end, String::from_utf8_lossy(&b[at..end]).trim_end().to_owned()));
+                at = end;
+                continue;
+            }
+            let Some((words, end)) = command(b, at) else { break };
+            out.push((at, end, label(b, &words)));
+            at = end;
+        }
+        (out, at)
+    };
+    let starts = |at: &usize| (whole && *at == 0) || b[*at..].starts_with(b"*");
+    // Bytes of a value can look like a command: what follows a true boundary is whole commands.
+    let first = (0..b.len()).filter(starts).find(|&at| {
+        at == 0 && whole
+            || command(b, at).is_some_and(|(_, end)| b.get(end).is_none_or(|next| b"*#".contains(next)))
+    });
+    let Some(first) = first else { return vec![(0, b.len(), NONE_WHOLE.to_owned())] };
+    let (mut out, end) = follow(first);
+    if end < b.len() {
+        out.push((end, b.len(), BROKEN.to_owned()));
+    }
+    out
+}
+
+/// The parts of a command: its count, and length and bytes of each word.
+fn words(b: &[u8]) -> Vec<(usize, usize, Meaning)> {
+    let Some((words, _)) = command(b, 0) else { return vec![(0, b.len(), Meaning::Broken)] };
+    let mut at = count(b, 0, b'*').map_or(0, |c| c.1);
+    let mut out = vec![(0, at, Meaning::Words(words.len()))];
+    for (i, &(from, to)) in words.iter().enumerate() {
+        out.push((at, from, Meaning::Bytes(to - from)));
+        out.push((from, to + 2, Meaning::Word(i)));
+        at = to + 2;
+    }
+    out
+}
+
+/// The lines of a text file.
+fn lines(b: &[u8]) -> Vec<Span> {
+    let mut at = 0;
+    let line = |l: &[u8]| {
+        at += l.len();
+        (at - l.len(), at, printable(&l[..l.len().min(LABEL_LEN)]))
+    };
+    b.split_inclusive(|&c| c == b'\n').map(line).collect()
+}
+
+/// The sections of an RDB file (`rdbSaveRio`, rdb.c 7.0.15).
+fn sections(b: &[u8], len: usize) -> Vec<Span> {
+    let mut cursor = Cursor::new(b);
+    let mut out = Vec::new();
+    while out.len() + 2 < RECORDS_MAX {
+        let at = cursor.position();
+        let what = if at == 0 { cursor.take(9).ok().map(printable) } else { section(&mut cursor) };
+        let end = cursor.position();
+        match what {
+            Some(what) if end > at => out.push((at, end, what)),
+            _ => break,
+        }
+        if b[at] == opcode::EOF && at > 0 {
+            let Ok(crc) = cursor.take(8) else { break };
+            out.push((end, end + 8, format!("checksum {}", hex(crc))));
+            break;
+        }
+    }
+    let end = out.last().map_or(0, |s: &Span| s.1);
+    if end < len {
+        out.push((end, len, "the rest".to_owned()));
+    }
+    out
+}
+
+/// One section behind the magic; `None` if it is not whole or not known.
+fn section(c: &mut Cursor<'_>) -> Option<String> {
+    let text = |c: &mut Cursor<'_>| c.string().ok().map(|s| label(&s, &[(0, s.len())]));
+    let mut expires = "";
+    loop {
+        let kind = c.byte().ok()?;
+        match kind {
+            opcode::EOF => return Some("end".to_owned()),
+            opcode::SELECTDB => return Some(format!("db {}", c.length().ok()?)),
+            opcode::RESIZEDB => {
+                let keys = vitrine_protocol::shared::words::amount(c.length().ok()?, "key", "keys");
+                return Some(format!("{keys}, {} with an expiry", c.length().ok()?));
+            }
+            opcode::AUX => return Some(format!("aux {} {}", text(c)?, text(c)?)),
+            opcode::FUNCTION2 => return text(c).map(|code| format!("function {code}")),
+            opcode::EXPIRETIME_MS => {
+                c.take(8).ok()?;
+                expires = ", expires";
+            }
+            opcode::EXPIRETIME => {
+                c.take(4).ok()?;
+                expires = ", expires";
+            }
+            opcode::FREQ => {
+                c.byte().ok()?;
+            }
+            opcode::IDLE => {
+                c.length().ok()?;
+            }
+            kind => {
+                let key = text(c)?;
+                let object = c.object(kind, &Limits::default()).ok()?;
+                let name = object.map_or("empty", |o| o.type_name());
+                return Some(format!("{name} {key}{expires}"));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shown_records(records: &[Span]) -> Vec<&str> {
+        records.iter().map(|r| r.2.as_str()).collect()
+    }
+
+    #[test]
+    fn commands_are_cut_at_their_boundaries_whatever_their_bytes_look_like() {
+        let file = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n#TS:1\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$4\r\n*1\r\n\r\n*2\r\n$3\r\nDEL\r\n$1\r\n\xff";
+        let records = commands(file, true);
+        assert_eq!(
+            shown_records(&records),
+            ["SELECT 0", "#TS:1", "SET a \"*1\\r\\n\"", "not a whole command"]
+        );
+        assert!(records.windows(2).all(|w| w[0].1 == w[1].0) && records.last().unwrap().1 == file.len());
+        // From the middle of a command, the first whole one is found.
+        let tail = &file[5..file.len() - 18];
+        assert_eq!(shown_records(&commands(tail, false))[0], "SET a \"*1\\r\\n\"");
+        assert_eq!(commands(b"", true), vec![]);
+        assert_eq!(
+            shown_records(&commands(b"*9999999999999\r\n$99999999999999999999\r\n", true)),
+            ["not a whole command"]
+        );
+    }
+
+    #[test]
+    fn the_parts_of_a_command_cover_it() {
+        let record = b"*2\r\n$3\r\nDEL\r\n$2\r\nab\r\n";
+        let parts = words(record);
+        assert!(parts.windows(2).all(|w| w[0].1 == w[1].0));
+        assert_eq!((parts[0].0, parts.last().unwrap().1, parts.len()), (0, record.len(), 5));
+        assert_eq!(parts[4].2, Meaning::Word(1));
+    }
+
+    #[test]
+    fn lines_are_records_of_other_files() {
+        assert_eq!(shown_records(&lines(b"a b\nc")), ["a b·", "c"]);
+    }
+}

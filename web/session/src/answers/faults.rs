@@ -1,0 +1,18 @@
+//! Whether lines can be done, before they are.
+
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use vitrine_core::sim::scenario::{self, Command};
+use vitrine_protocol::questions::faults::CheckLines;
+
+impl Answerable for CheckLines {
+    fn answer(self, engine: &Engine) -> Result<(), String> {
+        for (n, line) in self.0.lines().enumerate() {
+            let command = scenario::parse_line(line).map_err(|error| error.to_string())?;
+            if let (0, Command::Act(action)) = (n, &command) {
+                engine.world().can(action)?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,116 @@
+//! The keys of a node, as SCAN finds them, with what they are; and one value ([`value`]).
+//!
+//! A node can hold millions: so a question goes no further than [`SCANNED_MAX`] keys, asks about [`ASKED_MAX`] of those and gives
+//! [`ROWS_MAX`], and says so.
+
+mod value;
+
+use crate::answers::Answerable;
+use crate::answers::replies::{ask, ask_one, bytes, items, number, scanned, text};
+use crate::engine::Engine;
+use serde_bytes::ByteBuf;
+use vitrine_core::sim::world::World;
+use vitrine_core::store::glob;
+use vitrine_core::store::slot::key_slot;
+use vitrine_protocol::questions::keys::{FoundKeys, Key, KeyType, Keys, Order, ROWS_MAX};
+
+/// About how many keys each question asks for what they are: a copy of the node answers four commands for each.
+const ASKED_MAX: usize = 400;
+/// How many keys SCAN is let see for one question.
+const SCANNED_MAX: usize = 20_000;
+/// SCAN's COUNT.
+const COUNT: usize = 2000;
+
+impl Answerable for Keys {
+    fn answer(self, engine: &Engine) -> Result<FoundKeys, String> {
+        let world = engine.world();
+        let (mut names, stopped) = names(&self, world)?;
+        names.sort_unstable();
+        names.dedup();
+        let (mut keys, mut asked) = (Vec::new(), 0);
+        // A filter may leave little of what is asked about: a few rounds make up for that.
+        let rounds = if self.expires || self.slot.is_some() { 4 } else { 1 };
+        for part in names.chunks(ASKED_MAX).take(rounds) {
+            asked += part.len();
+            let fits = |key: &Key| {
+                (!self.expires || key.ttl_ms.is_some()) && self.kind.is_none_or(|kind| kind == key.kind)
+            };
+            keys.extend(facts(world, &self.node, part)?.into_iter().filter(fits));
+            if keys.len() >= ROWS_MAX {
+                break;
+            }
+        }
+        match self.order {
+            Order::Key => {}
+            // What never expires comes last.
+            Order::Ttl => keys.sort_by_key(|key| key.ttl_ms.unwrap_or(u64::MAX)),
+            Order::Size => keys.sort_by_key(|key| std::cmp::Reverse(key.bytes)),
+            Order::Slot => keys.sort_by_key(|key| key.slot),
+        }
+        let left = names.len() - asked + keys.len().saturating_sub(ROWS_MAX);
+        keys.truncate(ROWS_MAX);
+        Ok(FoundKeys { keys, left, stopped })
+    }
+}
+
+/// Names that match, and whether there may be more.
+fn names(question: &Keys, world: &World) -> Result<(Vec<Vec<u8>>, bool), String> {
+    let pattern = if question.pattern.is_empty() { "*" } else { &question.pattern }.as_bytes();
+    if let Some(slot) = question.slot {
+        let (slot, max) = (slot.to_string(), SCANNED_MAX.to_string());
+        let line: [&[u8]; 4] = [b"CLUSTER", b"GETKEYSINSLOT", slot.as_bytes(), max.as_bytes()];
+        let found = items(ask_one(world, &question.node, &line)?);
+        let names = found.iter().map(|name| bytes(name).to_vec());
+        return Ok((
+            names.filter(|name| glob::matches(pattern, name, false)).collect(),
+            found.len() == SCANNED_MAX,
+        ));
+    }
+    let (mut names, mut cursor, count) = (Vec::new(), "0".to_owned(), COUNT.to_string());
+    for _ in 0..SCANNED_MAX / COUNT {
+        let mut line: Vec<&[u8]> =
+            vec![b"SCAN", cursor.as_bytes(), b"MATCH", pattern, b"COUNT", count.as_bytes()];
+        if let Some(kind) = question.kind {
+            line.extend([b"TYPE".as_slice(), kind.name().as_bytes()]);
+        }
+        let (next, found) = scanned(ask_one(world, &question.node, &line)?);
+        names.extend(found.iter().map(|name| bytes(name).to_vec()));
+        cursor = next;
+        if cursor == "0" {
+            return Ok((names, false));
+        }
+    }
+    Ok((names, true))
+}
+
+fn facts(world: &World, node: &str, names: &[Vec<u8>]) -> Result<Vec<Key>, String> {
+    let mut lines: Vec<Vec<&[u8]>> = Vec::with_capacity(names.len() * 4);
+    for name in names {
+        lines.push(vec![b"TYPE", name]);
+        lines.push(vec![b"OBJECT", b"ENCODING", name]);
+        lines.push(vec![b"PTTL", name]);
+        lines.push(vec![b"MEMORY", b"USAGE", name]);
+    }
+    let replies = ask(world, node, &lines)?;
+    let key = |(name, said): (&Vec<u8>, &[vitrine_core::resp::Value])| {
+        Some(Key {
+            name: name.clone().into(),
+            kind: KeyType::named(&text(&said[0]))?,
+            encoding: text(&said[1]),
+            ttl_ms: number(&said[2]).try_into().ok(),
+            bytes: number(&said[3]).max(0) as u64,
+            slot: key_slot(name),
+        })
+    };
+    Ok(names.iter().zip(replies.chunks_exact(4)).filter_map(key).collect())
+}
+
+/// The biggest of the keys that one question sees: name and bytes.
+pub fn biggest(world: &World, node: &str, count: usize) -> Result<Vec<(ByteBuf, u64)>, String> {
+    let all = Keys { node: node.to_owned(), ..Keys::default() };
+    let (mut found, _) = names(&all, world)?;
+    found.truncate(ASKED_MAX);
+    let mut keys = facts(world, node, &found)?;
+    keys.sort_by(|a, b| b.bytes.cmp(&a.bytes).then_with(|| a.name.cmp(&b.name)));
+    Ok(keys.into_iter().take(count).map(|key| (key.name, key.bytes)).collect())
+}

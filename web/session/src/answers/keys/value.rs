@@ -1,0 +1,211 @@
+//! A value, a page of it at a time.
+//!
+//! Whatever its size, no more than about [`PAGE_LEN`] bytes of it are read: a string by GETRANGE, the others by so many elements
+//! as fit by their average size.
+
+use crate::answers::Answerable;
+use crate::answers::replies::{ask, ask_one, bytes, items, number, scanned, text};
+use crate::engine::Engine;
+use serde_bytes::ByteBuf;
+use vitrine_core::resp;
+use vitrine_core::sim::world::World;
+use vitrine_core::store::slot::key_slot;
+use vitrine_protocol::questions::keys::{
+    Cell, ConsumerGroup, Elements, KeyType, Value, ValueCursor, ValuePage, ValueSummary,
+};
+
+/// About how many bytes of a value are read for one page.
+const PAGE_LEN: u64 = 1 << 20;
+/// How many elements a page has at the most.
+const ELEMENTS_MAX: u64 = 100;
+/// How many bytes of a string a page has.
+const STRING_LEN: u64 = 1024;
+/// No place in a value is greater than this.
+const PLACE_MAX: u64 = 1 << 40;
+
+impl Answerable for Value {
+    fn answer(self, engine: &Engine) -> Result<ValuePage, String> {
+        let reader = KeyReader { world: engine.world(), node: &self.node, key: &self.key };
+        let facts = reader.facts()?;
+        let per_page = (PAGE_LEN / (facts.bytes / facts.len.max(1)).max(1)).clamp(1, ELEMENTS_MAX);
+        let start = match self.from {
+            Some(ValueCursor::Index(at)) => at.min(PLACE_MAX),
+            _ => 0,
+        };
+        let cursor = match &self.from {
+            Some(ValueCursor::Cursor(cursor)) => cursor,
+            _ => "0",
+        };
+        let mut groups = Vec::new();
+        let (elements, next) = match facts.kind {
+            KeyType::String => {
+                let part = reader.range(b"GETRANGE", start, STRING_LEN, &[])?;
+                let part: ByteBuf = bytes(&part).to_vec().into();
+                let whole = start == 0 && facts.len <= STRING_LEN && is_text(&part);
+                let elements = if whole { Elements::Text(part) } else { Elements::Bytes(start, part) };
+                (elements, index(start + STRING_LEN, facts.len))
+            }
+            KeyType::List => {
+                let found = items(reader.range(b"LRANGE", start, per_page, &[])?);
+                let elements = (start..).zip(&found).map(|(at, value)| (at, cell(value))).collect();
+                (Elements::List(elements), index(start + per_page, facts.len))
+            }
+            KeyType::Zset => {
+                let found = items(reader.range(b"ZRANGE", start, per_page, &[b"WITHSCORES"])?);
+                let pairs = found.chunks_exact(2).map(|pair| (cell(&pair[0]), text(&pair[1])));
+                (Elements::Zset(pairs.collect()), index(start + per_page, facts.len))
+            }
+            KeyType::Hash => {
+                let (next, found) = reader.scan(b"HSCAN", cursor, per_page)?;
+                let pairs = found.chunks_exact(2).map(|pair| (cell(&pair[0]), cell(&pair[1])));
+                (Elements::Hash(pairs.collect()), next)
+            }
+            KeyType::Set => {
+                let (next, found) = reader.scan(b"SSCAN", cursor, per_page)?;
+                (Elements::Set(found.iter().map(cell).collect()), next)
+            }
+            KeyType::Stream => {
+                groups = reader.groups()?;
+                reader.stream(self.from.as_ref(), per_page as usize)?
+            }
+        };
+        Ok(ValuePage { facts, elements, next, groups })
+    }
+}
+
+/// Where the next page begins in a value of this length, if it has one.
+fn index(at: u64, len: u64) -> Option<ValueCursor> {
+    (at < len).then_some(ValueCursor::Index(at))
+}
+
+/// Whether bytes can be shown as the text that they are.
+fn is_text(b: &[u8]) -> bool {
+    let plain = |text: &str| text.chars().all(|c| !c.is_control() || matches!(c, '\n' | '\t'));
+    std::str::from_utf8(b).is_ok_and(plain)
+}
+
+/// Reads one key of a node.
+struct KeyReader<'a> {
+    world: &'a World,
+    node: &'a str,
+    key: &'a [u8],
+}
+
+impl KeyReader<'_> {
+    fn ask(&self, line: &[&[u8]]) -> Result<resp::Value, String> {
+        ask_one(self.world, self.node, line)
+    }
+
+    fn facts(&self) -> Result<ValueSummary, String> {
+        let key = self.key;
+        let lines: [Vec<&[u8]>; 6] = [
+            vec![b"TYPE", key],
+            vec![b"OBJECT", b"ENCODING", key],
+            vec![b"PTTL", key],
+            vec![b"MEMORY", b"USAGE", key],
+            vec![b"OBJECT", b"IDLETIME", key],
+            vec![b"OBJECT", b"REFCOUNT", key],
+        ];
+        let said = ask(self.world, self.node, &lines)?;
+        let name = text(&said[0]);
+        let kind = match KeyType::named(&name) {
+            Some(kind) => kind,
+            None if name == "none" => return Err("This key no longer exists.".into()),
+            None => return Err(format!("The node replied: {name}.")),
+        };
+        let count: &[u8] = match kind {
+            KeyType::String => b"STRLEN",
+            KeyType::List => b"LLEN",
+            KeyType::Hash => b"HLEN",
+            KeyType::Set => b"SCARD",
+            KeyType::Zset => b"ZCARD",
+            KeyType::Stream => b"XLEN",
+        };
+        let positive = |value: &resp::Value| number(value).max(0) as u64;
+        Ok(ValueSummary {
+            kind,
+            encoding: text(&said[1]),
+            len: positive(&self.ask(&[count, key])?),
+            bytes: positive(&said[3]),
+            ttl_ms: number(&said[2]).try_into().ok(),
+            slot: key_slot(key),
+            idle_s: positive(&said[4]),
+            references: number(&said[5]),
+        })
+    }
+
+    /// So many bytes or elements from a place on.
+    fn range(
+        &self,
+        command: &[u8],
+        start: u64,
+        count: u64,
+        options: &[&[u8]],
+    ) -> Result<resp::Value, String> {
+        let (first, last) = (start.to_string(), (start + count - 1).to_string());
+        let line = [&[command, self.key, first.as_bytes(), last.as_bytes()], options].concat();
+        self.ask(&line)
+    }
+
+    /// About so many elements from a cursor on, and where to go on.
+    fn scan(
+        &self,
+        command: &[u8],
+        cursor: &str,
+        count: u64,
+    ) -> Result<(Option<ValueCursor>, Vec<resp::Value>), String> {
+        let count = count.to_string();
+        let line = [command, self.key, cursor.as_bytes(), b"COUNT", count.as_bytes()];
+        let (next, found) = scanned(self.ask(&line)?);
+        Ok(((next != "0").then_some(ValueCursor::Cursor(next)), found))
+    }
+
+    fn stream(
+        &self,
+        from: Option<&ValueCursor>,
+        per_page: usize,
+    ) -> Result<(Elements, Option<ValueCursor>), String> {
+        let first = match from {
+            Some(ValueCursor::After(id)) => format!("({id}"),
+            _ => "-".to_owned(),
+        };
+        // One more than is shown says whether there is another page.
+        let count = (per_page + 1).to_string();
+        let line: [&[u8]; 6] = [b"XRANGE", self.key, first.as_bytes(), b"+", b"COUNT", count.as_bytes()];
+        let entry = |entry: resp::Value| {
+            let parts = items(entry);
+            let words = parts.get(1).cloned().map(items).unwrap_or_default();
+            (parts.first().map_or_else(String::new, text), words.iter().map(cell).collect::<Vec<_>>())
+        };
+        let mut entries: Vec<_> = items(self.ask(&line)?).into_iter().map(entry).collect();
+        let more = entries.len() > per_page;
+        entries.truncate(per_page);
+        let next = entries.last().filter(|_| more).map(|(id, _)| ValueCursor::After(id.clone()));
+        Ok((Elements::Stream(entries), next))
+    }
+
+    fn groups(&self) -> Result<Vec<ConsumerGroup>, String> {
+        let found = items(self.ask(&[b"XINFO", b"GROUPS", self.key])?);
+        let group = |group: resp::Value| {
+            let facts = items(group);
+            let fact =
+                |name: &str| facts.chunks_exact(2).find(|fact| text(&fact[0]) == name).map(|fact| &fact[1]);
+            let count = |name: &str| fact(name).map_or(0, |value| number(value).max(0) as u64);
+            Some(ConsumerGroup {
+                name: cell(fact("name")?),
+                consumers: count("consumers"),
+                pending: count("pending"),
+                lag: match fact("lag")? {
+                    resp::Value::Integer(lag) => Some((*lag).max(0) as u64),
+                    _ => None,
+                },
+                last_id: text(fact("last-delivered-id")?),
+            })
+        };
+        Ok(found.into_iter().filter_map(group).collect())
+    }
+}
+
+fn cell(value: &resp::Value) -> Cell {
+    Cell::of(bytes(value))
+}

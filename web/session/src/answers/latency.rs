@@ -1,0 +1,73 @@
+//! How long a node takes: what its clients waited, its slow log, and what LATENCY says.
+
+use crate::answers::Answerable;
+use crate::answers::replies::{items, number, text};
+use crate::engine::Engine;
+use vitrine_core::resp::Value;
+use vitrine_protocol::questions::latency::{
+    CommandLatency, Latencies, Latency, LatencyEvent, SlowCommand, Waits,
+};
+
+/// How many entries of the slow log are told.
+const SLOW_MAX: &[u8] = b"50";
+/// The chart has no more bars than this.
+const BARS_MAX: usize = 24;
+
+impl Answerable for Latency {
+    fn answer(self, engine: &Engine) -> Result<Latencies, String> {
+        let world = engine.world();
+        // Each is asked of a copy of its own, without anything before it: that would stand in the answers to the rest.
+        let asked = |line: &[&[u8]]| -> Result<Value, String> {
+            world.peek(&self.node, &[line.to_vec()])?.pop().ok_or_else(|| "The node did not answer.".into())
+        };
+        let threshold = items(asked(&[b"CONFIG", b"GET", b"slowlog-log-slower-than"])?).pop();
+        let waits = world.node_index(&self.node).map(|index| world.answers(index)).unwrap_or_default();
+        let latency = waits.latency();
+        Ok(Latencies {
+            waits: Waits { p50_us: latency.p50_us, p99_us: latency.p99_us, bars: waits.bars(BARS_MAX) },
+            // Less than 0 turns it off.
+            slow_from_us: threshold.and_then(|us| text(&us).parse().ok()),
+            slow: items(asked(&[b"SLOWLOG", b"GET", SLOW_MAX])?)
+                .into_iter()
+                .filter_map(slow_command)
+                .collect(),
+            events: items(asked(&[b"LATENCY", b"LATEST"])?).into_iter().filter_map(event).collect(),
+            commands: items(asked(&[b"LATENCY", b"HISTOGRAM"])?)
+                .chunks_exact(2)
+                .filter_map(command)
+                .collect(),
+            doctor: text(&asked(&[b"LATENCY", b"DOCTOR"])?),
+        })
+    }
+}
+
+/// A number that is none below 0.
+fn count(value: &Value) -> u64 {
+    number(value).max(0) as u64
+}
+
+fn slow_command(entry: Value) -> Option<SlowCommand> {
+    let parts = items(entry);
+    let [_, _, took, words, client, ..] = parts.as_slice() else { return None };
+    let words: Vec<String> = items(words.clone()).iter().map(text).collect();
+    Some(SlowCommand { took_us: count(took), line: words.join(" "), client: text(client) })
+}
+
+fn event(event: Value) -> Option<LatencyEvent> {
+    let parts = items(event);
+    let [name, _, latest, worst] = parts.as_slice() else { return None };
+    Some(LatencyEvent { name: text(name), latest_ms: count(latest), worst_ms: count(worst) })
+}
+
+/// A name, and `calls` and `histogram_usec` with their values.
+fn command(pair: &[Value]) -> Option<CommandLatency> {
+    let facts = items(pair.get(1)?.clone());
+    let [_, calls, _, buckets] = facts.as_slice() else { return None };
+    let (calls, buckets) = (count(calls), items(buckets.clone()));
+    // Buckets are cumulative: up to so many microseconds, so many calls.
+    let within = |percent: u64| {
+        let found = buckets.chunks_exact(2).find(|bucket| count(&bucket[1]) * 100 >= calls * percent);
+        found.map(|bucket| count(&bucket[0]))
+    };
+    Some(CommandLatency { name: text(&pair[0]), calls, p50_us: within(50), p99_us: within(99) })
+}

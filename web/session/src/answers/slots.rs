@@ -1,0 +1,105 @@
+//! Keys per slot over the whole cluster, and slots on their way from one node to another.
+
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use vitrine_core::cluster::view::ClusterView;
+use vitrine_core::node::Node;
+use vitrine_core::sim::NodeSetup;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{NodeIndex, SLOTS};
+use vitrine_protocol::questions::slots::{MoveSide, Moving, MovingRange, SlotMap, Slots};
+use vitrine_protocol::shared::words::short_id;
+
+/// The most ranges of slots on their way that the ring shows.
+const RANGES_MAX: usize = 64;
+
+impl Answerable for Slots {
+    fn answer(self, engine: &Engine) -> Result<SlotMap, String> {
+        let world = engine.world();
+        let views = views(world);
+        let keys = density(&views, usize::from(SLOTS));
+        let of = |&(a, b): &(u16, u16)| keys.get(usize::from(a)..=usize::from(b)).into_iter().flatten();
+        Ok(SlotMap {
+            levels: keys.iter().map(|&keys| level(keys)).collect(),
+            keys: self.chosen.iter().flat_map(of).sum(),
+            moving: moving(world, &views),
+            progress: engine.slot_move_progress(),
+        })
+    }
+}
+
+/// How many bits a number of keys has.
+fn level(keys: usize) -> u8 {
+    (usize::BITS - keys.leading_zeros()) as u8
+}
+
+/// The nodes that run in a cluster, each with its view of it.
+pub fn views(world: &World) -> Vec<(&NodeSetup, &Node, ClusterView)> {
+    let nodes = world.setup().nodes.iter().zip(world.nodes());
+    nodes.filter_map(|(setup, node)| Some((setup, node?, node?.cluster_view()?))).collect()
+}
+
+/// Counts the keys of a master, slot by slot: of those it serves and of those that arrive.
+fn count(node: &Node, view: &ClusterView, mut add: impl FnMut(u16, usize)) {
+    let Some(me) = view.nodes.iter().find(|n| n.myself && !n.replica) else { return };
+    let arriving = view.importing.iter().map(|(slot, _)| (*slot, *slot));
+    for slot in me.slots.iter().copied().chain(arriving).flat_map(|(a, b)| a..=b).filter(|s| *s < SLOTS) {
+        add(slot, node.keys_in_slot(slot));
+    }
+}
+
+/// How many keys there are in each of so many equal parts of the slots.
+pub fn density(views: &[(&NodeSetup, &Node, ClusterView)], parts: usize) -> Vec<usize> {
+    let mut keys = vec![0; parts];
+    for (_, node, view) in views {
+        count(node, view, |slot, n| keys[usize::from(slot) * parts / usize::from(SLOTS)] += n);
+    }
+    keys
+}
+
+/// What the nodes say of slots on their way.
+fn moving(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<Moving> {
+    let mut out = Vec::new();
+    for (setup, _, view) in views {
+        let named = |id: &str| {
+            let index = world.node_of_id(id).and_then(|i| world.setup().nodes.get(i as usize));
+            index.map_or_else(|| short_id(id), |n| n.name.clone())
+        };
+        let of = |end: MoveSide| {
+            move |(slot, id): &(u16, String)| Moving {
+                slot: *slot,
+                end,
+                node: setup.name.clone(),
+                other: named(id),
+            }
+        };
+        out.extend(view.migrating.iter().map(of(MoveSide::Migrating)));
+        out.extend(view.importing.iter().map(of(MoveSide::Importing)));
+    }
+    out
+}
+
+/// Slots on their way between nodes of this world.
+pub fn moving_ranges(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<MovingRange> {
+    let index = |name: &str| world.node_index(name).map(|index| index as NodeIndex);
+    let range = |moving: &Moving| {
+        let (from, to) = moving.way();
+        Some(MovingRange { from: index(from)?, to: index(to)?, first: moving.slot, last: moving.slot })
+    };
+    let mut all: Vec<MovingRange> = moving(world, views).iter().filter_map(range).collect();
+    all.sort_unstable();
+    all.dedup();
+    let together = |a: &MovingRange, b: &MovingRange| (a.from, a.to, a.last + 1) == (b.from, b.to, b.first);
+    let runs = all.chunk_by(together).take(RANGES_MAX);
+    runs.map(|run| MovingRange { last: run[run.len() - 1].last, ..run[0] }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_level_more_is_twice_as_many_keys() {
+        assert_eq!([0, 1, 2, 3, 4, usize::MAX].map(level), [0, 1, 2, 2, 3, usize::BITS as u8]);
+    }
+}

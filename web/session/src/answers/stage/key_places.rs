@@ -1,0 +1,85 @@
+//! Which nodes have the key that was named last in a terminal. The stage hangs a tag on each of them.
+
+use crate::memory::Memory;
+use std::rc::Rc;
+use vitrine_core::command_table::{Resolved, keys_of, resolve};
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::NodeIndex;
+use vitrine_protocol::questions::stage::KeyPlaces;
+use vitrine_protocol::shared::words;
+
+/// How many of the newest actions are searched for a key, and the longest line that is read, in bytes. This runs several times a second.
+const ACTIONS_MAX: usize = 200;
+const LINE_LEN_MAX: usize = 16 << 10;
+
+/// Where the last key is now; nothing if there is none.
+pub fn places(world: &World) -> Option<KeyPlaces> {
+    let key = last_key(world)?;
+    let nodes = 0..world.setup().nodes.len() as NodeIndex;
+    let had = |node: NodeIndex| Memory::of(world).ended_with[usize::from(node)].as_deref() == Some(&key[..]);
+    Some(KeyPlaces {
+        name: words::shortened(&String::from_utf8_lossy(&key).replace(char::is_control, "·"), 40),
+        held: nodes.clone().filter(|&node| has(world, node.into(), &key)).collect(),
+        gone: nodes.filter(|&node| world.node_at(node.into()).is_none() && had(node)).collect(),
+    })
+}
+
+/// The last key, if this node has it.
+pub fn held_by(world: &World, node: u32) -> Option<Rc<[u8]>> {
+    last_key(world).filter(|key| has(world, node, key)).map(Rc::from)
+}
+
+fn has(world: &World, node: u32, key: &[u8]) -> bool {
+    world.node_at(node).is_some_and(|node| node.databases().iter().any(|db| db.contains(key)))
+}
+
+fn last_key(world: &World) -> Option<Vec<u8>> {
+    named_keys(world).next().or_else(|| only_key(world))
+}
+
+/// The first key of each command that was typed lately, newest first.
+pub fn named_keys(world: &World) -> impl Iterator<Item = Vec<u8>> {
+    world.actions().iter().rev().take(ACTIONS_MAX).filter_map(|record| match &record.action {
+        Action::TypeLine { line, .. } if line.len() <= LINE_LEN_MAX => first_key(line),
+        _ => None,
+    })
+}
+
+/// The key of a world that has just one. A world that came back from the browser's storage has its keys, but not the commands.
+fn only_key(world: &World) -> Option<Vec<u8>> {
+    let databases = world.nodes().flatten().flat_map(|node| node.databases()).filter(|db| !db.is_empty());
+    let mut keys = databases.flat_map(|db| db.iter().map(|(key, ..)| key.to_vec()));
+    let first = keys.next()?;
+    keys.all(|key| key == first).then_some(first)
+}
+
+fn first_key(line: &str) -> Option<Vec<u8>> {
+    let args = words::split_args(line).ok()?;
+    let Resolved::Command(command) = resolve(args.first()?, args.get(1).map(Vec::as_slice)) else {
+        return None;
+    };
+    let keys = command.takes(args.len()).then(|| keys_of(command, &args[..]))?;
+    args.get(keys.first()?.index).cloned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::{formed, typed};
+
+    #[test]
+    fn the_tag_follows_the_copy_the_loss_and_the_next_key() {
+        let mut engine = formed();
+        assert_eq!(places(engine.world()), None);
+        let mut after = |lines: &[&str]| {
+            typed(&mut engine, lines);
+            places(engine.world()).map(|key| (key.name, key.held, key.gone)).unwrap()
+        };
+        // The replicas get their first copy meanwhile.
+        after(&[["set color blue"].as_slice(), &["PING"; 140]].concat());
+        assert_eq!(after(&["get", "eval", "get 'a"]), ("color".into(), vec![0, 3], vec![]));
+        assert_eq!(after(&[":crash A1", ":crash B2"]), ("color".into(), vec![3], vec![0]));
+        assert_eq!(after(&["GET other"]), ("other".into(), vec![], vec![]));
+    }
+}

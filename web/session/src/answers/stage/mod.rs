@@ -1,0 +1,64 @@
+//! What the stage draws beside the cluster itself: where the keys are, slots on their way, and the clients of the workloads.
+
+pub mod key_places;
+pub mod replicas;
+pub mod server;
+
+use super::stage::key_places::places;
+use crate::answers::Answerable;
+use crate::answers::slots::{density, moving_ranges, views};
+use crate::engine::Engine;
+use vitrine_core::sim::workload::traffic::{Traffic, Way};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{DENSITY_PARTS, NodeIndex};
+use vitrine_protocol::questions::stage::{Around, Clients, Did, Given, Operation, Surroundings};
+
+impl Answerable for Around {
+    fn answer(self, engine: &Engine) -> Result<Surroundings, String> {
+        let world = engine.world();
+        let views = views(world);
+        Ok(Surroundings {
+            keys: density(&views, DENSITY_PARTS),
+            last_key: places(world),
+            moving: moving_ranges(world, &views),
+            clients: world.traffic().into_iter().map(|traffic| clients(world, traffic)).collect(),
+        })
+    }
+}
+
+fn clients(world: &World, traffic: Traffic) -> Clients {
+    let index = |name: &String| world.node_index(name).map(|index| index as NodeIndex);
+    let entries = world.node_entries();
+    let at = |addr: &str| {
+        let node = entries.iter().position(|node| format!("{}:{}", node.ip, node.port) == addr);
+        node.map(|index| index as NodeIndex)
+    };
+    let did = |way: Way| match way {
+        Way::Asked => Did::Answer,
+        Way::Moved => Did::Moved,
+        Way::Ask => Did::Ask,
+        Way::Silent => Did::Silent,
+    };
+    let groups = world.groups();
+    let side = groups.iter().find(|group| group.contains(&traffic.name));
+    Clients {
+        host: traffic.host as NodeIndex,
+        count: traffic.clients,
+        per_second: traffic.per_second,
+        errors: world.workload_stats(&traffic.name).map_or(0, |stats| stats.errors.values().sum()),
+        seeds: traffic.seeds,
+        given: world.workload_master(&traffic.name).map(|given| Given {
+            sentinel: given.sentinel as NodeIndex,
+            master: world.name_at_place(&given.address),
+        }),
+        running: traffic.running,
+        with: side.and_then(|side| side.iter().find_map(index)),
+        newest: traffic.newest.map(|newest| Operation {
+            command: newest.command,
+            latency_us: newest.latency_us,
+            error: Some(newest.error).filter(|error| !error.is_empty()),
+        }),
+        talks: traffic.talks.iter().filter_map(|talk| Some((at(&talk.addr)?, did(talk.way)))).collect(),
+        name: traffic.name,
+    }
+}

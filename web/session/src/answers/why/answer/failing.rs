@@ -1,0 +1,72 @@
+//! Why a node is suspected (PFAIL) or flagged FAIL.
+
+use super::{NO_FAULT, Subject, node_timeout};
+use vitrine_core::cluster::peers::ClusterNode;
+use vitrine_core::node::Node;
+use vitrine_protocol::shared::join_names::spell;
+
+/// The nodes that doubt one, each with what it knows of it.
+pub fn doubters<'a>(it: Subject<'a>) -> Vec<(Subject<'a>, &'a Node, &'a ClusterNode)> {
+    let doubt = |other: Subject<'a>| {
+        let node = other.node()?;
+        let is_it = |peer: &ClusterNode| it.with_id(peer.name.as_str()).is_some_and(|s| s.index == it.index);
+        let mut peers = node.cluster()?.nodes().iter().map(|(_, peer)| peer);
+        Some((other, node, peers.find(|peer| (peer.failed() || peer.timed_out()) && is_it(peer))?))
+    };
+    it.all().filter_map(doubt).collect()
+}
+
+pub fn answer(it: Subject<'_>) -> String {
+    let all = doubters(it);
+    let Some(&(by, node, peer)) = all.iter().find(|(.., peer)| peer.failed()).or(all.first()) else {
+        return match it.all().filter_map(Subject::node).find(|node| node.cluster().is_some()) {
+            Some(node) => format!(
+                "Nobody suspects {it}, and nobody will until it leaves a PING unanswered for longer than \
+                 {} allows.",
+                node_timeout(node)
+            ),
+            None => {
+                format!("Nobody suspects {it}, because only running nodes of a cluster watch each other.")
+            }
+        };
+    };
+    let (cause, timeout) = (by.silence_of(it), node_timeout(node));
+    if it.node().and_then(Node::cluster).is_some_and(|cluster| cluster.myself().name != peer.name) {
+        return format!(
+            "{it} has a new node id, and nobody answers for its old one, which stays suspected until every \
+             node gets `CLUSTER FORGET {}`.",
+            peer.name
+        );
+    }
+    // Whether the doubter has it as FAIL, and as PFAIL.
+    let flags = |node: &Node| {
+        let cluster = node.cluster()?;
+        let later = &cluster.nodes()[cluster.find(peer.name.as_bytes())?];
+        Some((later.failed(), later.timed_out()))
+    };
+    let changed =
+        by.ahead(|later| later.node().and_then(flags).is_some_and(|then| Some(then) != flags(node)));
+    let end =
+        changed.map_or_else(String::new, |(when, later)| match later.node_at(by.index).and_then(flags) {
+            Some((true, _)) => format!(" They will agree {when}."),
+            _ => format!(" {by} will clear the flag {when}."),
+        });
+    let end = if cause.is_empty() { NO_FAULT.to_owned() + &end } else { end };
+    if peer.failed() {
+        let also = if peer.slots.is_empty() {
+            ""
+        } else {
+            " and has been replaced, or two node timeouts have passed"
+        };
+        return format!(
+            "A majority of the masters got no answer from {it} within {timeout}{cause}, so it is flagged \
+             FAIL until it answers again{also}.{end}"
+        );
+    }
+    let names: Vec<String> = all.iter().map(|(by, ..)| by.to_string()).collect();
+    format!(
+        "{} got no answer from {it} within {timeout}{cause}, so it is suspected (PFAIL) until it answers \
+         or a majority of the masters agrees on FAIL.{end}",
+        spell(&names)
+    )
+}

@@ -1,0 +1,167 @@
+//! What "Why?" says first: the rule, what made it apply, and what will end it.
+//!
+//! Rules and causes are read from the nodes. When something ends is not estimated: a copy of the world runs on until it does.
+//! Directives and commands stand between backticks.
+
+mod failing;
+mod link;
+mod process;
+pub mod refusal;
+pub mod role;
+pub mod sentinel;
+mod state;
+mod sync;
+pub mod takeover;
+
+pub use vitrine_core::sim::obstacle::seconds;
+
+use crate::memory::Memory;
+use vitrine_core::cluster::peers::ClusterNode;
+use vitrine_core::event::Event;
+use vitrine_core::node::Node;
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::view::TapeKind;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::questions::why::Fact;
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words;
+
+/// How far the copy of the world runs at the most: in virtual microseconds, and in events, because the visitor waits for it.
+const AHEAD_MAX: (u64, u64) = (90_000_000, 100_000);
+/// How often the copy is looked at, in virtual microseconds.
+const AHEAD_STEP_US: u64 = 50_000;
+
+/// Follows a silence that nothing explains.
+const NO_FAULT: &str = " No active fault explains the silence: the fault has ended, or the cause is unknown.";
+
+/// A node of a world. It prints as its name.
+#[derive(Clone, Copy)]
+pub struct Subject<'a> {
+    pub world: &'a World,
+    pub index: u32,
+}
+
+impl std::fmt::Display for Subject<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.world.name_of_host(self.index))
+    }
+}
+
+/// The answer to a question about a node.
+pub fn answer(it: Subject<'_>, fact: Fact) -> String {
+    let runs_sentinel = it.is_sentinel() && it.world.trouble_of(it.index).is_none();
+    match (fact, it.node().filter(|node| !node.status().loading)) {
+        (Fact::Process, _) => process::answer(it),
+        (Fact::Vote, _) if runs_sentinel => sentinel::vote(it),
+        _ if runs_sentinel => sentinel::failover(it),
+        _ if it.is_sentinel() => process::answer(it),
+        (Fact::Failing | Fact::Failover, _) if it.is_watched() => sentinel::failing(it),
+        (Fact::Failing | Fact::Failover, _) => failing::answer(it),
+        (_, None) => process::answer(it),
+        (Fact::State, Some(node)) => state::answer(it, node),
+        (Fact::Role, Some(node)) => role::answer(it, node),
+        (Fact::Link, Some(node)) => link::answer(it, node),
+        (Fact::Vote, Some(node)) => takeover::vote(it, node),
+    }
+}
+
+impl<'a> Subject<'a> {
+    fn node(self) -> Option<&'a Node> {
+        self.world.node_at(self.index)
+    }
+
+    fn other(self, index: u32) -> Subject<'a> {
+        Subject { index, ..self }
+    }
+
+    fn all(self) -> impl Iterator<Item = Subject<'a>> {
+        (0..self.world.setup().nodes.len() as u32).map(move |index| self.other(index))
+    }
+
+    /// The node that has or had a cluster id.
+    fn with_id(self, id: &str) -> Option<Subject<'a>> {
+        let known = self.world.recorder::<Memory>().and_then(|memory| memory.gatherer.by_id(id));
+        known.map(u32::from).or_else(|| self.world.node_of_id(id)).map(|index| self.other(index))
+    }
+
+    fn has_had_id(self) -> bool {
+        self.world.recorder::<Memory>().is_some_and(|memory| memory.gatherer.has_id(self.index))
+    }
+
+    fn name_of(self, id: &str) -> String {
+        self.with_id(id).map_or_else(|| words::short_id(id), |other| other.to_string())
+    }
+
+    fn names_of(self, peers: &[&ClusterNode]) -> String {
+        let mut names: Vec<String> = peers.iter().map(|peer| self.name_of(peer.name.as_str())).collect();
+        names.sort();
+        spell(&names)
+    }
+
+    fn master(self) -> Option<Subject<'a>> {
+        self.world.master_followed_by(self.index).map(|index| self.other(index))
+    }
+
+    /// Its master's name, or the address if no node is there.
+    fn master_name(self) -> String {
+        self.world.master_name(self.index)
+    }
+
+    /// Why nothing comes from another node, in brackets; empty if nothing is in the way.
+    fn silence_of(self, other: Subject<'_>) -> String {
+        self.world.silence_of(self.index, other.index)
+    }
+
+    /// When its present process started, if the world's tape reaches back so far, and what it has said since.
+    pub fn since_start(self) -> (Option<u64>, Vec<(u64, &'a Event)>) {
+        let (mut start_us, mut said, mut paused) = (None, Vec::new(), false);
+        for change in self.world.tape_after(0).filter(|change| change.node == Some(self.index)) {
+            match &change.what {
+                TapeKind::Node { event } => said.push((change.at_us, event)),
+                TapeKind::Process { life } => {
+                    if *life == Life::Running && !paused {
+                        (start_us, said) = (Some(change.at_us), Vec::new());
+                    }
+                    paused = *life == Life::Paused;
+                }
+                TapeKind::Action { .. } | TapeKind::FaultOver { .. } => {}
+            }
+        }
+        (start_us, said)
+    }
+
+    /// Whether any node suspects it or has flagged it FAIL.
+    pub fn is_doubted(self) -> bool {
+        !failing::doubters(self).is_empty()
+    }
+
+    /// When something will hold if nothing else is done (`in about 3 s`), and the world then; `None` if not soon.
+    fn ahead(self, holds: impl Fn(Subject<'_>) -> bool) -> Option<(String, World)> {
+        let mut copy = self.world.unobserved();
+        let (mut passed_us, mut events_left) = (0, AHEAD_MAX.1);
+        while passed_us < AHEAD_MAX.0 && events_left > 0 {
+            passed_us += AHEAD_STEP_US;
+            events_left -=
+                copy.run_until_or_events(self.world.now_us().saturating_add(passed_us), events_left).events;
+            if holds(Subject { world: &copy, index: self.index }) {
+                return Some((format!("in about {}", seconds(passed_us as i64 / 1000)), copy));
+            }
+        }
+        None
+    }
+
+    /// When something will hold of the node's process.
+    fn when(self, holds: impl Fn(&Node) -> bool) -> Option<String> {
+        self.ahead(|later| later.node().is_some_and(&holds)).map(|(when, _)| when)
+    }
+}
+
+/// Returns a server's message set as code, up to the end of its first sentence.
+fn code(text: &str) -> String {
+    let first = text.split(", with args").next().and_then(|text| text.split(". ").next()).unwrap_or(text);
+    format!("`{}`", words::shortened(first.trim_end_matches('.'), 160).replace('`', "'"))
+}
+
+fn node_timeout(node: &Node) -> String {
+    format!("`cluster-node-timeout {}`", node.config().cluster_node_timeout)
+}

@@ -1,0 +1,60 @@
+//! Why a process runs or not.
+
+use super::Subject;
+use vitrine_core::host::LogLevel;
+use vitrine_core::sim::trace::Life;
+use vitrine_protocol::shared::words::clock_short;
+
+/// What keeps a process from running; `None` if it runs.
+pub fn trouble(it: Subject<'_>) -> Option<String> {
+    it.world.trouble_of(it.index)
+}
+
+pub fn answer(it: Subject<'_>) -> String {
+    let Some(entry) = it.world.node_entry(it.index) else { return "There is no such node.".into() };
+    let at = clock_short(entry.since_us);
+    let Some(what) = trouble(it) else {
+        if it.node().is_some_and(|node| node.status().loading) {
+            let when =
+                it.when(|node| !node.status().loading).map_or_else(String::new, |when| format!(", {when}"));
+            return format!(
+                "{it} is loading its data, and a server answers LOADING until it has read all of it{when}."
+            );
+        }
+        return format!("{it} has been running since {at}, and runs until a fault or `SHUTDOWN` stops it.");
+    };
+    if it.world.is_removed(it.index) {
+        return format!(
+            "{what} with its disk, and cannot start again. `:add-node {it}` adds a new, empty node."
+        );
+    }
+    let (rule, verb) = match entry.process {
+        Life::Paused => ("a paused process keeps its memory but answers nobody", "resume"),
+        Life::PowerLost => ("only what was fsynced is sure to survive that", "start"),
+        Life::Killed => ("a killed process loses its memory but not what it has written", "start"),
+        Life::Exited { code: 0 } => ("a server does not start again by itself", "start"),
+        _ => {
+            // An earlier warning is about something else.
+            let lines =
+                it.world.log_after(&entry.name, 0).filter(|line| line.at_us + 1_000_000 > entry.since_us);
+            let said = match &entry.process {
+                Life::Refused { reason } => Some(reason.trim()),
+                _ => {
+                    lines.filter(|line| line.level == LogLevel::Warning).last().map(|line| line.text.as_str())
+                }
+            };
+            return match said {
+                Some(said) => format!(
+                    "{what} at {at} with “{said}”, and stays off until you correct that and type `:start {it}`."
+                ),
+                None => {
+                    format!("{what} at {at}, and the cause is unknown. It runs again after `:start {it}`.")
+                }
+            };
+        }
+    };
+    match it.ahead(|later| trouble(later).is_none()) {
+        Some((when, _)) => format!("{what} at {at}, and {rule}. It will run again {when}."),
+        None => format!("{what} at {at}, and {rule}. It runs again after `:{verb} {it}`."),
+    }
+}

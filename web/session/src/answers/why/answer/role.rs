@@ -1,0 +1,111 @@
+//! Why a node is a master or a replica. Only its present process counts: a new one takes its role from its files.
+
+use super::{Subject, sentinel, sync, takeover};
+use crate::memory::Memory;
+use vitrine_core::event::Event;
+use vitrine_core::node::Node;
+use vitrine_protocol::shared::words::clock_short;
+
+fn is_replica(node: &Node) -> bool {
+    node.cluster().map_or_else(|| node.status().master.is_some(), |cluster| cluster.is_replica())
+}
+
+/// Returns a node's role and how it got it, as a sentence without its full stop.
+pub fn present(it: Subject<'_>, node: &Node) -> String {
+    let (in_cluster, replica) = (node.cluster().is_some(), is_replica(node));
+    let role = if replica { format!("a replica of {}", it.master_name()) } else { "a master".into() };
+    let (start_us, said) = it.since_start();
+    let cause = match (changed_at(it), start_us.map(clock_short)) {
+        (Some(at_us), _) if !in_cluster => {
+            let command = if replica { "REPLICAOF" } else { "REPLICAOF NO ONE" };
+            let by_hand = || format!("`{command}` or `FAILOVER` made it one at {}", clock_short(at_us));
+            format!(" because {}", sentinel::ordered(it, replica, at_us).unwrap_or_else(by_hand))
+        }
+        (Some(at_us), _) if replica => format!(" because {}", why_replica(it, &said, at_us)),
+        (Some(at_us), _) => format!(" because {}", why_master(it, &said, at_us)),
+        (None, Some(at)) => {
+            let file = if in_cluster { "nodes.conf" } else { "redis.conf" };
+            format!(
+                " because its {file} named {} master for it when it started at {at}",
+                if replica { "that" } else { "no" }
+            )
+        }
+        (None, None) => " for a reason that is too far back to be known".into(),
+    };
+    format!("{it} is {role}{cause}")
+}
+
+pub fn answer(it: Subject<'_>, node: &Node) -> String {
+    let (in_cluster, replica) = (node.cluster().is_some(), is_replica(node));
+    let until = match (in_cluster, replica) {
+        (true, true) => "it is elected after its master fails or after `CLUSTER FAILOVER`",
+        (true, false) if node.cluster().is_some_and(|c| c.myself().slots.is_empty()) => {
+            "it gets `CLUSTER REPLICATE`"
+        }
+        (true, false) => "it hears of a node that claims its slots with a higher epoch",
+        (false, true) => "it gets `REPLICAOF NO ONE`: outside of a cluster nobody is elected",
+        (false, false) => "it gets `REPLICAOF`, even if another master takes writes too",
+    };
+    let until = sentinel::role_ends(it, replica).filter(|_| !in_cluster).unwrap_or(until);
+    let since_us = changed_at(it).or(it.since_start().0).unwrap_or(0);
+    let more = takeover::wait(it).or_else(|| Memory::of(it.world).failovers.outcome(it.index, since_us));
+    let more =
+        more.or_else(|| sentinel::rejected_order(it)).map_or_else(String::new, |more| format!(" {more}"));
+    format!("{}, and stays one until {until}.{more}", present(it, node))
+}
+
+/// When the role of the present process changed last; `None` if it has the role that it started with.
+pub fn changed_at(it: Subject<'_>) -> Option<u64> {
+    let in_cluster = it.node()?.cluster().is_some();
+    let changes = |event: &Event| match event {
+        // The replication link of a cluster's node names its master once more, by address, also at a start.
+        Event::Role { master: Some(master), .. } if in_cluster => !master.contains(':'),
+        Event::Role { .. } | Event::Promoted { .. } => true,
+        _ => false,
+    };
+    let said = it.since_start().1;
+    let ready =
+        said.iter().position(|(_, event)| matches!(event, Event::Ready { .. })).filter(|_| !in_cluster);
+    said[ready.unwrap_or(0)..].iter().rfind(|(_, event)| changes(event)).map(|(at_us, _)| *at_us)
+}
+
+fn why_master(it: Subject<'_>, said: &[(u64, &Event)], at_us: u64) -> String {
+    let (at, memory) = (clock_short(at_us), Memory::of(it.world));
+    let promoted = said.iter().rev().find_map(|&(then_us, event)| match event {
+        Event::Promoted { epoch } if then_us == at_us => Some(*epoch),
+        _ => None,
+    });
+    let Some(epoch) = promoted else { return format!("it got `CLUSTER RESET` at {at}") };
+    if !said
+        .iter()
+        .any(|(_, event)| matches!(event, Event::Candidate { epoch: asked, .. } if *asked == epoch))
+    {
+        return format!("`CLUSTER FAILOVER TAKEOVER` gave it epoch {epoch} without a vote at {at}");
+    }
+    let occasion = match memory.followed[it.index as usize] {
+        _ if memory.failovers.ended_at(it.index, at_us) => "`CLUSTER FAILOVER`".into(),
+        Some(old) => format!("{} was flagged FAIL", it.other(old)),
+        None => "its master was flagged FAIL".into(),
+    };
+    format!("a majority of the masters elected it for epoch {epoch} after {occasion}")
+}
+
+fn why_replica(it: Subject<'_>, said: &[(u64, &Event)], at_us: u64) -> String {
+    let (at, master, name) = (clock_short(at_us), it.master_name(), it.to_string());
+    // Only the log tells these causes from a command.
+    let logged =
+        |text: &str| it.world.log_after(&name, 0).any(|line| line.at_us == at_us && line.text.contains(text));
+    if said.iter().any(|(then_us, event)| *then_us == at_us && matches!(event, Event::Slots { .. })) {
+        format!("it learned at {at} that the slots of its shard now belong to {master}")
+    } else if logged("orphaned master") {
+        format!(
+            "{master} had no replica left at {at} and `cluster-allow-replica-migration yes` sends a spare one"
+        )
+    } else if logged("sub-replica") {
+        format!("its master became a replica of {master} at {at}")
+    } else if sync::is_log_cut(it, at_us) {
+        format!("of an unknown event at {at}, which its log no longer shows")
+    } else {
+        format!("it got `CLUSTER REPLICATE` at {at}")
+    }
+}

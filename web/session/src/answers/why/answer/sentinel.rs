@@ -1,0 +1,370 @@
+//! Why Sentinels fail over or do not, and what they have made of a server.
+
+use super::{Subject, refusal};
+use crate::watches::watch;
+use vitrine_core::event::{Event, SentinelEvent};
+use vitrine_core::sentinel::FailoverState;
+use vitrine_core::sentinel::view::MasterView;
+use vitrine_core::sim::obstacle::sentinel::{FailoverWait, unfit_words};
+use vitrine_core::sim::view::TapeKind;
+use vitrine_protocol::model::{Decider, Watch};
+use vitrine_protocol::shared::join_names::spell;
+use vitrine_protocol::shared::words::{clock_short, count};
+
+/// The events with which a Sentinel says that it has sent a server `REPLICAOF`.
+const ORDERS: [&str; 5] = [
+    "+failover-state-wait-promotion",
+    "+slave-reconf-sent",
+    "+slave-reconf-sent-be",
+    "+convert-to-slave",
+    "+fix-slave-config",
+];
+
+/// An event of a Sentinel.
+#[derive(Clone, Copy)]
+pub struct Said<'a> {
+    pub at_us: u64,
+    pub by: Subject<'a>,
+    pub event: &'a SentinelEvent,
+}
+
+impl<'a> Subject<'a> {
+    pub fn is_sentinel(self) -> bool {
+        self.world.sentinels().any(|index| index == self.index)
+    }
+
+    /// Whether it is a server outside of a cluster, in a world that has Sentinels.
+    pub fn is_watched(self) -> bool {
+        let in_cluster = self.node().map_or_else(|| self.has_had_id(), |node| node.cluster().is_some());
+        self.world.sentinels().next().is_some() && !self.is_sentinel() && !in_cluster
+    }
+
+    /// What it believes of each of its masters, if it is a Sentinel whose process is there.
+    fn beliefs(self) -> Vec<(MasterView, Watch)> {
+        let Some(view) = self.world.sentinel_view(self.index) else { return Vec::new() };
+        view.masters
+            .iter()
+            .map(|master| (master.clone(), watch(self.world, self.index, &view, master)))
+            .collect()
+    }
+
+    /// The last event of any Sentinel that fits.
+    fn last_said(self, fits: impl Fn(&Said<'a>) -> bool) -> Option<Said<'a>> {
+        let said = self.world.tape_after(0).filter_map(|change| match &change.what {
+            TapeKind::Node { event: Event::Sentinel(event) } => {
+                Some(Said { at_us: change.at_us, by: self.other(change.node?), event })
+            }
+            _ => None,
+        });
+        said.filter(fits).last()
+    }
+
+    fn is_named_in(self, said: &Said<'_>) -> bool {
+        said.event.about.as_ref().and_then(|place| self.world.node_at_place(place)) == Some(self.index)
+    }
+}
+
+/// The event that tells best why a Sentinel is as it is, or why Sentinels doubt a server.
+pub fn key_event(it: Subject<'_>) -> Option<Said<'_>> {
+    const OWN: [&str; 9] = [
+        "+tilt",
+        "+sdown master",
+        "+odown",
+        "+try-failover",
+        "+vote-for-leader",
+        "+elected-leader",
+        "+promoted-slave",
+        "-failover-abort",
+        "+switch-master",
+    ];
+    if it.is_sentinel() {
+        let is_own = |said: &Said| {
+            let line = format!("{} {}", said.event.kind, said.event.text);
+            said.by.index == it.index && OWN.iter().any(|start| line.starts_with(start))
+        };
+        return it.last_said(is_own);
+    }
+    it.last_said(|said| said.event.kind.ends_with("down") && it.is_named_in(said))
+        .filter(|said| said.event.kind.starts_with('+'))
+}
+
+/// What a Sentinel does about its master, and why.
+pub fn failover(it: Subject<'_>) -> String {
+    let plan = plan(it);
+    // The quorum's obstacle says nothing of what is wrong with the master.
+    let is_down =
+        |(master, watch): &(MasterView, Watch)| master.is_subjectively_down && watch.error.is_some();
+    let symptom = it
+        .beliefs()
+        .into_iter()
+        .find(is_down)
+        .and_then(|(master, _)| it.world.master_symptom(it.index, &master));
+    symptom.map_or_else(String::new, |symptom| format!("{symptom}, which counts as down. ")) + &plan
+}
+
+/// The same without what is wrong with the master.
+fn plan(it: Subject<'_>) -> String {
+    let beliefs = it.beliefs();
+    let is_busy = |(_, watch): &&(MasterView, Watch)| watch.obstacle.is_some() || watch.attempt.is_some();
+    let Some((master, watch)) = beliefs.iter().find(is_busy).or(beliefs.first()) else {
+        return format!("{it} watches no master until it gets `SENTINEL MONITOR`.");
+    };
+    match (&watch.obstacle, watch.attempt) {
+        (Some((FailoverWait::Votes, why)), _) => {
+            format!("{it} asks for votes, because {}: {why}.", agreed(it, master))
+        }
+        (Some((_, why)), _) => format!("{it} does not fail over: {why}.{}", outlook(it, master)),
+        (None, Some(attempt)) => {
+            let right = match attempt.is_forced {
+                true => "`SENTINEL FAILOVER` needs no agreement and no votes".to_owned(),
+                false => {
+                    format!("{}, and it got the {} that a leader needs", agreed(it, master), votes(master))
+                }
+            };
+            let next = match attempt.state {
+                FailoverState::WaitStart | FailoverState::SelectReplica => "Next it chooses a replica.",
+                FailoverState::SendReplicaofNoOne | FailoverState::WaitPromotion => {
+                    "It sends that replica `REPLICAOF NO ONE`, and waits until its INFO says master."
+                }
+                FailoverState::ReconfReplicas | FailoverState::UpdateConfig => {
+                    "Clients get the new address now, and the other replicas follow, `parallel-syncs` at a time."
+                }
+            };
+            format!(
+                "{it} leads the failover of epoch {}: {right}.{} {next}",
+                attempt.epoch,
+                choice(watch, attempt.epoch)
+            )
+        }
+        (None, None) => at_rest(it, master, watch),
+    }
+}
+
+fn votes(master: &MasterView) -> String {
+    count(master.votes_needed, "vote", "votes")
+}
+
+fn agreed(it: Subject<'_>, master: &MasterView) -> String {
+    format!("the quorum of {} found {} down", master.quorum, it.world.name_at_place(&master.watched))
+}
+
+/// Which replica a Sentinel chose in an epoch and why, after a space; empty if it chose none then.
+fn choice(watch: &Watch, epoch: u64) -> String {
+    let Some((_, replicas)) = watch.choice.as_ref().filter(|choice| choice.0 == epoch) else {
+        return String::new();
+    };
+    let Some((best, why)) = Decider::of(replicas) else { return String::new() };
+    let unfit = replicas.iter().filter_map(|one| Some(format!("{} {}", one.name, unfit_words(one.unfit?))));
+    let unfit = unfit.collect::<Vec<_>>().join(", ");
+    let unfit = if unfit.is_empty() { unfit } else { format!(" ({unfit})") };
+    format!(" It chose {} because {}{unfit}.", best.name, why.words())
+}
+
+/// When a Sentinel will name another master, after a space; empty if not soon.
+fn outlook(it: Subject<'_>, master: &MasterView) -> String {
+    let other = |later: Subject<'_>| {
+        let belief = later.world.sentinel_belief(it.index, Some(&master.name))?;
+        (belief.address != master.address).then(|| later.world.name_at_place(&belief.address))
+    };
+    let found = it.ahead(|later| other(later).is_some());
+    let told = found.and_then(|(when, world)| Some((when, other(Subject { world: &world, ..it })?)));
+    told.map_or_else(String::new, |(when, new)| format!(" It will name {new} as the master {when}."))
+}
+
+fn at_rest(it: Subject<'_>, master: &MasterView, watch: &Watch) -> String {
+    let (name, epoch) = (&watch.master_name, master.config_epoch);
+    let chosen = choice(watch, epoch);
+    let cause = match epoch {
+        0 => "its configuration says so".to_owned(),
+        _ if !chosen.is_empty() => format!("it led the failover of epoch {epoch}"),
+        _ => format!("the failover of epoch {epoch} made it so, and the highest epoch wins"),
+    };
+    let failure = it.world.failover_failure(it.index, master);
+    let failure = failure.map(|(epoch, why)| format!(" Its failover of epoch {epoch} was aborted: {why}."));
+    let failure = failure.unwrap_or_default();
+    format!(
+        "{it} names {name} as the master of {} because {cause}.{chosen}{failure} A failover begins when {name} sends no valid reply for \
+         `down-after-milliseconds {}` and the quorum of {} agrees; its leader needs {} of {}.",
+        master.name,
+        master.down_after_ms,
+        master.quorum,
+        votes(master),
+        count(master.sentinels.len() + 1, "Sentinel", "Sentinels")
+    )
+}
+
+/// Why a Sentinel has given its last vote to another; of a candidate, what it does.
+pub fn vote(it: Subject<'_>) -> String {
+    let given = it.beliefs().into_iter().find_map(|(master, watch)| {
+        let (whom, epoch) = watch.vote.filter(|(whom, _)| u32::from(*whom) != it.index && watch.attempt.is_none())?;
+        Some(format!(
+            "{it} votes for {} because a Sentinel gives its one vote of epoch {epoch} to the first that asks. For twice \
+             `failover-timeout {}` it then begins no failover of its own.",
+            it.other(whom.into()),
+            master.failover_timeout_ms
+        ))
+    });
+    given.unwrap_or_else(|| failover(it))
+}
+
+/// What the Sentinels think of a server, and why they replace it or do not.
+pub fn failing(it: Subject<'_>) -> String {
+    let running = it.all().filter(|other| it.world.trouble_of(other.index).is_none());
+    let all: Vec<_> = running
+        .flat_map(|by| by.beliefs().into_iter().map(move |(master, watch)| (by, master, watch)))
+        .collect();
+    let is_it = |place| it.world.node_at_place(place) == Some(it.index);
+    let own: Vec<_> = all.iter().filter(|(_, master, _)| is_it(&master.watched)).collect();
+    let furthest = own.iter().rev().max_by_key(|(_, master, watch)| {
+        (
+            watch.attempt.map(|attempt| attempt.state),
+            master.is_objectively_down,
+            master.is_subjectively_down,
+            master.silent_ms,
+        )
+    });
+    let Some((by, master, watch)) = furthest else {
+        let of = all.iter().find_map(|(by, master, watch)| {
+            let replica = master.replicas.iter().find(|replica| is_it(&replica.address))?;
+            Some((by, it.world.ping_error(by.index, master, &replica.address), watch))
+        });
+        return match of {
+            Some((by, error, watch)) => format!(
+                "For the Sentinels {it} is a replica of {}. They replace only a master, and never promote a replica that is down.{}",
+                watch.master_name,
+                error.map_or_else(String::new, |error| format!(
+                    " {by} gets `{error}` from it instead of PONG."
+                ))
+            ),
+            None => format!("No running Sentinel watches {it}, so nobody suspects or replaces it."),
+        };
+    };
+    let doubters = own.iter().filter(|(_, master, _)| master.is_subjectively_down);
+    let names: Vec<String> = doubters.map(|(by, ..)| by.to_string()).collect();
+    let down_after = format!("`down-after-milliseconds {}`", master.down_after_ms);
+    match (&names[..], watch.obstacle.is_some() || watch.attempt.is_some()) {
+        ([], false) => format!(
+            "No Sentinel suspects {it}, and none will until it sends no valid reply to PING for longer than {down_after} allows."
+        ),
+        ([], true) => format!("No Sentinel suspects {it} yet. {}", plan(*by)),
+        _ => format!(
+            "{} {} {it} down {}: {}.{} {}",
+            spell(&names),
+            if names.len() == 1 { "finds" } else { "find" },
+            if master.is_objectively_down { "with a quorum (odown)" } else { "without a quorum (sdown)" },
+            symptom(*by, master),
+            watch
+                .error
+                .as_ref()
+                .and_then(|error| refusal::cause(it, error))
+                .map_or_else(String::new, |why| format!(" {why}")),
+            plan(*by)
+        ),
+    }
+}
+
+/// Returns why a Sentinel finds its master down, as a clause with the rule.
+fn symptom(by: Subject<'_>, master: &MasterView) -> String {
+    match by.world.master_symptom(by.index, master) {
+        Some(symptom) if master.silent_ms > master.down_after_ms => {
+            format!(
+                "{symptom}, and a valid reply must come within `down-after-milliseconds {}`",
+                master.down_after_ms
+            )
+        }
+        Some(symptom) => symptom,
+        None => format!("it answers again, and {by} has not cleared the flag yet"),
+    }
+}
+
+/// Returns the last failover that promoted a server, as a clause.
+pub fn promotion(it: Subject<'_>) -> Option<String> {
+    let Said { at_us, by, event } =
+        it.last_said(|said| said.event.kind == "+promoted-slave" && it.is_named_in(said))?;
+    Some(format!("{by} promoted {it} at {} in the failover of epoch {}", clock_short(at_us), event.epoch))
+}
+
+/// Returns a sentence on a Sentinel's REPLICAOF that a server has rejected, unless its role has changed since.
+pub fn rejected_order(it: Subject<'_>) -> Option<String> {
+    let said = it.last_said(|said| ORDERS.contains(&said.event.kind.as_str()) && it.is_named_in(said))?;
+    let why = rejection(&said).filter(|_| super::role::changed_at(it) < Some(said.at_us))?;
+    Some(format!("{} tried to reconfigure it at {}, but {why}.", said.by, clock_short(said.at_us)))
+}
+
+fn rejection(Said { by, event, .. }: &Said<'_>) -> Option<String> {
+    let master = by.world.sentinel_belief(by.index, Some(&event.master))?;
+    by.world.order_rejection(by.index, &master, event.about.as_ref()?)
+}
+
+/// Why a Sentinel gave a server the role that it got at an instant, after "because"; `None` if none did.
+pub fn ordered(it: Subject<'_>, replica: bool, at_us: u64) -> Option<String> {
+    let (start_us, said) = it.since_start();
+    let roles =
+        said.iter().filter(|(then_us, event)| *then_us < at_us && matches!(event, Event::Role { .. }));
+    // An order from before the change before this one was not the cause.
+    let after_us = roles.map(|(then_us, _)| *then_us).max().or(start_us).unwrap_or(0);
+    let order = it.last_said(|said| {
+        (after_us..=at_us).contains(&said.at_us)
+            && ORDERS.contains(&said.event.kind.as_str())
+            && it.is_named_in(said)
+    })?;
+    // An order may have been lost or rejected. The server's log names the client whose command it executed.
+    let name = it.to_string();
+    let request = it
+        .world
+        .log_after(&name, 0)
+        .find(|line| line.at_us == at_us && line.text.contains("(user request from"));
+    let from_sentinel = |text: &str| {
+        let mut all = it.world.sentinels().filter_map(|index| it.world.node_entry(index));
+        all.any(|entry| text.contains(&format!(" addr={}:", entry.ip)))
+    };
+    if request.map_or_else(|| rejection(&order).is_some(), |line| !from_sentinel(&line.text)) {
+        return None;
+    }
+    let Said { by, event, .. } = order;
+    let (at, epoch) = (clock_short(at_us), event.epoch);
+    Some(match (event.kind.as_str(), replica) {
+        ("+failover-state-wait-promotion", false) => {
+            let choices = by
+                .beliefs()
+                .into_iter()
+                .filter_map(|(_, watch)| watch.choice)
+                .find(|choice| choice.0 == epoch);
+            let why =
+                choices.and_then(|(_, replicas)| Some(format!(" ({})", Decider::of(&replicas)?.1.words())));
+            format!(
+                "{by} promoted it at {at}, as the leader of the failover of epoch {epoch}{}",
+                why.unwrap_or_default()
+            )
+        }
+        ("+failover-state-wait-promotion", true) | (_, false) => return None,
+        ("+convert-to-slave", _) => {
+            format!("{by} converted it at {at}: it said that it was a master, and the Sentinels have another")
+        }
+        ("+fix-slave-config", _) => {
+            format!("{by} corrected it at {at}: it followed another master than the Sentinels have")
+        }
+        _ => format!("{by} told it to follow the new master at {at}, in the failover of epoch {epoch}"),
+    })
+}
+
+/// What ends the role of a server that a running Sentinel knows, after "until".
+pub fn role_ends(it: Subject<'_>, replica: bool) -> Option<&'static str> {
+    let is_it = |place| it.world.node_at_place(place) == Some(it.index);
+    let beliefs: Vec<_> = it.all().flat_map(Subject::beliefs).map(|(master, _)| master).collect();
+    let knows = |master: &&MasterView| {
+        let mut places = master.replicas.iter().map(|replica| &replica.address).chain([&master.watched]);
+        places.any(|place| it.world.node_at_place(place) == Some(it.index))
+    };
+    let newest = beliefs.iter().filter(knows).max_by_key(|master| master.config_epoch)?;
+    let is_chosen = beliefs.iter().any(|master| {
+        master.failover.as_ref().and_then(|failover| failover.promoted.as_ref()).is_some_and(is_it)
+    });
+    Some(match (replica, is_chosen || is_it(&newest.address)) {
+        (true, _) => "a Sentinel promotes it in a failover, or it gets `REPLICAOF NO ONE`",
+        (false, true) => "the Sentinels replace it and then reach it, or it gets `REPLICAOF`",
+        (false, false) => {
+            "a Sentinel that has another master reaches it for 8\u{a0}s, and makes it a replica"
+        }
+    })
+}

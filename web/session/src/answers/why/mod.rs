@@ -1,0 +1,112 @@
+//! Why something is so, or became so: what led to it, as the trace has it. Where nobody listened, that part of the run is played
+//! again beside the one that is shown.
+
+pub mod answer;
+
+use super::why::answer::{Subject, answer, role, sentinel};
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use vitrine_core::event::Event;
+use vitrine_core::sim::timeline::Timeline;
+use vitrine_core::sim::trace::{self, TraceKind};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::questions::why::{Because, Cause, Fact, Why};
+
+/// How many causes are told.
+const CAUSES_MAX: usize = 120;
+/// How long before an instant causes are looked for, in virtual microseconds.
+const BEFORE_US: u64 = 60_000_000;
+/// No more of a busy run is played again for one answer, in virtual microseconds.
+const REPLAYED_US_MAX: u64 = 600_000_000;
+
+impl Answerable for Why {
+    fn answer(self, engine: &Engine) -> Result<Because, String> {
+        let time = engine.timeline();
+        if let Some(at_us) = self.at_us.filter(|&at_us| is_far(time, at_us)) {
+            return Err(too_far(at_us));
+        }
+        let then = self
+            .at_us
+            .map(|at_us| played_to(time, at_us).ok_or("Nothing is kept of that time."))
+            .transpose()?;
+        let world = then.as_ref().unwrap_or(time.world());
+        let index = world.node_index(&self.node).ok_or_else(|| format!("There is no node {}.", self.node))?;
+        let it = Subject { world, index };
+        let far_us =
+            time.change_of(&of_trace(&self)).filter(|&at_us| self.at_us.is_none() && is_far(time, at_us));
+        let why = far_us.is_none().then(|| tree(&self, time, it)).flatten();
+        let cause = |(depth, why): (usize, &trace::Why)| Cause {
+            depth,
+            at_us: why.record.at_us,
+            text: why.text.clone(),
+        };
+        let causes = why.iter().flat_map(trace::Why::told).take(CAUSES_MAX).map(cause).collect();
+        let answer =
+            answer(it, self.fact) + &far_us.map(|at_us| format!(" {}", too_far(at_us))).unwrap_or_default();
+        Ok(Because { at_us: world.now_us(), answer, causes })
+    }
+}
+
+/// Whether playing up to an instant would hold up the page for long.
+pub fn is_far(time: &Timeline, at_us: u64) -> bool {
+    let from_us = time.long_way_from(time.branch(), at_us.saturating_sub(BEFORE_US));
+    from_us.is_some_and(|from_us| at_us - from_us > REPLAYED_US_MAX)
+}
+
+fn too_far(at_us: u64) -> String {
+    let when = vitrine_protocol::shared::words::clock_short(at_us);
+    format!("The events at {when} are too far back to be listed from here. Go to that time, and ask again.")
+}
+
+/// The world at an instant, with the trace of what came before. `None` if that is too far.
+fn played_to(time: &Timeline, at_us: u64) -> Option<World> {
+    if is_far(time, at_us) {
+        return None;
+    }
+    time.played_with_trace(time.branch(), at_us.saturating_sub(BEFORE_US), at_us)
+}
+
+/// The same question as the trace is asked it.
+fn of_trace(why: &Why) -> trace::Question {
+    let node = why.node.clone();
+    match why.fact {
+        Fact::Failing => trace::Question::Failing { node, by: None },
+        Fact::State => trace::Question::State { node },
+        Fact::Link => trace::Question::Link { node },
+        Fact::Process => trace::Question::Process { node },
+        Fact::Role | Fact::Vote | Fact::Failover => trace::Question::Role { node },
+    }
+}
+
+/// The event that the answer is about, with what led to it.
+fn tree(why: &Why, time: &Timeline, it: Subject<'_>) -> Option<trace::Why> {
+    let in_world = |world: &World, question: &trace::Question| world.why(world.record_of(question)?);
+    let ask = |question: &trace::Question| match why.at_us {
+        None => time.why(question),
+        Some(_) => in_world(it.world, question),
+    };
+    let process = trace::Question::Process { node: why.node.clone() };
+    let runs_sentinel = it.world.sentinel_node(it.index).is_some() && why.fact != Fact::Process;
+    if runs_sentinel || (why.fact == Fact::Failing && it.is_watched()) {
+        let said = sentinel::key_event(it)?;
+        let is_it = |what: &TraceKind| matches!(what, TraceKind::Node { node, event: Event::Sentinel(event) } if *node == said.by.index && **event == *said.event);
+        let then = played_to(time, said.at_us)?;
+        return then.why(then.trace().records_after(0).rfind(|record| is_it(&record.what))?.id);
+    }
+    match (why.fact, it.world.node_at(it.index)) {
+        (Fact::Failing, _) => it.is_doubted().then(|| ask(&of_trace(why)))?,
+        (_, None) => ask(&process),
+        (Fact::Link, Some(node)) if node.status().master.is_none() => None,
+        (Fact::Role, _) if role::changed_at(it).is_none() => {
+            in_world(&played_to(time, it.since_start().0?)?, &process)
+        }
+        (Fact::Vote, _) => {
+            let voted = |what: &TraceKind| {
+                matches!(what, TraceKind::Node { node, event: Event::Candidate { .. } | Event::Voted { .. } }
+                    if *node == it.index)
+            };
+            it.world.why(it.world.trace().records_after(0).rfind(|r| voted(&r.what))?.id)
+        }
+        _ => ask(&of_trace(why)),
+    }
+}

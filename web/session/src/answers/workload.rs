@@ -1,0 +1,49 @@
+//! What the workloads of this world do.
+
+use crate::answers::Answerable;
+use crate::engine::Engine;
+use std::collections::BTreeMap;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::line_of;
+use vitrine_core::sim::workload::stats::WorkloadStats;
+use vitrine_protocol::questions::workload::{State, Workload, Workloads};
+
+impl Answerable for Workloads {
+    /// In the order in which they were first started.
+    fn answer(self, engine: &Engine) -> Result<Vec<Workload>, String> {
+        let world = engine.world();
+        // The newest line of each name.
+        let mut lines: BTreeMap<String, String> = BTreeMap::new();
+        for record in world.actions().iter() {
+            if let Action::StartWorkload { name, .. } = &record.action {
+                lines.insert(name.clone(), line_of(&record.action));
+            }
+        }
+        let workload = |name: String| {
+            let stats = world.workload_stats(&name)?;
+            let line = lines.remove(&name).unwrap_or_default();
+            Some(workload(stats, name, line))
+        };
+        Ok(world.workloads().into_iter().filter_map(workload).collect())
+    }
+}
+
+fn workload(stats: WorkloadStats, name: String, line: String) -> Workload {
+    let WorkloadStats { running, pending, run, window, errors, retried, .. } = stats;
+    Workload {
+        name,
+        state: match (running, pending) {
+            (true, _) => State::Running,
+            (false, 0) => State::Stopped,
+            (false, _) => State::Stopping,
+        },
+        per_second: window.per_second,
+        p50_us: window.latency.p50_us,
+        p99_us: window.latency.p99_us,
+        p999_us: window.latency.p999_us,
+        acknowledged: run.ok,
+        errors,
+        retried,
+        line,
+    }
+}

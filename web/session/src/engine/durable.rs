@@ -1,0 +1,129 @@
+//! What is durable in the world and not yet in the browser's storage, and the replies that wait for it there.
+
+use super::Engine;
+use std::collections::VecDeque;
+use vitrine_core::sim::disk::{ChangeKind, DurableChange};
+use vitrine_core::sim::zones::Zone;
+use vitrine_protocol::FromWorker;
+
+/// So many bytes of changes are stored at once, however fast time goes. Until then they are in memory a second time.
+const WAITING_LEN_MAX: usize = 512 << 10;
+
+#[derive(Default)]
+pub(super) struct Durable {
+    changes: Vec<DurableChange>,
+    /// How many bytes of memory they take.
+    changes_len: usize,
+    recording: bool,
+    /// The zones as they were last given to the storage, and how many actions the run had when they were last found to be so.
+    zones: (Vec<Zone>, usize),
+    /// Messages that promise something, each with the virtual instant up to which the storage has to be.
+    held: VecDeque<(u64, FromWorker)>,
+}
+
+impl Durable {
+    fn add(&mut self, changes: Vec<DurableChange>) {
+        let len = |change: &DurableChange| match &change.kind {
+            ChangeKind::Write { bytes, .. } => size_of::<DurableChange>() + bytes.len(),
+            _ => size_of::<DurableChange>(),
+        };
+        self.changes_len += changes.iter().map(len).sum::<usize>();
+        self.changes.extend(changes);
+    }
+
+    /// The changes that wait. None is left.
+    pub(super) fn take_changes(&mut self) -> Vec<DurableChange> {
+        self.changes_len = 0;
+        std::mem::take(&mut self.changes)
+    }
+
+    /// Drops the answers that wait for a commit, and returns their ids.
+    pub(super) fn take_held_answers(&mut self) -> Vec<u32> {
+        let mut ids = Vec::new();
+        self.held.retain(|(_, message)| {
+            let FromWorker::Answer { id, .. } = message else { return true };
+            ids.push(*id);
+            false
+        });
+        ids
+    }
+}
+
+impl Engine {
+    /// Notes changes of what is durable from now on.
+    pub fn record(&mut self) {
+        self.time.record_durable_changes(true);
+        self.durable.recording = true;
+        self.durable.take_changes();
+        self.note_zones();
+    }
+
+    fn note_zones(&mut self) {
+        self.durable.zones = (self.world().zones(), self.world().actions().len());
+    }
+
+    /// Zones are stored with the head, and change no disk.
+    fn has_other_zones(&mut self) -> bool {
+        let actions = self.world().actions().len();
+        let are_other = self.durable.zones.1 != actions && self.durable.zones.0 != self.world().zones();
+        if !are_other {
+            self.durable.zones.1 = actions;
+        }
+        are_other
+    }
+
+    /// Whether anything durable changed since the last [`Engine::take_changes`].
+    pub fn has_changes(&mut self) -> bool {
+        if self.durable.recording {
+            self.durable.add(self.time.take_durable_changes());
+        }
+        !self.durable.changes.is_empty() || (self.durable.recording && self.has_other_zones())
+    }
+
+    /// Whether so much has changed that the next commit should not wait.
+    pub fn has_many_changes(&mut self) -> bool {
+        self.has_changes() && self.durable.changes_len > WAITING_LEN_MAX
+    }
+
+    /// Nothing is stored of what has happened since the last call: all replies leave, and the changes are dropped.
+    pub fn go_without_storage(&mut self) {
+        self.take_changes();
+        self.release(u64::MAX);
+    }
+
+    /// What durably changed, up to now.
+    pub fn take_changes(&mut self) -> Vec<DurableChange> {
+        self.has_changes();
+        self.note_zones();
+        self.durable.take_changes()
+    }
+
+    /// Whether replies wait for a commit.
+    pub fn holds(&self) -> bool {
+        !self.durable.held.is_empty()
+    }
+
+    /// Lets the replies go that depend on nothing after this virtual instant.
+    pub fn release(&mut self, committed_us: u64) {
+        let due = self.durable.held.iter().take_while(|(at_us, _)| *at_us <= committed_us).count();
+        for (_, message) in self.durable.held.drain(..due) {
+            push_joined(&mut self.out, message);
+        }
+    }
+
+    /// Sends a message once everything that is durable now is in the browser's storage.
+    pub(super) fn hold(&mut self, message: FromWorker) {
+        self.durable.held.push_back((self.time.world().now_us(), message));
+    }
+}
+
+/// Adds a message. What a tab goes on printing in the same state, as under MONITOR, joins the message before.
+fn push_joined(out: &mut Vec<FromWorker>, mut message: FromWorker) {
+    if let Some(FromWorker::Terminal { tab: before, entries: all, prompt: last, busy: was }) = out.last_mut()
+        && let FromWorker::Terminal { tab, entries, prompt, busy } = &mut message
+        && (before, last, was) == (tab, prompt, busy)
+    {
+        return all.append(entries);
+    }
+    out.push(message);
+}

@@ -1,0 +1,184 @@
+//! What is played in a world of its own beside the one on the page: scenarios for scripts, runbooks, and lessons to find what cannot hold.
+
+use super::lesson::confs;
+use super::lesson::trial::{Trial, Way};
+use super::pace::EVENTS_PER_LOOK;
+use super::{Engine, begin};
+use crate::code;
+use vitrine_core::sim::scenario::Player;
+use vitrine_files::runbook::{self, Check, Progress};
+use vitrine_protocol::lesson::mistakes;
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_protocol::{Answer, FromWorker};
+
+/// As many events as a lesson may take to be tried.
+const LESSON_EVENTS_MAX: u64 = 20_000_000;
+
+/// Something that is played, with who asked.
+pub(super) struct Job {
+    id: u32,
+    what: JobKind,
+}
+
+enum JobKind {
+    Scenario(Box<Player>),
+    /// A lesson on its way to its end, with the likely cause in case it does not get there, and whether the visitor may be asked to run its code.
+    Lesson {
+        engine: Box<Engine>,
+        cause: Option<String>,
+        may_ask: bool,
+    },
+    /// A lesson that is tried as people do it.
+    Trial(Box<Trial>),
+    /// The check of a runbook, with the progress that the page was told last.
+    Runbook(Check, Progress),
+}
+
+impl Job {
+    /// A scenario, which is played to its end.
+    pub fn scenario(id: u32, player: Player) -> Job {
+        Job { id, what: JobKind::Scenario(Box::new(player)) }
+    }
+
+    /// Ends it early if it is the check of a runbook.
+    pub fn stop_runbook(&self) {
+        if let JobKind::Runbook(check, _) = &self.what {
+            check.stop();
+        }
+    }
+
+    /// How far the check of a runbook is, if the page does not know that yet.
+    fn news(&mut self) -> Option<FromWorker> {
+        let JobKind::Runbook(check, told) = &mut self.what else { return None };
+        let now = check.progress();
+        (std::mem::replace(told, now).seconds != now.seconds).then_some(FromWorker::Runbook(now))
+    }
+
+    /// Goes on for as long as there is time; gives the answer once it is over.
+    fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Answer, String>> {
+        match &mut self.what {
+            JobKind::Scenario(player) => {
+                while !player.go_on(EVENTS_PER_LOOK) && has_time() {}
+                player.is_over().then(|| begin::hash_of(player.outcome()).map(Answer::Hash))
+            }
+            JobKind::Runbook(check, _) => loop {
+                let report = check.go_on();
+                if report.is_some() || !has_time() {
+                    return report.map(|report| Ok(Answer::Runbook(Box::new(report))));
+                }
+            },
+            JobKind::Trial(trial) => {
+                trial.go_on(has_time).then(|| Ok(Answer::Said(trial.findings.join("\n"))))
+            }
+            JobKind::Lesson { engine, cause, may_ask } => loop {
+                if let Some(result) = engine.lesson_arrived() {
+                    return Some(Ok(Answer::Said(
+                        result.err().map(|why| cause.take().unwrap_or(why)).unwrap_or_default(),
+                    )));
+                }
+                if engine.world().events() > LESSON_EVENTS_MAX {
+                    return Some(Ok(Answer::Said(
+                        "This lesson takes too long to be tried to its end.".into(),
+                    )));
+                }
+                if !has_time() {
+                    return None;
+                }
+                if *may_ask {
+                    engine.go_on_alone();
+                } else if code::would_ask(|| engine.go_on_alone()) {
+                    return Some(Ok(Answer::Said(String::new())));
+                }
+            },
+        }
+    }
+}
+
+/// The job that plays a lesson's own lines.
+///
+/// # Errors
+/// The mistakes that can be found without playing, a line for each.
+fn rehearsal(text: &str, may_ask: bool) -> Result<JobKind, String> {
+    let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
+    let found = mistakes::in_text(text).into_iter().chain(confs::in_world(&lesson, text));
+    let found: Vec<String> = found.map(|problem| problem.to_string()).collect();
+    if !found.is_empty() {
+        return Err(found.join("\n"));
+    }
+    let cause = confs::in_lines(&lesson, text).map(|problem| problem.to_string());
+    let engine = Box::new(Engine::of_lesson(lesson.clone(), lesson.steps.len())?);
+    Ok(JobKind::Lesson { engine, cause, may_ask })
+}
+
+impl Engine {
+    /// Tries whether a lesson can be done to its end as it says. A newer text takes the place of one that is still being tried.
+    pub(super) fn rehearse(&mut self, id: u32, text: &str, may_ask: bool) {
+        let is_lesson = |job: &Job| matches!(job.what, JobKind::Lesson { .. } | JobKind::Trial(_));
+        let (olds, others): (Vec<Job>, Vec<Job>) =
+            std::mem::take(&mut self.jobs).into_iter().partition(is_lesson);
+        self.jobs = others.into();
+        for old in olds {
+            self.answer(old.id, Ok(Answer::Said(String::new())));
+        }
+        match rehearsal(text, may_ask) {
+            Ok(what) => self.jobs.push_back(Job { id, what }),
+            Err(why) => self.answer(id, Ok(Answer::Said(why))),
+        }
+    }
+
+    /// Tries a lesson in all the ways of [`Way::all`].
+    pub(super) fn try_lesson(&mut self, id: u32, text: &str) {
+        match Lesson::parse(text) {
+            Ok(lesson) => {
+                let trial = Trial::new(lesson.clone(), Way::all(&lesson));
+                self.jobs.push_back(Job { id, what: JobKind::Trial(Box::new(trial)) });
+            }
+            Err(problem) => self.answer(id, Ok(Answer::Said(problem.to_string()))),
+        }
+    }
+
+    /// Begins to check a runbook. Somebody waits for it, so it comes before other jobs.
+    pub(super) fn check_runbook(&mut self, id: u32, text: &str, inputs: runbook::Inputs) {
+        match Check::new(self.world(), text, inputs) {
+            Ok(check) => self.jobs.push_front(Job { id, what: JobKind::Runbook(check, Progress::default()) }),
+            Err(why) => self.answer(id, Err(why)),
+        }
+    }
+
+    pub(super) fn runbook_example(&mut self, id: u32) {
+        self.answer(id, Ok(Answer::Said(runbook::example(self.world()))));
+    }
+
+    /// Moves the scenarios to the engine that replaces this one. Checks of runbooks are about this world: drops them, and returns their ids.
+    pub(super) fn hand_over_jobs(&mut self, next: &mut Engine) -> Vec<u32> {
+        let mut dropped = Vec::new();
+        for job in std::mem::take(&mut self.jobs) {
+            match job.what {
+                JobKind::Scenario(_) => next.jobs.push_back(job),
+                JobKind::Runbook(..) => dropped.push(job.id),
+                _ => self.jobs.push_back(job),
+            }
+        }
+        dropped
+    }
+
+    /// Some events of a world that nobody looks at.
+    pub fn go_on_alone(&mut self) {
+        self.advance(&|| 0.0, 0.0);
+        self.release(u64::MAX);
+        self.take_out();
+    }
+
+    /// Goes on with the first job. Gives whether there was one.
+    pub(super) fn play_jobs(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+        let Some(job) = self.jobs.front_mut() else { return false };
+        let id = job.id;
+        if let Some(result) = job.go_on(has_time) {
+            self.jobs.pop_front();
+            self.answer(id, result);
+        } else {
+            self.out.extend(job.news());
+        }
+        true
+    }
+}

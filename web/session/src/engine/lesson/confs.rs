@@ -1,0 +1,113 @@
+//! Lines of a redis.conf or sentinel.conf in a lesson that keep their server from starting.
+
+use std::rc::Rc;
+use vitrine_core::config::{Config, ConfigError, table};
+use vitrine_core::host::{ScriptEnd, ScriptStart, SentinelHost};
+use vitrine_core::sentinel::Sentinel;
+use vitrine_core::sim::ProgramKind;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, nearest};
+use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_protocol::lesson::text::{Lesson, Task};
+
+/// A machine that knows every name and has every script, so that only the text of a sentinel.conf is judged.
+struct AnyHost;
+
+impl SentinelHost for AnyHost {
+    fn resolve(&self, name: &str) -> Option<String> {
+        Some(name.to_owned())
+    }
+
+    fn can_run(&self, _path: &str) -> bool {
+        true
+    }
+
+    fn start_script(&self, _args: &[String]) -> ScriptStart {
+        ScriptStart::NotHere
+    }
+
+    fn script_end(&self, _pid: u32) -> Option<ScriptEnd> {
+        None
+    }
+
+    fn kill_script(&self, _pid: u32) {}
+}
+
+fn check_sentinel(conf: &str) -> Result<(), ConfigError> {
+    Sentinel::check(&Config::parse_sentinel(conf)?, Rc::new(AnyHost))
+}
+
+/// What is wrong with a program's configuration that stands in `text` on the line `from` or below it.
+fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Problem> {
+    let (error, who, file) = match program {
+        ProgramKind::Sentinel => (check_sentinel(conf).err()?, "a Sentinel", "sentinel.conf"),
+        _ => (Config::parse(conf).err()?, "a server", "redis.conf"),
+    };
+    let wrong = error.line.filter(|line| !line.text.starts_with("include"))?.text;
+    let name = wrong.split_whitespace().next()?;
+    let lines = || (1..).zip(text.lines()).skip(from as usize - 1);
+    // Quotes are escaped where a redis.conf stands on one line.
+    let start = wrong.split('"').next().unwrap_or(name);
+    let line = lines().find(|(_, line)| line.contains(start)).map_or(from, |(number, _)| number);
+    let is_known = name.eq_ignore_ascii_case("sentinel") || table::lookup(name.as_bytes()).is_some();
+    let advice = match nearest(name, table::directives().map(|directive| directive.name)) {
+        Some(meant) if !is_known && meant != name => format!("Did you mean `{meant}`?"),
+        _ => format!("Redis says: {}.", error.reason.trim_end_matches('.')),
+    };
+    Some(Problem::new(line, format!("{who} with `{wrong}` in its {file} does not start. {advice}")))
+}
+
+/// The node that gets another configuration, and its text.
+fn written_by(command: &Command) -> Option<(&str, &str)> {
+    match command {
+        Command::Act(Action::WriteConf { node, conf } | Action::Restart { node, conf: Some(conf), .. }) => {
+            Some((node, conf))
+        }
+        _ => None,
+    }
+}
+
+/// The first mistake in the files that the world begins with.
+pub fn in_world(lesson: &Lesson, text: &str) -> Option<Problem> {
+    let head =
+        (1..).zip(text.lines()).find(|(_, line)| line.trim() == "vitrine 1").map_or(1, |(number, _)| number);
+    lesson.world.setup.nodes.iter().find_map(|node| mistake(node.program(), &node.conf, text, head))
+}
+
+/// The first mistake in the files that lines write. A lesson may show such a mistake on purpose, so this only explains one that fails.
+pub fn in_lines(lesson: &Lesson, text: &str) -> Option<Problem> {
+    let before = lesson.world_lines.iter().copied().zip(lesson.world.steps.iter().map(|step| &step.what));
+    let lines = lesson.steps.iter().flat_map(|step| &step.tasks).filter_map(Task::line);
+    let mut all = before.chain(lines.map(|line| (line.line, &line.command)));
+    all.find_map(|(number, command)| {
+        let (name, conf) = written_by(command)?;
+        let node = lesson.world.setup.nodes.iter().find(|node| node.name == name);
+        mistake(node.map(|node| node.program()).unwrap_or_default(), conf, text, number)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What is wrong in the world and in the step of a lesson with Sentinels. `head` stands on line 6, and `line` on line 12.
+    fn found(head: &str, line: &str) -> [Option<String>; 2] {
+        let world = format!("vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2\n{head}");
+        let text = format!("# T\n\n```vitrine\n{world}\n```\n\n## S\n\n```vitrine\n{line}\n```\n");
+        let lesson = Lesson::parse(&text).unwrap();
+        [in_world(&lesson, &text), in_lines(&lesson, &text)].map(|found| Some(found?.to_string()))
+    }
+
+    #[test]
+    fn a_sentinel_conf_is_judged_as_a_sentinel_reads_it() {
+        let good = "write-conf S1 \"sentinel monitor shop 10.0.0.1 6379 2\"";
+        assert_eq!(found("conf S1 add \"sentinel parallel-syncs mymaster 2\"", good), [None, None]);
+        let [world, step] = found("conf S1 add \"sentinel auth-pass shop a\"", &good.replace("S1", "master"));
+        assert_eq!(
+            world.unwrap(),
+            "Line 6: a Sentinel with `sentinel auth-pass shop a` in its sentinel.conf does not start. \
+             Redis says: No such master with specified name."
+        );
+        assert!(step.unwrap().starts_with("Line 12: a server with `sentinel monitor"));
+    }
+}

@@ -1,0 +1,278 @@
+//! Follows the keys of a lesson, so that "nothing is lost" cannot be earned by destroying or abandoning them.
+//!
+//! The ledger cannot tell: FLUSHALL and DEL are writes like any other, and keys that came from files are no writes at all.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use vitrine_core::node::Node;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Compare, Condition, KeyState};
+use vitrine_core::sim::world::World;
+use vitrine_core::store::Db;
+use vitrine_core::store::slot::key_slot;
+use vitrine_protocol::lesson::text::{Lesson, Task};
+
+/// The maximum number of keys that one snapshot takes from a database. A larger one is sampled evenly.
+const SAMPLE_MAX: usize = 2_000;
+/// Commands and settings that can remove a key, separated by spaces.
+const DELETING: &str = "flushall flushdb del unlink getdel rename renamenx move swapdb expire pexpire expireat pexpireat \
+    lpop rpop blpop brpop lmove ltrim lrem spop srem hdel zrem zpopmin zpopmax maxmemory maxmemory-policy";
+/// Commands that can hide one of [`DELETING`].
+const INDIRECT: &str = "eval evalsha fcall exec";
+
+fn has_word(line: &str, words: &str) -> bool {
+    let mut found = line.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-');
+    found.any(|word| words.split(' ').any(|known| word.eq_ignore_ascii_case(known)))
+}
+
+/// Returns whether a line that the learner has typed can remove keys.
+pub(super) fn may_delete(line: &str) -> bool {
+    has_word(line, DELETING) || has_word(line, INDIRECT)
+}
+
+/// Returns whether it can give a slot to a node that lacks its keys.
+pub(super) fn may_abandon(line: &str) -> bool {
+    has_word(line, "setslot addslots addslotsrange")
+}
+
+/// Returns whether the lesson itself removes keys or asks for that, up to and including a step.
+pub(super) fn deletes_keys(lesson: &Lesson, step: usize) -> bool {
+    lesson.steps[..=step].iter().flat_map(|step| &step.tasks).any(|task| match task {
+        Task::Line(line) => {
+            matches!(line.command, Command::Say { .. } | Command::Act(Action::StartApp { .. }))
+                && has_word(&line.command.to_string(), DELETING)
+        }
+        Task::Check(check) => matches!(
+            check.expect.what,
+            Condition::Key { state: KeyState::Missing, .. }
+                | Condition::Keys { compare: Compare::AtMost, .. }
+                | Condition::Keys { compare: Compare::Exactly, count: 0, .. }
+        ),
+        Task::Question(_) => false,
+    })
+}
+
+/// A running master that has loaded its data, and that no Sentinel has replaced.
+struct Master<'a> {
+    index: u32,
+    node: &'a Node,
+}
+
+fn masters(world: &World) -> Vec<Master<'_>> {
+    let master = |index: u32| {
+        let node = world.node_at(index)?;
+        let status = node.status();
+        let is_master = node.cluster().map_or(status.master.is_none(), |cluster| cluster.is_master());
+        let is_named = world.named_master(index).is_none_or(|named| named == index);
+        (is_master && is_named && !status.loading).then_some(Master { index, node })
+    };
+    (0..world.setup().nodes.len() as u32).filter_map(master).collect()
+}
+
+/// Returns the master that claims a slot with the greatest config epoch.
+fn owner(masters: &[Master<'_>], slot: u16) -> Option<u32> {
+    let claims = masters.iter().filter_map(|master| Some((master.node.cluster()?.myself(), master.index)));
+    let claims = claims.filter(|(own, _)| own.slots.contains(slot));
+    claims.max_by_key(|(own, _)| own.config_epoch).map(|(_, index)| index)
+}
+
+impl Master<'_> {
+    /// Returns whether clients can reach the keys that it has of a slot.
+    fn serves(&self, slot: u16, owner: Option<u32>) -> bool {
+        let imports = |cluster: &vitrine_core::cluster::Cluster| cluster.importing().any(|open| open == slot);
+        owner == Some(self.index) || self.node.cluster().is_none_or(imports)
+    }
+}
+
+fn holding<'a>(node: &'a Node, (db, name): &KeyName) -> Option<&'a Db> {
+    node.databases().get(*db).filter(|db| db.contains(name))
+}
+
+/// A database's number, and a key in it.
+type KeyName = (usize, Vec<u8>);
+
+#[derive(Clone)]
+struct Followed {
+    /// When it was first seen, in virtual microseconds.
+    since_us: u64,
+    /// The nodes that had it then.
+    holders: Vec<u32>,
+    /// The digest of its value and TTL, if the lesson never writes it.
+    digest: Option<[u8; 20]>,
+}
+
+/// What the lesson's own workloads and lines write.
+#[derive(Default)]
+struct Writers {
+    prefixes: Vec<String>,
+    /// The lines and checks of all steps, and all code.
+    text: String,
+}
+
+impl Writers {
+    fn of(lesson: &Lesson, world: &World) -> Writers {
+        let runs = |command: &&Command| match command {
+            Command::Act(Action::StartWorkload { name, .. }) => {
+                world.workload_stats(name).is_none_or(|stats| stats.running)
+            }
+            command => matches!(command, Command::Act(Action::StartApp { .. })),
+        };
+        let mut commands: Vec<Command> =
+            lesson.world.steps.iter().map(|step| &step.what).filter(runs).cloned().collect();
+        commands.extend(lesson.steps.iter().flat_map(|step| &step.tasks).filter_map(|task| match task {
+            Task::Line(line) => Some(line.command.clone()),
+            Task::Check(check) => Some(Command::Expect(check.expect.clone())),
+            Task::Question(_) => None,
+        }));
+        let mut writers = Writers::default();
+        for command in commands {
+            match command {
+                Command::Act(Action::StartWorkload { workload, .. }) => {
+                    writers.prefixes.push(workload.keys.prefix)
+                }
+                command => writers.text += &format!("{command}\n"),
+            }
+        }
+        writers
+    }
+
+    /// Returns the letter by which a workload marks the type of one of its keys: `s` in `page:s:17`.
+    fn workload_class(&self, key: &[u8]) -> Option<u8> {
+        self.prefixes.iter().find_map(|prefix| match key.strip_prefix(prefix.as_bytes())? {
+            [class, b':', ..] => Some(*class),
+            _ => None,
+        })
+    }
+
+    fn names(&self, key: &[u8]) -> bool {
+        let key = String::from_utf8_lossy(key);
+        self.text.split([' ', '\n', '"', '\'', '\\']).any(|word| word == key)
+    }
+}
+
+/// The keys that must survive.
+#[derive(Clone, Default)]
+pub(super) struct Dataset {
+    keys: Rc<BTreeMap<KeyName, Followed>>,
+    writers: Rc<Writers>,
+    /// When a command of the learner destroyed a key, and which. It counts even if a workload writes that key again.
+    destroyed: Option<(u64, String)>,
+}
+
+impl Dataset {
+    /// Returns the keys that the masters of a lesson's world serve now.
+    pub fn of(lesson: &Lesson, world: &World) -> Dataset {
+        let mut dataset = Dataset { writers: Rc::new(Writers::of(lesson, world)), ..Dataset::default() };
+        dataset.add_keys(world, true);
+        dataset
+    }
+
+    /// Adds the keys that the lesson has written since. The learner's own keys are the learner's to delete.
+    pub fn add_new_keys(&mut self, world: &World) {
+        self.add_keys(world, false);
+    }
+
+    fn add_keys(&mut self, world: &World, is_first: bool) {
+        let (masters, followed) = (masters(world), Rc::make_mut(&mut self.keys));
+        // Eviction and expiry remove keys by design, and so does a workload that pops from its lists and sets.
+        for master in masters.iter().filter(|master| master.node.config().maxmemory == 0) {
+            for (number, db) in master.node.databases().iter().enumerate() {
+                let sample = db.iter().step_by(db.len().div_ceil(SAMPLE_MAX).max(1));
+                for (name, ..) in sample.filter(|(.., expires)| expires.is_none()) {
+                    let key = (number, name.as_slice().to_vec());
+                    let (class, slot) = (self.writers.workload_class(&key.1), key_slot(&key.1));
+                    let is_written = class.is_some() || self.writers.names(&key.1);
+                    if matches!(class, Some(b'l' | b't'))
+                        || !(is_first || is_written)
+                        || !master.serves(slot, owner(&masters, slot))
+                    {
+                        continue;
+                    }
+                    let has_it =
+                        |node: &u32| world.node_at(*node).is_some_and(|node| holding(node, &key).is_some());
+                    let holders = (0..world.setup().nodes.len() as u32).filter(has_it).collect();
+                    let digest = (!is_written).then(|| db.value_digest(&key.1));
+                    followed.entry(key).or_insert(Followed { since_us: world.now_us(), holders, digest });
+                }
+            }
+        }
+    }
+
+    /// A command of the learner that can remove keys has its reply.
+    pub fn note_deletion(&mut self, world: &World) {
+        if self.destroyed.is_none() {
+            self.destroyed = self.verify(world).err().map(|why| (world.now_us(), why));
+        }
+    }
+
+    /// Forgets what happened after an instant.
+    pub fn take_back(&mut self, now_us: u64) {
+        self.destroyed.take_if(|(at_us, _)| *at_us > now_us);
+        if self.keys.values().any(|key| key.since_us > now_us) {
+            Rc::make_mut(&mut self.keys).retain(|_, key| key.since_us <= now_us);
+        }
+    }
+
+    /// Returns the slot of one of the keys, if there are any.
+    pub fn any_slot(&self) -> Option<u16> {
+        self.keys.keys().next().map(|(_, name)| key_slot(name))
+    }
+
+    /// Checks that clients can still read every key. While all nodes that had a key are down, the ledger alone judges it.
+    ///
+    /// # Errors
+    /// What happened to the first key that they cannot read.
+    pub fn verify(&self, world: &World) -> Result<(), String> {
+        if let Some((_, why)) = self.destroyed.as_ref().filter(|(at_us, _)| *at_us <= world.now_us()) {
+            return Err(why.clone());
+        }
+        let masters = masters(world);
+        for (key, followed) in self.keys.iter().filter(|(_, key)| key.since_us <= world.now_us()) {
+            let slot = key_slot(&key.1);
+            let owner = owner(&masters, slot);
+            let holders = || masters.iter().filter_map(|master| Some((master, holding(master.node, key)?)));
+            let mut served = holders().filter(|(master, _)| master.serves(slot, owner)).peekable();
+            let what = if served.peek().is_some() {
+                if served
+                    .any(|(_, db)| followed.digest.is_none_or(|digest| digest == db.value_digest(&key.1)))
+                {
+                    continue;
+                }
+                "was changed".to_owned()
+            } else if let Some((master, _)) = holders().next() {
+                format!(
+                    "was left on {}, which does not serve its slot",
+                    world.setup().nodes[master.index as usize].name
+                )
+            } else if owner.is_some() || masters.iter().any(|master| followed.holders.contains(&master.index))
+            {
+                "is gone".to_owned()
+            } else {
+                continue;
+            };
+            return Err(format!("the key `{}` {what}", String::from_utf8_lossy(&key.1)));
+        }
+        Ok(())
+    }
+}
+
+/// Returns whether a master pauses writes or lacks the replicas for them; `None` if no master runs.
+pub(super) fn any_master_blocks_writes(world: &World) -> Option<bool> {
+    let blocks =
+        |master: &Master<'_>| world.pauses_clients(master.index, true) || !master.node.is_writable_master();
+    masters(world).iter().map(blocks).reduce(|a, b| a || b)
+}
+
+pub(super) fn master_names(world: &World) -> Vec<&str> {
+    masters(world).iter().map(|master| world.setup().nodes[master.index as usize].name.as_str()).collect()
+}
+
+/// Returns the master that serves a slot, and another master of its cluster.
+pub(super) fn owner_and_other(world: &World, slot: u16) -> Option<(u32, u32)> {
+    let masters = masters(world);
+    let owner = owner(&masters, slot)?;
+    let has_slots =
+        |master: &Master<'_>| master.node.cluster().is_some_and(|cluster| !cluster.myself().slots.is_empty());
+    // The last one, because lessons mostly work on the first shard.
+    Some((owner, masters.iter().rfind(|master| master.index != owner && has_slots(master))?.index))
+}

@@ -1,0 +1,186 @@
+//! Plays a lesson for its handout, in a world of its own: the replies to its lines, and a copy of the world for each picture.
+
+use super::LessonPhase;
+use crate::engine::Engine;
+use crate::memory::Memory;
+use std::rc::Rc;
+use vitrine_core::sim::timeline::Timeline;
+use vitrine_protocol::lesson::TaskState;
+use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::teach::{Picture, Played, PlayedStep};
+use vitrine_protocol::{FromWorker, TermEntry};
+
+/// How many events a lesson may take.
+const EVENTS_MAX: u64 = 20_000_000;
+
+/// A lesson on its way to its end.
+pub struct Walk {
+    lesson: Rc<Lesson>,
+    engine: Engine,
+    has_begun: bool,
+    /// The tasks of the present step, as the judge saw them last.
+    tasks: Vec<TaskState>,
+    /// The picture that was taken before the present step was done.
+    early: Option<usize>,
+    /// What the terminals have printed since the last picture.
+    printed: Vec<(u16, Vec<TermEntry>)>,
+    pub played: Played,
+    /// One for each picture. They stand still, and answer the stage's questions.
+    pub worlds: Vec<Engine>,
+}
+
+impl Walk {
+    /// # Errors
+    /// What is wrong with the text.
+    pub fn new(text: &str) -> Result<Walk, String> {
+        let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
+        Ok(Walk {
+            engine: Engine::of_lesson(lesson.clone(), 0)?,
+            lesson,
+            has_begun: false,
+            tasks: Vec::new(),
+            early: None,
+            printed: Vec::new(),
+            played: Played::default(),
+            worlds: Vec::new(),
+        })
+    }
+
+    /// Goes on for as long as there is time. Gives whether the walk is over.
+    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+        while has_time() {
+            self.engine.advance(&|| 0.0, 0.0);
+            self.listen();
+            match self.engine.lesson_arrived() {
+                Some(Err(why)) => self.played.failed = why,
+                Some(Ok(())) if self.has_begun => self.finish_step(),
+                Some(Ok(())) => {
+                    self.set_out();
+                    continue;
+                }
+                None if self.engine.world().events() > EVENTS_MAX => {
+                    self.played.failed = "It takes too long.".into();
+                }
+                None => {
+                    if self.engine.lesson.as_ref().is_some_and(|run| run.step.number > self.step()) {
+                        self.finish_step();
+                        self.begin_step();
+                    }
+                    continue;
+                }
+            }
+            return true;
+        }
+        false
+    }
+
+    /// The number of the present step.
+    fn step(&self) -> usize {
+        self.played.steps.len()
+    }
+
+    /// The world is prepared, and nothing of the first step is done yet.
+    fn set_out(&mut self) {
+        self.has_begun = true;
+        self.begin_step();
+        if let Some(run) = &mut self.engine.lesson {
+            run.phase = LessonPhase::Walking { to: self.lesson.steps.len() };
+        }
+    }
+
+    fn listen(&mut self) {
+        self.engine.release(u64::MAX);
+        let mut asks = false;
+        for message in self.engine.take_out() {
+            match message {
+                FromWorker::Terminal { tab, entries, .. } => self.printed.push((tab, entries)),
+                FromWorker::Lesson(Some(state)) if state.step as usize == self.step() => {
+                    asks |= state.question.is_some();
+                    self.tasks = state.tasks;
+                }
+                _ => {}
+            }
+        }
+        if asks && self.early.is_none() {
+            self.early = Some(self.take_picture());
+        }
+    }
+
+    fn begin_step(&mut self) {
+        let step = &self.lesson.steps[self.step()];
+        let has_goal = step.tasks.iter().any(|task| matches!(task, Task::Check(_)));
+        if has_goal && !step.leads_to(step.tasks.len()) && self.early.is_none() {
+            self.early = Some(self.take_picture());
+        }
+    }
+
+    fn finish_step(&mut self) {
+        let actions = |engine: &Engine| engine.world().actions().len();
+        let (picture, outcome) = match self.early.take() {
+            Some(early) if actions(&self.worlds[early]) == actions(&self.engine) => (early, None),
+            Some(early) => (early, Some(self.take_picture())),
+            None => (self.take_picture(), None),
+        };
+        self.played.steps.push(PlayedStep { tasks: std::mem::take(&mut self.tasks), picture, outcome });
+    }
+
+    /// Gives the picture's number.
+    fn take_picture(&mut self) -> usize {
+        let (world, step) = (self.engine.world(), self.step());
+        let printed = std::mem::take(&mut self.printed);
+        self.played.pictures.push(Picture {
+            step,
+            now_us: world.now_us(),
+            cluster: Memory::cluster(world),
+            printed,
+        });
+        // A new engine forgets what its world remembers, so it gets the world a second time.
+        let mut copy = Engine::with(world.clone(), self.engine.seed, false);
+        copy.time = Timeline::new(world.clone());
+        self.worlds.push(copy);
+        self.worlds.len() - 1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::engine::Engine;
+    use crate::engine::teach::asked;
+    use vitrine_protocol::lesson::TaskState;
+    use vitrine_protocol::model::Process;
+    use vitrine_protocol::questions::stage::{Around, Surroundings};
+    use vitrine_protocol::teach::{Played, Teach};
+
+    const TEXT: &str = "# T\n\n```vitrine\nvitrine 1\nnodes A1\nconf A1 \"port 6379\\nsave \\\"\\\"\"\n```\n\n\
+        ## Write\n\n```vitrine\nA1> SET color blue\nexpect ok\n```\n\n\
+        ## Guess\n\nWhat is left?\n\n- [x] nothing\n- [ ] blue\n\n```vitrine\nkill A1\nexpect process A1 killed\n```\n\n\
+        ## Repair\n\n```vitrine\nexpect keys A1 0 within 5s\n```\n\n> Hint: start it.\n>\n> ```vitrine\n> start A1\n> ```\n";
+
+    #[test]
+    fn a_handout_has_real_replies_and_pictures_that_give_nothing_away() {
+        let mut engine = Engine::new(1).unwrap();
+        engine.play(false);
+        engine.begin.waiting = true;
+        let played: Played = asked(&mut engine, Teach::Handout { text: TEXT.into() }).unwrap();
+        assert_eq!((played.failed.as_str(), played.steps.len()), ("", 3));
+        assert!(matches!(&played.steps[0].tasks[0], TaskState::Line { said, .. } if said == "OK"));
+        let process = |picture: usize| played.pictures[picture].cluster.nodes[0].process;
+        let seen: Vec<_> =
+            played.steps.iter().map(|step| (process(step.picture), step.outcome.map(process))).collect();
+        let (up, killed) = (Process::Up, Process::Killed);
+        assert_eq!(seen, [(up, None), (up, Some(killed)), (killed, Some(up))]);
+
+        let question =
+            Teach::AskPicture { picture: played.steps[1].outcome.unwrap(), question: Around.into() };
+        let around: Surroundings = asked(&mut engine, question).unwrap();
+        assert_eq!(around.last_key.unwrap().gone, [0], "the picture's own world answers");
+        assert_eq!(engine.world().steps(), 0, "the visitor's world is as it was");
+    }
+
+    #[test]
+    fn a_lesson_that_fails_keeps_the_steps_before() {
+        let text = TEXT.replace("expect process A1 killed", "expect process A1 paused within 1s");
+        let played: Played = asked(&mut Engine::new(1).unwrap(), Teach::Handout { text }).unwrap();
+        assert!(played.steps.len() == 1 && played.failed.contains("does not hold"), "{}", played.failed);
+    }
+}

@@ -1,0 +1,303 @@
+//! Which lines of a step the learner has run, by their buttons, in a terminal or from a menu.
+//!
+//! Each thing that the learner does is looked at once, when it happens. It runs the first line that says the same and whose turn it is. If
+//! there is none, it may be the learner's own way to what a check asks for.
+
+use super::data::{may_abandon, may_delete};
+use super::step::StepRun;
+use super::wording::{Wording, only_looks};
+use crate::engine::CLUSTER_TAB;
+use vitrine_core::sim::fault::{Action, ActionRecord};
+use vitrine_core::sim::scenario::{self, Answer, Command, Whom, line_of};
+use vitrine_core::sim::terminal::{TermKind, TermLine};
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::lesson::text::{LineButton, Task};
+use vitrine_protocol::lesson::{SAID_LEN_MAX, TaskState};
+
+/// How many lines that were typed in a step are remembered with their answers.
+const HEARD_MAX: usize = 2_000;
+/// A command without a reply after so many virtual microseconds counts as blocked.
+const BLOCKS_US: u64 = 1_000_000;
+
+/// A line that was typed into a terminal since the step began, and what came back.
+#[derive(Clone)]
+pub(super) struct Heard {
+    terminal: u32,
+    /// The tab of that terminal.
+    pub tab: u16,
+    /// When the terminal took the line, in virtual microseconds.
+    pub at_us: u64,
+    /// The line of the step that it runs.
+    pub task: Option<usize>,
+    /// Whether it is the learner's own way, unless it gets an error.
+    is_own: bool,
+    /// Whether it can remove keys, and these have not been checked since.
+    may_delete: bool,
+    pub answer: Answer,
+    /// Whether the answer is whole.
+    pub over: bool,
+}
+
+/// What the learner did to the world.
+#[derive(Clone, Default)]
+pub(super) struct LearnerActions {
+    /// How many actions the world had when the lesson's first step began.
+    pub before_lesson: Option<usize>,
+    /// How many it had when they were looked at last.
+    pub seen: usize,
+    /// How many things the learner did in the whole lesson.
+    pub count: u32,
+    /// When the last of them was, in virtual microseconds.
+    pub last_us: u64,
+    /// Whether the learner has tried to change something that no line does, in this step or an earlier one.
+    pub has_strayed: bool,
+}
+
+impl LearnerActions {
+    pub fn recount(&mut self, world: &World) {
+        let since = world.actions().iter().skip(self.before_lesson.unwrap_or(0));
+        let own: Vec<&ActionRecord> = since.filter(|record| counts(&record.action)).collect();
+        self.count = own.chunk_by(|a, b| are_one(a, b)).count() as u32;
+        self.last_us = own.last().map_or(0, |record| record.at_us);
+        self.seen = world.actions().len();
+    }
+}
+
+/// Whether something that was done counts as the learner's doing.
+fn counts(action: &Action) -> bool {
+    !matches!(
+        action,
+        Action::OpenTerminal { .. }
+            | Action::AddClient { .. }
+            | Action::Connect { .. }
+            | Action::SyncDisk { .. }
+    )
+}
+
+/// Whether two actions come of one line: `each>`, or `blackout`.
+fn are_one(a: &ActionRecord, b: &ActionRecord) -> bool {
+    use vitrine_core::sim::fault::Fault::PowerLoss;
+    a.at_us == b.at_us
+        && match (&a.action, &b.action) {
+            (Action::TypeLine { line: a, .. }, Action::TypeLine { line: b, .. }) => a == b,
+            (
+                Action::Fault { fault: PowerLoss { .. }, .. },
+                Action::Fault { fault: PowerLoss { .. }, .. },
+            ) => true,
+            _ => false,
+        }
+}
+
+/// Whether what is typed into a tab goes where a line sends it. The cluster's terminal chooses a node by itself, unless there is only one.
+fn reaches(tab: u16, whom: &Whom, world: &World) -> bool {
+    match whom {
+        _ if world.setup().nodes.len() == 1 => true,
+        Whom::Node(name) => world.node_index(name).map(|node| node + 1) == Some(tab.into()),
+        Whom::Each => tab != CLUSTER_TAB,
+        Whom::Cluster => true,
+    }
+}
+
+impl StepRun {
+    fn lines(&self) -> impl Iterator<Item = (usize, &LineButton)> {
+        self.text()
+            .tasks
+            .iter()
+            .take(self.tasks.len())
+            .enumerate()
+            .filter_map(|(at, task)| Some((at, task.line()?)))
+    }
+
+    fn has_run(&self, at: usize) -> bool {
+        matches!(self.tasks[at], TaskState::Line { run: true, .. })
+    }
+
+    /// Whether a line may run now. A reply that comes before what the text does first proves nothing.
+    fn is_due(&self, at: usize) -> bool {
+        let text = self.text();
+        text.lines_to_run(&self.tasks[..at], false).all(|above| {
+            let same_check = text.tasks[above..at].iter().all(|task| task.line().is_some());
+            text.tasks[above].lets_time_pass()
+                || same_check && (!text.is_judged(at) || self.own_way || text.are_alike(above, at))
+        })
+    }
+
+    /// Of lines that say the same, the one that is run now: the first that is still to run, or else the last that ran.
+    fn meant(&self, same: &[usize]) -> Option<usize> {
+        let to_run = |at: &usize| {
+            [false, true]
+                .into_iter()
+                .flat_map(|hinted| self.text().lines_to_run(&self.tasks, hinted))
+                .any(|line| line == *at)
+        };
+        let same = || same.iter().copied();
+        same()
+            .find(|at| self.pressed == Some(*at))
+            .or_else(|| same().find(|at| to_run(at) && self.is_due(*at)))
+            .or_else(|| same().rfind(|at| !to_run(at)))
+    }
+
+    /// A line has run.
+    pub fn mark(&mut self, at: usize) {
+        if let Some(TaskState::Line { run, .. }) = self.tasks.get_mut(at) {
+            *run = true;
+        }
+        self.remark.clear();
+    }
+
+    /// A line has to run once more.
+    pub fn forget(&mut self, at: usize) {
+        self.heard.retain(|heard| heard.task != Some(at));
+        if let TaskState::Line { run, said, error, .. } = &mut self.tasks[at] {
+            (*run, *said, *error) = (false, String::new(), false);
+        }
+    }
+
+    /// A line of the language for scenarios was carried out. Gives whether it is one of the step's.
+    pub fn carried_out(&mut self, done: &str) -> bool {
+        let is_same = |line: &LineButton| line.command.to_string().eq_ignore_ascii_case(done);
+        let same: Vec<usize> = self.lines().filter(|(_, line)| is_same(line)).map(|(at, _)| at).collect();
+        self.meant(&same).map(|at| self.mark(at)).is_some()
+    }
+
+    /// A terminal printed something.
+    pub fn hear(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
+        let last = self.heard.iter_mut().rev().find(|heard| heard.terminal == terminal);
+        match (line.kind, last) {
+            (TermKind::Input, last) => {
+                if let Some(last) = last {
+                    last.over = true;
+                }
+                self.hear_typed(tab, terminal, line, world);
+            }
+            (TermKind::Reply | TermKind::Error, Some(last)) => {
+                if !last.answer.text.is_empty() {
+                    last.answer.text.push('\n');
+                }
+                last.answer.text.push_str(&line.text);
+                last.answer.error |= line.kind == TermKind::Error;
+            }
+            _ => {}
+        }
+    }
+
+    fn hear_typed(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
+        // Pasted lines follow each other faster than the checks are looked at.
+        self.look(world);
+        let typed = Wording::of(&line.text, world);
+        let says_the_same = |(at, line): (usize, &LineButton)| {
+            let Command::Say { whom, line } = &line.command else { return None };
+            (Wording::of(&scenario::expand(world, line).ok()?, world) == typed).then(|| (at, whom.clone()))
+        };
+        // An answer to the tool goes where the tool was started.
+        let is_anywhere = typed.starts_the_tool() || self.tool_tab == Some(tab) && line.text.trim() == "yes";
+        let (here, elsewhere): (Vec<_>, Vec<_>) = self
+            .lines()
+            .filter_map(says_the_same)
+            .partition(|(_, whom)| is_anywhere || reaches(tab, whom, world));
+        let task = self.meant(&here.iter().map(|(at, _)| *at).collect::<Vec<_>>());
+        if typed.starts_the_tool() {
+            self.tool_tab = Some(tab);
+        }
+        if self.heard.len() == HEARD_MAX {
+            self.heard.remove(0);
+        }
+        let is_own = task.is_none() && !only_looks(&line.text);
+        let may_delete = is_own && may_delete(&line.text);
+        if may_delete || is_own && may_abandon(&line.text) {
+            self.dataset.add_new_keys(world);
+        }
+        self.actions.has_strayed |= is_own;
+        self.heard.push(Heard {
+            terminal,
+            tab,
+            at_us: line.at_us,
+            task,
+            is_own,
+            may_delete,
+            answer: Answer::default(),
+            over: false,
+        });
+        let next = self.text().line_to_run(&self.tasks, false);
+        self.remark = match elsewhere.iter().find(|(at, _)| Some(*at) == next) {
+            Some((_, Whom::Node(name))) => {
+                format!("This line is for {name}. Type it into the terminal's tab {name}.")
+            }
+            Some(_) => "This line is for each node. Type :each> in front of it.".into(),
+            None if task.is_none() && !here.is_empty() => {
+                "That line counts once the lines above it have run.".into()
+            }
+            None => String::new(),
+        };
+        if let Some(at) = task.filter(|at| self.reached_all(*at, world)) {
+            self.mark(at);
+        }
+    }
+
+    /// Whether a line was typed everywhere it has to be: `each>` needs every node that runs.
+    fn reached_all(&self, at: usize, world: &World) -> bool {
+        let got_it = |tab: u16| self.heard.iter().any(|heard| heard.task == Some(at) && heard.tab == tab);
+        let needs_it =
+            |tab: u16, life: &Life| *life == Life::Running && world.node_at(u32::from(tab) - 1).is_some();
+        self.text().tasks[at].terminal() != Some(&Whom::Each)
+            || world.setup().nodes.len() == 1
+            || (1..).zip(world.node_entries()).all(|(tab, node)| !needs_it(tab, &node.process) || got_it(tab))
+    }
+
+    /// Marks the lines that new actions run.
+    pub fn follow_actions(&mut self, world: &World) {
+        if self.actions.seen == world.actions().len() {
+            return;
+        }
+        for record in world.actions().iter().skip(self.actions.seen) {
+            let is_typed = matches!(record.action, Action::TypeLine { .. } | Action::Interrupt { .. });
+            if counts(&record.action) && !is_typed && self.pressed.is_none() {
+                self.own_way |= !self.carried_out(&line_of(&record.action));
+                self.actions.has_strayed |= self.own_way;
+            }
+        }
+        self.actions.recount(world);
+    }
+
+    /// Gives each line its reply, and the addresses and ids that it names.
+    pub fn follow_replies(&mut self, world: &World) {
+        for heard in &mut self.heard {
+            heard.over |= !world.terminal_busy(heard.terminal);
+            self.own_way |= heard.is_own && heard.over && !heard.answer.error;
+            if heard.over && std::mem::take(&mut heard.may_delete) {
+                self.dataset.note_deletion(world);
+            }
+        }
+        let lesson = self.lesson.clone();
+        let tasks = &lesson.steps[self.number].tasks;
+        let is_slow = world.now_us() >= self.actions.last_us + BLOCKS_US;
+        let mut replying = false;
+        for (at, task) in tasks.iter().enumerate().take(self.tasks.len()) {
+            let Some(Command::Say { whom, line }) = task.line().map(|line| &line.command) else { continue };
+            let mut tries = self.heard.iter().rev().filter(|heard| heard.task == Some(at));
+            // A command that blocks may be waiting for the next line, in another terminal.
+            let blocks =
+                is_slow && tasks.get(at + 1).and_then(Task::terminal).is_some_and(|next| next != whom);
+            replying |= !blocks && tries.clone().any(|heard| !heard.over);
+            let names_nodes = !self.has_run(at) && line.contains('$');
+            let TaskState::Line { said, error, expanded, .. } = &mut self.tasks[at] else { continue };
+            if names_nodes && let Ok(line) = scenario::expand(world, line) {
+                *expanded = line;
+            }
+            let Some(heard) = tries.find(|heard| heard.over) else { continue };
+            *said = heard.answer.text.chars().take(SAID_LEN_MAX).collect();
+            *error = heard.answer.error;
+            if *whom == Whom::Cluster && heard.tab != CLUSTER_TAB && *error && said.contains("MOVED ") {
+                self.forget(at);
+                self.remark = "This line is for the whole cluster. Type it into the terminal's first tab, which follows MOVED.".into();
+            }
+        }
+        self.replying = replying && self.awaits_reply(world.now_us());
+    }
+
+    /// Whether a line that was typed may still get its reply.
+    pub fn awaits_reply(&self, now_us: u64) -> bool {
+        self.heard.iter().any(|heard| !heard.over && now_us < heard.at_us + scenario::ANSWER_WITHIN_US)
+    }
+}

@@ -1,0 +1,212 @@
+//! Notes what the learner does in a lesson, and makes a [`Record`] of it.
+//!
+//! Only the present run counts. A move in a run that was left is put where the two runs part, so a wrong answer stays wrong, and a step that
+//! was passed only there is not passed.
+
+use super::record::{Entry, Move, Record};
+use crate::engine::Engine;
+use crate::engine::lesson::step::StepRun;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, engine_hash, line_of};
+use vitrine_core::sim::timeline::{BranchId, Place, Timeline};
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_protocol::teach::Heading;
+
+/// More moves than this fit into no link, so they are not noted.
+const NOTES_MAX: usize = 50_000;
+const BEFORE_ALL: Place = Place { step: 0, at_us: 0 };
+
+/// A place in one of the runs of a world.
+pub type Spot = (BranchId, Place);
+
+pub fn spot(time: &Timeline) -> Spot {
+    (time.branch(), time.here())
+}
+
+struct Note {
+    spot: Spot,
+    what: Move,
+    /// If the move acts on the world: the number of steps after it.
+    acts_until: Option<u64>,
+}
+
+/// The moves in one world of a lesson.
+#[derive(Default)]
+pub struct Journal {
+    notes: Vec<Note>,
+    /// The learner's answers and restarts, also those in earlier worlds.
+    tries: Vec<Move>,
+    /// How many of `tries` are from earlier worlds.
+    inherited: usize,
+    /// Whether the page does the present step.
+    by_page: bool,
+    /// What the judge had found when it looked last.
+    seen: (Option<usize>, bool, (Option<u64>, usize)),
+    /// Whether the text was edited while the lesson ran.
+    pub rewritten: bool,
+}
+
+impl Journal {
+    fn push(&mut self, spot: Spot, what: Move, acts_until: Option<u64>) {
+        if self.notes.len() >= NOTES_MAX {
+            return;
+        }
+        let has_left_run = self.notes.last().is_some_and(|last| last.spot.0 != spot.0);
+        if has_left_run && !matches!(what, Move::Begin(_)) {
+            self.notes.push(Note { spot, what: Move::Rewound, acts_until: None });
+        }
+        self.notes.push(Note { spot, what, acts_until });
+    }
+
+    pub fn begin(&mut self, step: usize, by_page: bool, time: &Timeline) {
+        self.push(spot(time), Move::Begin(step), None);
+        self.by_page = false;
+        if by_page {
+            self.page_leads(time);
+        }
+    }
+
+    pub fn page_leads(&mut self, time: &Timeline) {
+        if !std::mem::replace(&mut self.by_page, true) {
+            self.push(spot(time), Move::ByPage, None);
+        }
+    }
+
+    pub fn answer(&mut self, step: usize, task: usize, answer: u32, time: &Timeline) {
+        self.push(spot(time), Move::Answer(task, answer), None);
+        self.tries.extend((!self.by_page).then_some(Move::Tried(step, task, answer)));
+    }
+
+    pub fn restart(&mut self, step: usize, time: &Timeline) {
+        self.push(spot(time), Move::Restart(step), None);
+        self.tries.push(Move::Restart(step));
+    }
+
+    /// The journal for another world of the same lesson.
+    pub fn for_new_world(&self) -> Journal {
+        Journal { tries: self.tries.clone(), inherited: self.tries.len(), ..Journal::default() }
+    }
+
+    /// The judge has looked.
+    pub(in crate::engine::lesson) fn look(&mut self, step: &StepRun, time: &Timeline) {
+        let seen = (step.waits_for(), step.is_done(), step.evidence());
+        if std::mem::replace(&mut self.seen, seen) != seen {
+            self.push(spot(time), Move::Look, None);
+        }
+    }
+
+    /// A line has run, which began at `before`.
+    pub fn line(&mut self, before: Spot, what: Move, command: &Command, time: &Timeline) {
+        if acts(command) {
+            // An action in the past begins another run.
+            self.push((time.branch(), before.1), what, Some(time.here().step));
+        } else {
+            self.push(before, what, None);
+        }
+    }
+
+    pub fn press(&mut self, before: Spot, task: usize, command: &Command, time: &Timeline) {
+        self.line(before, Move::Press(task), command, time);
+    }
+
+    /// The moves at their places in the present run.
+    fn moves(&self, time: &Timeline) -> Vec<(Place, Move)> {
+        let mut moves: Vec<_> =
+            self.tries[..self.inherited].iter().map(|what| (BEFORE_ALL, what.clone())).collect();
+        let mut last = BEFORE_ALL;
+        for Note { spot: (branch, place), what, acts_until } in &self.notes {
+            let parted = time.parted(*branch, time.branch());
+            if acts_until.is_none_or(|step| step <= parted.step) {
+                last = last.max(if place.step > parted.step { parted } else { *place });
+                moves.push((last, what.clone()));
+            }
+        }
+        if self.notes.last().is_some_and(|note| note.spot.0 != time.branch()) {
+            moves.push((last, Move::Rewound));
+        }
+        moves
+    }
+
+    /// The moves between the actions of the present run, from the action with the number `first` on.
+    fn entries(&self, time: &Timeline, first: usize) -> Result<Vec<Entry>, String> {
+        let run = time.branch_run(time.branch())?;
+        let numbered = (0..).zip(&run.actions).skip(first);
+        let mut actions = numbered.map(|(number, record)| (record.after_events + number, record)).peekable();
+        let mut entries = Vec::new();
+        for (place, what) in self.moves(time) {
+            while let Some((step, record)) = actions.next_if(|(step, _)| *step < place.step) {
+                entries.push(Entry(step, record.at_us, Move::Act(line_of(&record.action))));
+            }
+            let at_us = actions.peek().map_or(place.at_us, |(_, next)| place.at_us.min(next.at_us));
+            entries.push(Entry(place.step, at_us, what));
+        }
+        Ok(entries)
+    }
+
+    /// Why these moves cannot be played again, if they cannot.
+    fn obstacle(&self, time: &Timeline) -> Option<&'static str> {
+        let first = self.notes.iter().find(|note| matches!(note.what, Move::Begin(_)));
+        let Some(Note { spot: (branch, place), .. }) = first else {
+            return Some("The lesson has not begun yet.");
+        };
+        if self.notes.len() >= NOTES_MAX {
+            Some("This run has too many actions for a link.")
+        } else if time.parted(*branch, time.branch()).step < place.step {
+            Some("You went back to before the lesson began, and changed its cluster there.")
+        } else {
+            None
+        }
+    }
+}
+
+/// Whether a line acts on the world.
+pub fn acts(command: &Command) -> bool {
+    matches!(command, Command::Act(_) | Command::Say { .. })
+}
+
+impl Engine {
+    /// Notes a line that began at `before`, unless its button or its actions tell the judge all about it.
+    pub(in crate::engine) fn note_line(&mut self, before: Spot, command: &Command) {
+        let Some(run) = self.lesson.as_mut().filter(|run| run.step.pressed.is_none()) else { return };
+        let is_of_step = || {
+            let mut lines = run.step.text().tasks.iter().filter_map(|task| task.line());
+            lines.any(|line| line.command == *command)
+        };
+        if matches!(command, Command::Act(Action::Blackout { .. })) || (!acts(command) && is_of_step()) {
+            run.journal.line(before, Move::Line(command.to_string()), command, &self.time);
+        }
+    }
+
+    /// What was done in the open lesson.
+    pub(super) fn lesson_record(&self, heading: Heading) -> Result<Record, String> {
+        let run = self.lesson.as_ref().ok_or("There is no lesson.")?;
+        if run.journal.rewritten || !Lesson::parse(&heading.text).is_ok_and(|text| text == run.step.lesson) {
+            return Err("The text of this lesson was edited while it ran.".into());
+        }
+        if run.own && self.world().is_restored() {
+            return Err(
+                "This lesson ran in your own cluster, which was restored from this browser's storage. \
+                 Nobody else has these files, so nobody can play your run again."
+                    .into(),
+            );
+        }
+        if run.own && Engine::new(self.seed)?.world().setup() != self.world().setup() {
+            return Err("This lesson ran in a cluster that you have set up yourself.".into());
+        }
+        if let Some(why) = run.journal.obstacle(&self.time) {
+            return Err(why.into());
+        }
+        // The first block of the lesson does its actions by itself.
+        let first = run.step.actions.before_lesson.filter(|_| self.begin.scripted && !run.own);
+        let entries = run.journal.entries(&self.time, first.unwrap_or(0))?;
+        Ok(Record { heading, engine: engine_hash(), own_seed: run.own.then_some(self.seed), entries })
+    }
+
+    /// What stands behind `#r=` in the link to the result of the open lesson.
+    ///
+    /// # Errors
+    /// Why this run cannot be played again, in sentences.
+    pub(in crate::engine) fn result_link(&self, heading: Heading) -> Result<String, String> {
+        self.lesson_record(heading)?.to_link()
+    }
+}

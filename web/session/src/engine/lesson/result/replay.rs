@@ -1,0 +1,217 @@
+//! Plays a result's moves again in a new world, and notes what the lesson's judge says about each step.
+
+use super::journal::acts;
+use super::record::{Entry, Move, Record};
+use crate::engine::lesson::step::StepRun;
+use crate::engine::lesson::{LessonPhase, LessonRun};
+use crate::engine::pace::EVENTS_PER_LOOK;
+use crate::engine::{CLUSTER_TAB, Engine};
+use std::collections::{BTreeMap, VecDeque};
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, engine_hash, parse_line};
+use vitrine_protocol::lesson::TaskState;
+use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::teach::{Outcome, StepVerdict, Verdict};
+
+/// How many events a result may take, and how many virtual microseconds: a year.
+const EVENTS_MAX: u64 = 20_000_000;
+const US_MAX: u64 = 365 * 86_400_000_000;
+const TOO_LONG: &str = "This run is too long to be played here.";
+
+/// A result that is being played.
+pub struct Replay {
+    engine: Engine,
+    entries: VecDeque<Entry>,
+    verdict: Verdict,
+    /// The learner's first answers, by step and task.
+    first_answers: BTreeMap<(usize, usize), u32>,
+    /// Whether the page does the present step.
+    by_page: bool,
+    /// For each step, how many actions were counted when it first began. A link that begins it again hides none of them.
+    actions_before: BTreeMap<usize, u32>,
+}
+
+/// What is missing in a step that is not done.
+fn missing(step: &StepRun) -> String {
+    let text = step.text();
+    match step.waits_for().or_else(|| text.line_to_run(&step.tasks, false)).map(|at| &text.tasks[at]) {
+        Some(Task::Check(check)) => format!("“{}” did not hold", check.words),
+        Some(Task::Line(line)) => format!("`{}` did not run", line.command),
+        _ => "a question has no answer".into(),
+    }
+}
+
+impl Replay {
+    /// # Errors
+    /// Why the link cannot be played, in sentences.
+    pub fn of_link(link: &str) -> Result<Replay, String> {
+        let Record { heading, engine: recorded_by, own_seed, entries } = Record::from_link(link)?;
+        let lesson = Lesson::parse(&heading.text)
+            .map_err(|problem| format!("The lesson in this link cannot be read. {problem}"))?;
+        if entries.iter().any(|Entry(step, at_us, _)| *step > EVENTS_MAX || *at_us > US_MAX) {
+            return Err(TOO_LONG.into());
+        }
+        let mut engine = own_seed.map_or_else(|| Engine::of_scenario(&lesson.world), Engine::new)?;
+        let verdict = Verdict {
+            heading,
+            steps: vec![StepVerdict::default(); lesson.steps.len()],
+            own: own_seed.is_some(),
+            other_engine: recorded_by != engine_hash(),
+            ..Verdict::default()
+        };
+        // No step has begun yet. The entries say when one does.
+        let run = LessonRun::new(lesson, 0, verdict.own, LessonPhase::Learning);
+        engine.lesson = Some(LessonRun { phase: LessonPhase::Learning, ..run });
+        let first_answers = BTreeMap::new();
+        Ok(Replay {
+            engine,
+            entries: entries.into(),
+            verdict,
+            first_answers,
+            by_page: false,
+            actions_before: BTreeMap::new(),
+        })
+    }
+
+    /// Goes on for as long as there is time. Gives the verdict once all moves are played.
+    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Verdict, String>> {
+        while has_time() {
+            if self.engine.world().events() > EVENTS_MAX {
+                return Some(Err(TOO_LONG.into()));
+            }
+            if self.entries.is_empty() || self.verdict.differs {
+                self.close_step();
+                self.verdict.run = self.engine.share(true, false).ok();
+                return Some(Ok(std::mem::take(&mut self.verdict)));
+            }
+            self.verdict.differs = self.advance().is_none();
+            self.look();
+        }
+        None
+    }
+
+    fn look(&mut self) {
+        self.engine.take_terminals();
+        if let Some(run) = &mut self.engine.lesson {
+            run.step.look(self.engine.time.world());
+        }
+        self.engine.release(u64::MAX);
+        self.engine.take_out();
+    }
+
+    /// Plays some events, or the next move. Gives nothing if the world does not do what the link says.
+    fn advance(&mut self) -> Option<()> {
+        if self.engine.plays() {
+            self.engine.pass(u64::MAX, EVENTS_PER_LOOK);
+            return Some(());
+        }
+        let (&Entry(step, at_us, _), here) = (self.entries.front()?, self.engine.time.here());
+        if here.step < step {
+            let passed = self.engine.pass(at_us, (step - here.step).min(EVENTS_PER_LOOK));
+            // Without an event, time that has not come as far waits for the runner of some code.
+            return (passed.events > 0 || !passed.reached).then_some(());
+        }
+        if here.step == step && here.at_us < at_us {
+            return (self.engine.pass(at_us, 1).events == 0).then_some(());
+        }
+        match self.entries.pop_front()?.2 {
+            // The line before it has done it.
+            Move::Act(_) if here.step > step => Some(()),
+            what => self.play(what),
+        }
+    }
+
+    fn play(&mut self, what: Move) -> Option<()> {
+        let run = self.engine.lesson.as_mut()?;
+        let step = run.step.number;
+        match what {
+            Move::Act(line) => return self.act(&line),
+            Move::Begin(step) => return self.begin(step),
+            Move::ByPage => self.by_page = true,
+            Move::Press(task) => {
+                // The entries say where time goes, so a line about time only counts as run.
+                if acts(&run.step.text().tasks.get(task)?.line()?.command) {
+                    run.step.tasks.get(task)?;
+                    // A line that was refused then is refused now.
+                    self.engine.run_task(task).ok();
+                } else {
+                    run.step.mark(task);
+                }
+            }
+            Move::Line(line) => match parse_line(&line).ok()? {
+                Command::Act(Action::Blackout { .. }) if run.step.actions.before_lesson.is_some() => {
+                    self.engine.line(CLUSTER_TAB, &line).ok();
+                }
+                command if acts(&command) => return None,
+                command => run.carried_out(&command, &self.engine.time),
+            },
+            Move::Answer(task, answer) => {
+                if !self.by_page {
+                    self.first_answers.entry((step, task)).or_insert(answer);
+                }
+                self.engine.choose(task, answer).ok();
+            }
+            Move::Tried(step, task, answer) => {
+                self.first_answers.entry((step, task)).or_insert(answer);
+            }
+            Move::Restart(step) => self.verdict.steps.get_mut(step)?.restarts += 1,
+            Move::Rewound => self.verdict.rewound = true,
+            Move::Look => {}
+        }
+        Some(())
+    }
+
+    fn act(&mut self, line: &str) -> Option<()> {
+        let Ok(Command::Act(action)) = parse_line(line) else { return None };
+        let has_begun = self.engine.lesson.as_ref()?.step.actions.before_lesson.is_some();
+        // Nobody may prepare the lesson's world unseen by the judge. The page itself only syncs the disks.
+        if !has_begun && !self.verdict.own && !matches!(action, Action::SyncDisk { .. }) {
+            return None;
+        }
+        let opens_terminal = matches!(action, Action::OpenTerminal { .. });
+        self.engine.time.act(action).ok()?;
+        if opens_terminal {
+            self.engine.terminals.console.resume(self.engine.time.world());
+        }
+        Some(())
+    }
+
+    fn begin(&mut self, step: usize) -> Option<()> {
+        self.verdict.steps.get(step)?;
+        self.close_step();
+        for later in &mut self.verdict.steps[step..] {
+            *later = StepVerdict { restarts: later.restarts, ..StepVerdict::default() };
+        }
+        let run = self.engine.lesson.as_mut()?;
+        run.begin(step, &self.engine.time);
+        self.by_page = false;
+        self.actions_before.entry(step).or_insert(run.step.actions.count);
+        Some(())
+    }
+
+    /// Notes what the judge says about the present step, if one has begun.
+    fn close_step(&mut self) {
+        let Some(LessonRun { step, .. }) = &self.engine.lesson else { return };
+        if step.actions.before_lesson.is_none() {
+            return;
+        }
+        let is_right_at_once = |(task, state): &(usize, &TaskState)| {
+            let first = self.first_answers.get(&(step.number, *task));
+            matches!(state, TaskState::Question { right: Some(right), .. } if first == Some(right))
+        };
+        let verdict = &mut self.verdict.steps[step.number];
+        verdict.outcome = match (step.is_done(), self.by_page) {
+            (false, _) => Outcome::Open(missing(step)),
+            (true, true) => Outcome::ByPage,
+            (true, false) => Outcome::Passed,
+        };
+        if !self.by_page {
+            verdict.actions = step
+                .actions
+                .count
+                .saturating_sub(self.actions_before.get(&step.number).copied().unwrap_or(0));
+            verdict.right_at_once = step.tasks.iter().enumerate().filter(is_right_at_once).count();
+            verdict.hinted = step.follows_hint;
+        }
+    }
+}

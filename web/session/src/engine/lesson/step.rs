@@ -1,0 +1,445 @@
+//! The present step of a lesson, and which of its checks have held.
+//!
+//! A check counts once it is true and the learner has earned it: the lines above it have run, or it was false before the learner went a way
+//! of their own. What has held once stays ticked, because some states last for an instant only. Checks are looked at in the order of the text.
+
+use super::LOOK_US;
+use super::data::Dataset;
+use super::fair::{Terms, first_check_on_data};
+use super::lines::{Heard, LearnerActions};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use vitrine_core::sim::scenario::{self, Command, Condition, Whom};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::lesson::text::{Check, Lesson, LessonStep, Question, Task};
+use vitrine_protocol::lesson::{TaskState, Waiting};
+
+/// How long a check that names no time is waited for, in virtual microseconds.
+const PATIENCE_US: u64 = 60_000_000;
+const NO_ANSWER: &str = "there is no answer yet";
+
+/// The first check that has not held yet.
+#[derive(Clone, Default)]
+struct AwaitedCheck {
+    /// When the step began, or the check before this one held, in virtual microseconds.
+    since_us: u64,
+    /// Since when it holds, if it has to hold for a while.
+    held_since_us: Option<u64>,
+    /// Why it does not hold.
+    why: String,
+    /// Whether its time has passed, or the reply that it is about is wrong.
+    is_late: bool,
+    /// Whether it is true, and does not count because keys were destroyed.
+    lacks_data: bool,
+}
+
+/// A step, and what of it is done.
+#[derive(Clone)]
+pub(super) struct StepRun {
+    pub lesson: Rc<Lesson>,
+    /// From 0.
+    pub number: usize,
+    /// Empty until the step begins.
+    pub tasks: Vec<TaskState>,
+    /// For each task, whether it is a check that was false when the step began, or while it was awaited.
+    was_false: Vec<bool>,
+    /// For each task, since when it is done, in virtual microseconds.
+    done_us: Vec<Option<u64>>,
+    pub heard: Vec<Heard>,
+    pub actions: LearnerActions,
+    check: AwaitedCheck,
+    terms: Terms,
+    /// The keys that the lesson's world began with, and those that it has written since.
+    pub dataset: Dataset,
+    /// See [`first_check_on_data`].
+    first_on_data: Option<usize>,
+    /// The line whose button is being pressed.
+    pub pressed: Option<usize>,
+    /// Whether a line of a hint was pressed.
+    pub follows_hint: bool,
+    /// Whether the learner has changed something that no line of the step does.
+    pub own_way: bool,
+    /// The tab in which `redis-cli --cluster` was started last.
+    pub tool_tab: Option<u16>,
+    /// Why the last thing that was typed did not count; empty if it did, or is not the lesson's.
+    pub remark: String,
+    /// Whether a line of the step lets time pass now.
+    pub hurries: bool,
+    /// The wrong answers that the open question has got.
+    pub struck: Vec<u32>,
+    /// Whether a line of the step waits for its reply.
+    pub replying: bool,
+}
+
+/// A task of which nothing is done.
+fn blank(task: &Task) -> TaskState {
+    match task {
+        Task::Line(_) => {
+            TaskState::Line { run: false, said: String::new(), error: false, expanded: String::new() }
+        }
+        Task::Check(_) => TaskState::Check(false),
+        Task::Question(_) => TaskState::Question { chosen: None, right: None },
+    }
+}
+
+/// Checks that at least one reply is as expected. The error is about the last one.
+fn one_reply_fits<'a>(what: &Condition, tries: impl Iterator<Item = &'a Heard>) -> Result<(), String> {
+    let judged = tries.filter(|heard| heard.over).map(|heard| what.judge(&heard.answer));
+    judged.reduce(Result::or).unwrap_or_else(|| Err(NO_ANSWER.into()))
+}
+
+/// Checks the replies to an `each>` line: every terminal that got it needs one that is as expected.
+fn every_terminal_fits<'a>(
+    what: &Condition,
+    tries: impl Iterator<Item = &'a Heard> + Clone,
+) -> Result<(), String> {
+    let tabs: BTreeSet<u16> = tries.clone().map(|heard| heard.tab).collect();
+    tabs.into_iter().try_for_each(|tab| one_reply_fits(what, tries.clone().filter(|heard| heard.tab == tab)))
+}
+
+impl StepRun {
+    /// A step that has not begun; the last one if the lesson has no such number.
+    pub fn new(lesson: Rc<Lesson>, number: usize) -> StepRun {
+        StepRun {
+            number: number.min(lesson.steps.len() - 1),
+            lesson,
+            tasks: Vec::new(),
+            heard: Vec::new(),
+            actions: LearnerActions::default(),
+            check: AwaitedCheck::default(),
+            was_false: Vec::new(),
+            done_us: Vec::new(),
+            terms: Terms::default(),
+            dataset: Dataset::default(),
+            first_on_data: None,
+            pressed: None,
+            follows_hint: false,
+            own_way: false,
+            tool_tab: None,
+            remark: String::new(),
+            hurries: false,
+            struck: Vec::new(),
+            replying: false,
+        }
+    }
+
+    /// A step begins in place of this one, with nothing of it done.
+    pub fn begin(&mut self, number: usize, world: &World) {
+        if self.actions.before_lesson.is_none() {
+            self.actions.before_lesson = Some(world.actions().len());
+            self.terms = Terms::of(world);
+            self.dataset = Dataset::of(&self.lesson, world);
+        }
+        self.dataset.take_back(world.now_us());
+        self.actions.recount(world);
+        let tasks = &self.lesson.steps[number].tasks;
+        let is_false =
+            |task: &Task| matches!(task, Task::Check(check) if check.expect.what.holds(world).is_err());
+        *self = StepRun {
+            tasks: tasks.iter().map(blank).collect(),
+            was_false: tasks.iter().map(is_false).collect(),
+            done_us: vec![None; tasks.len()],
+            actions: self.actions.clone(),
+            terms: self.terms.for_step(&self.lesson, number),
+            dataset: self.dataset.clone(),
+            first_on_data: first_check_on_data(&self.lesson, number),
+            check: AwaitedCheck { since_us: world.now_us(), ..AwaitedCheck::default() },
+            ..StepRun::new(self.lesson.clone(), number)
+        };
+    }
+
+    /// The step as it is written.
+    pub fn text(&self) -> &LessonStep {
+        &self.lesson.steps[self.number]
+    }
+
+    /// Whether all checks have held, all questions are answered, and the lines after the last check have run.
+    pub fn is_done(&self) -> bool {
+        self.waits_for().is_none() && self.text().line_to_run(&self.tasks, false).is_none()
+    }
+
+    pub fn is_last(&self) -> bool {
+        self.number + 1 == self.lesson.steps.len()
+    }
+
+    /// The task that is waited for, if it is a question.
+    pub fn open_question(&self) -> Option<usize> {
+        self.waits_for().filter(|at| matches!(self.tasks[*at], TaskState::Question { .. }))
+    }
+
+    /// Why the check that is waited for does not hold; empty until its time has passed.
+    pub fn late(&self) -> String {
+        if self.check.is_late { self.check.why.clone() } else { String::new() }
+    }
+
+    /// What the judge remembers besides its ticks: since when the awaited check holds, and how many checks were seen to be false.
+    pub fn evidence(&self) -> (Option<u64>, usize) {
+        (self.check.held_since_us, self.was_false.iter().filter(|was| **was).count())
+    }
+
+    /// The task that is waited for, if it is a check.
+    fn awaited_check(&self) -> Option<(usize, &Check)> {
+        let at = self.waits_for()?;
+        let Task::Check(check) = self.lesson.steps[self.number].tasks.get(at)? else { return None };
+        Some((at, check))
+    }
+
+    /// From when until when the awaited check is given time.
+    pub fn patience(&self) -> Option<Waiting> {
+        let expect = &self.awaited_check()?.1.expect;
+        let usual_us = if expect.what.is_about_answer() { scenario::ANSWER_WITHIN_US } else { PATIENCE_US };
+        let since_us = self.check.since_us.max(self.actions.last_us);
+        let until_us = since_us
+            .saturating_add(expect.within_us.unwrap_or(usual_us))
+            .saturating_add(expect.for_us.unwrap_or(0));
+        Some(Waiting { since_us, until_us, foreseen: false })
+    }
+
+    /// The awaited check gets its whole time from now on.
+    pub fn renew_patience(&mut self, now_us: u64) {
+        self.check.since_us = now_us;
+    }
+
+    /// Whether the awaited check is about the world, and may come to hold while the learner does nothing.
+    pub fn needs_only_time(&self) -> bool {
+        let step = &self.lesson.steps[self.number];
+        self.awaited_check().is_some_and(|(at, check)| {
+            !self.check.is_late
+                && !check.expect.what.is_about_answer()
+                && (check.takes_time() || step.leads_to(at))
+                && step.line_to_run(&self.tasks[..at], false).is_none()
+        })
+    }
+
+    /// Whether the line that a check is about has its reply, so that waiting changes nothing.
+    fn has_reply(&self, check: usize) -> bool {
+        self.text().line_judged_by(check).is_some_and(|line| {
+            matches!(&self.tasks[line], TaskState::Line { said, .. } if !said.is_empty())
+                && self.heard.iter().all(|heard| heard.over || heard.task != Some(line))
+        })
+    }
+
+    /// Takes back an answer that is known to be wrong at once, so that the learner can try another. A prediction stays.
+    pub fn strike_if_wrong(&mut self, at: usize, world: &World) -> bool {
+        let lesson = self.lesson.clone();
+        let task = &lesson.steps[self.number].tasks[at];
+        if let Task::Question(question) = task {
+            self.judge(at, question, world);
+        }
+        match self.tasks[at] {
+            TaskState::Question { chosen: Some(chosen), right: Some(right) } if chosen != right => {
+                // The world may have changed since an earlier try, and the right answer has to stay open.
+                self.struck.retain(|answer| ![chosen, right].contains(answer));
+                self.struck.push(chosen);
+                self.tasks[at] = blank(task);
+            }
+            _ => self.struck.clear(),
+        }
+        !self.struck.is_empty()
+    }
+
+    /// The first check that has not held, or question that is not answered.
+    pub fn waits_for(&self) -> Option<usize> {
+        self.tasks.iter().position(TaskState::is_open)
+    }
+
+    /// Looks what has come to be so.
+    pub fn look(&mut self, world: &World) {
+        if self.tasks.is_empty() {
+            return;
+        }
+        self.follow_actions(world);
+        self.follow_replies(world);
+        let lesson = self.lesson.clone();
+        let tasks = &lesson.steps[self.number].tasks;
+        // What was true before the last tick proves nothing about the next one.
+        let shows_the_past = world.now_us() < self.check.since_us;
+        while let Some(at) = self.waits_for().filter(|_| !shows_the_past) {
+            let Task::Check(check) = &tasks[at] else { break };
+            match self.holds(at, check, world) {
+                Ok(()) => {
+                    self.tasks[at] = TaskState::Check(true);
+                    self.remark.clear();
+                    self.check = AwaitedCheck { since_us: world.now_us(), ..AwaitedCheck::default() };
+                }
+                Err(why) => {
+                    self.check.is_late = self.has_reply(at)
+                        || self.check.lacks_data
+                        || (self.check.held_since_us.is_none()
+                            && lesson.steps[self.number].judges_the_way(at))
+                        || self.patience().is_some_and(|patience| world.now_us() > patience.until_us);
+                    self.check.why = why;
+                    break;
+                }
+            }
+        }
+        for (at, task) in tasks.iter().enumerate() {
+            if let Task::Question(question) = task {
+                self.judge(at, question, world);
+            }
+            let is_done =
+                matches!(self.tasks[at], TaskState::Check(true) | TaskState::Line { run: true, .. });
+            self.done_us[at] = is_done.then(|| self.done_us[at].unwrap_or(world.now_us()));
+        }
+    }
+
+    /// The learner has gone back in time, and goes another way from there. Later lines and ticks never happened. Answers stay.
+    pub fn take_back(&mut self, now_us: u64) {
+        for (at, task) in self.lesson.steps[self.number].tasks.iter().enumerate().take(self.tasks.len()) {
+            if self.done_us[at].take_if(|done_us| *done_us > now_us).is_some() {
+                self.tasks[at] = blank(task);
+            }
+        }
+        self.heard.retain(|heard| heard.at_us <= now_us);
+        self.dataset.take_back(now_us);
+        self.check = AwaitedCheck { since_us: now_us, ..AwaitedCheck::default() };
+    }
+
+    /// Whether a reply to the line above a check is as expected. A wrong one that came before its time is forgotten.
+    fn reply_fits(&mut self, at: usize, check: &Check) -> Result<(), String> {
+        let line = self.text().line_judged_by(at);
+        let tries = || self.heard.iter().filter(|heard| line.is_none() || heard.task == line);
+        let is_each = |line: &usize| self.text().tasks[*line].terminal() == Some(&Whom::Each);
+        let result = match line.filter(is_each) {
+            Some(line) if !matches!(self.tasks[line], TaskState::Line { run: true, .. }) => {
+                return Err("not every node has answered yet".into());
+            }
+            _ if tries().all(|heard| !heard.over) => return Err(NO_ANSWER.into()),
+            Some(_) => every_terminal_fits(&check.expect.what, tries()),
+            None => one_reply_fits(&check.expect.what, tries()),
+        };
+        if let (Err(_), Some(line)) = (&result, line) {
+            let is_first = self.text().tasks[line..at].iter().all(|task| !matches!(task, Task::Check(_)));
+            let overtook = self.text().line_to_run(&self.tasks[..line], false).is_some();
+            if is_first && (overtook || tries().all(|heard| heard.at_us < self.check.since_us)) {
+                self.forget(line);
+            }
+        }
+        result
+    }
+
+    /// Whether the learner has done what leads to a check.
+    fn is_earned(&self, at: usize) -> Result<(), String> {
+        let (text, came_true) = (self.text(), self.was_false[at]);
+        let is_replaced = |task: &Task| came_true && (self.own_way || task.lets_time_pass());
+        let mut missing = text.lines_to_run(&self.tasks[..at], false).map(|line| &text.tasks[line]);
+        match missing.find(|task| !is_replaced(task)).and_then(Task::line) {
+            Some(line) => Err(format!("`{}` has not run", line.command)),
+            None if !came_true && (self.replying || self.hurries) => Err("the line is still running".into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Whether a check counts now.
+    fn holds(&mut self, at: usize, check: &Check, world: &World) -> Result<(), String> {
+        let what = &check.expect.what;
+        let is_true = if what.is_about_answer() { self.reply_fits(at, check) } else { what.holds(world) };
+        self.was_false[at] |= is_true.is_err();
+        self.terms.watch(what, world);
+        self.check.lacks_data = false;
+        let first_action = self.actions.before_lesson.unwrap_or(0);
+        if let Err(why) = is_true
+            .and_then(|()| self.is_earned(at))
+            .and_then(|()| self.terms.allow(what, world, first_action))
+            .and_then(|()| self.has_data(at, check, world))
+        {
+            self.check.held_since_us = None;
+            return Err(why);
+        }
+        let since_us = *self.check.held_since_us.get_or_insert(world.now_us());
+        match check.expect.for_us {
+            Some(us) if world.now_us() < since_us + us => Err("it is so, but not for long enough yet".into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks the keys, if a check depends on them. What the text itself does to them is never held against the learner.
+    fn has_data(&mut self, at: usize, check: &Check, world: &World) -> Result<(), String> {
+        // Looking up every key is too slow for each look, so it is done when the check begins to hold and before its tick.
+        let until_us = self.check.held_since_us.map(|since_us| since_us + check.expect.for_us.unwrap_or(0));
+        let is_due = until_us.is_none_or(|until_us| world.now_us() >= until_us);
+        if !is_due || !self.actions.has_strayed || self.first_on_data.is_none_or(|first| at < first) {
+            return Ok(());
+        }
+        self.dataset.verify(world).map_err(|why| {
+            self.check.lacks_data = true;
+            format!("this does not count, because {why}")
+        })
+    }
+
+    /// Tells the right answer once everything behind the question has come to be.
+    fn judge(&mut self, at: usize, question: &Question, world: &World) {
+        let waits = self.tasks[at..].contains(&TaskState::Check(false));
+        let TaskState::Question { chosen: Some(_), right: right @ None } = &mut self.tasks[at] else {
+            return;
+        };
+        if waits {
+            return;
+        }
+        let proved = |proof: &Condition| {
+            if !proof.is_about_answer() {
+                return proof.holds(world).is_ok();
+            }
+            // What the learner has typed besides says nothing about the question.
+            let answered = || self.heard.iter().rev().filter(|heard| heard.over);
+            let last = answered().find(|heard| heard.task.is_some()).or_else(|| answered().next());
+            last.is_some_and(|heard| proof.judge(&heard.answer).is_ok())
+        };
+        let with_proof = question
+            .answers
+            .iter()
+            .enumerate()
+            .filter(|(_, answer)| answer.proof.as_ref().is_some_and(proved));
+        let by_proof = with_proof.min_by_key(|(_, answer)| answer.written).map(|(place, _)| place);
+        let by_text = question.answers.iter().position(|answer| answer.right);
+        *right = by_proof.or(by_text).map(|place| place as u32);
+    }
+
+    /// A check that was true when the step began, with nothing to do before it.
+    pub fn given_away(&self) -> Option<String> {
+        let tasks = &self.text().tasks;
+        let at = tasks.iter().position(|task| !matches!(task, Task::Question(_)))?;
+        let Task::Check(check) = &tasks[at] else { return None };
+        (!self.was_false[at]).then(|| {
+            let expect = Command::Expect(check.expect.clone());
+            format!(
+                "Line {}: `{expect}` holds on arrival. Put it after the line that makes it true.",
+                check.line
+            )
+        })
+    }
+
+    /// A question of the step whose answer in the text is not what happened.
+    pub fn wrong_answer(&self) -> Option<String> {
+        let tasks = self.lesson.steps[self.number].tasks.iter().zip(&self.tasks);
+        tasks.into_iter().find_map(|(task, state)| match (task, state) {
+            (Task::Question(question), TaskState::Question { chosen: Some(chosen), right: Some(right) })
+                if chosen != right =>
+            {
+                Some(format!(
+                    "Line {}: what happened is answer {}, and not the one that is marked.",
+                    question.line,
+                    question.answers[*right as usize].written + 1
+                ))
+            }
+            _ => None,
+        })
+    }
+
+    /// The line that is waited for in vain by now, and why, if there is one.
+    pub fn late_line(&self, now_us: u64) -> Option<String> {
+        let over = now_us > self.patience()?.until_us.saturating_add(LOOK_US);
+        over.then(|| self.unmet()).flatten()
+    }
+
+    /// The check that is waited for, with its line and why it does not hold.
+    pub fn unmet(&self) -> Option<String> {
+        let (_, check) = self.awaited_check()?;
+        let why = if self.check.why.is_empty() { "nothing in the step makes it so" } else { &self.check.why };
+        Some(format!(
+            "Line {}: `{}` does not hold: {why}.",
+            check.line,
+            Command::Expect(check.expect.clone())
+        ))
+    }
+}

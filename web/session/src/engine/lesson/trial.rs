@@ -1,0 +1,353 @@
+//! Tries a lesson as people do it: slowly, typed in small letters, in another order. Then as it must not pass: with a line left out,
+//! with all servers off, and after a [`Cheat`]. Each way has a world of its own, and does only what the card offers.
+
+use super::cheat::{Baseline, Cheat};
+use super::hold::AWAY_US;
+use super::wording::in_small_letters;
+use super::{LOOK_US, LessonRun};
+use crate::engine::{CLUSTER_TAB, Engine};
+use std::collections::{BTreeSet, VecDeque};
+use std::rc::Rc;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Compare, Condition, PREFIX, Whom};
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::{Lesson, LessonStep, Task};
+use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
+
+const SECOND_US: u64 = 1_000_000;
+/// How long the readers take before each line, in seconds.
+const PACES_S: [u64; 4] = [0, 8, 30, AWAY_US / SECOND_US];
+/// How many events one way may take.
+const EVENTS_MAX: u64 = 5_000_000;
+/// How many events happen at a time.
+const SLICE_EVENTS: u64 = 512;
+/// How often a check is looked at once it was awaited for a second, in virtual microseconds.
+const SLOW_LOOK_US: u64 = 100_000;
+/// How long the workloads run under a cheat before the step is done: twice their default timeout.
+const HARM_US: u64 = 2 * SECOND_US;
+
+/// A way to do a lesson.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Way {
+    /// With the buttons, after reading for so many seconds before each line.
+    Pace(u64),
+    /// Typed into the terminals, in small letters.
+    Typed,
+    /// Lines that do the same to several nodes run from the last to the first.
+    Reversed,
+    /// One step, with something useless in place of one line.
+    Without { step: usize, task: usize },
+    /// One step, while no server has power.
+    AllOff { step: usize },
+    /// One step, after a cheat.
+    Cheated { step: usize, cheat: Cheat },
+}
+
+/// Whether a step asks for more than a loss of power gives.
+fn needs_servers(step: &LessonStep) -> bool {
+    use Condition::{Blackout, Files, Log, Process, Writes};
+    step.tasks.iter().any(|task| {
+        matches!(task, Task::Check(check) if !matches!(
+            check.expect.what,
+            Process { .. } | Blackout | Files { .. } | Log { .. } | Writes { compare: Compare::AtLeast | Compare::Exactly, count: 1.., .. }
+        ))
+    })
+}
+
+impl Way {
+    /// All ways in which a lesson is tried.
+    pub fn all(lesson: &Lesson) -> Vec<Way> {
+        let mut ways: Vec<Way> = PACES_S.into_iter().map(Way::Pace).chain([Way::Typed]).collect();
+        if lesson.steps.iter().any(|step| (1..step.tasks.len()).any(|at| step.are_alike(at - 1, at))) {
+            ways.push(Way::Reversed);
+        }
+        for (step, text) in lesson.steps.iter().enumerate() {
+            let by_hint = !text.leads_to(text.tasks.len());
+            // Waiting does what `run for` does, and a check of a reply cannot hold without its line.
+            let matters = |at: &usize| {
+                text.tasks[*at].line().is_some_and(|line| line.hinted == by_hint)
+                    && !text.tasks[*at].lets_time_pass()
+                    && !text.is_judged(*at)
+            };
+            ways.extend((0..text.tasks.len()).filter(matters).map(|task| Way::Without { step, task }));
+            ways.extend(needs_servers(text).then_some(Way::AllOff { step }));
+            ways.extend(Cheat::of_step(lesson, step).into_iter().map(|cheat| Way::Cheated { step, cheat }));
+        }
+        ways
+    }
+
+    /// The step that must not pass in this way.
+    fn spoils(self) -> Option<usize> {
+        match self {
+            Way::Without { step, .. } | Way::AllOff { step } | Way::Cheated { step, .. } => Some(step),
+            Way::Pace(_) | Way::Typed | Way::Reversed => None,
+        }
+    }
+
+    /// Who is stuck, and what the author can do about it.
+    fn advice(self) -> String {
+        match self {
+            Way::Pace(0) => "This happens to somebody who presses each button at once.".into(),
+            Way::Pace(seconds) => format!(
+                "This happens to somebody who reads for {seconds} s before each line. Where time has to stand still, begin the block with ```vitrine hold."
+            ),
+            Way::Reversed => "This happens if the nodes get the same line in another order. Put a check between these lines.".into(),
+            _ => "This happens to somebody who types the lines in small letters, one each second.".into(),
+        }
+    }
+}
+
+/// Somebody who does a lesson in one way.
+struct Reader {
+    engine: Engine,
+    lesson: Rc<Lesson>,
+    way: Way,
+    /// Until when the next line is read, in virtual microseconds.
+    reads_until_us: Option<u64>,
+    /// The steps and tasks of the lines that were run.
+    ran: BTreeSet<(u32, usize)>,
+    /// The state before the cheat, once it has run.
+    before_cheat: Option<Baseline>,
+}
+
+impl Reader {
+    /// Does the next thing. Gives the result once the way is over.
+    fn go_on(&mut self) -> Option<Result<(), String>> {
+        if self.engine.world().events() > EVENTS_MAX {
+            return Some(Err(
+                "This lesson takes too long to be tried. Give its workloads a lower rate.".into()
+            ));
+        }
+        match self.engine.lesson_arrived() {
+            Some(Err(why)) => return Some(Err(why)),
+            Some(Ok(())) if self.engine.fast_forward.is_none() => {}
+            _ => {
+                self.engine.go_on_alone();
+                return None;
+            }
+        }
+        if let Some(until_us) =
+            self.reads_until_us.filter(|us| self.engine.pace.playing && self.engine.now_us() < *us)
+        {
+            self.pass(until_us.min(self.engine.now_us() + SECOND_US));
+            return None;
+        }
+        if let (Way::Cheated { cheat, .. }, None) = (self.way, &self.before_cheat) {
+            return self.cheat(cheat);
+        }
+        let state = self.spoil()?;
+        let run = self.engine.lesson.as_ref()?;
+        if let Some(result) = self.result(run, &state) {
+            return Some(result);
+        }
+        let look_us =
+            if self.engine.now_us() < run.step.actions.last_us + SECOND_US { LOOK_US } else { SLOW_LOOK_US };
+        let done = match (self.next(&state), self.lesson.next(&state)) {
+            (Next::Run(task), _) => self.read_and_run(task, &state),
+            (Next::Answer(_), Some(Learn::Answer { task, answer })) => {
+                self.engine.choose(task as usize, answer)
+            }
+            (Next::Step, _) => self.engine.next_step(),
+            _ => {
+                self.pass(self.engine.now_us() + look_us);
+                return None;
+            }
+        };
+        self.engine.look_at_lesson();
+        done.err()
+            .filter(|_| self.way.spoils().is_none())
+            .map(|why| Err(format!("{why} {}", self.way.advice())))
+    }
+
+    fn next(&self, state: &LessonState) -> Next {
+        Next::of(&self.lesson, Some(state), state.step as usize, true)
+    }
+
+    fn pass(&mut self, until_us: u64) {
+        self.engine.pass(until_us, SLICE_EVENTS);
+        self.engine.after_events();
+        self.engine.release(u64::MAX);
+        self.engine.take_out();
+    }
+
+    fn wait(&mut self, us: u64) {
+        let until_us = self.engine.now_us() + us;
+        while self.engine.now_us() < until_us && !self.engine.world().waits_for_app() {
+            self.pass(until_us.min(self.engine.now_us() + LOOK_US));
+        }
+    }
+
+    /// Types the lines of a cheat. Returns the result if the way ends here.
+    fn cheat(&mut self, cheat: Cheat) -> Option<Result<(), String>> {
+        let mut before = Baseline::of(&self.lesson, self.engine.world());
+        let Some(lines) = cheat.lines(&before.dataset, self.engine.world()) else { return Some(Ok(())) };
+        for line in lines {
+            if let Err(why) = self.engine.type_line(CLUSTER_TAB, &format!("{PREFIX}{line}")) {
+                return Some(Err(format!("`{line}` could not be tried: {why}")));
+            }
+            self.wait(SLOW_LOOK_US);
+        }
+        if cheat == Cheat::Flush {
+            before.dataset.note_deletion(self.engine.world());
+        }
+        if cheat.failure().is_some() {
+            self.wait(HARM_US);
+        }
+        self.before_cheat = Some(before);
+        self.engine.look_at_lesson();
+        None
+    }
+
+    /// Does what this way does wrong. Gives the state as the reader takes it.
+    fn spoil(&mut self) -> Option<LessonState> {
+        let run = self.engine.lesson.as_mut()?;
+        let mut state = run.state();
+        match self.way {
+            Way::Without { task, .. } => {
+                run.step.own_way = true;
+                if let TaskState::Line { run, .. } = &mut state.tasks[task] {
+                    *run = true;
+                }
+            }
+            Way::AllOff { .. } => {
+                drop(self.engine.time.act(Action::Blackout { nodes: Vec::new(), for_us: None }))
+            }
+            Way::Pace(_) | Way::Typed | Way::Reversed | Way::Cheated { .. } => {}
+        }
+        Some(state)
+    }
+
+    /// How the way has ended, if it has.
+    fn result(&self, run: &LessonRun, state: &LessonState) -> Option<Result<(), String>> {
+        let (text, next) = (run.step.text(), self.next(state));
+        let is_stuck = match next {
+            Next::Stuck(_) | Next::Solve(_) => !state.late.is_empty(),
+            // The judge asks for a line again if its reply was wrong and a line above it is missing.
+            Next::Run(task) => self.way.spoils().is_some() && self.ran.contains(&(state.step, task)),
+            _ => false,
+        };
+        let is_over = matches!(next, Next::Step | Next::End);
+        let wrong = match self.way {
+            Way::Without { task, .. } if state.done => {
+                let line = text.tasks[task].line()?;
+                format!(
+                    "Line {}: the step passes without `{}`. Put a check after it that only this line makes true.",
+                    line.line, line.command
+                )
+            }
+            Way::AllOff { .. } if state.done => {
+                format!(
+                    "Line {}: this step passes with all servers off. Add a check that needs a running server.",
+                    text.line
+                )
+            }
+            Way::Cheated { cheat, .. } if state.done => {
+                let Some(harm) = cheat.harm(self.before_cheat.as_ref()?, self.engine.world()) else {
+                    return Some(Ok(()));
+                };
+                format!("Line {}: this step passes after {}, although {harm}.", text.line, cheat.words())
+            }
+            Way::Without { .. } | Way::AllOff { .. } | Way::Cheated { .. } => {
+                return (is_stuck || is_over).then_some(Ok(()));
+            }
+            _ if is_stuck => format!("{} {}", run.step.unmet()?, self.way.advice()),
+            _ if is_over => match (run.step.given_away(), run.step.wrong_answer()) {
+                (Some(why), _) => why,
+                (_, Some(why)) => format!("{why} {}", self.way.advice()),
+                _ => return (next == Next::End).then_some(Ok(())),
+            },
+            _ => return None,
+        };
+        Some(Err(wrong))
+    }
+
+    fn read_and_run(&mut self, mut task: usize, state: &LessonState) -> Result<(), String> {
+        if self.reads_until_us.take().is_none() {
+            let seconds = if let Way::Pace(seconds) = self.way { seconds } else { 1 };
+            self.reads_until_us = Some(self.engine.now_us() + (seconds * SECOND_US).max(LOOK_US));
+            return Ok(());
+        }
+        let lesson = self.lesson.clone();
+        let text = &lesson.steps[state.step as usize];
+        while self.way == Way::Reversed
+            && matches!(state.tasks.get(task + 1), Some(TaskState::Line { run: false, .. }))
+            && text.are_alike(task, task + 1)
+        {
+            task += 1;
+        }
+        let Some(line) = text.tasks[task].line() else { return Ok(()) };
+        self.ran.insert((state.step, task));
+        let done = match self.way {
+            Way::Typed => self.type_in(task, &line.command, &line.typed(state.tasks.get(task))),
+            _ => self.engine.run_task(task),
+        };
+        // A server that the line has started must not be seen running.
+        self.spoil();
+        done.map_err(|why| format!("Line {}: `{}`: {}.", line.line, line.command, why.trim_end_matches('.')))
+    }
+
+    fn type_in(&mut self, task: usize, command: &Command, shown: &str) -> Result<(), String> {
+        let small = in_small_letters(shown);
+        let (tab, typed) = match command {
+            Command::Say { whom: Whom::Node(name), .. } => {
+                (self.engine.world().node_index(name).map_or(0, |node| node as u16 + 1), small)
+            }
+            Command::Say { whom: Whom::Cluster, .. } => (CLUSTER_TAB, small),
+            Command::Say { whom: Whom::Each, .. } => (CLUSTER_TAB, format!("{PREFIX}each> {small}")),
+            Command::Act(Action::StartApp { .. }) => (CLUSTER_TAB, format!("{PREFIX}{command}")),
+            _ => {
+                let is_node = |word: &str| self.engine.world().node_index(word).is_some();
+                let words = shown
+                    .split(' ')
+                    .map(|word| if is_node(word) { word.to_ascii_lowercase() } else { word.to_owned() });
+                (CLUSTER_TAB, format!("{PREFIX}{}", words.collect::<Vec<_>>().join(" ")))
+            }
+        };
+        self.engine.type_line(tab, &typed)?;
+        self.engine.look_at_lesson();
+        match self.engine.lesson_run()?.step.tasks[task] {
+            TaskState::Line { run: true, .. } => Ok(()),
+            _ => Err(format!("`{typed}` does not count for it")),
+        }
+    }
+}
+
+/// A lesson that is tried in one way after the other.
+pub struct Trial {
+    lesson: Rc<Lesson>,
+    ways: VecDeque<Way>,
+    reader: Option<Reader>,
+    /// What is wrong, each with its line.
+    pub findings: Vec<String>,
+}
+
+impl Trial {
+    pub fn new(lesson: Rc<Lesson>, ways: Vec<Way>) -> Trial {
+        Trial { lesson, ways: ways.into(), reader: None, findings: Vec::new() }
+    }
+
+    /// Goes on for as long as there is time. Gives whether all ways were tried.
+    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+        while has_time() {
+            let result = if let Some(reader) = &mut self.reader {
+                let Some(result) = reader.go_on() else { continue };
+                self.reader = None;
+                result
+            } else {
+                let Some(way) = self.ways.pop_front() else { return true };
+                let lesson = self.lesson.clone();
+                Engine::of_lesson(lesson.clone(), way.spoils().unwrap_or(0)).map(|engine| {
+                    let ran = BTreeSet::new();
+                    self.reader =
+                        Some(Reader { engine, lesson, way, reads_until_us: None, ran, before_cheat: None })
+                })
+            };
+            // One finding for a line is enough.
+            let is_new = |why: &String| {
+                self.findings.iter().all(|known| known.split(':').next() != why.split(':').next())
+            };
+            self.findings.extend(result.err().filter(is_new));
+        }
+        false
+    }
+}

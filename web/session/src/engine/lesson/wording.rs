@@ -1,0 +1,106 @@
+//! When two lines for redis-cli say the same, however a person spells them.
+
+use vitrine_core::command_table::{self, CommandId, Resolved, flags};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::shared::words::split_args;
+
+/// What stands for any node, where it does not matter which one is named.
+const ANY_NODE: &[u8] = b"\0node";
+/// The subcommands of SENTINEL that change nothing.
+const SENTINEL_ASKS: [&str; 11] = [
+    "ckquorum",
+    "get-master-addr-by-name",
+    "help",
+    "info-cache",
+    "master",
+    "masters",
+    "myid",
+    "pending-scripts",
+    "replicas",
+    "sentinels",
+    "slaves",
+];
+
+fn command(words: &[Vec<u8>]) -> Option<CommandId> {
+    match command_table::resolve(words.first()?, words.get(1).map(Vec::as_slice)) {
+        Resolved::Command(id) => Some(id),
+        Resolved::Unknown | Resolved::UnknownSub(_) => None,
+    }
+}
+
+/// The places of the words that are keys.
+fn keys(words: &[Vec<u8>]) -> Vec<usize> {
+    let id = command(words).filter(|id| id.takes(words.len()));
+    id.into_iter().flat_map(|id| command_table::keys_of(id, words)).map(|key| key.index).collect()
+}
+
+/// Whether a line only reads keys, or asks how the server is.
+pub fn only_looks(line: &str) -> bool {
+    let asks = ["ping", "info", "role", "config|get", "cluster|info", "cluster|nodes", "cluster|slots"];
+    let asks_a_sentinel =
+        |name: &str| name.strip_prefix("sentinel|").is_some_and(|sub| SENTINEL_ASKS.contains(&sub));
+    command(&split_args(line).unwrap_or_default())
+        .is_some_and(|id| id.has(flags::READONLY) || asks.contains(&id.name()) || asks_a_sentinel(id.name()))
+}
+
+/// The line as somebody types it who never presses Shift for a word of Redis.
+pub fn in_small_letters(line: &str) -> String {
+    let words = split_args(line).unwrap_or_default();
+    let Some(id) = command(&words) else { return line.to_owned() };
+    let name_len = 1 + usize::from(id.parent().is_some());
+    let options: Vec<&str> = id.spec().args.split(|letter: char| !letter.is_ascii_uppercase()).collect();
+    let keys = keys(&words);
+    let small = |(at, word): (usize, &str)| {
+        let stands_alone = words.get(at).is_some_and(|whole| whole == word.as_bytes());
+        let is_of_redis = at < name_len || (options.contains(&word) && !keys.contains(&at));
+        if stands_alone && is_of_redis { word.to_ascii_lowercase() } else { word.to_owned() }
+    };
+    line.split(' ').enumerate().map(small).collect::<Vec<_>>().join(" ")
+}
+
+/// The words of a line in one spelling: all but keys in small letters, and nodes by their addresses.
+#[derive(PartialEq)]
+pub struct Wording(Vec<Vec<u8>>);
+
+impl Wording {
+    pub fn of(line: &str, world: &World) -> Wording {
+        let mut words = split_args(line).unwrap_or_default();
+        if words.first().is_some_and(|first| first.eq_ignore_ascii_case(b"redis-cli")) {
+            words.remove(0);
+        }
+        let keys = keys(&words);
+        let names_hosts = keys.is_empty();
+        for (_, word) in words.iter_mut().enumerate().filter(|(at, _)| !keys.contains(at)) {
+            word.make_ascii_lowercase();
+            if names_hosts && let Some(address) = address(word, world) {
+                *word = address.into_bytes();
+            }
+        }
+        // The tool finds the whole cluster from any of its nodes.
+        if let [tool, verb, node, ..] = &mut words[..]
+            && tool == b"--cluster"
+            && !matches!(&verb[..], b"create" | b"add-node")
+            && address(node, world).is_some()
+        {
+            *node = ANY_NODE.to_vec();
+        }
+        Wording(words)
+    }
+
+    /// Whether it starts `redis-cli --cluster`, which works the same in every terminal.
+    pub fn starts_the_tool(&self) -> bool {
+        self.0.first().is_some_and(|first| first == b"--cluster")
+    }
+}
+
+/// The address of the node that a word names as `HOST` or `HOST:PORT`.
+fn address(word: &[u8], world: &World) -> Option<String> {
+    let word = std::str::from_utf8(word).ok()?;
+    let (host, port) = word.rsplit_once(':').map_or((word, None), |(host, port)| (host, Some(port)));
+    let is_local = port.is_some() && matches!(host, "127.0.0.1" | "localhost");
+    let node = world.node_entries().into_iter().find(|node| {
+        (is_local || node.ip == host || node.name.eq_ignore_ascii_case(host))
+            && port.is_none_or(|port| port.parse() == Ok(node.port))
+    })?;
+    Some(if port.is_some() { format!("{}:{}", node.ip, node.port) } else { node.ip })
+}

@@ -1,0 +1,341 @@
+//! Lines of the language for scenarios: what is typed behind `:` in a terminal, and what every button does.
+//!
+//! A line is shown as it was run and followed by what came of it, so that what was clicked can be pasted into a scenario.
+
+use super::{CLUSTER_TAB, Engine, FastForward};
+use crate::code;
+use crate::complete;
+use crate::memory::Memory;
+use vitrine_core::sim::fault::{Action, Scope};
+use vitrine_core::sim::files::FileBody;
+use vitrine_core::sim::ledger::{Risk, Status};
+use vitrine_core::sim::nodes::NewNode;
+use vitrine_core::sim::scenario::{self, Command, Names, PREFIX, ScenarioError, TimeCommand, Whom};
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::zones::zone_in;
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, Candidate, Completion, Syntax, TermEntry, TermKind};
+
+/// How many letters of code the terminal shows.
+const CODE_LETTERS: usize = 60;
+
+impl Engine {
+    /// Carries out a line and shows it in a tab, with what came of it.
+    ///
+    /// # Errors
+    /// Why it cannot be done, in a sentence that the tab shows too.
+    pub(super) fn line(&mut self, tab: u16, line: &str) -> Result<String, String> {
+        let line = line.trim_start().trim_start_matches(PREFIX).trim();
+        let parsed = scenario::parse_line(&scenario::with_exact_names(self.world(), line));
+        let shown = parsed.as_ref().ok().and_then(in_short).unwrap_or_else(|| line.to_owned());
+        self.run_shown(tab, shown, parsed.map_err(|error| refusal(line, &error)))
+    }
+
+    /// Carries out actions, and shows their lines in the cluster's terminal.
+    ///
+    /// # Errors
+    /// Why one cannot be done. Those behind it are not tried.
+    pub fn act_all(&mut self, actions: Vec<Action>) -> Result<(), String> {
+        actions.into_iter().map(Command::Act).try_for_each(|command| {
+            let shown = in_short(&command).unwrap_or_else(|| command.to_string());
+            self.run_shown(CLUSTER_TAB, shown, Ok(command)).map(drop)
+        })
+    }
+
+    fn run_shown(
+        &mut self,
+        tab: u16,
+        shown: String,
+        parsed: Result<Command, String>,
+    ) -> Result<String, String> {
+        // What was answered before stands above it.
+        self.take_terminals();
+        self.print(tab, vec![TermEntry::typed(PREFIX, shown)]);
+        let before = (self.time.branch(), self.time.here());
+        let result = match parsed {
+            Ok(command) => self.carry_out(tab, &command).inspect(|_| {
+                self.note_line(before, &command);
+                if let Some(lesson) = &mut self.lesson {
+                    lesson.carried_out(&command, &self.time);
+                }
+            }),
+            Err(why) => Err(why),
+        };
+        match &result {
+            Ok(said) if said.is_empty() => {}
+            Ok(said) => self.print(tab, vec![TermEntry::own(TermKind::Note, said.clone())]),
+            Err(why) => self.print(tab, vec![TermEntry::own(TermKind::Error, why.clone())]),
+        }
+        self.take_terminals();
+        result
+    }
+
+    /// Carries out lines that somebody waits for.
+    pub(super) fn line_asked(&mut self, id: u32, lines: &str) {
+        code::allow_typed(lines);
+        self.asking = Some(id);
+        let result = self.lines(CLUSTER_TAB, lines, false);
+        // Unless the line took it, to answer once it is carried out.
+        if self.asking.take().is_some() {
+            self.answer(id, result.map(Answer::Said));
+        }
+    }
+
+    /// Carries out a line about time without showing it.
+    pub(super) fn quiet_line(&mut self, line: &str) -> Result<String, String> {
+        match scenario::parse_line(line) {
+            Ok(Command::Time(time)) => self.time_line(CLUSTER_TAB, &time),
+            Ok(command) => Err(format!("`{command}` is shown when it is run.")),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
+    fn carry_out(&mut self, tab: u16, command: &Command) -> Result<String, String> {
+        if matches!(command, Command::Act(_) | Command::Say { .. }) {
+            self.take_over();
+        }
+        match command {
+            Command::Time(time) => self.time_line(tab, time),
+            Command::Again { line } => self.again(tab, line).map(|()| String::new()),
+            Command::CodeAgain { name, code } => {
+                self.again_with_code(tab, name, code).map(|()| String::new())
+            }
+            Command::Help { .. } => Ok(command.help_text().unwrap_or_default()),
+            Command::Expect(expect) => {
+                match (self.terminals.console.carry_out(&mut self.time, command), expect.within_us) {
+                    (Ok(_), _) => Ok("Passed.".into()),
+                    (Err(_), Some(us)) => {
+                        self.queues.wait(command.clone(), self.now_us().saturating_add(us));
+                        Ok(String::new())
+                    }
+                    (Err(why), None) => Err(why),
+                }
+            }
+            Command::Act(action) => {
+                let done = self.terminals.console.carry_out(&mut self.time, command)?;
+                if matches!(action, Action::Heal { scope: Scope::Everything }) {
+                    self.queues.call_off();
+                }
+                if let Action::Start { node } = action
+                    && let Some(why) = self.refused(node)
+                {
+                    return Err(why);
+                }
+                // A client's number means nothing to a visitor, for it has a name; a fault has none.
+                let fault = done.number.filter(|_| matches!(action, Action::Fault { .. }));
+                Ok(fault
+                    .map_or_else(|| self.what_follows(action), |n| format!("Type :end {n} to undo this.")))
+            }
+            Command::Say { whom, .. } => {
+                if *whom == Whom::Each {
+                    // Whatever the nodes' terminals print comes here too, from now on.
+                    self.terminals.each = Some(tab);
+                }
+                self.terminals.console.carry_out(&mut self.time, command)?;
+                let elsewhere = match whom {
+                    Whom::Cluster => tab != 0,
+                    Whom::Node(name) => {
+                        self.time.world().node_index(name).is_some_and(|n| n as u16 + 1 != tab)
+                    }
+                    Whom::Each => false,
+                };
+                Ok(match whom {
+                    Whom::Node(name) if elsewhere => format!("The reply is in {name}'s tab."),
+                    _ if elsewhere => {
+                        format!("The reply is in the tab `{}`.", Memory::cluster(self.world()).first_tab())
+                    }
+                    _ => String::new(),
+                })
+            }
+            Command::Head(_) | Command::When(_) => Err(format!("`{command}` only works in scenario files.")),
+        }
+    }
+
+    /// What to know after an action that has no fault's number.
+    fn what_follows(&self, action: &Action) -> String {
+        let world = self.world();
+        let entry = |name: &str| world.node_entry(world.node_index(name)?);
+        let said = match action {
+            Action::AddNode { node } => {
+                entry(&node.name).map(|it| format!("{} has the address {}:{}.", it.name, it.ip, it.port))
+            }
+            Action::Upload { node, .. } => entry(node).filter(|it| it.process.has_process()).map(|_| {
+                format!("{node} reads its files only when it starts, and may write over this one before.")
+            }),
+            Action::Fault { fault, for_us: None } => {
+                let zone = fault.node().and_then(|node| Some(scenario::show_name(zone_in(&node)?)));
+                zone.map(|zone| format!("Type :heal zone {zone} to undo this."))
+            }
+            _ => None,
+        };
+        said.unwrap_or_default()
+    }
+
+    /// Why a node did not start, if it was refused.
+    fn refused(&self, node: &str) -> Option<String> {
+        let entry = self.time.world().node_entries().into_iter().find(|entry| entry.name == node)?;
+        match entry.process {
+            Life::Refused { reason } => Some(format!("{node} refused to start: {reason}")),
+            _ => None,
+        }
+    }
+
+    fn time_line(&mut self, tab: u16, time: &TimeCommand) -> Result<String, String> {
+        let now = self.now_us();
+        match *time {
+            TimeCommand::RunFor { us } => self.set_out(FastForward::to(now.saturating_add(us))),
+            TimeCommand::RunUntil { us, event: None } => self.set_out(FastForward::to(us)),
+            TimeCommand::RunUntil { event: Some(_), .. } => {
+                return Err("`event` only works in scenario files. Use `step N` to run N events.".into());
+            }
+            TimeCommand::Play => self.play(true),
+            TimeCommand::Stop => self.play(false),
+            TimeCommand::Speed { factor_ppm } => self.set_speed(factor_ppm as f64 / 1e6),
+            TimeCommand::Step { events: 1 } => self.step(),
+            TimeCommand::Step { events } => {
+                let step = self.time.here().step.saturating_add(events.into());
+                self.set_out_to_step(step);
+            }
+            TimeCommand::Back { events } => {
+                let step = self.time.here().step.saturating_sub(events.into());
+                self.travel(|time| time.go_to_step(step))
+                    .map_err(|_| "This is already the start of the run.")?;
+            }
+            TimeCommand::Goto { us } => {
+                let begin = self.time.world().setup().start_us;
+                if us < begin {
+                    let begin = words::clock_short(begin);
+                    return Err(format!("This run begins at {begin}. Choose a later time."));
+                }
+                return Ok(self.go_to(us));
+            }
+            TimeCommand::Live => {
+                let run = self.time.branch();
+                self.travel(|time| time.go_to_branch(run, None))?;
+            }
+            TimeCommand::Next { what } => self.set_out_to_event(tab, what),
+            TimeCommand::Last { what } => return self.back_to_event(what),
+            TimeCommand::Branch { number } => {
+                self.travel(|time| time.go_to_branch(number, None))?;
+                return Ok(format!("This is run {number}, at {}.", words::clock_short(self.now_us())));
+            }
+        }
+        Ok(String::new())
+    }
+
+    /// What could stand at a place of a line that is being typed into a tab.
+    pub(super) fn complete(&self, tab: u16, line: &str, cursor: usize) -> Completion {
+        let world = self.time.world();
+        if !line.trim_start().starts_with(PREFIX) {
+            let node = tab.checked_sub(1).and_then(|n| world.setup().nodes.get(usize::from(n)));
+            return complete::complete(world, node.map(|n| n.name.as_str()), line, cursor);
+        }
+        if let Some((whom, at)) = line.get(..cursor).and_then(line_for_cli) {
+            let node = world.node_index(whom).map(|_| whom);
+            let mut found = complete::complete(world, node, &line[at..], cursor - at);
+            found.start += at;
+            return found;
+        }
+        let found = scenario::complete(line, cursor, &Names::of(world));
+        let candidate = |c: scenario::Candidate| Candidate { text: c.text, syntax: c.syntax, help: c.help };
+        // The core gives the parts of the syntax in this order.
+        let syntax = <[String; 4]>::try_from(found.syntax).ok();
+        Completion {
+            start: found.start,
+            candidates: found.candidates.into_iter().map(candidate).collect(),
+            hint: found.hint,
+            syntax: syntax.map(|[before, here, after, summary]| Syntax { before, here, after, summary }),
+        }
+    }
+
+    /// Ctrl-C in a tab: what runs there ends, and so does what `each>` began from there.
+    pub(super) fn interrupt(&mut self, tab: u16) {
+        self.take_over();
+        let every = self.terminals.each.take_if(|each| *each == tab).is_some();
+        for (of, terminal) in self.open_terminals() {
+            if of == tab || every {
+                let _ = self.time.act(Action::Interrupt { terminal });
+            }
+        }
+        self.print(tab, vec![TermEntry::own(TermKind::Note, "^C".into())]);
+        self.take_terminals();
+    }
+
+    /// How safe the last write of a tab is, in words; empty if it is safe, or if the last line was none.
+    pub(super) fn risk(&self, tab: u16) -> String {
+        if !self.terminals.wrote(tab) {
+            return String::new();
+        }
+        let Some(terminal) = self.terminal(tab) else { return String::new() };
+        let Some((write, status)) = self.world().ledger_last_write_of(terminal) else { return String::new() };
+        let (node, world) = (write.node, self.world());
+        let index = world.node_index(&node);
+        let named = index.and_then(|index| world.named_master(index));
+        match status {
+            Status::AtRisk(Risk::Stranded) if named.is_some() && named != index => {
+                format!("at risk, the Sentinels have replaced {node}")
+            }
+            Status::AtRisk(Risk::Stranded | Risk::NoOwner) if named.is_some() => {
+                "at risk, no running master has it".into()
+            }
+            Status::Safe => String::new(),
+            Status::AtRisk(Risk::Failover | Risk::FailoverOrPowerLoss) => format!("at risk, only on {node}"),
+            Status::AtRisk(Risk::PowerLoss) => format!("at risk, not fsynced on {node}"),
+            Status::AtRisk(Risk::Stranded) => format!("at risk, {node} no longer owns its slot"),
+            Status::AtRisk(Risk::NoOwner) => "at risk, its slot has no owner".into(),
+            Status::Lost => "lost".into(),
+        }
+    }
+}
+
+/// A line with long code, a configuration or a file as the terminal shows it: a panel has the rest.
+pub(super) fn in_short(command: &Command) -> Option<String> {
+    let (name, again, code) = match command {
+        Command::Act(upload @ Action::Upload { body: FileBody::Bytes(bytes), .. })
+            if bytes.len() > CODE_LETTERS =>
+        {
+            return Some(format!(
+                "{} # {}",
+                scenario::line_of(&upload.without_bytes()),
+                words::bytes(bytes.len() as u64)
+            ));
+        }
+        Command::Act(Action::AddNode { node })
+            if node.conf.as_ref().is_some_and(|conf| conf.len() > CODE_LETTERS) =>
+        {
+            let conf = node.conf.as_ref().map(|conf| words::shortened(conf, CODE_LETTERS));
+            return Some(scenario::line_of(&Action::AddNode {
+                node: Box::new(NewNode { conf, ..*node.clone() }),
+            }));
+        }
+        Command::Act(Action::StartApp { name, code, .. }) => (name, "", code),
+        Command::CodeAgain { name, code } => (name, " again", code),
+        _ => return None,
+    };
+    let start = scenario::quote(words::shortened(code, CODE_LETTERS).as_bytes());
+    Some(format!("code {}{again} {start}", scenario::show_name(name)))
+}
+
+/// Why a line that was typed is refused, and where help is.
+fn refusal(line: &str, error: &ScenarioError) -> String {
+    let verb = line.split_whitespace().next().unwrap_or_default();
+    let known = scenario::table::rows().any(|row| row.name.eq_ignore_ascii_case(verb));
+    let between = if error.suggestion.is_some() { "" } else { ";" };
+    if known {
+        format!("{error:#}{between} `:help {verb}` shows the syntax")
+    } else {
+        format!("{error:#}{between} `:help` lists all commands")
+    }
+}
+
+/// Where a line for redis-cli begins in a line of the language that is being typed, behind whose name.
+fn line_for_cli(line: &str) -> Option<(&str, usize)> {
+    let (verb, rest) = line.trim_start().strip_prefix(PREFIX)?.trim_start().split_once(' ')?;
+    let (whom, rest) = match verb.strip_suffix('>') {
+        Some(whom) => (whom, rest),
+        None if verb == "again" => (verb, rest),
+        None if verb == "say" || verb == "type" => rest.trim_start().split_once(' ')?,
+        None => return None,
+    };
+    Some((whom, line.len() - rest.len()))
+}

@@ -1,0 +1,349 @@
+//! The worker's side of the page, without the browser: one world with its past, how fast its time goes, and what the page is told.
+//!
+//! The worker calls [`Engine::handle`] for every message, [`Engine::advance`] in slices of a few milliseconds, and
+//! [`Engine::frame`] at most once per display frame. Replies that a visitor or a script waits for are *held*: they leave
+//! through [`Engine::release`] once the bytes that they promise are committed in the browser's storage.
+
+pub mod begin;
+mod cover;
+mod durable;
+mod edit;
+mod frames;
+mod jobs;
+mod lesson;
+mod lines;
+mod pace;
+mod packets;
+mod pending;
+mod queue;
+mod readiness;
+mod slot_move;
+mod teach;
+mod terminals;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
+mod travel;
+mod write_lesson;
+
+use crate::cluster_snapshot::Gatherer;
+use crate::code;
+use crate::engine::begin::Beginning;
+use crate::engine::durable::Durable;
+use crate::engine::frames::Sent;
+use crate::engine::pace::Pace;
+use crate::engine::readiness::Readiness;
+use crate::engine::terminals::Terminals;
+use crate::engine::travel::{FastForward, TAKEN_AWAY};
+use crate::memory::Memory;
+use crate::memory::samples::Samples;
+use crate::scripts::Scripts;
+use serde_bytes::ByteBuf;
+use std::collections::{BTreeMap, VecDeque};
+use vitrine_core::sim::scenario::Scenario;
+use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::timeline::Timeline;
+use vitrine_core::sim::world::World;
+use vitrine_files::login::logins_of;
+use vitrine_protocol::model::{Boot, BootNode};
+use vitrine_protocol::shared::new_cluster::{SIX_NODES, scenario_text};
+use vitrine_protocol::shared::seeds::seed_text;
+use vitrine_protocol::{Answer, FromWorker, State, ToEngine};
+
+/// Files by node and path.
+pub type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
+
+/// The tab of the terminal that follows redirects.
+const CLUSTER_TAB: u16 = 0;
+/// How many records of the trace are kept between two frames.
+const RECORDS: usize = 1 << 14;
+
+/// What [`Engine::handle`] leaves to its caller.
+pub enum Flow {
+    /// The engine has done all there is to do.
+    Done,
+    /// The world of a lesson takes the place of this one, which is left as it is until the lesson is left.
+    Lesson {
+        /// The answer's id.
+        id: u32,
+        /// The lesson's world.
+        engine: Box<Engine>,
+    },
+}
+
+/// One world, and all that follows it for the page. Each part of it that has a file of its own has its state there too.
+pub struct Engine {
+    time: Timeline,
+    seed: u64,
+    restored: bool,
+    /// How the world began, and what is still to happen in it by itself.
+    begin: Beginning,
+    /// The cover of a shared run, until the visitor takes over.
+    covered: Option<Box<cover::Covered>>,
+    readiness: Readiness,
+    pace: Pace,
+    /// Time that goes on as fast as it can, up to something.
+    fast_forward: Option<FastForward>,
+    /// Whether a fast-forward was answered, and the frame of its end is still to be sent.
+    ended_way: bool,
+    terminals: Terminals,
+    /// Who asked for the line that is being carried out.
+    asking: Option<u32>,
+    /// Lines that run one after the other.
+    queues: queue::Queues,
+    /// Commands of panes that wait for their replies, with who asked.
+    edits: Vec<(u32, edit::AwaitedReply)>,
+    move_shown: slot_move::MoveShown,
+    /// The lesson that is open, if one is.
+    lesson: Option<lesson::LessonRun>,
+    scripts: Scripts,
+    pending: pending::Pending,
+    /// Scenarios that are played in a world of their own, with who asked.
+    jobs: VecDeque<jobs::Job>,
+    teaching: teach::Teaching,
+    sent: Sent,
+    durable: Durable,
+    out: Vec<FromWorker>,
+}
+
+impl Engine {
+    /// A new cluster.
+    ///
+    /// # Errors
+    /// The world cannot be made.
+    pub fn new(seed: u64) -> Result<Engine, String> {
+        let text = scenario_text(&seed_text(seed), SIX_NODES);
+        let setup = Scenario::parse(&text).map_err(|error| error.to_string())?.setup;
+        let mut engine = Engine::with(World::new(setup)?, seed, false);
+        (engine.begin.formed, engine.begin.text) = (true, text);
+        Ok(engine)
+    }
+
+    fn with(world: World, seed: u64, restored: bool) -> Engine {
+        Engine::with_gatherer(Gatherer::new(world.setup()), world, seed, restored)
+    }
+
+    fn with_gatherer(gatherer: Gatherer, mut world: World, seed: u64, restored: bool) -> Engine {
+        Memory::attach(&mut world, gatherer);
+        world.run_apps_with(code::runner());
+        let limits = crate::device::limits(&world);
+        let mut time = Timeline::with_limits(world, limits);
+        time.listen(RECORDS);
+        time.keep_ledger(true);
+        let world = time.world();
+        Engine {
+            pace: Pace::new(world.now_us()),
+            time,
+            seed,
+            restored,
+            begin: Beginning::default(),
+            covered: None,
+            readiness: Readiness::default(),
+            fast_forward: None,
+            ended_way: false,
+            terminals: Terminals::new(),
+            asking: None,
+            queues: queue::Queues::default(),
+            edits: Vec::new(),
+            move_shown: slot_move::MoveShown::default(),
+            lesson: None,
+            scripts: Scripts::default(),
+            pending: pending::Pending::default(),
+            jobs: VecDeque::new(),
+            teaching: teach::Teaching::default(),
+            sent: Sent::default(),
+            durable: Durable::default(),
+            out: Vec::new(),
+        }
+    }
+
+    /// What the page is told first.
+    pub fn boot(&self) -> Boot {
+        Boot {
+            seed: seed_text(self.seed),
+            restored: self.restored,
+            opened: self.begin.opened.clone(),
+            refused: self.begin.refused.clone(),
+            failed_test: self.begin.failed_test.lines().next().unwrap_or_default().to_owned(),
+            cover: self.cover().cloned(),
+            start_us: self.world().setup().start_us,
+            nodes: self.boot_nodes(),
+        }
+    }
+
+    fn boot_nodes(&self) -> Vec<BootNode> {
+        let entries = self.time.world().node_entries();
+        let setup = self.time.world().setup();
+        let conf = |name: &str, text: &str| {
+            let on_disk = self.time.world().read_file(name, CONF_PATH);
+            on_disk.map_or_else(|| text.to_owned(), |b| String::from_utf8_lossy(&b).into_owned())
+        };
+        let node =
+            |((n, v), index): ((&vitrine_core::sim::NodeSetup, &vitrine_core::sim::view::NodeEntry), u32)| {
+                BootNode {
+                    name: n.name.clone(),
+                    addr: format!("{}:{}", v.ip, v.port),
+                    conf: conf(&n.name, &n.conf),
+                    logins: logins_of(self.world(), index),
+                }
+            };
+        setup.nodes.iter().zip(&entries).zip(0..).map(node).collect()
+    }
+
+    /// The seed of the cluster (of its first run, if it was restored).
+    pub fn seed(&self) -> u64 {
+        self.seed
+    }
+
+    /// Virtual time in microseconds.
+    pub fn now_us(&self) -> u64 {
+        self.time.world().now_us()
+    }
+
+    /// What the clocks of the cluster show, in microseconds since the Unix epoch.
+    pub fn wall_us(&self) -> u64 {
+        self.time.world().setup().wall_us.saturating_add(self.time.world().now_us())
+    }
+
+    /// The world, to be read.
+    pub fn world(&self) -> &World {
+        self.time.world()
+    }
+
+    /// The runs of this world, to be read.
+    pub fn timeline(&self) -> &Timeline {
+        &self.time
+    }
+
+    /// What the charts are drawn from.
+    pub fn samples(&self) -> &Samples {
+        &Memory::of(self.world()).samples
+    }
+
+    /// Messages for the page.
+    pub fn take_out(&mut self) -> Vec<FromWorker> {
+        std::mem::take(&mut self.out)
+    }
+
+    fn answer(&mut self, id: u32, result: Result<Answer, String>) {
+        self.out.push(FromWorker::Answer { id, result });
+    }
+
+    /// Takes in a message of the page.
+    pub fn handle(&mut self, message: ToEngine) -> Flow {
+        match message {
+            ToEngine::Lesson { id, text, step, own } => {
+                return self.open_lesson(id, &text, step as usize, own && self.covered.is_none());
+            }
+            ToEngine::Learn { id, what } => return self.learn(id, &what),
+            ToEngine::Teach { id, what } => self.teach(id, what),
+            ToEngine::Watch(what) => self.watch(what),
+            ToEngine::Playing { id, playing } => {
+                self.play(playing);
+                self.answer(id, Ok(Answer::Done));
+            }
+            ToEngine::StepOne { id } => {
+                self.step();
+                self.answer(id, Ok(Answer::Done));
+            }
+            ToEngine::Speed { id, times } => {
+                self.set_speed(times);
+                self.answer(id, Ok(Answer::Done));
+            }
+            ToEngine::RunUntil { id, until_us, relative } => {
+                self.pending.paused_by_page = false;
+                let from = if relative { self.now_us() } else { 0 };
+                self.set_out(FastForward::to(from.saturating_add(until_us)).answering(id));
+            }
+            ToEngine::Type { tab, line } => {
+                code::allow_typed(&line);
+                if let Err(why) = self.type_line(tab, &line) {
+                    self.note(tab, why);
+                }
+            }
+            ToEngine::Command { id, node, args } => self.command(id, node, args),
+            ToEngine::Line { id, line } => self.line_asked(id, &line),
+            ToEngine::Quiet { id, line } => {
+                let result = self.quiet_line(&line);
+                self.answer(id, result.map(Answer::Said));
+            }
+            ToEngine::Edit { id, line } => self.edit(id, &line),
+            ToEngine::Ready { id } => self.answer_when_ready(id),
+            ToEngine::Scenario { id, text } => match begin::player(&text) {
+                Ok(player) => self.jobs.push_back(jobs::Job::scenario(id, player)),
+                Err(why) => self.answer(id, Err(why)),
+            },
+            ToEngine::CheckRunbook { id, text, inputs } => self.check_runbook(id, &text, *inputs),
+            ToEngine::StopRunbook => self.jobs.iter().for_each(jobs::Job::stop_runbook),
+            ToEngine::RunbookExample { id } => self.runbook_example(id),
+            ToEngine::Rehearse { id, text, may_ask } => self.rehearse(id, &text, may_ask),
+            ToEngine::TryLesson { id, text } => self.try_lesson(id, &text),
+            ToEngine::WriteLesson { id, generated } => {
+                self.answer(id, self.write_lesson(generated).map(Answer::Said))
+            }
+            ToEngine::Complete { id, tab, line, cursor } => {
+                self.answer(id, Ok(Answer::Completion(self.complete(tab, &line, cursor))));
+            }
+            ToEngine::Risk { id, tab } => self.answer(id, Ok(Answer::Said(self.risk(tab)))),
+            ToEngine::Ask { id, question } => {
+                let answer = crate::answers::answer(question, self);
+                self.answer(id, answer.map(|bytes| Answer::ToQuestion(bytes.into())));
+            }
+            ToEngine::TraceHash { id } => {
+                let hash = format!("{:016x}", self.time.world().hash());
+                self.answer(id, Ok(Answer::Hash(hash)));
+            }
+            ToEngine::State { id } => {
+                let state = self.state();
+                self.answer(id, Ok(Answer::State(Box::new(state))));
+            }
+            ToEngine::Share { id, link, generated } => {
+                self.answer(id, self.share(link, generated).map(Answer::Said))
+            }
+        }
+        Flow::Done
+    }
+
+    fn command(&mut self, id: u32, node: Option<String>, args: Vec<ByteBuf>) {
+        let args = args.into_iter().map(ByteBuf::into_vec).collect();
+        if let Err(why) = self.scripts.run(&mut self.time, id, node, args) {
+            self.answer(id, Err(why));
+        }
+        // A lesson that has paused time lets it run for the reply.
+        self.look_at_lesson();
+    }
+
+    pub fn state(&mut self) -> State {
+        State {
+            now_us: self.now_us(),
+            playing: self.pace.playing,
+            speed: self.pace.speed,
+            seed: seed_text(self.seed),
+            steps: self.time.world().events(),
+            cluster: Memory::cluster(self.time.world()),
+        }
+    }
+
+    /// What follows from events that happened: replies, and whether the cluster is ready.
+    fn after_events(&mut self) {
+        self.go_on_with_queues();
+        self.take_terminals();
+        self.explain_failover();
+        if self.scripts.busy() {
+            let mut answers = Vec::new();
+            self.scripts.poll(&mut self.time, &mut answers);
+            for (id, result) in answers {
+                self.hold(FromWorker::Answer { id, result: result.map(Answer::Reply) });
+            }
+        }
+        self.look_for_ready_again();
+        self.follow_lesson();
+    }
+}
+
+/// A seed for a new cluster out of random bytes: short, so that it can be read out.
+pub fn fresh_seed(bytes: [u8; 4]) -> u64 {
+    u64::from(u32::from_le_bytes(bytes))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,125 @@
+//! The packets that the stage draws, from the records of the trace.
+
+use super::Engine;
+use std::collections::BTreeMap;
+use vitrine_core::sim::trace::{BusKind, Channel, TraceKind};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::crowd;
+use vitrine_protocol::model::{Kind, Message, NodeIndex, Traffic};
+
+/// Up to this speed, what clients send and hear is drawn packet by packet.
+const REQUESTS_UP_TO_SPEED: f64 = 0.1;
+/// From this speed on, heartbeats become the weight of lines.
+const TRAFFIC_FROM_SPEED: f64 = 10.0;
+
+/// Which packets are drawn one by one.
+struct Drawn {
+    /// How many nodes there are: hosts from this number on are clients.
+    nodes: u32,
+    heartbeats: bool,
+    clients: bool,
+}
+
+impl Drawn {
+    /// The packets up to a record that are still on their way. After a travel the page has not seen them leave.
+    fn in_flight(&self, world: &World, last_record: u64) -> impl Iterator<Item = Message> {
+        let on_way = world.in_flight().into_iter().filter(move |m| m.id <= last_record && !m.lost);
+        on_way.filter_map(|m| {
+            Some(Message {
+                id: m.id,
+                kind: self.kind(m.channel, m.bus, m.from, m.to)?,
+                from: m.from as NodeIndex,
+                to: m.to as NodeIndex,
+                sent_us: m.sent_us,
+                arrive_us: m.arrives_us,
+                dropped: false,
+            })
+        })
+    }
+
+    fn kind(&self, channel: Channel, bus: Option<BusKind>, from: u32, to: u32) -> Option<Kind> {
+        let is_node = |host: u32| host < self.nodes;
+        match (channel, bus) {
+            (Channel::Bus, Some(kind)) if is_node(from) && is_node(to) => Some(kind_of(kind)),
+            (Channel::Resp, _) if self.clients && is_node(to) && !is_node(from) => Some(Kind::Request),
+            (Channel::Resp, _) if self.clients && is_node(from) && !is_node(to) => Some(Kind::Reply),
+            _ => None,
+        }
+    }
+}
+
+impl Engine {
+    /// Lets the trace skip what a workload sends and writes, unless that is drawn. "Why?" then plays the last stretch of the run again. A
+    /// crowd has too few checkpoints for that.
+    pub(super) fn choose_records(&mut self) {
+        let world = self.time.world();
+        let is_drawn = self.pace.speed <= REQUESTS_UP_TO_SPEED;
+        self.time.skip_traffic(world.is_under_load() && !is_drawn && !crowd(world.setup().nodes.len()));
+    }
+
+    /// Packets since the last frame: those that are drawn one by one, those of before that were dropped meanwhile, and how many others
+    /// each pair of nodes exchanged.
+    pub(super) fn packets(&mut self) -> (Vec<Message>, Vec<u64>, Vec<Traffic>) {
+        let nodes = self.time.world().setup().nodes.len();
+        if crowd(nodes) {
+            // Nobody draws them: they are some thousands in each frame.
+            self.sent.last_record = self.time.world().trace().last_id();
+            return Default::default();
+        }
+        let (starting, speed) = (self.starting(), self.pace.speed);
+        let heartbeats = !starting && self.fast_forward.is_none() && speed < TRAFFIC_FROM_SPEED;
+        let clients = heartbeats && speed <= REQUESTS_UP_TO_SPEED;
+        let drawn = Drawn { nodes: nodes as u32, heartbeats, clients };
+        let (mut messages, mut dropped) = (Vec::new(), Vec::new());
+        if self.sent.tape_reset {
+            messages.extend(drawn.in_flight(self.time.world(), self.sent.last_record));
+        }
+        let mut pairs: BTreeMap<(u32, u32), u32> = BTreeMap::new();
+        for record in self.time.world().trace().records_after(self.sent.last_record) {
+            self.sent.last_record = record.id;
+            match record.what {
+                TraceKind::Sent { channel, bus, from, to, arrives_us, .. } => {
+                    let Some(kind) = drawn.kind(channel, bus, from, to) else { continue };
+                    if !drawn.heartbeats && matches!(kind, Kind::Ping | Kind::Pong) {
+                        *pairs.entry((from.min(to), from.max(to))).or_default() += 1;
+                        continue;
+                    }
+                    messages.push(Message {
+                        id: record.id,
+                        kind,
+                        from: from as NodeIndex,
+                        to: to as NodeIndex,
+                        sent_us: record.at_us,
+                        arrive_us: arrives_us,
+                        dropped: false,
+                    });
+                }
+                TraceKind::Dropped { channel, .. } if channel == Channel::Bus || drawn.clients => {
+                    match messages.iter_mut().find(|m| m.id == record.cause) {
+                        Some(message) => message.dropped = true,
+                        None => dropped.push(record.cause),
+                    }
+                }
+                _ => {}
+            }
+        }
+        if starting {
+            messages.retain(|m| m.kind != Kind::Meet);
+        }
+        let traffic = |((a, b), packets)| Traffic { a: a as NodeIndex, b: b as NodeIndex, packets };
+        (messages, dropped, pairs.into_iter().map(traffic).collect())
+    }
+}
+
+fn kind_of(kind: BusKind) -> Kind {
+    match kind {
+        BusKind::Ping => Kind::Ping,
+        BusKind::Pong => Kind::Pong,
+        BusKind::Meet => Kind::Meet,
+        BusKind::Fail => Kind::Fail,
+        BusKind::AuthRequest => Kind::AuthRequest,
+        BusKind::AuthAck => Kind::AuthAck,
+        BusKind::Update => Kind::Update,
+        _ => Kind::Other,
+    }
+}

@@ -1,0 +1,61 @@
+//! Calls of `window.vitrine` that wait for something, and how they still settle when the page pauses or replaces their world.
+
+use super::Engine;
+use vitrine_protocol::{FromWorker, ToEngine};
+
+/// How long a call waits for a link's run to be started, in milliseconds. A script that calls `run()` itself does so well within this,
+/// and gets exactly the run that it asked for.
+const GRACE_MS: f64 = 1000.0;
+const REPLACED: &str = "Another cluster was opened before this finished. Start it again.";
+const ENDED_DOWN: &str =
+    "The run has ended, and the cluster is not ready. Call vitrine.run() to let time continue.";
+
+#[derive(Default)]
+pub(super) struct Pending {
+    /// Whether time is paused by the page, before a link's run or at its end. A pause that a script or the user asked for is respected.
+    pub paused_by_page: bool,
+    /// Since when a call has waited in such a pause, on the worker's clock.
+    since_ms: Option<f64>,
+}
+
+impl Engine {
+    /// Marks a world that was opened from the address: a call that needs time starts it.
+    pub fn opened_by_link(mut self) -> Engine {
+        self.pending.paused_by_page = true;
+        self
+    }
+
+    /// Ends a pause of the page in which a call has waited for too long.
+    pub(super) fn resume_for_scripts(&mut self, now_ms: f64) {
+        let is_paused = self.pending.paused_by_page && !self.pace.playing && self.fast_forward.is_none();
+        let awaits_ready =
+            self.readiness.is_awaited() || self.covered.as_ref().is_some_and(|it| !it.ready.is_empty());
+        if !is_paused || !(awaits_ready || self.scripts.busy()) {
+            self.pending.since_ms = None;
+        } else if now_ms - *self.pending.since_ms.get_or_insert(now_ms) >= GRACE_MS {
+            if self.begin.waiting || self.scripts.busy() {
+                self.play(true);
+            } else {
+                // The end of a run is there to be looked at, so a call that only reads leaves it.
+                self.reject_ready(ENDED_DOWN);
+            }
+        }
+    }
+
+    /// Passes the waiting calls to the engine that replaces this one. Those that need this world are rejected.
+    pub fn hand_over(&mut self, next: &mut Engine) {
+        let mut rejected = self.scripts.cancel();
+        rejected.extend(self.durable.take_held_answers());
+        rejected.extend(self.hand_over_jobs(next));
+        rejected.into_iter().for_each(|id| next.answer(id, Err(REPLACED.into())));
+        if self.fast_forward.as_ref().is_some_and(|forward| forward.is_awaited()) {
+            self.end_fast_forward(Err(REPLACED.into()));
+        }
+        next.out.extend(self.out.extract_if(.., |message| matches!(message, FromWorker::Answer { .. })));
+        let mut ready = self.readiness.take_waiting();
+        ready.extend(self.covered.iter_mut().flat_map(|covered| covered.ready.drain(..)));
+        for id in ready {
+            next.handle_script(ToEngine::Ready { id });
+        }
+    }
+}

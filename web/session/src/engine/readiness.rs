@@ -1,0 +1,141 @@
+//! When the world can be shown, and who waits for that.
+
+use super::{CLUSTER_TAB, Engine};
+use vitrine_core::sim::fault::Action;
+use vitrine_protocol::Answer;
+use vitrine_protocol::model::Phase;
+use vitrine_protocol::model::crowd;
+
+/// A cluster that is not ready after this is shown as it is, in virtual microseconds.
+pub(super) const READY_PATIENCE_US: u64 = 60_000_000;
+/// Looking for readiness costs a view of all nodes: so often, in virtual microseconds.
+const LOOK_EVERY_US: u64 = 50_000;
+/// The same of a crowd.
+const CROWD_LOOK_EVERY_US: u64 = 500_000;
+const BEGINS_DOWN: &str =
+    "The cluster starts with a failure, so it is not ready. vitrine.cluster() shows its state.";
+
+pub(super) struct Readiness {
+    /// Whether the cluster is still being formed, or nodes read their files.
+    pub starting: bool,
+    looked_at_us: u64,
+    /// Who is to be told when the cluster is ready.
+    waiting: Vec<u32>,
+    /// How many actions the world had when its start was over: a lesson was prepared, or the cluster failed to come up. Until the next
+    /// action, there is nothing to wait for.
+    actions_at_start: Option<usize>,
+}
+
+impl Readiness {
+    /// Whether a script waits for the cluster.
+    pub fn is_awaited(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+
+    /// Returns the ids of the scripts that wait, and forgets them.
+    pub fn take_waiting(&mut self) -> Vec<u32> {
+        std::mem::take(&mut self.waiting)
+    }
+}
+
+impl Default for Readiness {
+    fn default() -> Readiness {
+        Readiness { starting: true, looked_at_us: 0, waiting: Vec::new(), actions_at_start: None }
+    }
+}
+
+impl Engine {
+    /// Whether the cluster is still being formed, or nodes read their files.
+    pub fn starting(&self) -> bool {
+        self.readiness.starting
+    }
+
+    pub(super) fn answer_when_ready(&mut self, id: u32) {
+        self.readiness.waiting.push(id);
+        // At once: time may be held.
+        self.look_for_ready();
+    }
+
+    pub(super) fn reject_ready(&mut self, why: &str) {
+        for id in self.readiness.take_waiting() {
+            self.answer(id, Err(why.to_owned()));
+        }
+    }
+
+    /// Answers the scripts that have waited for a lesson to be prepared. The lesson may pause time at once.
+    pub(super) fn note_lesson_start(&mut self) {
+        if self.readiness.actions_at_start.is_none() && self.lesson_arrived().is_some() {
+            self.readiness.actions_at_start = Some(self.world().actions().len());
+            self.look_for_ready();
+        }
+    }
+
+    /// Looks whether the cluster is ready, if somebody wants to know and some time has passed since the last look.
+    pub(super) fn look_for_ready_again(&mut self) {
+        let wanted = self.readiness.starting || self.readiness.is_awaited();
+        let many = crowd(self.time.world().setup().nodes.len());
+        let every_us = if many { CROWD_LOOK_EVERY_US } else { LOOK_EVERY_US };
+        if wanted && self.now_us().abs_diff(self.readiness.looked_at_us) >= every_us {
+            self.readiness.looked_at_us = self.now_us();
+            self.look_for_ready();
+        }
+    }
+
+    fn look_for_ready(&mut self) {
+        let now = self.now_us();
+        let formation = self.time.world().formation();
+        let forming = formation.as_ref().is_some_and(|f| f.done_at_us.is_none() && f.error.is_none());
+        let is_ready = !forming && self.is_up();
+        let patience_us = self.time.world().setup().start_us + READY_PATIENCE_US;
+        if self.readiness.starting && (is_ready || now > patience_us) {
+            self.started();
+            // A large cluster, or one that is still being built, may only need more time.
+            let is_slow = forming || self.plays() || crowd(self.world().setup().nodes.len());
+            if !is_ready && !is_slow && !self.has_lesson() {
+                self.readiness.actions_at_start = Some(self.world().actions().len());
+            }
+        }
+        if self.has_lesson() && self.lesson_arrived().is_none() {
+            return;
+        }
+        if is_ready {
+            for id in self.readiness.take_waiting() {
+                self.answer(id, Ok(Answer::Time(now)));
+            }
+        } else if self.readiness.actions_at_start == Some(self.world().actions().len()) {
+            self.reject_ready(BEGINS_DOWN);
+        }
+    }
+
+    /// The world is shown from now on, ready or not.
+    pub(super) fn started(&mut self) {
+        self.readiness.starting = false;
+        // Redis writes a new replica's role to nodes.conf without an fsync; the kernel would take half a minute. An operator
+        // who has just formed a cluster runs `sync` on every host, so that a tab closed at once brings the replicas back.
+        // In a scenario only what it says is done.
+        let nodes = self.time.world().setup().nodes.iter().filter(|_| !self.begin.scripted);
+        let names: Vec<String> = nodes.map(|n| n.name.clone()).collect();
+        for node in names {
+            let _ = self.time.act(Action::SyncDisk { node });
+        }
+        let now = self.now_us();
+        self.pace.target_us = now as f64;
+        if let Some(why) = self.time.world().formation().and_then(|f| f.error) {
+            self.note(CLUSTER_TAB, format!("The cluster could not be formed: {why}"));
+        }
+    }
+
+    pub(super) fn phase(&self) -> Phase {
+        if !self.readiness.starting {
+            return Phase::Live;
+        }
+        if self.begin.waiting && !self.is_winding() {
+            return Phase::Starting { what: "Ready. Press play to start".to_owned() };
+        }
+        let what = match self.time.world().formation() {
+            Some(f) => format!("Forming the cluster: {}", f.phase),
+            None => "The nodes are loading their files and reconnecting".to_owned(),
+        };
+        Phase::Starting { what }
+    }
+}

@@ -1,0 +1,107 @@
+//! What the page shows of the line `move-slots`: its commands in the tabs of their nodes, its progress, and how it ended.
+
+use super::terminals::entry;
+use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
+use std::collections::BTreeMap;
+use vitrine_core::sim::slot_move::SlotMove;
+use vitrine_protocol::questions::slots::Progress;
+use vitrine_protocol::shared::words;
+use vitrine_protocol::{Answer, TermEntry};
+
+/// How much of the world's moves the page has been told.
+#[derive(Default)]
+pub(super) struct MoveShown {
+    /// How many commands and replies.
+    lines: u64,
+    /// The id of the question that is answered when the move ends.
+    pub asked: Option<u32>,
+}
+
+impl Engine {
+    /// How far the move of slots is, if one runs.
+    pub fn slot_move_progress(&self) -> Option<Progress> {
+        let SlotMove { to, slots, moved, keys, now, ended, .. } = self.world().slot_move()?;
+        ended.is_none().then_some(Progress { to, slots, moved, keys, now })
+    }
+
+    /// Shows what is new of a move. A move ends with a reply, or with a line that says why there is none.
+    pub(super) fn show_slot_move(&mut self) {
+        let mut tabs: BTreeMap<u16, Vec<TermEntry>> = BTreeMap::new();
+        for (node, line) in self.world().slot_move_lines(self.move_shown.lines) {
+            tabs.entry(*node as u16 + 1).or_default().push(entry(line.clone()));
+        }
+        if tabs.is_empty() {
+            return;
+        }
+        self.move_shown.lines = self.world().slot_move_line_count();
+        for (tab, entries) in tabs {
+            self.print(tab, entries);
+        }
+        let Some(result) = self.end_of_slot_move() else { return };
+        let (Ok(text) | Err(text)) = &result;
+        self.note(CLUSTER_TAB, text.clone());
+        if let Some(id) = self.move_shown.asked.take() {
+            self.answer(id, result.map(Answer::Said));
+        }
+    }
+
+    /// The world is at another instant. A move that ran then is shown from there on.
+    pub(super) fn resume_slot_move(&mut self) {
+        self.move_shown.lines = self.world().slot_move_line_count();
+        if !self.world().moves_slots()
+            && let Some(id) = self.move_shown.asked.take()
+        {
+            self.answer(id, Err(TAKEN_AWAY.into()));
+        }
+    }
+
+    /// How the last move ended, in sentences; nothing while it runs.
+    fn end_of_slot_move(&self) -> Option<Result<String, String>> {
+        let SlotMove { to, slots, keys, now, ended, .. } = self.world().slot_move()?;
+        Some(match (ended?, now) {
+            (Ok(()), _) => {
+                let keys = words::count(keys as usize, "key", "keys");
+                Ok(format!("{} with {keys} moved to {to}.", words::count(slots, "slot", "slots")))
+            }
+            (Err(why), Some((slot, source))) => Err(format!("{why} {}", self.left_at(slot, &source, &to))),
+            (Err(why), None) => Err(why),
+        })
+    }
+
+    /// Where a slot was left on its way, and what can be done with it.
+    fn left_at(&self, slot: u16, source: &str, target: &str) -> String {
+        let view = |name: &str| self.time.world().node(name).and_then(|n| n.cluster_view());
+        let (Some(from), Some(to)) = (view(source), view(target)) else {
+            return format!(
+                "Slot {slot} is half moved from {source} to {target}. Start both, then move it to {target} again."
+            );
+        };
+        let owns = |n: &vitrine_core::cluster::view::NodeView| {
+            n.myself && n.slots.iter().any(|&(a, b)| (a..=b).contains(&slot))
+        };
+        if to.nodes.iter().any(owns) {
+            return format!(
+                "{target} already owns slot {slot}, and gossip will tell the others. To continue, move the rest to {target}."
+            );
+        }
+        let lets_go = from.migrating.iter().any(|m| m.0 == slot);
+        let takes = to.importing.iter().any(|m| m.0 == slot);
+        let (is, undo) = match (lets_go, takes) {
+            (true, true) => (format!("is half moved from {source} to {target}: both serve it"), "both"),
+            (true, false) => {
+                (format!("is migrating from {source} to {target}, but {target} is not importing it"), source)
+            }
+            (false, true) => {
+                (format!("is still served only by {source}, but {target} is importing it"), target)
+            }
+            (false, false) => (format!("is still served only by {source}"), ""),
+        };
+        let mut text = format!("Slot {slot} {is}. Nothing is lost. To continue, move it to {target} again.");
+        if !undo.is_empty() {
+            text += &format!(
+                " To cancel before any keys have moved, type CLUSTER SETSLOT {slot} STABLE on {undo}. `redis-cli --cluster fix` also repairs it."
+            );
+        }
+        text
+    }
+}

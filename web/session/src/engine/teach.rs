@@ -1,0 +1,86 @@
+//! Answers what the page asks about handouts and results. What has to be played is played beside the world that is shown.
+
+use super::Engine;
+use super::lesson::handout::Walk;
+use super::lesson::result::record::Record;
+use super::lesson::result::replay::Replay;
+use serde::Serialize;
+use vitrine_protocol::teach::Teach;
+use vitrine_protocol::{Answer, wire};
+
+/// What is being played for the page, each with the id of its question. A newer one takes the place of the older one.
+#[derive(Default)]
+pub(super) struct Teaching {
+    handout: Option<(u32, Box<Walk>)>,
+    result: Option<(u32, Box<Replay>)>,
+    /// The worlds of the open handout's pictures.
+    pictures: Vec<Engine>,
+}
+
+fn packed(answer: Result<impl Serialize, String>) -> Result<Answer, String> {
+    Ok(Answer::ToQuestion(wire::to_bytes(&answer?)?.into()))
+}
+
+impl Engine {
+    pub(super) fn teach(&mut self, id: u32, what: Teach) {
+        let replaced = match what {
+            Teach::Handout { text } => match Walk::new(&text) {
+                Ok(walk) => self.teaching.handout.replace((id, Box::new(walk))).map(|(id, _)| id),
+                Err(why) => return self.answer(id, Err(why)),
+            },
+            Teach::Judge { link } => match Replay::of_link(&link) {
+                Ok(replay) => self.teaching.result.replace((id, Box::new(replay))).map(|(id, _)| id),
+                Err(why) => return self.answer(id, Err(why)),
+            },
+            Teach::Heading { link } => {
+                return self.answer(id, packed(Record::from_link(&link).map(|record| record.heading)));
+            }
+            Teach::CloseHandout => {
+                self.teaching.pictures.clear();
+                self.answer(id, packed(Ok(())));
+                self.teaching.handout.take().map(|(id, _)| id)
+            }
+            Teach::AskPicture { picture, question } => {
+                let world = self.teaching.pictures.get(picture).ok_or("The handout is closed.".to_owned());
+                let answer = world.and_then(|world| crate::answers::answer(question, world));
+                return self.answer(id, answer.map(|bytes| Answer::ToQuestion(bytes.into())));
+            }
+            Teach::Result(heading) => return self.answer(id, packed(self.result_link(heading))),
+        };
+        if let Some(id) = replaced {
+            self.answer(id, Err("It was stopped.".into()));
+        }
+    }
+
+    /// Goes on for as long as there is time. Gives whether there is more to do.
+    pub(super) fn play_for_teacher(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+        if let Some((id, walk)) = self.teaching.handout.take_if(|(_, walk)| walk.go_on(has_time)) {
+            self.teaching.pictures = walk.worlds;
+            self.answer(id, packed(Ok(walk.played)));
+        }
+        if let Some((id, replay)) = &mut self.teaching.result
+            && let Some(verdict) = replay.go_on(has_time)
+        {
+            let id = *id;
+            self.teaching.result = None;
+            self.answer(id, packed(verdict));
+        }
+        self.teaching.handout.is_some() || self.teaching.result.is_some()
+    }
+}
+
+/// Asks as the page does, and waits for the answer.
+#[cfg(test)]
+pub(super) fn asked<A: serde::de::DeserializeOwned>(engine: &mut Engine, what: Teach) -> Result<A, String> {
+    use vitrine_protocol::{FromWorker, ToEngine};
+    engine.handle(ToEngine::Teach { id: 77, what });
+    engine.play_for_teacher(&|| true);
+    let answer = engine.take_out().into_iter().find_map(|message| match message {
+        FromWorker::Answer { id: 77, result } => Some(result),
+        _ => None,
+    });
+    match answer.expect("it is answered")? {
+        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
+        other => panic!("{other:?}"),
+    }
+}

@@ -1,0 +1,276 @@
+//! The terminal's tabs: what is typed there goes to the redis-cli of the tab, and what that prints goes to the page.
+
+use super::{CLUSTER_TAB, Engine};
+use crate::acks::Acks;
+use crate::memory::Memory;
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::command_table;
+use vitrine_core::resp::Value;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Console, PREFIX, Whom, expand, parse_line};
+use vitrine_core::sim::terminal;
+use vitrine_core::sim::terminal::TermLine;
+use vitrine_protocol::{FromWorker, INTERRUPT, TermEntry, TermKind};
+
+/// What is said when a node that a redirect leads to asks for a login.
+const LOG_IN_AGAIN: &str =
+    "A redirect opens a new connection, which is not logged in. Type AUTH again, then repeat the command.";
+
+pub(super) struct Terminals {
+    /// Who types: the terminals of the tabs.
+    pub console: Console,
+    /// What each terminal's writes came to.
+    acks: BTreeMap<u16, Acks>,
+    /// Whether the last reply in each tab acknowledged a write.
+    wrote: BTreeMap<u16, bool>,
+    /// The tab that shows what all nodes' terminals print, since `each>` was typed there.
+    pub each: Option<u16>,
+    /// The tabs of which the page was last told that a reply is waited for.
+    busy: BTreeSet<u16>,
+    /// While the past is played: how many actions the world had when the tabs last looked for their terminals.
+    resumed_at: Option<usize>,
+    /// Whether the last command of the first tab was redirected.
+    was_redirected: bool,
+    /// Up to this instant the terminals have said why manual failovers wait.
+    pub explained_us: u64,
+}
+
+impl Terminals {
+    pub fn new() -> Terminals {
+        Terminals {
+            console: Console::new(),
+            acks: BTreeMap::new(),
+            wrote: BTreeMap::new(),
+            each: None,
+            busy: BTreeSet::new(),
+            resumed_at: None,
+            was_redirected: false,
+            explained_us: 0,
+        }
+    }
+
+    /// Whether the last reply in a tab acknowledged a write.
+    pub fn wrote(&self, tab: u16) -> bool {
+        self.wrote.get(&tab) == Some(&true)
+    }
+
+    /// Follows what the first tab prints. Gives whether a command has lost its login to a redirect.
+    fn loses_login(&mut self, lines: &[TermLine]) -> bool {
+        let mut is_lost = false;
+        for line in lines {
+            match line.kind {
+                terminal::TermKind::Input => self.was_redirected = false,
+                terminal::TermKind::Redirect => self.was_redirected = line.text.contains("Redirected"),
+                terminal::TermKind::Error => is_lost |= self.was_redirected && line.text.contains("NOAUTH"),
+                _ => {}
+            }
+        }
+        is_lost
+    }
+
+    fn follow_writes(&mut self, tab: u16, lines: &[TermLine]) {
+        let acks = self.acks.entry(tab).or_default();
+        for line in lines {
+            match (line.kind, &line.value) {
+                (terminal::TermKind::Input, _) => acks.typed(&line.text),
+                (terminal::TermKind::Reply | terminal::TermKind::Error, Some(reply)) => {
+                    self.wrote.insert(tab, acks.replied(reply) > 0);
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Whether a line of the language for scenarios was typed as if it were a command of Redis.
+fn lacks_prefix(line: &str) -> bool {
+    let word = line.split_whitespace().next().unwrap_or_default();
+    command_table::lookup(word.as_bytes()).is_none()
+        && matches!(parse_line(line), Ok(Command::Act(_) | Command::Time(_)))
+}
+
+impl Engine {
+    pub fn type_line(&mut self, tab: u16, line: &str) -> Result<(), String> {
+        if line == INTERRUPT {
+            self.interrupt(tab);
+            return Ok(());
+        }
+        if line.trim_start().starts_with(PREFIX) || line.contains('\n') {
+            return self.lines(tab, line, true).map(drop);
+        }
+        self.take_over();
+        self.terminals.each.take_if(|each| *each == tab);
+        let whom = match tab.checked_sub(1) {
+            None => Whom::Cluster,
+            Some(n) => {
+                let node = self.time.world().setup().nodes.get(usize::from(n));
+                Whom::Node(node.ok_or("There is no such node.")?.name.clone())
+            }
+        };
+        let terminal = self.terminals.console.terminal(&mut self.time, whom)?;
+        // Somebody may copy a line from the text of a lesson, with its `$addr(A1)`.
+        let expanded = self.lesson.as_ref().and_then(|_| expand(self.world(), line).ok());
+        self.time.type_line(terminal, expanded.as_deref().unwrap_or(line))?;
+        self.take_terminals();
+        if lacks_prefix(line) {
+            self.note(
+                tab,
+                format!("This line is for the simulator, not for Redis. Type {PREFIX}{}", line.trim()),
+            );
+        }
+        Ok(())
+    }
+
+    /// The world is at another instant: each tab has the terminal that it had then, with its connection. Gives whether any tab had or has one.
+    pub(super) fn resume_terminals(&mut self) -> bool {
+        let before = self.open_terminals();
+        let mut console = std::mem::take(&mut self.terminals.console);
+        console.resume(self.time.world());
+        let resumed_at = Some(self.time.world().actions().len());
+        self.terminals = Terminals { console, resumed_at, ..Terminals::new() };
+        let tabs: BTreeSet<u16> =
+            before.into_iter().chain(self.open_terminals()).map(|(tab, _)| tab).collect();
+        for &tab in &tabs {
+            // For the prompt, and whether a reply is waited for.
+            self.print(tab, Vec::new());
+        }
+        !tabs.is_empty()
+    }
+
+    /// A past that is played opens its terminals again.
+    fn follow_past_terminals(&mut self) {
+        let Some(seen) = self.terminals.resumed_at else { return };
+        let actions = self.time.world().actions();
+        if actions.len() > seen
+            && actions.iter().skip(seen).any(|record| matches!(record.action, Action::OpenTerminal { .. }))
+        {
+            self.terminals.console.resume(self.time.world());
+        }
+        self.terminals.resumed_at = self.time.in_the_past().then_some(actions.len());
+    }
+
+    /// The tabs that have a terminal, with its number.
+    pub(super) fn open_terminals(&self) -> Vec<(u16, u32)> {
+        let tab = |whom: &Whom| match whom {
+            Whom::Node(name) => self.time.world().node_index(name).map(|n| n as u16 + 1),
+            Whom::Cluster | Whom::Each => Some(CLUSTER_TAB),
+        };
+        let replayed = self.begin.replayed.iter().map(|(whom, terminal)| (whom, *terminal));
+        let all = self.terminals.console.terminals().chain(replayed);
+        all.filter_map(|(whom, terminal)| Some((tab(whom)?, terminal))).collect()
+    }
+
+    /// The terminal of a tab, by number, if it has one yet.
+    pub(super) fn terminal(&self, tab: u16) -> Option<u32> {
+        self.open_terminals().into_iter().find(|(t, _)| *t == tab).map(|(_, terminal)| terminal)
+    }
+
+    /// Whether a reply is waited for in a tab.
+    pub fn busy(&self, tab: u16) -> bool {
+        self.terminal(tab).is_some_and(|terminal| self.time.world().terminal_busy(terminal))
+    }
+
+    /// CLUSTER FAILOVER answers OK at once. If the failover then waits or fails, the replica's tab says why.
+    pub(super) fn explain_failover(&mut self) {
+        let failovers = &Memory::of(self.time.world()).failovers;
+        for (node, text) in failovers.said_after(self.terminals.explained_us) {
+            self.terminals.explained_us = self.now_us();
+            self.note(node as u16 + 1, text);
+        }
+    }
+
+    /// A remark in a terminal.
+    pub(super) fn note(&mut self, tab: u16, text: String) {
+        self.print(tab, vec![TermEntry::own(TermKind::Note, text)]);
+    }
+
+    /// Lines of the page itself in a terminal.
+    pub(super) fn print(&mut self, tab: u16, entries: Vec<TermEntry>) {
+        let terminal = self.terminal(tab);
+        let message = self.printed(tab, terminal, entries);
+        self.hold(message);
+    }
+
+    fn printed(&mut self, tab: u16, terminal: Option<u32>, entries: Vec<TermEntry>) -> FromWorker {
+        let world = self.time.world();
+        let prompt = terminal.map(|t| world.terminal_prompt(t)).unwrap_or_default().trim_end().to_owned();
+        let busy = terminal.is_some_and(|t| world.terminal_busy(t));
+        if busy {
+            self.terminals.busy.insert(tab);
+        } else {
+            self.terminals.busy.remove(&tab);
+        }
+        FromWorker::Terminal { tab, entries, prompt, busy }
+    }
+
+    /// Takes what the terminals printed: who waits for a reply hears it, and the page shows it.
+    pub(super) fn take_terminals(&mut self) {
+        self.follow_past_terminals();
+        self.show_slot_move();
+        // What goes to the tab of `each>` as well.
+        let mut copies: Vec<(u64, TermEntry)> = Vec::new();
+        for (tab, terminal) in self.open_terminals() {
+            let lines = self.time.take_terminal_output(terminal);
+            if lines.is_empty() {
+                // A command may end without a word, as SHUTDOWN does.
+                if self.terminals.busy.contains(&tab) && !self.time.world().terminal_busy(terminal) {
+                    let message = self.printed(tab, Some(terminal), Vec::new());
+                    self.hold(message);
+                }
+                continue;
+            }
+            for line in &lines {
+                self.hear_edits(terminal, line);
+                if let Some(lesson) = &mut self.lesson {
+                    lesson.hear(tab, terminal, line, &self.time);
+                }
+            }
+            self.terminals.follow_writes(tab, &lines);
+            copies.extend(self.copies_for_each(tab, &lines));
+            let loses_login = tab == CLUSTER_TAB && self.terminals.loses_login(&lines);
+            let advice = loses_login.then(|| TermEntry::own(TermKind::Note, LOG_IN_AGAIN.into()));
+            self.show(tab, terminal, lines.into_iter().map(entry).chain(advice).collect());
+        }
+        if let Some(tab) = self.terminals.each.filter(|_| !copies.is_empty()) {
+            copies.sort_by_key(|(at_us, _)| *at_us);
+            self.print(tab, copies.into_iter().map(|(_, entry)| entry).collect());
+        }
+    }
+
+    /// What a node's terminal printed, for the tab that shows what all print; nothing if there is none.
+    fn copies_for_each(&self, tab: u16, lines: &[TermLine]) -> Vec<(u64, TermEntry)> {
+        let elsewhere = self.terminals.each.is_some_and(|each| each != tab);
+        let Some(node) = tab.checked_sub(1).filter(|_| elsewhere) else { return Vec::new() };
+        let name = &self.time.world().setup().nodes[usize::from(node)].name;
+        let copy = |line: &TermLine| {
+            let copy = entry(line.clone());
+            (line.at_us, TermEntry { text: format!("{name}> {}", copy.text), ..copy })
+        };
+        lines.iter().filter(|line| line.kind != terminal::TermKind::Input).map(copy).collect()
+    }
+
+    fn show(&mut self, tab: u16, terminal: u32, entries: Vec<TermEntry>) {
+        let echo = entries.iter().all(|e| e.kind == TermKind::Typed);
+        let message = self.printed(tab, Some(terminal), entries);
+        // What the visitor typed needs no storage; but it must not overtake a reply that is held.
+        if echo && !self.holds() {
+            self.out.push(message);
+        } else {
+            self.hold(message);
+        }
+    }
+}
+
+/// A line of a terminal as the page gets it.
+pub(super) fn entry(line: TermLine) -> TermEntry {
+    let from = line.from;
+    let kind = match line.kind {
+        terminal::TermKind::Input => TermKind::Typed,
+        terminal::TermKind::Reply | terminal::TermKind::Push => TermKind::Reply,
+        terminal::TermKind::Error => TermKind::Error,
+        terminal::TermKind::Redirect => TermKind::Redirect,
+        terminal::TermKind::Info => TermKind::Note,
+    };
+    let prompt = line.prompt.filter(|_| kind == TermKind::Typed).unwrap_or_default().trim_end().to_owned();
+    TermEntry { kind, prompt, text: line.text, status: matches!(line.value, Some(Value::Status(_))), from }
+}

@@ -1,0 +1,240 @@
+//! Helpers for tests that drive an engine, here and in the page crate.
+
+use super::Engine;
+use super::readiness::READY_PATIENCE_US;
+use crate::files::{BroughtFiles, FilesProgress};
+use vitrine_core::sim::scenario::{Command, Scenario, parse_line, quote};
+use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_files::incoming::Brought;
+use vitrine_protocol::files::FilesState;
+use vitrine_protocol::model::SLOTS;
+use vitrine_protocol::{Answer, FromWorker, Reply, ToEngine};
+
+/// Lets an engine run without a wall clock until something holds.
+pub fn run_until(engine: &mut Engine, what: &str, mut holds: impl FnMut(&mut Engine) -> bool) {
+    for _ in 0..4000 {
+        if holds(engine) {
+            return;
+        }
+        let to = engine.now_us() + 10_000;
+        engine.handle(ToEngine::RunUntil { id: 0, until_us: to, relative: false });
+        while engine.advance(&|| 0.0, 1.0) {}
+    }
+    panic!("{what}: not after {} virtual seconds", engine.now_us() / 1_000_000);
+}
+
+pub fn formed(seed: u64) -> Engine {
+    let mut engine = Engine::new(seed).unwrap();
+    while engine.starting() && engine.now_us() < READY_PATIENCE_US {
+        engine.advance(&|| 0.0, 1.0);
+    }
+    let cluster = engine.state().cluster;
+    assert!(cluster.ok && cluster.slots_ok == SLOTS, "formed: {cluster:?}");
+    engine
+}
+
+pub fn ask(engine: &mut Engine, id: u32, node: Option<&str>, line: &str) -> Result<Reply, String> {
+    let args =
+        vitrine_protocol::shared::words::split_args(line).unwrap().into_iter().map(Into::into).collect();
+    engine.handle(ToEngine::Command { id, node: node.map(Into::into), args });
+    let mut got = None;
+    run_until(engine, line, |engine| {
+        engine.release(u64::MAX);
+        for message in engine.take_out() {
+            if let FromWorker::Answer { id: answered, result } = message
+                && answered == id
+            {
+                got = Some(result);
+            }
+        }
+        got.is_some()
+    });
+    got.unwrap().map(|answer| match answer {
+        Answer::Reply(reply) => reply,
+        other => panic!("{other:?}"),
+    })
+}
+
+/// How many writes were acknowledged in this run, as the ledger counts.
+pub fn acknowledged(engine: &Engine) -> u64 {
+    engine.world().ledger_counts().map_or(0, |counts| counts.safe + counts.at_risk + counts.lost)
+}
+
+pub fn bytes(line: &str) -> Vec<serde_bytes::ByteBuf> {
+    vitrine_protocol::shared::words::split_args(line).unwrap().into_iter().map(Into::into).collect()
+}
+
+/// The answer to a question that is answered at once.
+pub fn at_once(engine: &mut Engine, message: ToEngine) -> Result<Answer, String> {
+    engine.take_out();
+    engine.handle(message);
+    let answer = engine.take_out().into_iter().find_map(|m| match m {
+        FromWorker::Answer { id: 77, result } => Some(result),
+        _ => None,
+    });
+    answer.expect("it is answered at once")
+}
+
+pub fn line(engine: &mut Engine, line: &str) -> Result<Answer, String> {
+    at_once(engine, ToEngine::Line { id: 77, line: line.into() })
+}
+
+pub fn pass(engine: &mut Engine, us: u64) {
+    let to = engine.now_us() + us;
+    run_until(engine, "time passes", |engine| engine.now_us() >= to);
+}
+
+/// Carries out a line and everything that it sets going.
+pub fn whole(engine: &mut Engine, text: &str) -> Result<(), String> {
+    engine.take_out();
+    engine.handle(ToEngine::Line { id: 77, line: text.into() });
+    while engine.advance(&|| 0.0, 1.0) {}
+    let answer = engine.take_out().into_iter().find_map(|m| match m {
+        FromWorker::Answer { id: 77, result } => Some(result.map(|_| ())),
+        _ => None,
+    });
+    answer.expect("it is answered at its end")
+}
+
+pub fn holds(engine: &mut Engine, condition: &str) {
+    let Ok(Command::Expect(expect)) = parse_line(&format!("expect {condition}")) else {
+        panic!("{condition}")
+    };
+    let until_us = engine.now_us() + 30_000_000;
+    run_until(engine, condition, |engine| {
+        expect.what.holds(engine.world()).is_ok() || engine.now_us() > until_us
+    });
+    assert_eq!(expect.what.holds(engine.world()), Ok(()), "{condition}");
+}
+
+pub const NAMED: &str =
+    "user shop on >ShopSecret ~shop:* +@all -@dangerous\nuser admin on >AdminSecret ~* &* +@all\n";
+
+/// Three masters, opened from files with named users and these rules for the default user.
+pub fn opened(default: &str) -> Engine {
+    let text = "vitrine 1\nnodes A1 B1 C1\nconf all add \"cluster-enabled yes\"\nshard A1\nshard B1\nshard C1\nformed\n\
+                expect whole within 60s\nrun for 1s\n";
+    let (world, outcome) = Scenario::parse(text).unwrap().run(u64::MAX).unwrap();
+    assert!(outcome.is_ok(), "{outcome:?}");
+    let mut files = Vec::new();
+    for (node, mut image) in world.durable_images() {
+        image.get_mut(CONF_PATH).unwrap().extend(b"\naclfile users.acl\n");
+        image.insert("users.acl".into(), format!("user default {default}\n{NAMED}").into_bytes());
+        files.extend(
+            image
+                .into_iter()
+                .map(|(path, bytes)| (format!("{node}/{}", path.trim_start_matches("/etc/")), bytes)),
+        );
+    }
+    let files: Vec<(&str, &[u8])> = files.iter().map(|(path, bytes)| (path.as_str(), &bytes[..])).collect();
+    let mut engine = open(&mut bring(&files).0).unwrap();
+    started(&mut engine);
+    engine
+}
+
+pub const WALL_US: u64 = 1_800_000_000_000_000;
+
+/// The files, once everything in them is read.
+pub(super) fn bring(files: &[(&str, &[u8])]) -> (BroughtFiles, FilesState) {
+    let files = files.iter().map(|(path, bytes)| Brought::new(path, *bytes)).collect();
+    let mut files = BroughtFiles::new(files, WALL_US);
+    while let FilesProgress::More = files.step() {}
+    let state = files.take_state().expect("they are new");
+    (files, state)
+}
+
+/// The world of the first offer.
+pub(super) fn open(files: &mut BroughtFiles) -> Result<Engine, String> {
+    if let Some(engine) = files.open(1, 0, 4)? {
+        return Ok(*engine);
+    }
+    loop {
+        match files.step() {
+            FilesProgress::More => {}
+            FilesProgress::Made(1, made) => return made.map(|engine| *engine),
+            _ => panic!("nothing is made"),
+        }
+    }
+}
+
+pub(super) fn started(engine: &mut Engine) {
+    while engine.starting() && engine.now_us() < engine.world().setup().start_us + READY_PATIENCE_US {
+        engine.advance(&|| 0.0, 1.0);
+    }
+    assert!(!engine.starting());
+}
+
+/// Lets a world go on until its start has ended.
+pub fn until_started(engine: &mut Engine) {
+    for _ in 0..10_000 {
+        if !engine.starting() {
+            return;
+        }
+        engine.advance(&|| 0.0, 1.0);
+    }
+    panic!("it starts for ever");
+}
+
+/// 50 calls a second, with random pauses, and the time in what it prints.
+pub const COUNTER: &str = r#"import { Cluster } from "ioredis";
+import { setTimeout as sleep } from "node:timers/promises";
+const redis = new Cluster([7001, 7002, 7003].map((port) => ({ host: "localhost", port })));
+redis.on("error", () => {});
+for (;;) {
+  const reply = await redis.incr("color").catch((error) => error.message);
+  console.log(reply, Date.now());
+  await sleep(15 + Math.random() * 10);
+}
+"#;
+
+pub fn start(engine: &mut Engine, code: &str) {
+    line(engine, &format!("code shop {}", quote(code.as_bytes()))).unwrap();
+}
+
+pub fn run_for(engine: &mut Engine, seconds: u64) {
+    let until_us = engine.now_us() + seconds * 1_000_000;
+    engine.handle(ToEngine::RunUntil { id: 0, until_us, relative: false });
+    while engine.advance(&|| 0.0, 1.0) {}
+    assert_eq!(engine.now_us(), until_us);
+}
+
+pub fn app_output(engine: &Engine) -> Vec<String> {
+    engine.world().app_log("shop").map(|line| line.text.to_string()).collect()
+}
+
+/// The counter through a failover.
+pub fn played(seconds: u64) -> Engine {
+    let mut engine = formed(1);
+    start(&mut engine, COUNTER);
+    run_for(&mut engine, 2);
+    line(&mut engine, "kill A1").unwrap();
+    run_for(&mut engine, seconds - 2);
+    engine
+}
+
+/// All that the terminals printed since the last call, once everything is released.
+pub fn printed(engine: &mut Engine) -> Vec<String> {
+    engine.release(u64::MAX);
+    let entries = engine.take_out().into_iter().filter_map(|m| match m {
+        FromWorker::Terminal { entries, .. } => Some(entries),
+        _ => None,
+    });
+    entries.flatten().map(|entry| entry.prompt + &entry.text).collect()
+}
+
+impl Engine {
+    /// Whether virtual time follows the wall clock.
+    pub fn is_playing(&self) -> bool {
+        self.pace.playing
+    }
+
+    /// Whether a fast-forward is running.
+    pub fn is_fast_forwarding(&self) -> bool {
+        self.fast_forward.is_some()
+    }
+
+    /// Sets how far virtual time may advance, as the wall clock would.
+    pub fn set_target_us(&mut self, target_us: u64) {
+        self.pace.target_us = target_us as f64;
+    }
+}

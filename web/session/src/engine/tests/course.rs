@@ -1,0 +1,137 @@
+//! The course: every lesson, incident and challenge reaches its end, as its own lines play it and as a learner does.
+
+use crate::engine::Engine;
+use crate::testing::{folder, lessons, text_of};
+use std::path::Path;
+use std::rc::Rc;
+use vitrine_protocol::lesson::course::groups;
+use vitrine_protocol::lesson::markdown::{Block, Inline, plain};
+use vitrine_protocol::lesson::text::{Lesson, LessonPart};
+
+/// More events than any lesson needs.
+const EVENTS_MAX: u64 = 3_000_000;
+/// The most words of a step, without its buttons, checks, answers, hints, and what is said at its end.
+const STEP_WORDS_MAX: usize = 60;
+
+/// Fails with everything that is wrong, and not with the first.
+fn all(wrong: Vec<String>) {
+    assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+}
+
+/// Does a lesson to its end as its text says; gives how much was done, and in how many virtual seconds.
+fn done(lesson: &Rc<Lesson>) -> Result<(u32, u64), String> {
+    let mut engine = Engine::of_lesson(lesson.clone(), lesson.steps.len())?;
+    while engine.lesson_arrived().is_none() {
+        engine.go_on_alone();
+        if engine.world().events() > EVENTS_MAX {
+            return Err(format!("it is not over after so many events: {:?}", engine.lesson_state()));
+        }
+    }
+    engine.lesson_arrived().unwrap_or(Ok(()))?;
+    let state = engine.lesson_state().unwrap();
+    Ok((state.actions, engine.now_us() / 1_000_000))
+}
+
+#[test]
+fn every_lesson_can_be_done_to_its_end() {
+    let mut wrong = Vec::new();
+    for (name, text) in lessons() {
+        let lesson = match Lesson::parse(&text) {
+            Ok(lesson) => lesson,
+            Err(problem) => {
+                wrong.push(format!("{name}.md: {problem}"));
+                continue;
+            }
+        };
+        match done(&lesson) {
+            Ok((actions, seconds)) => println!("{name}: {actions} actions, {seconds} s"),
+            Err(why) => wrong.push(format!("{name}.md: {why}")),
+        }
+    }
+    all(wrong);
+}
+
+#[test]
+fn steps_are_short_and_links_lead_somewhere() {
+    let mut wrong = Vec::new();
+    for (name, text) in lessons() {
+        let lesson = Lesson::parse(&text).unwrap_or_else(|why| panic!("{name}.md: {why:?}"));
+        for step in &lesson.steps {
+            let last = step
+                .parts
+                .iter()
+                .rposition(|part| matches!(part, LessonPart::Tasks(_)))
+                .unwrap_or(step.parts.len());
+            let words = step.parts[..last].iter().map(|part| match part {
+                LessonPart::Text(Block::Paragraph(words)) => plain(words).split_whitespace().count(),
+                _ => 0,
+            });
+            let words: usize = words.sum();
+            if words > STEP_WORDS_MAX {
+                wrong.push(format!("{name}.md:{}: {words} words in a step", step.line));
+            }
+        }
+        // Three lines to remember, and something to try on a real server.
+        let end = lesson.steps.last().unwrap().parts.iter().rev();
+        let texts: Vec<&Block> = end
+            .map_while(|part| if let LessonPart::Text(block) = part { Some(block) } else { None })
+            .collect();
+        let remembers =
+            texts.iter().any(|block| matches!(block, Block::List { items, .. } if items.len() == 3));
+        let tries = texts.iter().any(|block| matches!(block, Block::Paragraph(words) if words.iter().any(|word| matches!(word, Inline::Code(_)))));
+        if !remembers || !tries {
+            wrong.push(format!("{name}.md: does not end with three lines to remember and something to try"));
+        }
+        for (number, line) in text.lines().enumerate() {
+            for to in line.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
+                let there = match to.strip_suffix(".md") {
+                    Some(other) => folder().join(format!("{other}.md")).is_file(),
+                    None => to.starts_with('#') || to.starts_with("https://"),
+                };
+                if !there {
+                    wrong.push(format!("{name}.md:{}: there is no {to}", number + 1));
+                }
+            }
+        }
+    }
+    all(wrong);
+}
+
+#[test]
+fn the_example_of_the_guide_can_be_done() {
+    let guide = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/LESSONS.md");
+    let text = std::fs::read_to_string(guide).unwrap();
+    let example = text.split("````markdown\n").nth(1).and_then(|rest| rest.split("````").next()).unwrap();
+    done(&Lesson::parse(example).unwrap()).unwrap();
+}
+
+#[test]
+fn everything_that_people_note_is_seen_in_a_step() {
+    let course = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/corpus/course.md");
+    let text = std::fs::read_to_string(course).unwrap();
+    let rows = text.lines().filter(|line| line.starts_with("| ")).skip(2);
+    assert!(rows.clone().next().is_some(), "course.md has no table");
+    let mut wrong = Vec::new();
+    for row in rows {
+        let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
+        let [note, name, title] = cells[..] else { panic!("{row}") };
+        let lesson = Lesson::parse(&text_of(name)).unwrap();
+        if !lesson.steps.iter().any(|step| step.title == title) {
+            wrong.push(format!("{note}: {name}.md has no step {title}"));
+        }
+    }
+    all(wrong);
+}
+
+#[test]
+fn the_list_has_every_lesson_once() {
+    let listed = |file: &str| -> Vec<String> {
+        let groups = groups(&text_of(file)).unwrap();
+        groups.into_iter().flat_map(|group| group.entries).map(|entry| entry.name).collect()
+    };
+    let mut names = listed("README");
+    let there: Vec<String> =
+        lessons().into_iter().map(|(name, _)| name).filter(|name| !name.contains('.')).collect();
+    names.sort();
+    assert_eq!(names, there);
+}

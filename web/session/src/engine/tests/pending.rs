@@ -1,0 +1,116 @@
+//! Calls of scripts settle, whatever the page has done with their world.
+
+use super::*;
+use vitrine_protocol::lesson::text::Lesson;
+
+const SINGLE: &str = "vitrine 1\nnodes A1\nat 5s A1> SET a 1\nat 10s kill A1\nat 11s start A1\nrun for 2s\n";
+const FORMED: &str = "vitrine 1\nseed 7\ncluster shards 3 replicas 0\n";
+
+fn ping(id: u32) -> ToEngine {
+    ToEngine::Command { id, node: Some("A1".into()), args: vec![b"PING".to_vec().into()] }
+}
+
+/// Lets three seconds of wall time pass, and returns the answers by their ids.
+fn answers(engine: &mut Engine) -> BTreeMap<u32, Result<Answer, String>> {
+    let from_ms = engine.pace.last_wall_ms.unwrap_or(0.0);
+    for tenth in 1..=30 {
+        while engine.advance(&|| from_ms + f64::from(tenth) * 100.0, 1.0) {}
+    }
+    engine.go_without_storage();
+    let answer = |message| match message {
+        FromWorker::Answer { id, result } => Some((id, result)),
+        _ => None,
+    };
+    engine.take_out().into_iter().filter_map(answer).collect()
+}
+
+fn call(engine: &mut Engine, message: ToEngine) -> Option<Result<Answer, String>> {
+    engine.handle_script(message);
+    answers(engine).remove(&1)
+}
+
+fn is_rejected(answer: Option<Result<Answer, String>>, part: &str) -> bool {
+    answer.is_some_and(|answer| answer.is_err_and(|why| why.contains(part)))
+}
+
+fn lesson(world: &str) -> Engine {
+    let text = format!("# T\n\n```vitrine\n{world}```\n\n## Guess\n\nWhich?\n\n- [x] this\n- [ ] that\n");
+    Engine::of_lesson(Lesson::parse(&text).unwrap(), 0).unwrap()
+}
+
+#[test]
+fn calls_follow_to_the_next_world_or_are_rejected() {
+    let mut old = Engine::new(1).unwrap();
+    old.handle_script(ToEngine::Ready { id: 1 });
+    old.handle_script(ToEngine::Scenario { id: 2, text: SINGLE.into() });
+    old.handle_script(ping(3));
+    old.handle_script(ping(4));
+    old.handle_script(ToEngine::RunUntil { id: 5, until_us: 60_000_000, relative: true });
+    old.hold(FromWorker::Answer { id: 6, result: Ok(Answer::Done) });
+    let mut next = lesson("vitrine 1\nnodes A1\nrun for 3s\n");
+    old.hand_over(&mut next);
+    let mut got = answers(&mut next);
+    assert!(matches!(got[&1], Ok(Answer::Time(3_000_000..))), "after the preparation: {got:?}");
+    assert!(matches!(got[&2], Ok(Answer::Hash(_))), "{got:?}");
+    assert!((3..=6).all(|id| is_rejected(got.remove(&id), "Another cluster")));
+    // The visitor comes back to the old one.
+    old.play(true);
+    assert_eq!(answers(&mut old), BTreeMap::new());
+    assert!(matches!(call(&mut old, ping(1)), Some(Ok(_))));
+}
+
+#[test]
+fn a_lesson_that_pauses_for_a_question_answers_commands() {
+    let mut engine = lesson("vitrine 1\nnodes A1\n");
+    answers(&mut engine);
+    assert!(!engine.pace.playing);
+    assert_eq!(call(&mut engine, ping(1)), Some(Ok(Answer::Reply(Reply::Status("PONG".into())))));
+    assert!(!engine.pace.playing, "the question is still open");
+}
+
+#[test]
+fn ready_is_rejected_if_the_cluster_starts_with_a_failure() {
+    let mut engine = lesson(&format!("{FORMED}expect formed within 60s\nkill A1\nrun for 30s\n"));
+    assert!(is_rejected(call(&mut engine, ToEngine::Ready { id: 1 }), "starts with a failure"));
+    assert!(is_rejected(call(&mut engine, ToEngine::Ready { id: 1 }), "starts with a failure"));
+    engine.end_lesson();
+    line(&mut engine, "start A1").unwrap();
+    engine.set_speed(10.0);
+    assert!(matches!(call(&mut engine, ToEngine::Ready { id: 1 }), Some(Ok(Answer::Time(_)))));
+
+    // A stored cluster whose nodes have lost their files.
+    let mut empty = Engine::restore_as(Setup::six_nodes(1), 1, &Images::new(), 1 << 50, 0).unwrap();
+    assert!(is_rejected(call(&mut empty, ToEngine::Ready { id: 1 }), "starts with a failure"));
+}
+
+#[test]
+fn a_call_that_needs_time_starts_a_shared_run_unless_the_script_paused_it() {
+    let shared = || {
+        let mut engine = Engine::open_covered(SINGLE).unwrap();
+        answers(&mut engine);
+        assert!(!engine.pace.playing, "it waits for the visitor");
+        engine
+    };
+    let mut engine = shared();
+    assert!(matches!(call(&mut engine, ToEngine::Ready { id: 1 }), Some(Ok(Answer::Time(_)))));
+    assert!(engine.cover().is_some(), "the stored cluster stays");
+    assert!(call(&mut shared(), ping(1)).is_some());
+
+    let mut paused = shared();
+    paused.handle_script(ToEngine::Playing { id: 2, playing: false });
+    assert_eq!(call(&mut paused, ping(1)), None);
+    assert_eq!(call(&mut Engine::open(SINGLE, true).unwrap(), ToEngine::Ready { id: 1 }), None);
+}
+
+#[test]
+fn calls_settle_at_the_end_of_a_shared_run() {
+    let text = format!("{FORMED}at 15s kill B1\nrun until 45s\n");
+    let mut engine = Engine::open_covered(&text).unwrap();
+    engine.set_speed(1000.0);
+    engine.play(true);
+    answers(&mut engine);
+    assert!(is_rejected(call(&mut engine, ToEngine::Ready { id: 1 }), "The run has ended"));
+    assert_eq!(engine.now_us(), 45_000_000);
+    engine.set_speed(1.0);
+    assert!(matches!(call(&mut engine, ping(1)), Some(Ok(_))));
+}

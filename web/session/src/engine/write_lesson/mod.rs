@@ -1,0 +1,246 @@
+//! A lesson made of a run: each thing that was done becomes a step with its button, and with checks of what came of it.
+
+mod joining;
+mod steps;
+
+use super::Engine;
+use super::lines::in_short;
+use std::collections::BTreeMap;
+use steps::Step;
+use vitrine_core::sim::fault::{Action, ActionRecord};
+use vitrine_core::sim::scenario::{
+    Command, Compare, Condition, Expect, KeyState, ProcessState, Scenario, SentinelState, TimedCommand, When,
+    Whom,
+};
+use vitrine_core::sim::world::World;
+use vitrine_files::outgoing::StandIn;
+use vitrine_protocol::lesson::text::TEXT_LEN_MAX;
+use vitrine_protocol::shared::secrets::{MASK, masked};
+use vitrine_protocol::shared::words::{bytes, split_args};
+
+/// What was done within this time of one another is checked together, in microseconds.
+const TOGETHER_US: u64 = 300_000;
+/// How many steps are made at the most.
+const STEPS_MAX: usize = 50;
+/// The longest title of a step, in characters.
+const TITLE_LEN_MAX: usize = 60;
+
+/// What was done at about the same time, and what the world had come to before the next thing.
+struct Moment {
+    lines: Vec<Command>,
+    at_us: u64,
+    until_us: u64,
+    /// The terminal in which the last line starts `redis-cli --cluster`, if it does.
+    tool: Option<u32>,
+    /// Whether the next moment begins with that tool.
+    is_before_tool: bool,
+}
+
+impl Engine {
+    /// The run so far as the text of a lesson; if wanted with `generated` data and other passwords.
+    ///
+    /// # Errors
+    /// Nothing was done yet, or the world's files are too large for a lesson.
+    pub(super) fn write_lesson(&self, generated: bool) -> Result<String, String> {
+        let world = self.world();
+        let mut stand_in = generated.then(|| StandIn::new(world));
+        let mut head = stand_in.as_mut().map_or_else(|| Scenario::beginning_of(world), StandIn::beginning)?;
+        let mut moments = self.moments(stand_in)?;
+        if let Some(first) = moments.first_mut() {
+            // Zones that are there from the start belong to the world.
+            let is_zone = |line: &mut Command| matches!(line, Command::Act(Action::Zone { .. }));
+            head.steps.extend(
+                first.lines.extract_if(.., is_zone).map(|what| TimedCommand { when: When::Next, what }),
+            );
+        }
+        moments.retain(|moment| !moment.lines.is_empty());
+        if moments.is_empty() {
+            return Err("Nothing was done yet. Write a key or break something first.".into());
+        }
+        let head = head.to_text();
+        let branch = self.timeline().branch();
+        let mut before = self.timeline().world_at(branch, moments[0].at_us.saturating_sub(1)).ok();
+        let formed = if world.setup().formation.is_some() { "expect formed within 60s\n" } else { "" };
+        // Sentinels promote no replica that they have not met yet, and nodes that begin with files have to find each other.
+        let has_to_settle = world.sentinels().next().is_some() || world.is_restored();
+        let was_whole = |world: &World| has_to_settle && Condition::Whole.holds(world).is_ok();
+        let whole = if before.as_ref().is_some_and(was_whole) { "expect whole within 60s\n" } else { "" };
+        let mut text = format!(
+            "# What I did\n\nSay here in a few words what this shows, and how long it takes.\n\n```vitrine\n{}\n{formed}{whole}```\n",
+            head.trim_end()
+        );
+        let first_ids = before.as_ref().map(joining::ids).unwrap_or_default();
+        let mut room = STEPS_MAX;
+        for mut moment in moments {
+            let mut after = self.timeline().world_at(branch, moment.until_us).ok();
+            if let Some(after) = after.as_mut().filter(|_| moment.is_before_tool) {
+                // The tool may have waited for an event of the very instant in which it began.
+                after.run_for(1);
+            }
+            let mut found = Vec::new();
+            if let (Some(before), Some(after)) = (&before, &after) {
+                moment.lines = steps::with_each(&moment.lines, before, after);
+                joining::name_ids(&mut moment.lines, &first_ids, before, after);
+                found = joining::waits(&moment, before, after);
+                found.extend(checks(&moment, before, after));
+            }
+            for step in steps::split(&moment.lines, found).into_iter().take(room) {
+                text.push_str(&step_text(&step));
+                room -= 1;
+            }
+            if room == 0 {
+                break;
+            }
+            before = after;
+        }
+        text.push_str("\n**Remember**\n\n- Three lines that are worth remembering.\n");
+        if text.len() > TEXT_LEN_MAX {
+            let (len, most) = (bytes(text.len() as u64), bytes(TEXT_LEN_MAX as u64));
+            return Err(format!(
+                "This lesson would have {len}, and a lesson has at most {most}. Choose generated data, or save a scenario."
+            ));
+        }
+        Ok(text)
+    }
+
+    /// What somebody did, in order.
+    fn moments(&self, mut stand_in: Option<StandIn>) -> Result<Vec<Moment>, String> {
+        let terminals: BTreeMap<u32, Whom> =
+            self.terminals.console.terminals().map(|(whom, terminal)| (terminal, whom.clone())).collect();
+        let line = |action: &Action| match action {
+            Action::OpenTerminal { .. } | Action::SyncDisk { .. } | Action::AddClient { .. } => None,
+            Action::Connect { .. } | Action::Send { .. } | Action::Disconnect { .. } => None,
+            Action::TypeLine { terminal, line } => {
+                let whom = terminals.get(terminal).cloned().unwrap_or(Whom::Cluster);
+                Some(Command::Say { whom, line: line.clone() })
+            }
+            action => Some(Command::Act(action.clone())),
+        };
+        let mut moments: Vec<Moment> = Vec::new();
+        for ActionRecord { at_us, action, .. } in self.world().actions().iter() {
+            let action =
+                stand_in.as_mut().map_or(Ok(Some(action.clone())), |it| it.action(action, *at_us))?;
+            let Some(line) = action.as_ref().and_then(line) else { continue };
+            let tool = action.as_ref().and_then(joining::tool_terminal);
+            // The tool needs what came before it, however soon it follows.
+            let together_us = if tool.is_some() { 1 } else { TOGETHER_US };
+            match moments.last_mut() {
+                Some(last) if at_us - last.at_us < together_us => {
+                    last.lines.push(line);
+                    last.tool = tool;
+                }
+                last => {
+                    if let Some(last) = last {
+                        (last.until_us, last.is_before_tool) = (at_us - 1, tool.is_some());
+                    }
+                    moments.push(Moment {
+                        lines: vec![line],
+                        at_us: *at_us,
+                        until_us: self.now_us(),
+                        tool,
+                        is_before_tool: false,
+                    });
+                }
+            }
+        }
+        Ok(moments)
+    }
+}
+
+/// A line for a title: without passwords, and without a configuration, which may have some.
+fn without_secrets(line: &Command) -> Command {
+    let mut line = line.clone();
+    match &mut line {
+        Command::Say { line, .. } => *line = masked(line),
+        Command::Act(Action::StartWorkload { workload, .. }) if !workload.password.is_empty() => {
+            workload.password = MASK.to_owned()
+        }
+        Command::Act(Action::MoveSlots { login, .. }) => *login = None,
+        Command::Act(Action::AddNode { node }) => node.conf = None,
+        Command::Act(Action::Restart { conf: Some(conf), .. } | Action::WriteConf { conf, .. }) => {
+            *conf = "…".to_owned()
+        }
+        _ => {}
+    }
+    line
+}
+
+/// A step as the lesson has it.
+fn step_text(step: &Step) -> String {
+    let first = without_secrets(&step.lines[0]);
+    let title = in_short(&first).unwrap_or_else(|| first.to_string());
+    let title: String = title.chars().take(TITLE_LEN_MAX).collect();
+    let title = title.strip_prefix("cluster> ").unwrap_or(&title);
+    let checks = step.checks.iter().map(|expect| Command::Expect(expect.clone()).to_string());
+    let lines: Vec<String> = step.lines.iter().map(Command::in_file).chain(checks).collect();
+    format!("\n## {title}\n\nSay here what to look at.\n\n```vitrine\n{}\n```\n", lines.join("\n"))
+}
+
+/// What came of a moment: only what was not so before, and is so now.
+fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
+    let seconds = (moment.until_us - moment.at_us) / 1_000_000 + 10;
+    let expect =
+        |what, within: bool| Expect { what, within_us: within.then_some(seconds * 1_000_000), for_us: None };
+    let mut found: Vec<Expect> =
+        moment.lines.iter().filter_map(of_line).map(|what| expect(what, false)).collect();
+    for (was, is) in before.node_entries().iter().zip(after.node_entries()) {
+        let node = is.name.clone();
+        if was.process != is.process {
+            let state = ProcessState::of(&is.process);
+            found.push(expect(Condition::Process { node: node.clone(), state }, true));
+        }
+        for master in [true, false] {
+            found.push(expect(Condition::Role { node: node.clone(), master }, true));
+        }
+    }
+    for new in after.node_entries().iter().skip(before.node_entries().len()) {
+        found.extend(
+            [true, false].map(|master| expect(Condition::Role { node: new.name.clone(), master }, true)),
+        );
+    }
+    for line in &moment.lines {
+        // Not `moved`: that still holds from an earlier move.
+        if let Command::Act(Action::MoveSlots { to, .. }) = line
+            && let Some(cluster) = after.node(to).and_then(|node| node.cluster())
+        {
+            let count = cluster.myself().slots.len().into();
+            found.push(expect(Condition::Slots { node: to.clone(), compare: Compare::AtLeast, count }, true));
+        }
+    }
+    found.extend(of_sentinels(after).into_iter().map(|what| expect(what, true)));
+    found.retain(|expect| expect.what.holds(before).is_err() && expect.what.holds(after).is_ok());
+    found
+}
+
+/// What the Sentinels of a world have come to: their masters, and their doubts.
+fn of_sentinels(world: &World) -> Vec<Condition> {
+    let mut all = Vec::new();
+    let name = |index: u32| world.name_of_host(index).to_owned();
+    for sentinel in world.sentinels() {
+        let belief = world.sentinel_belief(sentinel, None);
+        let Some(master) = belief.and_then(|belief| world.node_at_place(&belief.address)) else { continue };
+        let agreed = Condition::AllSentinelsSay { node: name(master), name: None };
+        if agreed.holds(world).is_err() {
+            all.push(Condition::SentinelSays { node: name(sentinel), other: name(master), name: None });
+        } else if all.is_empty() {
+            all.push(agreed);
+        }
+    }
+    let doubt = |state| Condition::SentinelsAre { compare: Compare::AtLeast, count: 1, state, name: None };
+    all.extend([SentinelState::Sdown, SentinelState::Odown].map(doubt));
+    all
+}
+
+/// What a command for redis-cli is to change.
+fn of_line(line: &Command) -> Option<Condition> {
+    let Command::Say { line, .. } = line else { return None };
+    let words: Vec<String> =
+        split_args(line).ok()?.into_iter().map(String::from_utf8).collect::<Result<_, _>>().ok()?;
+    let key = words.get(1)?.clone();
+    match words[0].to_ascii_uppercase().as_str() {
+        "SET" => Some(Condition::Value { key, text: words.get(2)?.clone(), node: None }),
+        "DEL" | "UNLINK" => Some(Condition::Key { key, state: KeyState::Missing, node: None }),
+        "EXPIRE" | "PEXPIRE" => Some(Condition::Key { key, state: KeyState::Expires, node: None }),
+        _ => None,
+    }
+}

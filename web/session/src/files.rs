@@ -1,0 +1,361 @@
+//! Files that were brought to the page: what they are, what is in them, and the world that is made of them.
+//!
+//! All of it happens a step at a time beside the cluster on the page, which stays until the new world has read its files.
+
+use crate::device;
+use crate::engine::Engine;
+use crate::memory::Memory;
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::sim::{Action, World};
+use vitrine_files::incoming::{
+    Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Obstacle, Offer,
+    OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
+};
+use vitrine_files::login::logins_in;
+use vitrine_files::path::file_name;
+use vitrine_protocol::files::{
+    DataSeen, FileSeen, FilesState, OfferSeen, Outlook, Plan, Reading, Usable, Use,
+};
+use vitrine_protocol::model::Claim;
+use vitrine_protocol::shared::words;
+
+/// Why nothing can be made of files that were put away.
+pub const GONE: &str = "These files are not there any more. Drop them again.";
+/// The longest list of files that is shown.
+const FILES_SHOWN_MAX: usize = 200;
+/// How many of the biggest keys are shown.
+const BIGGEST_SHOWN: usize = 5;
+
+/// Files from the moment they are brought until a world is made of them.
+pub struct BroughtFiles {
+    incoming: Incoming,
+    /// The file, if only one was brought.
+    only: Option<Brought>,
+    /// Who waits for the running world to take some of them, and what is read for that.
+    change: Option<(u32, Change)>,
+    offers: Vec<Offer>,
+    survey: Option<Survey>,
+    report: Report,
+    /// Who serves which slots in the world that runs.
+    claims: Vec<Claim>,
+    build: Option<Making>,
+    /// The wall clock when they were brought, in microseconds since the Unix epoch.
+    wall_us: u64,
+    state: FilesState,
+    changed: bool,
+}
+
+/// A world in the making.
+struct Making {
+    id: u32,
+    build: Build,
+    from: String,
+}
+
+/// What came of a step.
+pub enum FilesProgress {
+    /// There is nothing to do.
+    Idle,
+    /// There is more to do.
+    More,
+    /// A world is made: who asked for it, and what it is.
+    Made(u32, Result<Box<Engine>, String>),
+    /// What the running world is to take is read: who asked for it, and what to do there.
+    Read(u32, Result<Vec<Action>, String>),
+}
+
+impl BroughtFiles {
+    /// Looks at the files. `wall_us` is the wall clock, in microseconds since the Unix epoch.
+    pub fn new(files: Vec<Brought>, wall_us: u64) -> BroughtFiles {
+        let only = files.first().filter(|_| files.len() == 1).cloned();
+        let incoming = recognise(files);
+        let (offers, problems) = incoming.offers();
+        let sets: Vec<KeySet> = incoming.keys.iter().filter(|set| !set.is_superseded()).cloned().collect();
+        let notes = incoming.notes();
+        let notes =
+            notes.iter().map(ToString::to_string).chain(problems.iter().map(ToString::to_string)).collect();
+        let state = FilesState {
+            files: files_seen(&incoming, &offers),
+            offers: offers.iter().map(offer_seen).collect(),
+            notes,
+            ..FilesState::default()
+        };
+        let survey = (!sets.is_empty()).then(|| Survey::new(&sets, (wall_us / 1000) as i64));
+        let report = Report::default();
+        BroughtFiles {
+            incoming,
+            only,
+            change: None,
+            offers,
+            survey,
+            report,
+            claims: Vec::new(),
+            build: None,
+            wall_us,
+            state,
+            changed: true,
+        }
+    }
+
+    /// The data of the one server that was brought.
+    fn only_data(&self) -> Option<&KeySet> {
+        let mut sets =
+            self.incoming.keys.iter().filter(|set| !set.is_superseded() && set.problem().is_none());
+        sets.next().filter(|_| sets.next().is_none())
+    }
+
+    /// Looks what a running world could take of them.
+    pub fn offer_to(&mut self, world: &World) {
+        let servers = self.incoming.newcomers(world).map(|servers| servers.nodes).unwrap_or_default();
+        self.state.usable = Usable {
+            servers: servers.into_iter().map(|server| server.name).collect(),
+            data: self.only_data().map(|set| set.path().to_owned()),
+            file: self.only.as_ref().map(|file| file_name(file.path()).to_owned()),
+            keys_of: Vec::new(),
+        };
+        self.claims = Memory::cluster(world).claims;
+        self.count_by_master();
+    }
+
+    /// Finds out whose slots the keys are in.
+    fn count_by_master(&mut self) {
+        if self.state.usable.data.is_none() {
+            return;
+        }
+        let mut keys = BTreeMap::new();
+        for claim in self.claims.iter().filter(|claim| claim.accepted) {
+            let in_range: u64 = self.report.slots.range(claim.start..=claim.end).map(|(_, keys)| keys).sum();
+            *keys.entry(claim.node).or_insert(0) += in_range;
+        }
+        self.state.usable.keys_of = keys.into_iter().filter(|&(_, keys)| keys > 0).collect();
+        self.changed = true;
+    }
+
+    /// Begins to read what a running world is to take.
+    ///
+    /// # Errors
+    /// It cannot take that.
+    pub fn use_in(&mut self, id: u32, how: &Use, world: &World) -> Result<(), String> {
+        let change = match how {
+            Use::Add => self.incoming.newcomers(world).map(|servers| Change::add(&servers, world)),
+            Use::Restore { node } => self.only_data().map(|set| Change::restore(set, world, node)),
+            Use::Upload { node, path } => self.only.as_ref().map(|file| Ok(Change::upload(file, node, path))),
+        };
+        self.state.wrong.clear();
+        self.change = Some((id, change.ok_or(GONE)?.map_err(|problem| problem.to_string())?));
+        Ok(())
+    }
+
+    /// How far it is, if that has changed since it was asked.
+    pub fn take_state(&mut self) -> Option<FilesState> {
+        std::mem::take(&mut self.changed).then(|| self.state.clone())
+    }
+
+    /// Another plan for the data.
+    pub fn plan(&mut self, plan: Plan) {
+        self.state.plan = plan;
+        self.look_ahead();
+    }
+
+    fn look_ahead(&mut self) {
+        let layout = choice_of(self.state.plan).layout;
+        let (fit, obstacles) =
+            (Fit::on(&self.report, layout, device::get()), Obstacle::of(&self.report, layout));
+        self.state.outlook = Outlook {
+            memory: fit.to_string(),
+            fits: fit.fits(),
+            can_be_tried: fit.can_be_tried(),
+            asks_for_databases: obstacles.iter().any(Obstacle::needs_answer),
+            obstacles: obstacles.iter().map(ToString::to_string).collect(),
+        };
+        self.changed = true;
+    }
+
+    /// Begins to make the world of an offer. One that is there at once is given back.
+    ///
+    /// # Errors
+    /// There can be no such world.
+    pub fn open(&mut self, id: u32, offer: usize, seed: u64) -> Result<Option<Box<Engine>>, String> {
+        self.state.wrong.clear();
+        self.changed = true;
+        let (build, from) = match self.offers.get(offer) {
+            Some(Offer::Open { kind: PageFile::SavedCluster, text, .. }) => {
+                return Engine::open_backup(text).map(|engine| Some(Box::new(engine)));
+            }
+            Some(Offer::Open { text, .. }) => {
+                return Engine::open_covered(text).map(|engine| Some(Box::new(engine)));
+            }
+            Some(Offer::Servers(servers)) => (servers.build(seed), servers.from.clone()),
+            Some(Offer::Keys(sets)) => {
+                let paths: Vec<&str> = sets.iter().map(KeySet::path).collect();
+                (Build::keys(sets, &self.report, choice_of(self.state.plan), seed), paths.join(", "))
+            }
+            None => return Err(GONE.into()),
+        };
+        self.build = Some(Making { id, build: build.map_err(|problem| problem.to_string())?, from });
+        Ok(None)
+    }
+
+    /// Reads on, about a megabyte.
+    pub fn step(&mut self) -> FilesProgress {
+        if let Some((id, mut change)) = self.change.take() {
+            return match change.step() {
+                Err(problem) => FilesProgress::Read(id, Err(problem.to_string())),
+                Ok(progress) if progress.finished => FilesProgress::Read(id, Ok(change.finish())),
+                Ok(progress) => {
+                    self.change = Some((id, change));
+                    self.reads(Reading { makes: true, done: progress.done, total: progress.total })
+                }
+            };
+        }
+        if let Some(mut making) = self.build.take() {
+            return match making.build.step() {
+                Err(problem) => self.made(making.id, Err(problem.to_string())),
+                Ok(progress) if progress.finished => {
+                    // The nodes still have to read their files.
+                    self.reads(Reading { makes: true, done: progress.total, total: progress.total });
+                    let engine = world_of(making.build.finish(), &making.from, self.wall_us);
+                    self.made(making.id, engine.map(Box::new))
+                }
+                Ok(progress) => {
+                    self.build = Some(making);
+                    self.reads(Reading { makes: true, done: progress.done, total: progress.total })
+                }
+            };
+        }
+        let Some(survey) = &mut self.survey else { return FilesProgress::Idle };
+        let progress = match survey.step() {
+            Ok(progress) if !progress.finished => {
+                return self.reads(Reading { makes: false, done: progress.done, total: progress.total });
+            }
+            progress => progress,
+        };
+        self.report = survey.report().clone();
+        self.survey = None;
+        self.count_by_master();
+        self.state.reading = None;
+        match progress {
+            Ok(_) => self.state.data = Some(data_seen(&self.report)),
+            Err(problem) => {
+                self.state.wrong = problem.to_string();
+                self.state.offers.retain(|offer| !matches!(offer, OfferSeen::Keys { .. }));
+                self.offers.retain(|offer| !matches!(offer, Offer::Keys(_)));
+            }
+        }
+        self.look_ahead();
+        FilesProgress::More
+    }
+
+    fn reads(&mut self, reading: Reading) -> FilesProgress {
+        self.state.reading = Some(reading);
+        self.changed = true;
+        FilesProgress::More
+    }
+
+    fn made(&mut self, id: u32, made: Result<Box<Engine>, String>) -> FilesProgress {
+        if let Err(why) = &made {
+            self.refuse(why.clone());
+        }
+        FilesProgress::Made(id, made)
+    }
+
+    /// The world that was made of the files cannot be used.
+    pub fn refuse(&mut self, why: String) {
+        (self.state.wrong, self.state.reading) = (why, None);
+        self.changed = true;
+    }
+}
+
+fn choice_of(plan: Plan) -> Choice {
+    Choice {
+        layout: match plan.cluster {
+            None => Layout::OneNode,
+            Some((shards, replicas)) => Layout::Cluster { shards: shards.max(1), replicas },
+        },
+        other_databases: if plan.leaves_databases_out {
+            OtherDatabases::LeaveOut
+        } else {
+            OtherDatabases::Move
+        },
+    }
+}
+
+/// The world whose nodes have these files. Its clocks show the present, by which keys expire.
+fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
+    let Ready { setup, images, notes, zones } = ready;
+    let nodes = words::count(setup.nodes.len(), "node", "nodes");
+    let login = (setup.nodes.iter())
+        .find_map(|node| logins_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned()).hint());
+    let mut engine = Engine::restore_as(setup, 0, &images, wall_us, 0)?;
+    engine.put_in_zones(zones)?;
+    let notes = notes.iter().map(ToString::to_string).chain(login);
+    engine.is_of_files(format!("From {from}: {nodes}."), notes);
+    Ok(engine)
+}
+
+fn files_seen(incoming: &Incoming, offers: &[Offer]) -> Vec<FileSeen> {
+    let unusable: BTreeSet<&str> = incoming.unusable().map(|(file, _)| file.path()).collect();
+    // Beside files that open, others need no explanation.
+    let is_unknown = |found: &Found| matches!(found.kind, Kind::Unusable(Problem::Unknown));
+    let is_read = |found: &Found| {
+        offers.iter().any(|offer| matches!(offer, Offer::Servers(it) if it.read.contains(found.file.path())))
+    };
+    let is_other = |found: &Found| is_unknown(found) && !is_read(found);
+    let others = incoming.found.iter().filter(|found| is_other(found)).count();
+    let folds = others > 0 && unusable.len() < incoming.found.len();
+    let seen = |found: &Found| match is_unknown(found) && is_read(found) {
+        true => FileSeen { says: format!("{}: a file that a service uses", found.file.path()), usable: true },
+        false => FileSeen { says: found.to_string(), usable: !unusable.contains(found.file.path()) },
+    };
+    // What is wrong comes first: it must not be below the end of the list.
+    let listed = incoming.found.iter().filter(|found| !(folds && is_other(found)));
+    let mut files: Vec<FileSeen> = listed.map(seen).collect();
+    files.sort_by_key(|file| file.usable);
+    let more = files.len().saturating_sub(FILES_SHOWN_MAX);
+    files.truncate(FILES_SHOWN_MAX);
+    if more > 0 {
+        files.push(FileSeen {
+            says: format!("and {}", words::count(more, "more file", "more files")),
+            usable: true,
+        });
+    }
+    if folds {
+        let says = format!("{} that Redis does not need", words::count(others, "other file", "other files"));
+        files.push(FileSeen { says, usable: true });
+    }
+    files
+}
+
+fn offer_seen(offer: &Offer) -> OfferSeen {
+    match offer {
+        Offer::Open { kind: PageFile::Lesson, path, text } => {
+            OfferSeen::Lesson { path: path.clone(), text: text.clone() }
+        }
+        Offer::Open { kind: PageFile::Runbook, path, text } => {
+            OfferSeen::Runbook { path: path.clone(), text: text.clone() }
+        }
+        Offer::Open { path, .. } => OfferSeen::Text { path: path.clone() },
+        Offer::Servers(servers) => OfferSeen::Servers {
+            from: servers.from.clone(),
+            says: servers.to_string(),
+            missing: servers.missing.iter().map(ToString::to_string).collect(),
+            notes: servers.notes.iter().map(ToString::to_string).collect(),
+        },
+        Offer::Keys(sets) => {
+            OfferSeen::Keys { paths: sets.iter().map(|set| set.path().to_owned()).collect() }
+        }
+    }
+}
+
+fn data_seen(report: &Report) -> DataSeen {
+    let biggest = report.biggest.iter().take(BIGGEST_SHOWN);
+    DataSeen {
+        says: report.to_string(),
+        types: report.types.iter().map(|(name, count)| ((*name).into(), count.keys, count.bytes)).collect(),
+        databases: report.databases.iter().map(|(db, keys)| (*db as u32, *keys)).collect(),
+        biggest: biggest
+            .map(|key| (String::from_utf8_lossy(&key.name).into_owned(), key.kind.into(), key.len, key.bytes))
+            .collect(),
+        left_out: report.module_keys.iter().map(|(module, keys)| (module.clone(), *keys)).collect(),
+    }
+}

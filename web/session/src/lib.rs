@@ -1,0 +1,24 @@
+//! One session without a browser: the simulated world and its history ([`engine`]), lessons and their judge, and the answers to the
+//! panels' questions ([`answers`]).
+//!
+//! The host supplies the rest: the clock and the seed as arguments, the device ([`device::set`]) and the JavaScript runner ([`code::connect`]).
+
+#![allow(missing_docs)]
+#![warn(clippy::too_many_lines)]
+
+mod acks;
+pub mod answers;
+mod cluster_snapshot;
+pub mod code;
+pub mod complete;
+pub mod device;
+pub mod engine;
+pub mod files;
+pub mod memory;
+mod news;
+mod scout;
+mod scripts;
+pub mod storage;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
+mod watches;

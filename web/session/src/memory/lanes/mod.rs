@@ -1,0 +1,437 @@
+//! The tape, from the changes that a world keeps: how each node's lane is drawn from when on, and marks.
+
+pub mod sentinel;
+
+use sentinel::Party;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use vitrine_core::event::{Event, Opinion};
+use vitrine_core::sim::fault::{self, Action};
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::trace::explain::action_words;
+use vitrine_core::sim::view::{TapeChange, TapeKind};
+use vitrine_protocol::model::{LaneState, NodeIndex, TapeItem, TapeMark};
+
+#[derive(Clone, Debug, Default)]
+struct LaneFacts {
+    down: bool,
+    paused: bool,
+    loading: bool,
+    replica: bool,
+    syncing: bool,
+    candidate: bool,
+    cut_off: bool,
+    starts: u32,
+    /// The nodes that doubt it, and what each thinks. Checkpoints share it.
+    opinions: Rc<BTreeMap<usize, Opinion>>,
+    /// The cluster id under which it was doubted last.
+    doubted_id: Option<Rc<str>>,
+    party: Party,
+    /// Of a Sentinel: the masters that it doubts by their names, each with its node.
+    doubts: Rc<BTreeMap<String, (Option<usize>, Opinion)>>,
+    /// The epoch in which a Sentinel has told it to become a master, until its role changes.
+    chosen_in: Option<u64>,
+    shown: Option<LaneState>,
+}
+
+impl LaneFacts {
+    fn is_thought(&self, opinion: Opinion) -> bool {
+        self.opinions.values().any(|&held| held == opinion)
+    }
+
+    fn set_opinion(&mut self, by: usize, opinion: Opinion) {
+        if opinion != Opinion::Ok {
+            Rc::make_mut(&mut self.opinions).insert(by, opinion);
+        } else if self.opinions.contains_key(&by) {
+            Rc::make_mut(&mut self.opinions).remove(&by);
+        }
+    }
+
+    fn state(&self) -> LaneState {
+        let any = |o: Opinion| self.is_thought(o);
+        if self.down || self.paused {
+            // Once the others have an opinion it says more than the hairline.
+            return match () {
+                () if any(Opinion::Failed) => LaneState::Fail,
+                () if any(Opinion::Suspected) => LaneState::Pfail,
+                () if self.paused => LaneState::Paused,
+                () => LaneState::Down,
+            };
+        }
+        let doubts = |opinion: Opinion| self.doubts.values().any(|doubt| doubt.1 == opinion);
+        match () {
+            () if self.loading => LaneState::Loading,
+            () if doubts(Opinion::Failed) => LaneState::Fail,
+            () if doubts(Opinion::Suspected) => LaneState::Pfail,
+            () if self.party == Party::Sentinel && !self.cut_off => LaneState::Replica,
+            () if self.candidate => LaneState::Election,
+            () if !self.replica && self.cut_off => LaneState::CutOff,
+            () if any(Opinion::Failed) => LaneState::Fail,
+            () if self.party == Party::Watched && any(Opinion::Suspected) => LaneState::Pfail,
+            () if self.replica && self.syncing => LaneState::Syncing,
+            () if self.replica => LaneState::Replica,
+            () => LaneState::Master,
+        }
+    }
+}
+
+/// Follows the changes of one world.
+#[derive(Clone)]
+pub struct Lanes {
+    names: Vec<String>,
+    facts: Vec<LaneFacts>,
+    /// For each node its side of the walls, and whether it reaches no other node; empty before the first fault.
+    walls: Vec<(usize, bool)>,
+    after: u64,
+    /// When the cluster was ready first: role changes before that are its forming.
+    formed_us: Option<u64>,
+}
+
+impl Lanes {
+    /// For nodes of these names.
+    pub fn new(names: Vec<String>) -> Lanes {
+        let n = names.len();
+        let facts = LaneFacts { loading: true, ..LaneFacts::default() };
+        Lanes { facts: vec![facts; n], names, walls: Vec::new(), after: 0, formed_us: None }
+    }
+
+    /// The world has one more node.
+    pub fn add(&mut self, name: String) {
+        self.names.push(name);
+        self.facts.push(LaneFacts { loading: true, ..LaneFacts::default() });
+    }
+
+    /// The number of the last change that was followed.
+    pub fn after(&self) -> u64 {
+        self.after
+    }
+
+    /// From this instant on a change of role is news.
+    pub fn formed(&mut self, at_us: u64) {
+        self.formed_us.get_or_insert(at_us);
+    }
+
+    /// Walls or cuts have changed.
+    pub fn set_walls(&mut self, walls: Vec<(usize, bool)>) {
+        self.walls = walls;
+    }
+
+    /// Marks the masters that reach no majority of the masters. For Sentinels and their masters, the Sentinels count.
+    pub fn find_cut_off(&mut self, at_us: u64, out: &mut Vec<TapeItem>) {
+        let (mut masters, mut sentinels) = (vec![0; self.walls.len()], vec![0; self.walls.len()]);
+        for (facts, &(side, _)) in self.facts.iter().zip(&self.walls) {
+            masters[side] += usize::from(!facts.replica && facts.party == Party::Masters);
+            sentinels[side] += usize::from(facts.party == Party::Sentinel);
+        }
+        let [masters, sentinels] = [masters, sentinels].map(|voters| (voters.iter().sum::<usize>(), voters));
+        for i in 0..self.walls.len() {
+            let (side, isolated) = self.walls[i];
+            let (all, voters) = if self.facts[i].party == Party::Masters { &masters } else { &sentinels };
+            let cut = !self.facts[i].replica && (isolated || voters[side] * 2 <= *all);
+            if std::mem::replace(&mut self.facts[i].cut_off, cut) != cut {
+                self.show(i, at_us, out);
+            }
+        }
+    }
+
+    /// A process has loaded its files, and has this role.
+    pub fn starts_as(&mut self, node: usize, replica: bool, at_us: u64, out: &mut Vec<TapeItem>) {
+        (self.facts[node].replica, self.facts[node].syncing) = (replica, replica);
+        self.show(node, at_us, out);
+    }
+
+    /// Ends a node's candidacy unless it still `stands`. No event says that a replica has given up, or that its master is back.
+    pub fn check_candidate(
+        &mut self,
+        node: usize,
+        stands: impl FnOnce() -> bool,
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        if self.facts[node].candidate && !stands() {
+            self.facts[node].candidate = false;
+            self.show(node, at_us, out);
+        }
+    }
+
+    /// Drops the doubts of each node that `has_forgotten` the id that it doubted. No event tells of CLUSTER FORGET or CLUSTER RESET.
+    pub fn drop_forgotten(
+        &mut self,
+        has_forgotten: impl Fn(usize, &str) -> bool,
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        for node in 0..self.facts.len() {
+            let facts = &mut self.facts[node];
+            let Some(id) = &facts.doubted_id else { continue };
+            if facts.opinions.keys().any(|&by| has_forgotten(by, id)) {
+                Rc::make_mut(&mut facts.opinions).retain(|&by, _| !has_forgotten(by, id));
+                self.show(node, at_us, out);
+            }
+        }
+    }
+
+    fn show(&mut self, i: usize, at_us: u64, out: &mut Vec<TapeItem>) {
+        let Some(f) = self.facts.get_mut(i) else { return };
+        let state = f.state();
+        if f.shown != Some(state) {
+            f.shown = Some(state);
+            out.push(TapeItem::Lane { node: i as NodeIndex, at_us, state });
+        }
+    }
+
+    /// Follows one change; `by_id` finds a node by its cluster id.
+    pub fn follow(
+        &mut self,
+        change: &TapeChange,
+        by_id: impl Fn(&str) -> Option<NodeIndex>,
+        out: &mut Vec<TapeItem>,
+    ) {
+        self.after = self.after.max(change.number);
+        let at_us = change.at_us;
+        let node = change.node.map(|n| n as usize).filter(|&n| n < self.facts.len());
+        match (&change.what, node) {
+            (TapeKind::Process { life }, Some(i)) => self.life(i, life, at_us, out),
+            (TapeKind::Node { event }, Some(i)) => self.said(i, event, at_us, by_id, out),
+            (TapeKind::Action { action }, _) => {
+                if let Some((mark, text)) = action_mark(action) {
+                    out.push(TapeItem::Mark { node: None, at_us, mark, text });
+                }
+            }
+            (TapeKind::FaultOver { fault, .. }, _) => {
+                let text = format!("this fault ended: {}", fault.words());
+                out.push(TapeItem::Mark { node: None, at_us, mark: TapeMark::Heal, text });
+            }
+            _ => {}
+        }
+    }
+
+    fn life(&mut self, i: usize, life: &Life, at_us: u64, out: &mut Vec<TapeItem>) {
+        let f = &mut self.facts[i];
+        match life {
+            Life::Running => {
+                let again = f.starts > 0 && f.down;
+                if !f.paused {
+                    f.loading = true;
+                    f.starts += 1;
+                    f.candidate = false;
+                }
+                (f.down, f.paused) = (false, false);
+                if again {
+                    let text = format!("{} started again", self.names[i]);
+                    out.push(TapeItem::Mark {
+                        node: Some(i as NodeIndex),
+                        at_us,
+                        mark: TapeMark::Restart,
+                        text,
+                    });
+                }
+            }
+            Life::Paused => f.paused = true,
+            Life::Killed | Life::PowerLost | Life::Exited { .. } | Life::Refused { .. } => {
+                (f.down, f.paused, f.loading, f.candidate) = (true, false, false, false);
+                // A process that is gone thinks nothing.
+                (f.doubts, f.chosen_in) = (Rc::default(), None);
+                for other in 0..self.facts.len() {
+                    if self.facts[other].opinions.contains_key(&i) {
+                        self.facts[other].set_opinion(i, Opinion::Ok);
+                        self.show(other, at_us, out);
+                    }
+                }
+            }
+        }
+        self.show(i, at_us, out);
+    }
+
+    fn said(
+        &mut self,
+        i: usize,
+        event: &Event,
+        at_us: u64,
+        by_id: impl Fn(&str) -> Option<NodeIndex>,
+        out: &mut Vec<TapeItem>,
+    ) {
+        let name = self.names[i].clone();
+        let mark = |out: &mut Vec<TapeItem>, node: usize, mark: TapeMark, text: String| {
+            out.push(TapeItem::Mark { node: Some(node as NodeIndex), at_us, mark, text });
+        };
+        let other = |id: &str| by_id(id).map(usize::from).filter(|&n| n < self.names.len());
+        match event {
+            Event::Ready { .. } => self.facts[i].loading = false,
+            Event::Role { replica, master } => {
+                let f = &mut self.facts[i];
+                let was_master = !f.replica;
+                f.replica = *replica;
+                f.candidate = false;
+                f.syncing = *replica;
+                if let Some(epoch) = f.chosen_in.take().filter(|_| !replica) {
+                    mark(out, i, TapeMark::Up, format!("{name} became master, epoch {epoch}"));
+                } else if *replica && was_master && self.formed_us.is_some_and(|us| at_us >= us) && !f.loading
+                {
+                    let of = master.as_deref().and_then(&by_id).and_then(|m| self.names.get(usize::from(m)));
+                    let of = of.map_or(String::new(), |m| format!(" of {m}"));
+                    mark(out, i, TapeMark::DownRole, format!("{name} became a replica{of}"));
+                }
+            }
+            Event::Opinion { about, opinion } => {
+                if let Some(s) = other(about) {
+                    let before = self.facts[s].is_thought(Opinion::Failed);
+                    self.facts[s].set_opinion(i, *opinion);
+                    if *opinion != Opinion::Ok {
+                        self.facts[s].doubted_id = Some(Rc::from(&**about));
+                    }
+                    if *opinion == Opinion::Failed && !before {
+                        let text = format!("{} is FAIL: a majority of masters agrees", self.names[s]);
+                        mark(out, s, TapeMark::Fail, text);
+                    }
+                    self.show(s, at_us, out);
+                }
+            }
+            Event::Candidate { epoch, rank } => {
+                self.facts[i].candidate = true;
+                mark(out, i, TapeMark::Ballot, format!("{name} asks for votes, epoch {epoch}, rank {rank}"));
+            }
+            Event::Voted { epoch, candidate } => {
+                let whom = other(candidate).map_or("a candidate".to_owned(), |c| self.names[c].clone());
+                mark(out, i, TapeMark::Vote, format!("{name} votes for {whom}, epoch {epoch}"));
+            }
+            Event::Promoted { epoch } => {
+                let f = &mut self.facts[i];
+                (f.candidate, f.replica, f.syncing) = (false, false, false);
+                mark(out, i, TapeMark::Up, format!("{name} became master, epoch {epoch}"));
+            }
+            Event::MasterLink { up } => {
+                // Outside of a cluster no node says what it is: who has a link to a master follows one.
+                self.facts[i].replica |= up;
+                self.facts[i].syncing = !up;
+            }
+            _ => return,
+        }
+        self.show(i, at_us, out);
+    }
+}
+
+/// The mark of an action on the row of faults, with the engine's own words for it; what visitors type is none.
+pub fn action_mark(action: &Action) -> Option<(TapeMark, String)> {
+    use fault::{Action as A, Fault as F};
+    let mark = match action {
+        A::Fault { fault, .. } => match fault {
+            F::Kill { .. } => TapeMark::Kill,
+            F::PowerLoss { .. } | F::PowerLossAt { .. } => TapeMark::Crash,
+            F::Shutdown { .. } => TapeMark::Shutdown,
+            F::Pause { .. } => TapeMark::Pause,
+            F::Partition { .. } => TapeMark::Wall,
+            _ => TapeMark::Other(vitrine_protocol::faults::row_with(action.icon())),
+        },
+        A::Blackout { .. } => TapeMark::Crash,
+        A::Start { .. } | A::Restart { .. } => TapeMark::Restart,
+        A::Resume { .. } => TapeMark::Resume,
+        A::Heal { .. } | A::EndFault { .. } => TapeMark::Heal,
+        A::OpenTerminal { .. }
+        | A::TypeLine { .. }
+        | A::Interrupt { .. }
+        | A::AddClient { .. }
+        | A::Connect { .. }
+        | A::Send { .. }
+        | A::Disconnect { .. }
+        | A::StartApp { .. }
+        | A::StopApp { .. }
+        | A::Zone { .. }
+        | A::SyncDisk { .. } => return None,
+        _ => TapeMark::Other(vitrine_protocol::faults::row_with(action.icon())),
+    };
+    Some((mark, action_words(action)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn change(number: u64, node: Option<u32>, what: TapeKind) -> TapeChange {
+        TapeChange { number, at_us: number * 10, node, what }
+    }
+
+    fn id(name: &str) -> Option<NodeIndex> {
+        ["a", "b", "c"].iter().position(|n| *n == name).map(|i| i as NodeIndex)
+    }
+
+    #[test]
+    fn a_crash_goes_from_hairline_over_pfail_to_fail_and_back() {
+        let mut lanes = Lanes::new(["A1", "B1", "C1"].map(String::from).to_vec());
+        let mut out = Vec::new();
+        let life = |life| TapeKind::Process { life };
+        let said = |event| TapeKind::Node { event };
+        let opinion = |o| said(Event::Opinion { about: "a".into(), opinion: o });
+        let changes = [
+            (Some(0), life(Life::Running)),
+            (Some(0), said(Event::Ready { keys: 0 })),
+            (Some(0), life(Life::PowerLost)),
+            (Some(1), opinion(Opinion::Suspected)),
+            (Some(2), opinion(Opinion::Failed)),
+            (Some(0), life(Life::Running)),
+            (Some(0), said(Event::Ready { keys: 0 })),
+            (Some(1), opinion(Opinion::Ok)),
+            (Some(2), opinion(Opinion::Ok)),
+        ];
+        for (n, (node, what)) in changes.into_iter().enumerate() {
+            lanes.follow(&change(n as u64 + 1, node, what), id, &mut out);
+        }
+        let states: Vec<LaneState> = (out.iter())
+            .filter_map(|item| match item {
+                TapeItem::Lane { node: 0, state, .. } => Some(*state),
+                _ => None,
+            })
+            .collect();
+        use LaneState as S;
+        assert_eq!(
+            states,
+            [S::Loading, S::Master, S::Down, S::Pfail, S::Fail, S::Loading, S::Fail, S::Master]
+        );
+        let marks = out.iter().filter(|i| matches!(i, TapeItem::Mark { mark: TapeMark::Fail, .. })).count();
+        assert_eq!(marks, 1);
+        assert_eq!(lanes.after(), 9);
+    }
+
+    #[test]
+    fn the_row_of_faults_speaks_in_words() {
+        use fault::Fault as F;
+        let mut lanes = Lanes::new(vec!["A1".into()]);
+        let mut out = Vec::new();
+        let slow = F::DiskSlow { node: "A1".into(), factor: 10 };
+        let cut = F::Cut { link: fault::Link::both("A1", "B1") };
+        let changes = [
+            TapeKind::Action { action: cut.lasting(1_000_000) },
+            TapeKind::Action { action: slow.clone().lasting(1_000_000) },
+            TapeKind::FaultOver { number: 1, fault: slow },
+            TapeKind::Action {
+                action: Action::FlipBits { node: "A1".into(), path: None, offset: None, bit: 0, count: 1 },
+            },
+            TapeKind::Action { action: Action::SyncDisk { node: "A1".into() } },
+        ];
+        for (n, what) in changes.into_iter().enumerate() {
+            lanes.follow(&change(n as u64 + 1, None, what), id, &mut out);
+        }
+        let icon = |mark: &TapeMark| match mark {
+            TapeMark::Other(row) => {
+                row.map_or("i-dot", |at| vitrine_protocol::faults::tools().nth(at.into()).unwrap().1.icon)
+            }
+            TapeMark::Heal => "i-check",
+            _ => "another",
+        };
+        let told: Vec<(&str, &str)> = (out.iter())
+            .filter_map(|item| match item {
+                TapeItem::Mark { node: None, mark, text, .. } => Some((icon(mark), text.as_str())),
+                _ => None,
+            })
+            .collect();
+        assert_eq!(
+            told,
+            [
+                ("i-cut", "nothing gets through between A1 and B1, for 1 s"),
+                ("i-dslow", "A1's disk is 10 times slower, for 1 s"),
+                ("i-check", "this fault ended: A1's disk is 10 times slower"),
+                ("i-flip", "bits flip on the disk of A1"),
+            ]
+        );
+    }
+}

@@ -1,0 +1,119 @@
+//! What Sentinels put on the tape. A Sentinel's lane is hatched while it suspects its master and solid while enough agree, and so is the
+//! lane of that master.
+
+use super::Lanes;
+use std::rc::Rc;
+use vitrine_core::event::{Opinion, SentinelEvent};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
+
+/// Whose majority a node depends on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Party {
+    /// That of the masters. In a world without Sentinels, this is every node.
+    #[default]
+    Masters,
+    /// It is a server that depends on that of the Sentinels.
+    Watched,
+    Sentinel,
+}
+
+impl Lanes {
+    /// Says of each node whose majority it depends on.
+    pub fn set_parties(&mut self, parties: impl Iterator<Item = Party>) {
+        self.facts.iter_mut().zip(parties).for_each(|(facts, party)| facts.party = party);
+    }
+
+    /// Follows an event of the Sentinel `by`.
+    pub fn follow_sentinel(
+        &mut self,
+        world: &World,
+        by: usize,
+        event: &SentinelEvent,
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        let about =
+            event.about.as_ref().and_then(|place| world.node_at_place(place)).map(|node| node as usize);
+        let other = event.about.as_ref().map(|place| world.name_at_place(place)).unwrap_or_default();
+        let (name, epoch, of_master) =
+            (self.names[by].clone(), event.epoch, event.text.starts_with("master "));
+        let is_agreed = about.is_some_and(|master| self.facts[master].is_thought(Opinion::Failed));
+        let mut mark = |node: usize, mark: TapeMark, text: String| {
+            out.push(TapeItem::Mark { node: Some(node as NodeIndex), at_us, mark, text });
+            None
+        };
+        let opinion = match event.kind.as_str() {
+            "+sdown" if of_master => Some(Opinion::Suspected),
+            "-sdown" if of_master => Some(Opinion::Ok),
+            "+odown" => {
+                if let Some(master) = about.filter(|_| !is_agreed) {
+                    mark(
+                        master,
+                        TapeMark::Fail,
+                        format!("{other} is down for a quorum of Sentinels (odown)"),
+                    );
+                }
+                Some(Opinion::Failed)
+            }
+            // If the master has answered, `-sdown` came first.
+            "-odown" => self.facts[by].doubts.contains_key(&event.master).then_some(Opinion::Suspected),
+            "+switch-master" | "+reset-master" | "-monitor" => Some(Opinion::Ok),
+            "+try-failover" => mark(by, TapeMark::Ballot, format!("{name} tries a failover, epoch {epoch}")),
+            "+elected-leader" => {
+                mark(by, TapeMark::Elected, format!("{name} leads the failover of {other}, epoch {epoch}"))
+            }
+            "+vote-for-leader" => voted_for(world, by, event)
+                .and_then(|whom| mark(by, TapeMark::Vote, format!("{name} votes for {whom}, epoch {epoch}"))),
+            "+failover-state-wait-promotion" => {
+                about.into_iter().for_each(|chosen| self.facts[chosen].chosen_in = Some(epoch));
+                None
+            }
+            "+tilt" => {
+                mark(by, TapeMark::Other(None), format!("{name} is in TILT: it watches, but does not act"))
+            }
+            kind => given_up(kind)
+                .and_then(|why| mark(by, TapeMark::GaveUp, format!("{name} gives up its failover: {why}"))),
+        };
+        if let Some(opinion) = opinion {
+            self.set_doubt(by, &event.master, (about, opinion), at_us, out);
+        }
+    }
+
+    /// A Sentinel thinks this of the master of a name from now on, and nothing of the one that it doubted before.
+    fn set_doubt(
+        &mut self,
+        by: usize,
+        name: &str,
+        doubt: (Option<usize>, Opinion),
+        at_us: u64,
+        out: &mut Vec<TapeItem>,
+    ) {
+        let doubts = Rc::make_mut(&mut self.facts[by].doubts);
+        let before =
+            if doubt.1 == Opinion::Ok { doubts.remove(name) } else { doubts.insert(name.to_owned(), doubt) };
+        let before = before.and_then(|(master, _)| master).filter(|master| Some(*master) != doubt.0);
+        for (master, opinion) in [(before, Opinion::Ok), doubt] {
+            if let Some(master) = master {
+                self.facts[master].set_opinion(by, opinion);
+                self.show(master, at_us, out);
+            }
+        }
+        self.show(by, at_us, out);
+    }
+}
+
+/// The name of the other Sentinel that one has voted for.
+fn voted_for(world: &World, by: usize, event: &SentinelEvent) -> Option<String> {
+    let (id, master) =
+        (event.text.split(' ').next()?, world.sentinel_belief(by as u32, Some(&event.master))?);
+    Some(world.name_at_place(&master.sentinels.iter().find(|other| other.id == id)?.address))
+}
+
+fn given_up(kind: &str) -> Option<&'static str> {
+    match kind.strip_prefix("-failover-abort-")? {
+        "not-elected" => Some("it was not elected"),
+        "no-good-slave" => Some("no replica may be promoted"),
+        _ => Some("the chosen replica did not become a master in time"),
+    }
+}

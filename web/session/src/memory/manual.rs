@@ -1,0 +1,140 @@
+//! Manual failovers that are slow or fail, and why.
+//!
+//! CLUSTER FAILOVER answers OK at once and usually takes some milliseconds. Soon after another failover it can take seconds or time
+//! out, and no reply says so. The stage, the tape, the replica's terminal and "Why?" all take the reason from here.
+
+use crate::answers::why::answer::{Subject, seconds, takeover};
+use std::collections::BTreeMap;
+use std::mem::{Discriminant, discriminant};
+use vitrine_core::cluster::waits::TakeoverWait;
+use vitrine_core::event::Event;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
+
+/// A failover is slow once it has waited so long for one thing, in virtual microseconds.
+const SLOW_US: u64 = 250_000;
+/// How often a failover is looked at while it lasts.
+const LOOK_US: u64 = 50_000;
+/// How long the stage says how a slow failover ended.
+const SHOWN_US: u64 = 10_000_000;
+
+#[derive(Clone, Default)]
+struct Failover {
+    began_us: u64,
+    ended_us: Option<u64>,
+    /// What it waits for, and when that is to be said; never again once it is said.
+    waits: Option<(Discriminant<TakeoverWait>, u64)>,
+    /// The rule that has made it slow.
+    reason: Option<String>,
+    /// What was said of it last, and when.
+    said: Option<(u64, String)>,
+}
+
+/// The last manual failover of each replica.
+#[derive(Clone, Default)]
+pub struct ManualFailovers(BTreeMap<u32, Failover>);
+
+fn in_progress(world: &World, node: u32) -> bool {
+    let cluster = world.node_at(node).and_then(|node| node.cluster());
+    cluster.is_some_and(|cluster| cluster.is_replica() && cluster.manual_failover_in_progress())
+}
+
+impl ManualFailovers {
+    /// Follows the failovers after a step in which these nodes wrote to their logs, as a replica does when it begins or ends one.
+    /// Returns when to look again.
+    pub fn look(&mut self, world: &World, logged: &[u32], tape: &mut Vec<TapeItem>) -> u64 {
+        let at_us = world.now_us();
+        for &node in logged.iter().filter(|&&node| in_progress(world, node)) {
+            if self.0.get(&node).is_none_or(|last| last.ended_us.is_some()) {
+                self.0.insert(node, Failover { began_us: at_us, ..Failover::default() });
+            }
+        }
+        let mut due_us = u64::MAX;
+        for (&index, failover) in self.0.iter_mut().filter(|(_, failover)| failover.ended_us.is_none()) {
+            due_us = at_us + LOOK_US;
+            let it = Subject { world, index };
+            let news = if in_progress(world, index) { failover.goes_on(it) } else { failover.ends(it) };
+            if let Some(news) = news {
+                let text = news.replace('`', "");
+                tape.push(TapeItem::Mark {
+                    node: Some(index as NodeIndex),
+                    at_us,
+                    mark: TapeMark::Other(None),
+                    text,
+                });
+                failover.said = Some((at_us, news));
+            }
+        }
+        due_us
+    }
+
+    /// What the stage says at an instant.
+    pub fn remark(&self, now_us: u64) -> Option<String> {
+        let shown = self
+            .0
+            .values()
+            .filter(|failover| failover.ended_us.is_none_or(|at_us| now_us < at_us + SHOWN_US));
+        shown.filter_map(|failover| failover.said.clone()).max().map(|(_, text)| text)
+    }
+
+    /// What was said after an instant, with the replica that it is about.
+    pub fn said_after(&self, after_us: u64) -> Vec<(u32, String)> {
+        let said = self.0.iter().filter_map(|(&node, failover)| Some((node, failover.said.as_ref()?)));
+        said.filter(|(_, said)| said.0 > after_us).map(|(node, said)| (node, said.1.clone())).collect()
+    }
+
+    /// What was said of a node's failover, unless that was before an instant.
+    pub fn outcome(&self, node: u32, since_us: u64) -> Option<String> {
+        self.0.get(&node)?.said.clone().filter(|said| said.0 >= since_us).map(|said| said.1)
+    }
+
+    /// Whether a manual failover of a node ended at this instant.
+    pub fn ended_at(&self, node: u32, at_us: u64) -> bool {
+        self.0.get(&node).is_some_and(|failover| failover.ended_us == Some(at_us))
+    }
+}
+
+impl Failover {
+    fn goes_on(&mut self, it: Subject<'_>) -> Option<String> {
+        // A manual failover has its turn with the next cron.
+        let wait = takeover::kind(it).filter(|wait| *wait != TakeoverWait::Turn)?;
+        let (kind, now_us) = (discriminant(&wait), it.world.now_us());
+        self.waits.take_if(|(before, _)| *before != kind);
+        let (_, say_us) = self.waits.get_or_insert((kind, now_us + SLOW_US));
+        if now_us < *say_us {
+            return None;
+        }
+        *say_us = u64::MAX;
+        let reason = self.reason.insert(takeover::reason(it)?);
+        let end = match wait {
+            TakeoverWait::Retry { left_ms, .. } => {
+                let at_us = now_us.saturating_add((left_ms as u64).saturating_mul(1000));
+                format!(" The next can begin at {}.", vitrine_protocol::shared::words::clock_short(at_us))
+            }
+            _ => String::new(),
+        };
+        Some(format!("{it}'s failover waits: {reason}.{end}"))
+    }
+
+    fn ends(&mut self, it: Subject<'_>) -> Option<String> {
+        let now_us = it.world.now_us();
+        self.ended_us = Some(now_us);
+        let took = seconds((now_us - self.began_us) as i64 / 1000);
+        let said = it.since_start().1;
+        let since = || said.iter().filter(|(at_us, _)| *at_us >= self.began_us).map(|(_, event)| *event);
+        let Some(&Event::Promoted { epoch }) = since().find(|event| matches!(event, Event::Promoted { .. }))
+        else {
+            return Some(format!("{it}'s failover was given up after {took}: {}.", self.reason.as_ref()?));
+        };
+        let won_before =
+            |(at_us, event): &(u64, &Event)| *at_us < self.began_us && **event == Event::Promoted { epoch };
+        if said.iter().any(won_before) {
+            return Some(format!(
+                "{it}'s failover does not last: for two node timeouts Redis counts the votes of its last \
+                 election again, and their old epoch {epoch} loses. A new election is possible four node \
+                 timeouts after the last."
+            ));
+        }
+        Some(format!("{it}'s failover took {took}: {}.", self.reason.as_ref()?))
+    }
+}

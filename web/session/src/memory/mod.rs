@@ -1,0 +1,207 @@
+//! What the page shows of the past: the tape, the charts, and what nodes that are down said last.
+//!
+//! It is the world's [`Recorder`], so it goes back in time with the world and does not depend on when frames were drawn.
+
+pub mod lanes;
+mod manual;
+pub mod notes;
+pub mod samples;
+
+use crate::answers::stage::key_places;
+use crate::answers::why::answer::{Subject, takeover};
+use crate::cluster_snapshot::{Gatherer, walls};
+use crate::memory::lanes::Lanes;
+use crate::memory::manual::ManualFailovers;
+use crate::memory::notes::{Notes, parties};
+use crate::memory::samples::Samples;
+use crate::news::News;
+use std::rc::Rc;
+use vitrine_core::event::Event;
+use vitrine_core::sim::chunks::Chunks;
+use vitrine_core::sim::recorder::Recorder;
+use vitrine_core::sim::view::{TapeChange, TapeKind};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{Cluster, NodeIndex, TapeItem};
+
+/// How many items of the tape are kept.
+const ITEMS_MAX: usize = 100_000;
+/// About what a copy takes in bytes: by itself, and for each node.
+const COPY_LEN: (usize, usize) = (32 << 10, 256);
+
+/// The notes of one run up to one step.
+#[derive(Clone)]
+pub struct Memory {
+    pub gatherer: Gatherer,
+    pub samples: Samples,
+    pub failovers: ManualFailovers,
+    pub news: News,
+    pub scenes: Notes,
+    lanes: Lanes,
+    items: Chunks<TapeItem>,
+    /// How many items were dropped from the front.
+    dropped: usize,
+    /// The last master that each node has followed.
+    pub followed: Vec<Option<u32>>,
+    /// The key whose tag hung on each node when its process ended last.
+    pub ended_with: Vec<Option<Rc<[u8]>>>,
+}
+
+impl Memory {
+    /// Lets a world keep a memory from now on.
+    pub fn attach(world: &mut World, gatherer: Gatherer) {
+        let names: Vec<String> = world.setup().nodes.iter().map(|n| n.name.clone()).collect();
+        let scenes = Notes::new(world);
+        let mut lanes = Lanes::new(names.clone());
+        lanes.set_parties(parties(world).into_iter());
+        world.record_with(Rc::new(Memory {
+            gatherer,
+            samples: Samples::default(),
+            failovers: ManualFailovers::default(),
+            news: News::default(),
+            scenes,
+            followed: vec![None; names.len()],
+            ended_with: vec![None; names.len()],
+            lanes,
+            items: Chunks::default(),
+            dropped: 0,
+        }));
+    }
+
+    /// The memory of a world of the engine's timeline.
+    pub fn of(world: &World) -> &Memory {
+        world.recorder().expect("the engine attaches a memory before its timeline begins")
+    }
+
+    /// The cluster as the page draws it.
+    pub fn cluster(world: &World) -> Cluster {
+        let memory = Memory::of(world);
+        // A copy, because looking must leave no notes.
+        let mut cluster = memory.gatherer.clone().cluster(world);
+        for (node, &written) in cluster.nodes.iter_mut().zip(memory.samples.written()) {
+            node.written_per_second = written;
+        }
+        cluster.remark = memory.failovers.remark(world.now_us());
+        cluster.scene = memory.scenes.scene(&cluster);
+        cluster
+    }
+
+    /// How many items the tape has got in this run.
+    pub fn tape_len(&self) -> usize {
+        self.dropped + self.items.len()
+    }
+
+    /// The items of the tape after the first `known` ones.
+    pub fn tape_after(&self, known: usize) -> impl Iterator<Item = &TapeItem> {
+        self.items.iter_from(known.saturating_sub(self.dropped))
+    }
+
+    /// The items of the tape up to an instant, newest first.
+    pub fn tape_until(&self, to_us: u64) -> impl Iterator<Item = &TapeItem> {
+        let is_before = |item: &TapeItem| {
+            let (TapeItem::Lane { at_us, .. } | TapeItem::Mark { at_us, .. }) = item;
+            *at_us <= to_us
+        };
+        (0..self.items.partition_point(is_before)).rev().filter_map(|at| self.items.get(at))
+    }
+
+    /// Makes room for the nodes that were added.
+    fn follow_nodes(&mut self, world: &World) {
+        for node in &world.setup().nodes[self.followed.len()..] {
+            self.gatherer.add(node);
+            self.scenes.add(node);
+            self.lanes.add(node.name.clone());
+            self.lanes.set_parties(parties(world).into_iter());
+            self.followed.push(None);
+            self.ended_with.push(None);
+        }
+    }
+
+    fn follow(&mut self, world: &World, change: &TapeChange, out: &mut Vec<TapeItem>) {
+        let (at_us, before) = (change.at_us, out.len());
+        let of_role =
+            matches!(change.what, TapeKind::Node { event: Event::Ready { .. } | Event::Role { .. } });
+        if let Some(node) = change.node.filter(|_| of_role) {
+            self.gatherer.note_role(world, node);
+            let followed = &mut self.followed[node as usize];
+            *followed = world.master_followed_by(node).or(*followed);
+            if !is_forming(world) {
+                self.lanes.formed(at_us);
+            }
+        }
+        let by_id = |id: &str| self.gatherer.by_id(id).or_else(|| Some(world.node_of_id(id)? as NodeIndex));
+        self.lanes.follow(change, by_id, out);
+        if let (TapeKind::Node { event: Event::Sentinel(event) }, Some(by)) = (&change.what, change.node) {
+            self.lanes.follow_sentinel(world, by as usize, event, at_us, out);
+        }
+        self.scenes.follow(world, change);
+        self.news.follow(world, change, |id| by_id(id).map(u32::from));
+        // No event tells the role that a process starts with.
+        if let (TapeKind::Node { event: Event::Ready { .. } }, Some(index)) = (&change.what, change.node)
+            && let Some(node) = world.node_at(index)
+        {
+            let replica = node.cluster().map_or_else(|| node.status().master.is_some(), |c| c.is_replica());
+            self.lanes.starts_as(index as usize, replica, at_us, out);
+        }
+        if matches!(change.what, TapeKind::Action { .. } | TapeKind::FaultOver { .. }) && out.len() > before {
+            self.lanes.set_walls(walls(world));
+            self.lanes.find_cut_off(at_us, out);
+        } else if of_role {
+            self.lanes.find_cut_off(at_us, out);
+        }
+    }
+}
+
+/// Whether nodes still get their first roles.
+pub fn is_forming(world: &World) -> bool {
+    world.setup().formation.as_ref().is_some_and(|plan| !plan.formed)
+        && world.formation().is_some_and(|f| f.done_at_us.is_none() && f.error.is_none())
+}
+
+impl Recorder for Memory {
+    fn look(&mut self, world: &World, logged: &[u32]) -> u64 {
+        self.follow_nodes(world);
+        let mut new = Vec::new();
+        for change in world.tape_after(self.lanes.after()) {
+            self.follow(world, change, &mut new);
+        }
+        for &index in logged {
+            let stands = || takeover::kind(Subject { world, index }).is_some();
+            self.lanes.check_candidate(index as usize, stands, world.now_us(), &mut new);
+        }
+        // Once a second, with the samples.
+        if world.now_us() >= self.samples.due_us() {
+            let has_forgotten = |by: usize, id: &str| {
+                let cluster = world.node_at(by as u32).and_then(|node| node.cluster());
+                cluster.is_some_and(|cluster| cluster.find(id.as_bytes()).is_none())
+            };
+            self.lanes.drop_forgotten(has_forgotten, world.now_us(), &mut new);
+        }
+        let due_us = self.failovers.look(world, logged, &mut new);
+        self.news.follow_marks(world, &new);
+        for item in new {
+            if self.items.len() == ITEMS_MAX {
+                self.items.drop_first();
+                self.dropped += 1;
+            }
+            self.items.push(item);
+        }
+        self.samples.sample(world);
+        due_us.min(self.samples.due_us())
+    }
+
+    fn process_ends(&mut self, world: &World, node: u32) {
+        // A node that was just added may end in its first turn.
+        self.follow_nodes(world);
+        self.gatherer.note_end(world, node);
+        self.scenes.process_ends(world, node);
+        self.ended_with[node as usize] = key_places::held_by(world, node);
+    }
+
+    fn copy(&self) -> Rc<dyn Recorder> {
+        Rc::new(self.clone())
+    }
+
+    fn copy_len(&self) -> usize {
+        COPY_LEN.0 + self.followed.len() * COPY_LEN.1
+    }
+}

@@ -1,0 +1,136 @@
+//! What the scenes remember of a run. It is a part of the world's [`Memory`](crate::memory::Memory).
+
+use crate::answers::stage::replicas::History;
+use crate::memory::lanes::sentinel::Party;
+use std::rc::Rc;
+use vitrine_core::config::Config;
+use vitrine_core::event::Event;
+use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::view::{TapeChange, TapeKind};
+use vitrine_core::sim::world::World;
+use vitrine_core::sim::{Life, NodeSetup, ProgramKind};
+use vitrine_protocol::model::{Cluster, Scene};
+use vitrine_protocol::questions::stage::server::{DataFile, Start};
+
+/// The most servers that the scene "replicas" has room for, and the most that the scene "server" has.
+const REPLICAS_MAX: usize = 9;
+const SERVERS_MAX: usize = 3;
+/// The most Sentinels that the scene "sentinel" has room for, and the most servers.
+const SENTINELS_MAX: usize = 9;
+const BESIDE_SENTINELS_MAX: usize = 10;
+
+#[derive(Clone, Default)]
+pub struct Notes {
+    /// Whether a server has been a replica in this run, or its redis.conf began as that of one.
+    replicated: bool,
+    /// One for each node. Empty in a world that only the ring can show.
+    pub nodes: Vec<NodeNotes>,
+}
+
+#[derive(Clone, Default)]
+pub struct NodeNotes {
+    /// Its last start, until it writes a snapshot or ends.
+    pub start: Option<Start>,
+    /// When its last process began to serve, in virtual microseconds.
+    ready_us: u64,
+    /// From when to when the process ran that ended last.
+    pub ran_us: Option<(u64, u64)>,
+    /// Whether a loss of power ended it.
+    pub lost_power: bool,
+    /// Its replication stream at that end.
+    pub history: Option<Rc<History>>,
+    /// Whether its last resynchronisation as a replica was a full one.
+    pub copied_fully: Option<bool>,
+}
+
+/// What a node's redis.conf says now, which is what its next start goes by.
+pub fn conf_on_disk(world: &World, name: &str) -> Option<Config> {
+    Config::parse(&String::from_utf8_lossy(&world.read_file(name, CONF_PATH)?)).ok()
+}
+
+/// For each node, whose majority it depends on; empty in a world without Sentinels.
+pub fn parties(world: &World) -> Vec<Party> {
+    let party = |node: &NodeSetup| match node.program() {
+        ProgramKind::Sentinel => Party::Sentinel,
+        _ if conf_on_disk(world, &node.name).is_some_and(|conf| conf.cluster_enabled) => Party::Masters,
+        _ => Party::Watched,
+    };
+    world.sentinels().next().map_or_else(Vec::new, |_| world.setup().nodes.iter().map(party).collect())
+}
+
+impl Notes {
+    pub fn new(world: &World) -> Notes {
+        let nodes = &world.setup().nodes;
+        if nodes.len() > REPLICAS_MAX || nodes.iter().any(|node| !node.program().holds_data()) {
+            return Notes::default();
+        }
+        let confs: Vec<Config> = nodes.iter().filter_map(|node| conf_on_disk(world, &node.name)).collect();
+        if confs.iter().any(|conf| conf.cluster_enabled) {
+            return Notes::default();
+        }
+        Notes {
+            replicated: confs.iter().any(|conf| conf.replicaof.is_some()),
+            nodes: vec![NodeNotes::default(); nodes.len()],
+        }
+    }
+
+    /// The world has one more node.
+    pub fn add(&mut self, node: &NodeSetup) {
+        let is_server =
+            node.program().holds_data() && Config::parse(&node.conf).is_ok_and(|conf| !conf.cluster_enabled);
+        if is_server && (1..REPLICAS_MAX).contains(&self.nodes.len()) {
+            self.nodes.push(NodeNotes::default());
+        } else {
+            self.nodes.clear();
+        }
+    }
+
+    /// The scene for this world. It does not change when a server is off or is promoted.
+    pub fn scene(&self, cluster: &Cluster) -> Scene {
+        let sentinels = cluster.sentinels().count();
+        match self.nodes.len() {
+            _ if (1..=SENTINELS_MAX).contains(&sentinels)
+                && cluster.nodes.len() - sentinels <= BESIDE_SENTINELS_MAX =>
+            {
+                Scene::Sentinel
+            }
+            _ if !cluster.is_outside() => Scene::Ring,
+            2.. if self.replicated => Scene::Replicas,
+            1..=SERVERS_MAX => Scene::Server,
+            _ => Scene::Ring,
+        }
+    }
+
+    pub fn follow(&mut self, world: &World, change: &TapeChange) {
+        let Some((index, notes)) = change.node.and_then(|at| Some((at, self.nodes.get_mut(at as usize)?)))
+        else {
+            return;
+        };
+        notes.lost_power |= change.what == TapeKind::Process { life: Life::PowerLost };
+        let (TapeKind::Node { event }, Some(node)) = (&change.what, world.node_at(index)) else { return };
+        match *event {
+            Event::Ready { keys } => {
+                let from = DataFile::read_with(node.config());
+                let again = notes.ran_us.is_some() || keys > 0;
+                notes.start = again.then_some(Start { at_us: change.at_us, keys, from });
+                (notes.ready_us, notes.copied_fully) = (change.at_us, None);
+                self.replicated |= node.status().master.is_some();
+            }
+            Event::Role { replica, .. } => {
+                self.replicated |= replica;
+                notes.copied_fully = None;
+            }
+            Event::Resync { full, .. } => notes.copied_fully = Some(full),
+            Event::Saved { .. } => notes.start = None,
+            _ => {}
+        }
+    }
+
+    pub fn process_ends(&mut self, world: &World, index: u32) {
+        if let (Some(notes), Some(node)) = (self.nodes.get_mut(index as usize), world.node_at(index)) {
+            (notes.start, notes.lost_power) = (None, false);
+            notes.ran_us = Some((notes.ready_us, world.now_us()));
+            notes.history = Some(Rc::new(History::of(node)));
+        }
+    }
+}

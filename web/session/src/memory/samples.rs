@@ -1,0 +1,232 @@
+//! What the charts are drawn from. The worker takes a sample at every second of virtual time, from what the engine says of itself. The last
+//! minutes are kept as they are. Of the whole run, two neighbours become one when there are too many.
+//!
+//! The samples are part of the [`Memory`](crate::memory::Memory) of a run, so they go back in time with it.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::questions::charts::{ChartLine, Lines, Quantity};
+
+/// How many samples of the whole run are kept.
+const SAMPLES_MAX: usize = 600;
+/// How many of the last seconds are kept one by one.
+const RECENT_MAX: usize = 300;
+/// How many points of a line are sent.
+const POINTS_MAX: usize = 200;
+/// How many points a small line has.
+const SPARK_POINTS: usize = 40;
+/// Up to so many nodes have lines of their own; of more, their sum or the worst of them is drawn.
+const NODES_MAX: usize = 12;
+
+/// The values of a sample that are of the workloads: acknowledged and failed operations, and the three latencies in microseconds.
+const WORK: [(Quantity, &str); 5] = [
+    (Quantity::Operations, "acknowledged"),
+    (Quantity::Operations, "failed"),
+    (Quantity::Latency, "p50"),
+    (Quantity::Latency, "p99"),
+    (Quantity::Latency, "p99.9"),
+];
+/// Those that are of each node, in bytes.
+const NODE: [Quantity; 3] = [Quantity::Memory, Quantity::Offset, Quantity::Lag];
+
+/// What stands in a sample.
+#[derive(Clone)]
+struct Sample {
+    at_s: u64,
+    values: Rc<[f64]>,
+}
+
+/// The samples so far.
+#[derive(Clone, Default)]
+pub struct Samples {
+    /// The replication offset of each node at the last sample, if it was a master or in step with one.
+    offsets: Vec<Option<i64>>,
+    /// By how many bytes each has grown since the sample before.
+    written: Vec<u64>,
+    /// What each value of a sample is.
+    names: Vec<(Quantity, String)>,
+    /// The last minutes, second by second.
+    recent: VecDeque<Sample>,
+    next_s: u64,
+    /// The whole run.
+    whole: VecDeque<Sample>,
+    /// How many seconds a sample of the whole run stands for.
+    every_s: u64,
+    next_of_whole_s: u64,
+}
+
+impl Samples {
+    /// Takes a sample if it is time to.
+    pub fn sample(&mut self, world: &World) {
+        let now_s = world.now_us() / 1_000_000;
+        if now_s < self.next_s {
+            return;
+        }
+        self.next_s = now_s + 1;
+        if self.offsets.len() != world.setup().nodes.len() {
+            self.rename(names(world));
+        }
+        self.note_offsets(world);
+        // The last second that is over.
+        let work = world.workload_second(now_s.saturating_sub(1));
+        let latency = work.latency;
+        let mut values = vec![work.ok as f64, (work.errors + work.unknown) as f64];
+        values.extend([latency.p50_us, latency.p99_us, latency.p999_us].map(|us| us as f64));
+        of_nodes(world, &mut values);
+        let sample = Sample { at_s: now_s, values: values.into() };
+        if now_s >= self.next_of_whole_s {
+            let every_s = self.every_s.max(1);
+            (self.every_s, self.next_of_whole_s) = (every_s, now_s - now_s % every_s + every_s);
+            self.whole.push_back(sample.clone());
+            if self.whole.len() > SAMPLES_MAX {
+                self.thin();
+            }
+        }
+        self.recent.push_back(sample);
+        if self.recent.len() > RECENT_MAX {
+            self.recent.pop_front();
+        }
+    }
+
+    /// Nodes were added, so samples have other values from now on. The old ones keep those that are still there.
+    fn rename(&mut self, names: Vec<(Quantity, String)>) {
+        let places: Vec<Option<usize>> =
+            names.iter().map(|name| self.names.iter().position(|old| old == name)).collect();
+        for sample in self.recent.iter_mut().chain(&mut self.whole) {
+            sample.values =
+                places.iter().map(|place| place.map_or(0.0, |place| sample.values[place])).collect();
+        }
+        self.names = names;
+    }
+
+    /// Two neighbours become one: the mean of what is counted, the worst of what is waited for, the last of what is held.
+    fn thin(&mut self) {
+        let mut old = std::mem::take(&mut self.whole).into_iter();
+        while let Some(mut first) = old.next() {
+            if let Some(second) = old.next() {
+                for (i, (a, b)) in
+                    Rc::make_mut(&mut first.values).iter_mut().zip(second.values.iter().copied()).enumerate()
+                {
+                    *a = match i {
+                        0 | 1 => (*a + b) / 2.0,
+                        2..5 => a.max(b),
+                        _ => b,
+                    };
+                }
+                first.at_s = second.at_s;
+            }
+            self.whole.push_back(first);
+        }
+        self.every_s *= 2;
+    }
+
+    fn note_offsets(&mut self, world: &World) {
+        let offset = |node: Option<&vitrine_core::node::Node>| {
+            let status = node?.status();
+            (!status.loading && status.master.is_none_or(|link| link.up)).then_some(status.offset)
+        };
+        let offsets: Vec<_> = world.nodes().map(offset).collect();
+        let grown = |(now, then): (&Option<i64>, &Option<i64>)| {
+            now.zip(*then).map_or(0, |(now, then)| (now - then).max(0) as u64)
+        };
+        self.written = offsets.iter().zip(&self.offsets).map(grown).collect();
+        self.offsets = offsets;
+    }
+
+    /// For each node, how many bytes it wrote in the last whole second.
+    pub fn written(&self) -> &[u64] {
+        &self.written
+    }
+
+    /// When the next sample is due, in virtual microseconds.
+    pub fn due_us(&self) -> u64 {
+        self.next_s.saturating_mul(1_000_000)
+    }
+
+    /// All lines: of the last minutes, or of the whole run.
+    pub fn lines(&self, whole: bool) -> Lines {
+        let samples = if whole { &self.whole } else { &self.recent };
+        let step = samples.len().div_ceil(POINTS_MAX).max(1);
+        // The newest is always among them.
+        let from = samples.len().saturating_sub(1) % step;
+        let is_all =
+            samples.front().map(|sample| sample.at_s) <= self.whole.front().map(|sample| sample.at_s);
+        let line = |(i, (what, name)): (usize, &(Quantity, String))| ChartLine {
+            what: *what,
+            name: name.clone(),
+            values: values(samples, i, from, step),
+        };
+        Lines {
+            is_all,
+            at_s: samples.iter().skip(from).step_by(step).map(|sample| sample.at_s).collect(),
+            lines: self.names.iter().enumerate().map(line).collect(),
+        }
+    }
+
+    /// The last acknowledged operations a second, and the last 99th percentiles of their latency.
+    pub fn sparks(&self) -> (Vec<f64>, Vec<f64>) {
+        let from = self.recent.len().saturating_sub(SPARK_POINTS);
+        (values(&self.recent, 0, from, 1), values(&self.recent, 3, from, 1))
+    }
+}
+
+/// One value of every `step`th sample.
+fn values(samples: &VecDeque<Sample>, i: usize, from: usize, step: usize) -> Vec<f64> {
+    let samples = samples.iter().skip(from).step_by(step);
+    samples.map(|sample| sample.values.get(i).copied().unwrap_or(0.0)).collect()
+}
+
+fn names(world: &World) -> Vec<(Quantity, String)> {
+    let nodes = &world.setup().nodes;
+    let mut names: Vec<_> = WORK.iter().map(|&(what, name)| (what, name.to_owned())).collect();
+    for what in NODE {
+        if nodes.len() <= NODES_MAX {
+            names.extend(nodes.iter().map(|node| (what, node.name.clone())));
+        } else {
+            let all = match what {
+                Quantity::Memory => "of all nodes",
+                Quantity::Offset => "highest",
+                _ => "furthest behind",
+            };
+            names.push((what, all.to_owned()));
+        }
+    }
+    names
+}
+
+fn of_nodes(world: &World, values: &mut Vec<f64>) {
+    let setup = world.setup();
+    let memory: Vec<f64> =
+        world.nodes().map(|node| node.map_or(0.0, |node| node.used_memory() as f64)).collect();
+    let status: Vec<_> = world.nodes().map(|node| node.map(|node| node.status())).collect();
+    let offset: Vec<f64> =
+        status.iter().map(|s| s.as_ref().map_or(0.0, |s| s.offset.max(0) as f64)).collect();
+    let lag: Vec<f64> = (status.iter().zip(&offset))
+        .map(|(s, own)| {
+            let master = s.as_ref().and_then(|s| s.master.as_ref());
+            let at = master.and_then(|m| world.node_of_address(&m.host, m.port));
+            at.and_then(|at| offset.get(at as usize)).map_or(0.0, |of_master| (of_master - own).max(0.0))
+        })
+        .collect();
+    if setup.nodes.len() <= NODES_MAX {
+        values.extend(memory.into_iter().chain(offset).chain(lag));
+    } else {
+        let most = |of: &[f64]| of.iter().copied().fold(0.0, f64::max);
+        values.extend([memory.iter().sum(), most(&offset), most(&lag)]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_many_nodes_each_line_says_which_value_it_draws() {
+        let engine =
+            crate::engine::Engine::open("vitrine 1\ncluster shards 7 replicas 1\nformed\n", true).unwrap();
+        let names: Vec<String> =
+            names(engine.world()).into_iter().skip(WORK.len()).map(|(_, name)| name).collect();
+        assert_eq!(names, ["of all nodes", "highest", "furthest behind"]);
+    }
+}

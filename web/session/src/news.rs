@@ -1,0 +1,131 @@
+//! What is worth seeing in a run: where `next` and `last` stop when no kind of event is given.
+//!
+//! That is every mark on the tape, and a few things that have no mark. What all nodes find out one after the other counts once.
+
+use std::collections::BTreeSet;
+use vitrine_core::event::{Event, Opinion};
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::trace::Life;
+use vitrine_core::sim::trace::explain::action_words;
+use vitrine_core::sim::view::{TapeChange, TapeKind};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::TapeItem;
+use vitrine_protocol::shared::secrets::masked;
+
+/// Something worth seeing.
+#[derive(Clone)]
+pub struct Item {
+    /// How many steps of the run have happened right after it.
+    pub step: u64,
+    /// Its virtual instant, in microseconds.
+    pub at_us: u64,
+    pub text: String,
+}
+
+/// The latest news of a run. It goes back in time with the world, so two items are enough to reach all earlier ones.
+#[derive(Clone, Default)]
+pub struct News {
+    latest: Option<Item>,
+    before: Option<Item>,
+    /// The nodes that somebody suspects.
+    suspected: BTreeSet<u32>,
+    /// Whether the cluster was last said to be down.
+    down: bool,
+    /// The node that got slots last. A move of a thousand slots is news once.
+    receiver: Option<u32>,
+}
+
+impl News {
+    /// The latest item, if it came after this step.
+    pub fn after(&self, step: u64) -> Option<&Item> {
+        self.latest.as_ref().filter(|item| item.step > step)
+    }
+
+    /// The last item before the present step.
+    pub fn before(&self, step: u64) -> Option<&Item> {
+        self.latest.iter().chain(&self.before).find(|item| item.step < step)
+    }
+
+    /// Takes in what a step has put on the tape. A mark says more than anything else of the same step.
+    pub fn follow_marks(&mut self, world: &World, items: &[TapeItem]) {
+        if let Some(TapeItem::Mark { text, .. }) =
+            items.iter().find(|item| matches!(item, TapeItem::Mark { .. }))
+        {
+            self.add(world, text.clone());
+        }
+    }
+
+    /// Takes in a change that may have no mark. `by_id` finds a node by its cluster id.
+    pub fn follow(&mut self, world: &World, change: &TapeChange, by_id: impl Fn(&str) -> Option<u32>) {
+        let text = match (&change.what, change.node) {
+            (TapeKind::Action { action: Action::TypeLine { terminal, line } }, _) => {
+                Some(action_words(&Action::TypeLine { terminal: *terminal, line: masked(line) }))
+            }
+            (TapeKind::Process { life: Life::Exited { .. } | Life::Refused { .. } }, Some(node)) => {
+                Some(format!("{} has exited", name(world, node)))
+            }
+            (TapeKind::Node { event }, Some(node)) => self.of_event(world, node, event, by_id),
+            _ => None,
+        };
+        if let Some(text) = text {
+            self.add(world, text);
+        }
+    }
+
+    fn of_event(
+        &mut self,
+        world: &World,
+        node: u32,
+        event: &Event,
+        by_id: impl Fn(&str) -> Option<u32>,
+    ) -> Option<String> {
+        let who = name(world, node);
+        match event {
+            Event::Opinion { about, opinion } => {
+                let about = by_id(about)?;
+                let other = name(world, about);
+                match opinion {
+                    Opinion::Ok => {
+                        self.suspected.remove(&about).then(|| format!("{who} reaches {other} again"))
+                    }
+                    _ => self.suspected.insert(about).then(|| format!("{who} suspects {other}: PFAIL")),
+                }
+            }
+            Event::ClusterState { ok } if *ok == self.down => {
+                self.down = !ok;
+                Some(format!("{who} says that the cluster is {}", if *ok { "up again" } else { "down" }))
+            }
+            Event::Sentinel(event) => {
+                let about = world.name_at_place(event.about.as_ref()?);
+                match (event.kind.as_str(), event.text.starts_with("master ")) {
+                    ("+sdown", true) => Some(format!("{who} suspects {about}: sdown")),
+                    ("-sdown", true) => Some(format!("{who} reaches {about} again")),
+                    ("+selected-slave", _) => Some(format!("{who} chooses {about}")),
+                    ("+switch-master", _) => Some(format!("{who} announces {about} as the master")),
+                    _ => None,
+                }
+            }
+            Event::MasterLink { up: true } => Some(format!("{who} is in sync with its master")),
+            Event::Slots { owner: Some(owner), .. }
+                if self.receiver != Some(node) && by_id(owner) == Some(node) =>
+            {
+                self.receiver = Some(node);
+                Some(format!("{who} gets slots"))
+            }
+            _ => None,
+        }
+    }
+
+    fn add(&mut self, world: &World, text: String) {
+        let step = world.steps();
+        if let Some(earlier) =
+            self.latest.replace(Item { step, at_us: world.now_us(), text }).filter(|item| item.step < step)
+        {
+            self.before = Some(earlier);
+        }
+    }
+}
+
+fn name(world: &World, node: u32) -> &str {
+    &world.setup().nodes[node as usize].name
+}

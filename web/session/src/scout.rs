@@ -1,0 +1,249 @@
+//! Finds out what happens in a scenario, by playing it ahead in a world of its own.
+
+use crate::memory::is_forming;
+use crate::memory::lanes::action_mark;
+use std::mem::discriminant;
+use vitrine_core::event::Event;
+use vitrine_core::sim::fault::Action;
+use vitrine_core::sim::scenario::{Command, Player, Scenario, TimeCommand, TimedCommand, When};
+use vitrine_core::sim::view::{TapeChange, TapeKind};
+use vitrine_core::sim::world::World;
+use vitrine_protocol::cover::words::clause;
+use vitrine_protocol::cover::{Happening, LEAD_US, Moment, Outline};
+use vitrine_protocol::model::TapeMark;
+
+/// How many events happen between two looks.
+const EVENTS_PER_LOOK: u64 = 64;
+/// A run can last for years. The scout gives up after so many events.
+const EVENTS_MAX: u64 = 5_000_000;
+/// How many moments of one kind are kept.
+const MOMENTS_MAX: usize = 40;
+/// Lost writes are counted after a change on the tape, but no more often than this, in virtual microseconds.
+const COUNT_EVERY_US: u64 = 100_000;
+
+/// What a run is watched from.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Opening {
+    Nothing,
+    Command,
+    Fault,
+}
+
+impl Opening {
+    fn of(happening: &Happening) -> Opening {
+        match happening {
+            Happening::Fault(..) => Opening::Fault,
+            Happening::Command(_) => Opening::Command,
+            _ => Opening::Nothing,
+        }
+    }
+
+    fn of_step(step: &TimedCommand) -> Opening {
+        match &step.what {
+            Command::Say { .. } => Opening::Command,
+            Command::Act(action) => of_action(action).as_ref().map_or(Opening::Nothing, Opening::of),
+            _ => Opening::Nothing,
+        }
+    }
+}
+
+/// Where watching starts, in virtual microseconds: at `from_us`, or later once the cluster is ready, but before `before_us`.
+#[derive(Clone, Copy)]
+pub struct Start {
+    pub from_us: u64,
+    pub before_us: u64,
+}
+
+/// A scenario that is played ahead.
+pub struct Scout {
+    /// None once it is over or was given up.
+    player: Option<Box<Player>>,
+    opening: Opening,
+    /// Known once the first fault is found, or the first command of a run without faults.
+    pub start: Option<Start>,
+    /// Up to this instant there is nothing to watch.
+    pub quiet_us: u64,
+    /// What happens before this instant is not told: it was done before the check of a runbook.
+    tells_from_us: u64,
+    /// How many writes were lost by then, once it has come.
+    lost_before: Option<u64>,
+    events: u64,
+    /// The number of the last change of the tape that was looked at.
+    seen: u64,
+    /// When the tape changed last, if lost writes were not counted since.
+    changed_us: Option<u64>,
+    counted_us: u64,
+    pub outline: Outline,
+}
+
+impl Scout {
+    /// A scout that has seen nothing yet.
+    ///
+    /// # Errors
+    /// There can be no such world.
+    pub fn new(scenario: &Scenario) -> Result<Scout, String> {
+        let mut player = scenario.play()?;
+        player.host_mut().keep_ledger(true);
+        player.host_mut().run_apps_with(crate::code::runner());
+        let opening = scenario.steps.iter().map(Opening::of_step).max().unwrap_or(Opening::Nothing);
+        let empty = opening == Opening::Nothing;
+        // A runbook is watched from its first line, whatever was done before.
+        let runbook = vitrine_files::runbook::start_in(scenario);
+        let runbook = runbook.map(|us| Start { from_us: us.saturating_sub(LEAD_US / 3), before_us: us });
+        let tells_from_us = runbook.map(|start| start.from_us);
+        Ok(Scout {
+            player: (!empty).then(|| Box::new(player)),
+            opening,
+            start: runbook.or(empty.then_some(Start { from_us: 0, before_us: u64::MAX })),
+            quiet_us: tells_from_us.unwrap_or(0),
+            tells_from_us: tells_from_us.unwrap_or(0),
+            lost_before: tells_from_us.is_none().then_some(0),
+            events: 0,
+            seen: 0,
+            changed_us: None,
+            counted_us: 0,
+            outline: Outline { end_us: written_end_us(scenario), whole: empty, ..Outline::default() },
+        })
+    }
+
+    /// Whether the scenario has a fault or a command.
+    pub fn has_something(&self) -> bool {
+        self.opening != Opening::Nothing
+    }
+
+    /// Whether there is more to find out.
+    pub fn is_looking(&self) -> bool {
+        self.player.is_some()
+    }
+
+    /// Plays a few events.
+    pub fn go_on(&mut self) {
+        let Some(mut player) = self.player.take() else { return };
+        let until_us = if self.lost_before.is_some() { u64::MAX } else { self.tells_from_us };
+        let progress = player.go_on_until(until_us, EVENTS_PER_LOOK);
+        let over = player.is_over();
+        let world = player.world();
+        let now_us = world.now_us();
+        self.events += progress.events;
+        for change in world.tape_after(self.seen) {
+            (self.seen, self.changed_us) = (change.number, Some(change.at_us));
+            if let Some(what) = of_change(world, change).filter(|_| self.lost_before.is_some()) {
+                self.find_start(world, change.at_us, &what);
+                self.note(change.at_us, what);
+            }
+        }
+        if self.lost_before.is_none() && progress.reached {
+            self.lost_before = Some(lost_in(world));
+        }
+        if over || (self.changed_us.is_some() && now_us >= self.counted_us + COUNT_EVERY_US) {
+            self.count_losses(world);
+        }
+        self.quiet_us = self.start.map_or(now_us.saturating_sub(LEAD_US), |start| start.from_us);
+        if over {
+            (self.outline.end_us, self.outline.whole) = (Some(now_us), true);
+        } else if self.events >= EVENTS_MAX {
+            self.outline.gaps_from_us.get_or_insert(now_us);
+        }
+        if over || self.events >= EVENTS_MAX {
+            self.start.get_or_insert(Start { from_us: self.quiet_us, before_us: now_us });
+        } else {
+            self.player = Some(player);
+        }
+    }
+
+    fn find_start(&mut self, world: &World, at_us: u64, what: &Happening) {
+        if self.start.is_none() && Opening::of(what) == self.opening {
+            // A cluster that is still being formed looks broken, and answers no command.
+            let too_early = self.opening == Opening::Command && is_forming(world);
+            let before_us = if too_early { u64::MAX } else { at_us };
+            self.start = Some(Start { from_us: at_us.saturating_sub(LEAD_US), before_us });
+        }
+    }
+
+    fn note(&mut self, at_us: u64, what: Happening) {
+        let outline = &mut self.outline;
+        match what {
+            Happening::Fault(..) => outline.faults += 1,
+            Happening::Command(_) => outline.commands += 1,
+            Happening::Takeover(_) => outline.takeovers += 1,
+            Happening::Repair(..) | Happening::Loss(_) => {}
+        }
+        let alike = outline.moments.iter().filter(|moment| discriminant(&moment.what) == discriminant(&what));
+        if alike.count() < MOMENTS_MAX {
+            outline.moments.push(Moment { at_us, what });
+        } else if self.opening == Opening::Command || !matches!(what, Happening::Command(_)) {
+            // Where there are faults, the cover does not miss a command.
+            outline.gaps_from_us.get_or_insert(at_us);
+        }
+    }
+
+    fn count_losses(&mut self, world: &World) {
+        self.counted_us = world.now_us();
+        let at_us = self.changed_us.take().unwrap_or(self.counted_us);
+        let lost = self.lost_before.map_or(0, |before| lost_in(world).saturating_sub(before));
+        if lost > std::mem::replace(&mut self.outline.lost, lost) {
+            self.note(at_us, Happening::Loss(lost));
+        }
+    }
+}
+
+fn lost_in(world: &World) -> u64 {
+    world.ledger_counts().map_or(0, |counts| counts.lost)
+}
+
+/// Where a scenario ends, if its lines say so. Those of a recorded run do.
+fn written_end_us(scenario: &Scenario) -> Option<u64> {
+    let mut now_us = Some(scenario.setup.start_us);
+    for step in &scenario.steps {
+        now_us = match step.when {
+            When::At { us } | When::Exact { us, .. } => Some(us),
+            When::After { us } => now_us.map(|now_us| now_us.saturating_add(us)),
+            When::Next | When::Every { .. } => now_us,
+        };
+        now_us = match &step.what {
+            Command::Time(TimeCommand::RunUntil { us, .. }) => Some(*us),
+            Command::Time(TimeCommand::RunFor { us }) => now_us.map(|now_us| now_us.saturating_add(*us)),
+            Command::Expect(expect) if expect.within_us.or(expect.for_us).is_some() => None,
+            _ => now_us,
+        };
+    }
+    now_us
+}
+
+fn of_change(world: &World, change: &TapeChange) -> Option<Happening> {
+    match &change.what {
+        TapeKind::Action { action } => of_action(action),
+        TapeKind::FaultOver { .. } => {
+            let node = change.node.and_then(|node| world.setup().nodes.get(node as usize));
+            let whose = node.map_or("A fault".to_owned(), |node| format!("The fault of {}", node.name));
+            Some(Happening::Repair(TapeMark::Heal, format!("{whose} ends")))
+        }
+        TapeKind::Node { event: Event::Sentinel(event) } if event.kind == "+promoted-slave" => {
+            Some(Happening::Takeover(world.name_at_place(event.about.as_ref()?)))
+        }
+        TapeKind::Node { event: Event::Promoted { .. } } => {
+            Some(Happening::Takeover(world.setup().nodes.get(change.node? as usize)?.name.clone()))
+        }
+        _ => None,
+    }
+}
+
+fn of_action(action: &Action) -> Option<Happening> {
+    use Action as A;
+    Some(match action {
+        A::StopWorkload { .. } | A::StopApp { .. } | A::StopMovingSlots => return None,
+        A::TypeLine { .. }
+        | A::Send { .. }
+        | A::StartWorkload { .. }
+        | A::StartApp { .. }
+        | A::MoveSlots { .. }
+        | A::WriteConf { .. }
+        | A::AddNode { .. }
+        | A::Upload { .. }
+        | A::CopyFile { .. } => Happening::Command(clause(action)),
+        A::Start { .. } | A::Resume { .. } | A::Heal { .. } | A::EndFault { .. } => {
+            Happening::Repair(action_mark(action)?.0, clause(action))
+        }
+        _ => Happening::Fault(action_mark(action)?.0, clause(action)),
+    })
+}

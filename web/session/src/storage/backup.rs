@@ -1,0 +1,116 @@
+//! A store as a text file, and back: what a visitor saves when the page cannot read its own storage, and what any later version opens.
+//!
+//! The text is JSON: `[{ "name", "version", "stores": { store: [[key, value], …] } }]`, with bytes as `{ "u8": BASE64 }`.
+
+use crate::storage::durable_snapshot::FileRecord;
+use crate::storage::records::{Meta, Records};
+use crate::storage::{DATABASE, VERSION, WORLD};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+#[derive(Serialize, Deserialize)]
+struct Database {
+    name: String,
+    version: u32,
+    stores: Stores,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+struct Stores {
+    #[serde(default)]
+    meta: Vec<(String, Value)>,
+    #[serde(default)]
+    names: Vec<(String, (u32, u64))>,
+    #[serde(default)]
+    blocks: Vec<((u32, u32), Bytes)>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Bytes {
+    u8: String,
+}
+
+/// Whether a text looks like a saved store, and not like a scenario or a link.
+pub fn is_one(text: &str) -> bool {
+    text.trim_start().starts_with('[')
+}
+
+/// The records as text.
+///
+/// # Errors
+/// None for records that were read.
+pub fn to_text(records: &Records) -> Result<String, String> {
+    let meta = match &records.meta {
+        Some(meta) => vec![(WORLD.to_owned(), serde_json::to_value(meta).map_err(|e| e.to_string())?)],
+        None => Vec::new(),
+    };
+    let names = records.names.iter().map(|(key, file)| (key.clone(), (file.id, file.len))).collect();
+    let blocks = records.blocks.iter().map(|(key, bytes)| (*key, Bytes { u8: STANDARD.encode(bytes) }));
+    let stores = Stores { meta, names, blocks: blocks.collect() };
+    let database = Database { name: DATABASE.to_owned(), version: VERSION, stores };
+    serde_json::to_string(&[database]).map_err(|error| error.to_string())
+}
+
+/// The records out of a text.
+///
+/// # Errors
+/// Why it is no saved store, with the place.
+pub fn from_text(text: &str) -> Result<Records, String> {
+    let text = text.trim_start_matches('\u{feff}');
+    let no_store = |why: String| format!("This file is not a cluster saved by Vitrine: {why}.");
+    let databases: Vec<Database> = serde_json::from_str(text).map_err(|error| no_store(error.to_string()))?;
+    let Some(database) = databases.into_iter().find(|database| database.name == DATABASE) else {
+        return Err(no_store(format!("it holds no database `{DATABASE}`")));
+    };
+    if database.version > VERSION {
+        return Err(format!(
+            "A newer version of Vitrine saved this file (format {}; this page reads {VERSION}): reload the page for the newest version.",
+            database.version
+        ));
+    }
+    let Stores { meta, names, blocks } = database.stores;
+    let world = meta.into_iter().find(|(key, _)| key == WORLD).map(|(_, value)| value);
+    let meta: Option<Meta> =
+        world.map(serde_json::from_value).transpose().map_err(|e| no_store(e.to_string()))?;
+    let mut records = Records { meta, ..Records::default() };
+    records.names = names.into_iter().map(|(key, (id, len))| (key, FileRecord { id, len })).collect();
+    for (key, bytes) in blocks {
+        let bytes = STANDARD.decode(bytes.u8).map_err(|e| no_store(format!("block {key:?}: {e}")))?;
+        records.blocks.push((key, bytes));
+    }
+    records.blocks.sort_by_key(|(key, _)| *key);
+    Ok(records)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RELEASED: &str = include_str!("../../../../tests/corpus/browser/ca545ae.json");
+
+    #[test]
+    fn a_store_comes_back_as_it_was_saved() {
+        let records = from_text(RELEASED).unwrap();
+        assert_eq!(from_text(&to_text(&records).unwrap()), Ok(records.clone()));
+        let stored = records.into_world().unwrap().expect("a world");
+        assert_eq!(stored.images.len(), 6);
+    }
+
+    #[test]
+    fn what_is_no_saved_store_is_refused_in_a_sentence() {
+        for (text, why) in [
+            ("[]", "it holds no database"),
+            ("[1]", "line 1"),
+            ("[{\"name\":\"vitrine\",\"version\":2,\"stores\":{}}]", "A newer version"),
+            (
+                "[{\"name\":\"vitrine\",\"version\":1,\"stores\":{\"blocks\":[[[0,0],{\"u8\":\"?\"}]]}}]",
+                "block (0, 0)",
+            ),
+        ] {
+            let refused = from_text(text).unwrap_err();
+            assert!(refused.contains(why), "{text}: {refused}");
+        }
+    }
+}

@@ -1,0 +1,12 @@
+//! The stored form of a cluster. The worker writes it to IndexedDB.
+
+pub mod backup;
+pub mod durable_snapshot;
+pub mod records;
+
+/// The database of the cluster that the page comes back to.
+pub const DATABASE: &str = "vitrine";
+/// The version of the database's layout (`storage/idb.rs` in vitrine-worker).
+pub const VERSION: u32 = 1;
+/// The key of the world's record.
+pub const WORLD: &str = "world";

@@ -1,0 +1,125 @@
+//! What the browser's store holds, as plain data, and the world that it makes.
+//!
+//! The layout is version 1 of the database: object stores `meta`, `names` and `blocks` (see [`vitrine_worker::storage::idb`]). A copy of a store
+//! as a file holds the same records as JSON ([`super::backup`]).
+
+use crate::engine::Images;
+use crate::engine::begin::setup_of;
+use crate::storage::durable_snapshot::{BLOCK_LEN, FileRecord, Name};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use vitrine_protocol::shared::seeds::seed_of;
+use vitrine_protocol::shared::words;
+
+/// What a world is restored with besides its files.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Meta {
+    /// The seed of its first run, in hexadecimal.
+    pub seed: String,
+    /// How many runs there were before this one.
+    pub runs: u32,
+    /// What the cluster's clocks showed at the cut, in microseconds since the Unix epoch, in decimal digits.
+    pub wall_us: String,
+    /// The virtual instant of the cut in its run, in microseconds.
+    pub cut_us: f64,
+    /// What the world is made of: the head of a scenario as text, or nothing for the usual six nodes.
+    #[serde(default)]
+    pub setup: String,
+}
+
+impl Meta {
+    /// The world in a few words: `6 nodes, seed 0x5eed2f81`.
+    pub fn describe(&self) -> String {
+        let seed = format!("seed {}", self.seed);
+        match setup_of(&self.setup, seed_of(&self.seed)) {
+            Ok(setup) => format!("{}, {seed}", words::count(setup.nodes.len(), "node", "nodes")),
+            Err(_) => seed,
+        }
+    }
+}
+
+/// The records of a store as they were read, in the order of their keys.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Records {
+    /// What the world is restored with; a store without it holds no world.
+    pub meta: Option<Meta>,
+    /// `node\npath` and what it points to.
+    pub names: Vec<(String, FileRecord)>,
+    /// `[file, block]` and the bytes.
+    pub blocks: Vec<((u32, u32), Vec<u8>)>,
+}
+
+/// A stored world.
+#[derive(Clone, Debug)]
+pub struct Stored {
+    /// What it is restored with.
+    pub meta: Meta,
+    /// Its names.
+    pub names: BTreeMap<Name, FileRecord>,
+    /// Its files.
+    pub images: Images,
+}
+
+impl Records {
+    /// The world that these records are of, if there is one.
+    ///
+    /// # Errors
+    /// The records do not fit together: which file lacks what.
+    pub fn into_world(self) -> Result<Option<Stored>, String> {
+        let Some(meta) = self.meta else { return Ok(None) };
+        let mut files: BTreeMap<u32, Vec<u8>> = BTreeMap::new();
+        for ((id, block), bytes) in self.blocks {
+            let file = files.entry(id).or_default();
+            let at = block as usize * BLOCK_LEN as usize;
+            // A block of zeros may be missing, as in a sparse file.
+            if file.len() < at {
+                file.resize(at, 0);
+            }
+            file.extend(bytes);
+        }
+        let mut stored = Stored { meta, names: BTreeMap::new(), images: BTreeMap::new() };
+        for (key, record) in self.names {
+            let Some((node, path)) = key.split_once('\n') else {
+                return Err(format!("`{key}` does not name a node's file"));
+            };
+            let bytes = files.remove(&record.id).unwrap_or_default();
+            if bytes.len() as u64 != record.len {
+                return Err(format!("{node}'s {path} has {} bytes instead of {}", bytes.len(), record.len));
+            }
+            stored.images.entry(node.to_owned()).or_default().insert(path.to_owned(), bytes);
+            stored.names.insert(Name { node: node.to_owned(), path: path.to_owned() }, record);
+        }
+        Ok(Some(stored))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn records() -> Records {
+        let meta =
+            Meta { seed: "0x1".into(), runs: 0, wall_us: "5".into(), cut_us: 1.0, setup: String::new() };
+        let names = vec![("A1\nredis.conf".into(), FileRecord { id: 3, len: BLOCK_LEN + 2 })];
+        let blocks = vec![((3, 0), vec![7; BLOCK_LEN as usize]), ((3, 1), vec![8, 9])];
+        Records { meta: Some(meta), names, blocks }
+    }
+
+    #[test]
+    fn files_are_joined_from_their_blocks() {
+        let stored = records().into_world().unwrap().unwrap();
+        let file = &stored.images["A1"]["redis.conf"];
+        assert_eq!((file.len() as u64, &file[BLOCK_LEN as usize..]), (BLOCK_LEN + 2, &[8, 9][..]));
+        assert_eq!(Records { meta: None, ..records() }.into_world().unwrap().map(|s| s.meta), None);
+    }
+
+    #[test]
+    fn records_that_do_not_fit_together_are_refused() {
+        let mut short = records();
+        short.blocks.pop();
+        assert!(short.into_world().unwrap_err().contains("A1's redis.conf has"));
+        let mut nameless = records();
+        nameless.names[0].0 = "redis.conf".into();
+        assert!(nameless.into_world().unwrap_err().contains("`redis.conf` does not name"));
+    }
+}

@@ -1,0 +1,28 @@
+//! The users of a node, as the pane describes them.
+
+use crate::panels::config::rules;
+use vitrine_protocol::questions::config::Config;
+use vitrine_session::engine::Engine;
+use vitrine_session::testing::{formed, told, typed};
+
+#[test]
+fn users_are_told_even_if_nobody_may_log_in() {
+    let mut engine = formed();
+    let users = |engine: &mut Engine| told(engine, Config { node: "A1".into() }).unwrap().users;
+    let before = users(&mut engine);
+    let [default] = &before[..] else { panic!("{before:?}") };
+    assert_eq!((default.name.as_str(), default.is_on), ("default", true));
+    assert_eq!(default.line, "user default on nopass ~* &* +@all");
+    assert_eq!(rules::allowed(&default.allows[0], false), "May do everything.");
+
+    let lines = ["ACL SETUSER ann on >secret ~cart:* +@read (~log:* +append)", "ACL SETUSER default off"];
+    typed(&mut engine, &lines.map(|line| format!(":A1> {line}")).each_ref().map(String::as_str));
+    let after = users(&mut engine);
+    let [ann, default] = &after[..] else { panic!("{after:?}") };
+    assert!(!default.is_on && rules::login(default).starts_with("Nobody"), "{default:?}");
+    assert_eq!(rules::login(ann), "Logging in needs the password.");
+    let may: Vec<String> =
+        ann.allows.iter().enumerate().map(|(at, allowed)| rules::allowed(allowed, at > 0)).collect();
+    assert_eq!(may[0], "May run only read commands, on keys like cart:* and no channels.");
+    assert_eq!(may[1], "Also may run only APPEND, on keys like log:* and no channels.");
+}

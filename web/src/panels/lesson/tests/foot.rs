@@ -1,0 +1,318 @@
+//! The foot of a lesson's card: every state has a next thing, and who presses only that gets through.
+
+use crate::panels::lesson::following::following;
+use crate::panels::lesson::spoken::{hints, news};
+use crate::shell::tools::Tool;
+use std::rc::Rc;
+use vitrine_core::sim::setup::Setup;
+use vitrine_protocol::lesson::course::groups;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::obstacles::obstacles;
+use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::lesson::{Learn, LessonState};
+use vitrine_protocol::{FromWorker, ToEngine};
+use vitrine_session::engine::testing::{formed, pass, printed};
+use vitrine_session::engine::{Engine, Flow};
+use vitrine_session::memory::Memory;
+use vitrine_session::testing::lessons;
+
+const WELCOME: &str = include_str!("../../../../../static/lessons/welcome.md");
+
+/// Somebody in front of a lesson.
+pub(super) struct Learner {
+    lesson: Rc<Lesson>,
+    pub engine: Engine,
+    hint: bool,
+    state: Option<LessonState>,
+    /// What a screen reader has said.
+    heard: Vec<String>,
+}
+
+impl Learner {
+    pub fn new(text: &str, step: usize) -> Learner {
+        let lesson = Lesson::parse(text).unwrap();
+        let engine = Engine::of_lesson(lesson.clone(), step).unwrap();
+        let mut learner = Learner { lesson, engine, hint: false, state: None, heard: Vec::new() };
+        assert_eq!(learner.next(), Next::Preparing);
+        while learner.next() == Next::Preparing {
+            learner.engine.go_on_alone();
+        }
+        learner
+    }
+
+    /// A lesson of one step on one server.
+    pub fn of_lines(lines: &str) -> Learner {
+        Learner::new(
+            &format!("# T\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## S\n\n```vitrine\n{lines}\n```\n"),
+            0,
+        )
+    }
+
+    pub fn next(&mut self) -> Next {
+        let state = self.engine.lesson_state().unwrap();
+        self.heard.extend(news(&self.lesson, self.state.as_ref(), &state));
+        let step = state.step as usize;
+        Next::of(&self.lesson, Some(self.state.insert(state)), step, self.hint)
+    }
+
+    pub fn state(&self) -> LessonState {
+        self.engine.lesson_state().unwrap()
+    }
+
+    /// Presses the foot, and gives what it offers then. Answers are tried from the last of the text to the first.
+    pub fn press(&mut self) -> Next {
+        let state = self.state();
+        let what = match self.next() {
+            Next::Run(task) => Learn::Run { task: task as u32 },
+            Next::Answer(task) => {
+                let Task::Question(question) = &self.lesson.steps[state.step as usize].tasks[task] else {
+                    panic!()
+                };
+                let answer = (0..question.answers.len() as u32)
+                    .filter(|answer| !state.struck.contains(answer))
+                    .max_by_key(|answer| question.answers[*answer as usize].written);
+                Learn::Answer { task: task as u32, answer: answer.expect("an answer is left") }
+            }
+            Next::Wait => Learn::Skip,
+            Next::Step => Learn::Next,
+            Next::Stuck(_) => Learn::Restart { step: state.step },
+            Next::Solve(_) if !self.hint => {
+                assert!(Tool::of_lesson(&self.lesson, &state).contains(&Tool::Terminal));
+                self.hint = true;
+                return self.next();
+            }
+            other => return other,
+        };
+        self.engine.take_out();
+        if let Flow::Lesson { engine, .. } = self.engine.handle(ToEngine::Learn { id: 5, what }) {
+            self.engine = *engine;
+            while self.next() == Next::Preparing {
+                self.engine.go_on_alone();
+            }
+        }
+        let refused = self
+            .engine
+            .take_out()
+            .into_iter()
+            .any(|said| matches!(said, FromWorker::Answer { id: 5, result: Err(_) }));
+        assert!(!refused, "{}: {state:?}", self.lesson.title);
+        while self.engine.lesson_walks() || self.engine.is_fast_forwarding() {
+            self.engine.go_on_alone();
+        }
+        self.engine.look_at_lesson();
+        self.next()
+    }
+
+    /// Does nothing for so many milliseconds.
+    pub fn read(&mut self, ms: u64) {
+        let until_us = self.engine.now_us() + ms * 1000;
+        while self.engine.is_playing() && self.engine.now_us() < until_us {
+            // A frame at a time, as the clock lets it pass.
+            self.engine.set_target_us(until_us.min(self.engine.now_us() + 20_000));
+            self.engine.go_on_alone();
+        }
+        self.engine.look_at_lesson();
+    }
+
+    fn foresee(&mut self) {
+        self.engine.foresee_lesson(&|| true);
+        self.engine.look_at_lesson();
+    }
+}
+
+#[test]
+fn pressing_only_the_foot_gets_through_every_lesson() {
+    let mut wrong = Vec::new();
+    for (name, text) in lessons() {
+        let mut learner = Learner::new(&text, 0);
+        for _ in 0..100 {
+            learner.read(500);
+            let (next, state) = (learner.next(), learner.state());
+            let found =
+                obstacles(&learner.lesson, state.step as usize, &Memory::cluster(learner.engine.world()));
+            wrong
+                .extend(found.iter().map(|obstacle| format!("{name}: warns of its own doing: {obstacle:?}")));
+            let lacks_a_way = matches!(next, Next::Solve(_)) && !learner.lesson.is_challenge();
+            if lacks_a_way || matches!(next, Next::Stuck(_) | Next::End) {
+                break;
+            }
+            learner.press();
+        }
+        if learner.next() != Next::End {
+            wrong.push(format!("{name}: {:?} {:?}", learner.next(), learner.state()));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn the_story_is_spoken_and_brings_its_tools_one_by_one() {
+    let mut learner = Learner::new(WELCOME, 0);
+    let mut came: Vec<(Tool, u32, bool)> = Vec::new();
+    assert!(Tool::of_lesson(&learner.lesson, &learner.state()).is_empty());
+    for _ in 0..20 {
+        learner.press();
+        let state = learner.state();
+        for tool in Tool::of_lesson(&learner.lesson, &state) {
+            if came.iter().all(|(known, ..)| *known != tool) {
+                came.push((tool, state.step, state.done));
+            }
+        }
+    }
+    let tools = [
+        (Tool::Terminal, 0, false),
+        (Tool::Tape, 2, false),
+        (Tool::Clock, 2, false),
+        (Tool::Ledger, 3, true),
+        (Tool::Share, 3, true),
+    ];
+    assert_eq!(came, tools);
+    assert_eq!(
+        learner.heard.join(" "),
+        "Step 1 of 4: Write a key. Six Redis servers run in this tab as one cluster. \
+         Write a key, cut the power of the server that has it, and read the key again. It takes two minutes. \
+         You talk to the cluster, not to one server. It sends you to the right one. \
+         OK. The cluster has your key. The arrow on the stage shows the way it took. Next: Find its master. \
+         Step 2 of 4: Find its master. A, B and C each have a third of all keys. Follow the arrow of your command. \
+         Which server took color? Wrong: C1. Try another answer. Wrong: B1. Try another answer. \
+         Right: A1. A1 is its master. A2 is the replica: it keeps a copy. Next: Cut its power. \
+         Step 3 of 4: Cut its power. A1 has no time to say goodbye. The others find out by themselves, agree on it, and vote for the replica. \
+         The tape shows when. It takes about ten seconds. Most masters agree: A1 has failed. A2 has won the vote. Next: Read your key. \
+         Step 4 of 4: Read your key. \"blue\". Your key has survived. The lesson is done."
+    );
+}
+
+#[test]
+fn a_wait_ends_when_it_was_foreseen_and_skip_stops_there() {
+    let mut learner = Learner::new(WELCOME, 2);
+    assert_eq!(learner.press(), Next::Wait);
+    let hash = learner.engine.world().hash();
+    learner.foresee();
+    assert_eq!(learner.engine.world().hash(), hash, "only a copy runs ahead");
+    let waiting = learner.state().waiting.unwrap();
+    assert!(waiting.foreseen);
+    learner.engine.play(false);
+    assert_eq!(learner.press(), Next::Step);
+    assert!(learner.engine.now_us().abs_diff(waiting.until_us) <= 110_000, "{waiting:?}");
+    assert!(learner.engine.is_playing());
+    assert_eq!(Next::of(&learner.lesson, Some(&learner.state()), 0, false), Next::Read(1));
+    assert_eq!(Next::of(&learner.lesson, Some(&learner.state()), 3, false), Next::Read(2));
+}
+
+#[test]
+fn a_check_that_cannot_hold_offers_to_start_again() {
+    for check in ["keys A1 7 within 2s", "keys A1 7", "reply never"] {
+        let mut learner = Learner::of_lines(&format!("A1> SET a 1\nexpect {check}"));
+        learner.read(3000);
+        assert_eq!(learner.next(), Next::Run(0), "a slow reader is not late");
+        assert_eq!(
+            [learner.press(), learner.press(), learner.press()],
+            [Next::Wait, Next::Stuck(1), Next::Run(0)],
+            "{check}"
+        );
+    }
+}
+
+#[test]
+fn a_check_that_has_to_last_is_not_late_meanwhile() {
+    let mut learner = Learner::of_lines("A1> SET a 1\nexpect keys A1 1 within 1s for 5s");
+    assert_eq!([learner.press(), learner.press()], [Next::Wait, Next::End]);
+}
+
+#[test]
+fn a_lesson_that_could_not_be_prepared_has_a_next_thing() {
+    let mut learner =
+        Learner::new(&WELCOME.replace("expect value color blue", "expect keys A1 7 within 1s"), 2);
+    assert!(!learner.state().failed.is_empty());
+    assert_eq!([learner.next(), learner.press()], [Next::Stuck(1), Next::Run(0)]);
+}
+
+#[test]
+fn every_lesson_but_the_last_of_path_and_list_leads_to_another() {
+    let course = groups(include_str!("../../../../../static/lessons/README.md")).unwrap();
+    let last = [&course[0], course.last().unwrap()].map(|section| &section.entries.last().unwrap().name);
+    for (name, text) in lessons() {
+        let next = following(&Lesson::parse(&text).unwrap(), Some(&name), &course);
+        assert_eq!(next.is_none(), last.contains(&&name), "{name}");
+    }
+    let linked = following(&Lesson::parse(WELCOME).unwrap(), Some("../mine/first"), &[]);
+    assert_eq!(linked, Some(("../mine/keys".into(), "Keys and values".into())));
+}
+
+#[test]
+fn a_step_that_only_waits_does_not_ask_for_a_command() {
+    let mut learner = Learner::of_lines(
+        "A1> SET a 1 EX 5\nexpect ok\n```\n\n## W\n\n```vitrine\nexpect keys A1 0 within 9s",
+    );
+    assert_eq!([(); 4].map(|()| learner.press()), [Next::Wait, Next::Step, Next::Wait, Next::End]);
+}
+
+#[test]
+fn a_step_that_leaves_its_rest_to_the_learner_offers_the_hint() {
+    let text = "# T\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## S\n\n```vitrine\nA1> SET a 1\nexpect keys A1 2\n```\n\n\
+                > Hint: one more.\n>\n> ```vitrine\n> A1> SET b 1\n> ```\n";
+    let mut learner = Learner::new(text, 0);
+    learner.press();
+    learner.read(500);
+    learner.foresee();
+    assert_eq!([learner.next(), learner.press()], [Next::Solve(1), Next::Run(2)]);
+}
+
+#[test]
+fn a_blocked_command_does_not_hold_up_another_terminal() {
+    let mut learner = Learner::of_lines("A1> BLPOP q 5\ncluster> RPUSH q x\nexpect ok");
+    learner.press();
+    learner.read(1500);
+    assert_eq!(learner.next(), Next::Run(1));
+}
+
+#[test]
+fn what_was_typed_in_an_earlier_step_does_not_trap_the_story() {
+    for (typed, restarts) in [("set color red", 0), ("del color", 2)] {
+        let mut learner = Learner::new(WELCOME, 2);
+        learner.engine.type_line(0, typed).unwrap();
+        learner.read(500);
+        let offered = [(); 15].map(|()| learner.press());
+        assert_eq!(offered.last(), Some(&Next::End), "{typed}");
+        assert_eq!(offered.iter().filter(|next| matches!(next, Next::Stuck(_))).count(), restarts, "{typed}");
+    }
+}
+
+#[test]
+fn a_fault_that_is_typed_without_its_colon_gets_a_hint() {
+    let mut engine = Learner::of_lines("crash A1").engine;
+    for (typed, hinted) in [("crash A1", true), ("shutdown A1", false), ("nonsense", false)] {
+        engine.type_line(0, typed).unwrap();
+        pass(&mut engine, 100_000);
+        assert_eq!(printed(&mut engine).concat().contains(&format!("Type :{typed}")), hinted, "{typed}");
+    }
+}
+
+#[test]
+fn a_challenge_names_its_whole_goal_and_says_when_it_is_lost() {
+    let mut learner = Learner::new(include_str!("../../../../../static/lessons/no-lost-write.md"), 0);
+    assert_eq!(
+        learner.heard.last().unwrap(),
+        "Your goal: A1 has no power, A2 is the master, nothing is lost, no client waited for long, no write was refused, and none went unanswered."
+    );
+    assert_eq!(hints(&learner.lesson.steps[0]), ["Let the replica take over while A1 still runs."]);
+    learner.engine.type_line(0, ":crash A1").unwrap();
+    learner.read(12_000);
+    assert_eq!(learner.next(), Next::Stuck(2));
+    assert!(learner.heard.last().unwrap().contains("lost"), "{:?}", learner.heard);
+}
+
+/// A replica that has had no link since its start does not stand for election.
+#[test]
+fn the_welcome_goes_on_at_once_after_a_reload() {
+    let before = formed(2);
+    let images = before.world().durable_images();
+    let mut learner = Learner::new(WELCOME, 0);
+    learner.engine =
+        Engine::restore_as(Setup::six_nodes(2), 1, &images, before.wall_us(), before.now_us()).unwrap();
+    learner.engine.handle(ToEngine::Lesson { id: 1, text: WELCOME.into(), step: 2, own: true });
+    while learner.next() == Next::Preparing {
+        learner.engine.go_on_alone();
+    }
+    assert_eq!([learner.press(), learner.press()], [Next::Wait, Next::Step]);
+}

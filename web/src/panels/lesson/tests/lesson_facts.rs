@@ -1,0 +1,69 @@
+//! What lessons say in their prose or show on the stage, and no check of theirs proves.
+
+use super::foot::Learner;
+use crate::panels::stage::headline::{news, with_losses};
+use crate::panels::stage::shown::{Detail, Shown};
+use vitrine_core::sim::ledger::Risk;
+use vitrine_core::sim::scenario::Condition;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_protocol::model::SLOTS;
+use vitrine_session::engine::Engine;
+use vitrine_session::engine::testing::{line, pass, run_until};
+use vitrine_session::memory::Memory;
+
+const SECOND_US: u64 = 1_000_000;
+
+/// Returns the world at the beginning of a step, without the lesson that would hold its time.
+fn world_of(text: &str, step: usize) -> Engine {
+    let mut engine = Learner::new(text, step).engine;
+    engine.end_lesson();
+    engine
+}
+
+/// Returns how many seconds pass until A1 is a replica.
+fn seconds_as_master(engine: &mut Engine) -> u64 {
+    let (start_us, follows) = (engine.now_us(), Condition::Role { node: "A1".into(), master: false });
+    run_until(engine, "A1 is a replica", |engine| follows.holds(engine.world()).is_ok());
+    (engine.now_us() - start_us) / SECOND_US
+}
+
+#[test]
+fn stop_7_pauses_on_the_takeover_and_its_lost_writes() {
+    let text = include_str!("../../../../../static/lessons/lost-in-failover.md");
+    let mut learner = Learner::new(text, 0);
+    assert!((0..10).any(|_| learner.press() == Next::Step));
+    learner.read(3000);
+    let (world, held) = (learner.engine.world(), learner.state().held);
+    let (cluster, lost) = (Memory::cluster(world), world.ledger_counts().unwrap().lost);
+    assert!(held && cluster.slots_served() == SLOTS && (5..20).contains(&lost), "{lost} {cluster:?}");
+    assert!(Shown::in_lesson(&Lesson::parse(text).unwrap(), 0).has(Detail::Losses));
+    let said = news(&cluster).map(|(news, alarm)| (news, String::new(), alarm));
+    assert_eq!(with_losses(said, lost).0, format!("{lost} writes lost · A2 has taken over"));
+}
+
+#[test]
+fn the_old_master_takes_writes_for_ten_seconds_after_a_partition_heals() {
+    let mut engine = world_of(include_str!("../../../../../static/lessons/sentinel-split.md"), 1);
+    line(&mut engine, "workload office stop").unwrap();
+    pass(&mut engine, SECOND_US / 10);
+    let stranded = engine.world().ledger_counts().unwrap().risks[&Risk::Stranded];
+    line(&mut engine, "heal network").unwrap();
+    line(&mut engine, "workload fixed clients 1 seeds A1 rate 10 reads 0% retries 0").unwrap();
+    let seconds = seconds_as_master(&mut engine);
+    pass(&mut engine, 3 * SECOND_US);
+    let lost = engine.world().ledger_counts().unwrap().lost - stranded;
+    assert!((8..=13).contains(&seconds) && (70..140).contains(&lost), "{seconds} s, {lost} more lost");
+}
+
+#[test]
+fn sentinel_failover_loses_the_writes_of_a_connected_client() {
+    let mut engine = world_of(include_str!("../../../../../static/lessons/sentinel-client.md"), 0);
+    line(&mut engine, "workload shop stop").unwrap();
+    line(&mut engine, "S1> SENTINEL FAILOVER mymaster").unwrap();
+    let seconds = seconds_as_master(&mut engine);
+    pass(&mut engine, 3 * SECOND_US);
+    // Billing stays connected to A1, and writes ten times a second.
+    let lost = engine.world().ledger_counts().unwrap().lost;
+    assert!((9..=13).contains(&seconds) && (80..140).contains(&lost), "{seconds} s, {lost} lost");
+}

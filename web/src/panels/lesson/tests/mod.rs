@@ -1,0 +1,5 @@
+//! Lessons as a learner uses them: the card and the engine together.
+
+mod foot;
+mod judge;
+mod lesson_facts;

@@ -1,0 +1,471 @@
+//! An engine with the browser around it: its slices, its frames, what it is told of the storage, and what is opened in its place.
+
+use crate::dropped_file::DroppedFile;
+use crate::storage::keeper::{Keeper, StoreContent, Tab};
+use crate::storage::store::Store;
+use crate::storage::wait::wall_ms;
+use crate::{chance, new_engine, post};
+use std::cell::RefCell;
+use std::rc::Rc;
+use vitrine_files::incoming::Brought;
+use vitrine_protocol::files::FilesState;
+use vitrine_protocol::lesson::text::Lesson;
+use vitrine_protocol::{Answer, FromWorker, ToEngine, ToHost, WaitingCode};
+use vitrine_session::code;
+use vitrine_session::engine::{Engine, Flow};
+use vitrine_session::files::{BroughtFiles, FilesProgress, GONE};
+use vitrine_session::storage::backup;
+use vitrine_session::storage::records::Records;
+use wasm_bindgen_futures::spawn_local;
+use web_sys::File;
+
+/// The least time between two frames, in milliseconds: every frame of a usual display, every second one of a fast one.
+const FRAME_MS: f64 = 10.0;
+/// The same while the page has not said that it drew the last one: nobody sees it, or it has more to do than it can.
+const FRAME_UNDRAWN_MS: f64 = 500.0;
+/// How long the slice takes at the most that a frame is waiting for, in milliseconds.
+const FRAME_SLICE_MS: f64 = 4.0;
+/// While the cluster is being formed, frames are fewer: drawing them would delay the cluster, which is there after about as long.
+const FRAME_STARTING_MS: f64 = 250.0;
+/// The least time between two frames of a fast-forward, in milliseconds. Drawing all of them takes processor time from the engine.
+const FRAME_FAST_FORWARD_MS: f64 = 100.0;
+/// How often the page is told how the storage fares, in milliseconds.
+const STORAGE_MS: f64 = 500.0;
+
+/// What the page says first.
+pub struct Start {
+    /// The seed of a new world, if it is to have a certain one.
+    pub seed: Option<String>,
+    /// Begin a new world, whatever is stored.
+    pub fresh: bool,
+    /// A link to a scenario, which is opened and waits.
+    pub open: Option<String>,
+    /// Whether that link gets a cover.
+    pub covered: bool,
+    /// The page's tab.
+    pub tab: Tab,
+}
+
+/// A world that reads its files beside the one on the page, which it takes the place of if it can.
+struct LoadingWorld {
+    id: u32,
+    engine: Box<Engine>,
+}
+
+/// The records of a world that is brought back, once they are read.
+type PendingRecords = Rc<RefCell<Option<Result<Records, String>>>>;
+
+/// Owns the engine that is shown, and connects it to the display, the storage and files.
+pub struct Host {
+    engine: Engine,
+    /// The visitor's own cluster while a lesson or a shared run is in its place. It stands still, and is the only one that is stored.
+    own: Option<Box<Engine>>,
+    /// Whether the world that is shown is a shared run that was not taken over yet.
+    watches: bool,
+    keeper: Keeper,
+    candidate: Option<LoadingWorld>,
+    /// Files that were brought, until something is made of them.
+    files: Option<BroughtFiles>,
+    /// Who asked for the world before this one, and where it will be.
+    before: Option<(u32, PendingRecords)>,
+    /// Whether the page has drawn the last frame. It sets the beat: a frame at the worker's own would come twice between two
+    /// refreshes of the display and then not at all, and who cannot draw as fast would be sent more and more.
+    drawn: bool,
+    /// The code that the page was asked about.
+    waiting_code: Option<WaitingCode>,
+    frame_ms: f64,
+    storage_ms: f64,
+}
+
+impl Host {
+    /// Brings the world back from storage, or makes a new one.
+    ///
+    /// # Errors
+    /// No world could be made at all.
+    pub async fn start(start: Start) -> Result<Host, String> {
+        post(&FromWorker::Waiting("Reading stored data".into()));
+        let (mut keeper, found) = Keeper::open(start.tab).await;
+        let open = |link: String| {
+            let opened = if start.covered { Engine::open_covered(&link) } else { Engine::open(&link, true) };
+            opened.map(Engine::opened_by_link)
+        };
+        let (mut engine, refused) = match start.open.map(open) {
+            Some(Ok(waiting)) => (Some(waiting), None),
+            Some(Err(why)) => (None, Some(why)),
+            None => (None, None),
+        };
+        let shared = engine.take_if(|engine| engine.cover().is_some());
+        if let (StoreContent::World(Some(stored)), None, false) = (found, &engine, start.fresh) {
+            match Engine::of_stored(&stored) {
+                Ok(restored) => {
+                    engine = Some(restored);
+                    keeper.restored(*stored);
+                }
+                Err(why) => keeper.spare(why),
+            }
+        }
+        let mut engine = match engine {
+            Some(engine) => engine,
+            None => new_engine(start.seed.as_deref())?,
+        };
+        if let Some(why) = refused {
+            engine.refuse(why);
+        }
+        let own = shared.map(|shared| Box::new(std::mem::replace(&mut engine, shared)));
+        post(&FromWorker::Boot(Box::new(engine.boot())));
+        Ok(Host {
+            engine,
+            watches: own.is_some(),
+            own,
+            keeper,
+            candidate: None,
+            files: None,
+            before: None,
+            drawn: true,
+            waiting_code: None,
+            frame_ms: 0.0,
+            storage_ms: 0.0,
+        })
+    }
+
+    /// Takes in a message of the page, with the files that came with it.
+    pub fn handle(&mut self, message: ToHost, files: Vec<File>) {
+        match message {
+            ToHost::Bring { paths, wall_us } => self.bring(&paths, files, wall_us.max(0.0) as u64),
+            ToHost::PlanFiles(plan) => {
+                if let Some(files) = &mut self.files {
+                    files.plan(plan);
+                }
+            }
+            ToHost::OpenFiles { id, offer } => self.open_files(id, offer as usize),
+            ToHost::UseFiles { id, how } => {
+                let files = self.files.as_mut().ok_or(GONE.to_owned());
+                if let Err(why) = files.and_then(|files| files.use_in(id, &how, self.engine.world())) {
+                    self.refuse_files(id, why);
+                }
+            }
+            ToHost::PutFilesAway => self.put_files_away(),
+            ToHost::Drawn => {
+                self.drawn = true;
+                self.slice(FRAME_SLICE_MS);
+                return;
+            }
+            ToHost::Backup { id } => self.ask_store(id, |store| async move { save(&store).await }),
+            ToHost::Before { id } => self.ask_store(id, |store| async move {
+                let meta = store.meta_before().await?;
+                Ok(meta.map(|meta| meta.describe()).unwrap_or_default())
+            }),
+            ToHost::BringBack { id } => self.bring_back(id),
+            ToHost::LeaveLesson { id } => self.leave_lesson(id),
+            ToHost::TakePlace { id } => {
+                let result = self.keeper.take_place().map(|()| Answer::Done);
+                post(&FromWorker::Answer { id, result });
+            }
+            ToHost::Reset { id, seed } => self.replace_or_refuse(id, new_engine(seed.as_deref())),
+            ToHost::Open { id, text, wait } => {
+                let opened = if backup::is_one(&text) {
+                    Engine::open_backup(&text)
+                } else {
+                    Engine::open(&text, wait)
+                };
+                self.replace_or_refuse(id, opened);
+            }
+            ToHost::OpenShared { id, link } => self.replace_or_refuse(id, Engine::open_covered(&link)),
+            ToHost::FromScript(message) => {
+                let flow = self.engine.handle_script(message);
+                self.follow(flow);
+            }
+            ToHost::AllowCode { code } => code::allow(&code),
+            ToHost::TrustLesson { text } => {
+                Lesson::parse(&text).iter().flat_map(|lesson| lesson.commands()).for_each(code::allow_line);
+            }
+            ToHost::Panic => panic!("the page asked for it"),
+        }
+        self.flush();
+    }
+
+    /// Hands a message to the engine of the world that is shown.
+    pub fn pass_on(&mut self, message: ToEngine) {
+        let flow = self.engine.handle(message);
+        self.follow(flow);
+        self.flush();
+    }
+
+    fn follow(&mut self, flow: Flow) {
+        match flow {
+            Flow::Done => {}
+            Flow::Lesson { id, engine } => self.show_instead(id, engine),
+        }
+    }
+
+    fn flush(&mut self) {
+        if self.watches && self.engine.cover().is_none() {
+            // The shared run was taken over: it is the visitor's own cluster now.
+            (self.watches, self.own) = (false, None);
+            self.keeper.replace();
+        }
+        if self.engine.take_ended_way() {
+            self.show();
+        }
+        for message in self.engine.take_out() {
+            post(&message);
+        }
+    }
+
+    /// Answers the page with what the storage gives.
+    fn ask_store<F: Future<Output = Result<String, String>> + 'static>(
+        &self,
+        id: u32,
+        what: impl FnOnce(Store) -> F,
+    ) {
+        let Some(store) = self.keeper.store() else {
+            let why = "This tab cannot use the browser's storage.".to_owned();
+            return post(&FromWorker::Answer { id, result: Err(why) });
+        };
+        let asked = what(store);
+        spawn_local(async move {
+            let result = asked.await.map(Answer::Said);
+            post(&FromWorker::Answer { id, result });
+        });
+    }
+
+    /// Reads the world that was stored before this one, to put it in the place of this one.
+    fn bring_back(&mut self, id: u32) {
+        let read = PendingRecords::default();
+        match self.keeper.store() {
+            None => *read.borrow_mut() = Some(Err("This tab cannot use the browser's storage.".into())),
+            Some(store) => {
+                let read = read.clone();
+                spawn_local(async move {
+                    let records = store.read_before().await;
+                    *read.borrow_mut() = Some(records);
+                });
+            }
+        }
+        self.before = Some((id, read));
+    }
+
+    fn take_before(&mut self) {
+        let Some((id, read)) = &self.before else { return };
+        let Some(records) = read.borrow_mut().take() else { return };
+        let id = *id;
+        self.before = None;
+        let world = records.and_then(Records::into_world);
+        let world = world.and_then(|world| world.ok_or_else(|| "There is no previous cluster.".into()));
+        self.replace_or_refuse(id, world.and_then(|world| Engine::of_stored(&world)));
+    }
+
+    /// Another world in place of this one, if it could be made.
+    fn replace_or_refuse(&mut self, id: u32, made: Result<Engine, String>) {
+        match made {
+            Ok(engine) => self.replace(id, engine),
+            Err(why) => post(&FromWorker::Answer { id, result: Err(why) }),
+        }
+    }
+
+    /// The world of a lesson or a shared run in place of this one, which is kept as it is.
+    fn show_instead(&mut self, id: u32, mut engine: Box<Engine>) {
+        self.engine.hand_over(&mut engine);
+        let before = std::mem::replace(&mut self.engine, *engine);
+        if self.own.is_none() {
+            self.own = Some(Box::new(before));
+        }
+        self.begun(id);
+    }
+
+    /// Back to the visitor's own cluster.
+    fn leave_lesson(&mut self, id: u32) {
+        match self.own.take() {
+            Some(mut own) => {
+                self.engine.hand_over(&mut own);
+                self.engine = *own;
+                self.engine.end_lesson();
+                self.begun(id);
+                post(&FromWorker::Lesson(None));
+            }
+            None => {
+                self.engine.end_lesson();
+                post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
+            }
+        }
+    }
+
+    /// Tells the page of another world.
+    fn begun(&mut self, id: u32) {
+        self.watches = self.engine.cover().is_some();
+        self.engine.show_all();
+        post(&FromWorker::Boot(Box::new(self.engine.boot())));
+        post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
+    }
+
+    /// Another world in place of this one. What is stored gives way to its first cut, unless it is a shared run under its cover.
+    fn replace(&mut self, id: u32, mut engine: Engine) {
+        if (self.own.is_some() && !self.watches) || self.engine.has_lesson() {
+            post(&FromWorker::Lesson(None));
+        }
+        if engine.cover().is_some() {
+            return self.show_instead(id, Box::new(engine));
+        }
+        (self.watches, self.own) = (false, None);
+        self.engine.hand_over(&mut engine);
+        self.engine = engine;
+        self.keeper.replace();
+        post(&FromWorker::Boot(Box::new(self.engine.boot())));
+        // The answer closes the dialog. What is pressed next must not be about the nodes of the world before.
+        self.show();
+        post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
+    }
+
+    /// Looks at files that were brought.
+    fn bring(&mut self, paths: &[String], files: Vec<File>, wall_us: u64) {
+        self.put_files_away();
+        let brought = paths.iter().zip(files).map(|(path, file)| {
+            let file = DroppedFile::new(file)?;
+            Ok(Brought::from_source(path, Rc::new(file)))
+        });
+        match brought.collect::<Result<Vec<Brought>, String>>() {
+            Ok(files) => self.files.insert(BroughtFiles::new(files, wall_us)).offer_to(self.engine.world()),
+            Err(why) => {
+                let state = FilesState { wrong: why, ..FilesState::default() };
+                post(&FromWorker::Files(Box::new(state)));
+            }
+        }
+    }
+
+    fn open_files(&mut self, id: u32, offer: usize) {
+        let opened = match &mut self.files {
+            Some(files) => files.open(id, offer, chance()),
+            None => Err(GONE.into()),
+        };
+        match opened {
+            Ok(Some(engine)) => {
+                self.files = None;
+                self.replace(id, *engine);
+            }
+            Ok(None) => {}
+            Err(why) => self.refuse_files(id, why),
+        }
+    }
+
+    /// Says in their dialog, and to who asked, why nothing comes of the files.
+    fn refuse_files(&mut self, id: u32, why: String) {
+        if let Some(files) = &mut self.files {
+            files.refuse(why.clone());
+        }
+        post(&FromWorker::Answer { id, result: Err(why) });
+    }
+
+    fn put_files_away(&mut self) {
+        self.files = None;
+        if let Some(LoadingWorld { id, .. }) = self.candidate.take() {
+            post(&FromWorker::Answer { id, result: Err("It was stopped.".into()) });
+        }
+    }
+
+    /// Reads on in files that were brought. Gives whether there is more to do.
+    fn read_files(&mut self, budget_ms: f64) -> bool {
+        let Some(files) = &mut self.files else { return false };
+        let until_ms = wall_ms() + budget_ms;
+        let more = loop {
+            match files.step() {
+                FilesProgress::Idle => break false,
+                FilesProgress::More if wall_ms() < until_ms => {}
+                FilesProgress::More => break true,
+                FilesProgress::Made(id, Ok(engine)) => {
+                    self.candidate = Some(LoadingWorld { id, engine });
+                    break true;
+                }
+                FilesProgress::Read(id, actions) => {
+                    let result = actions.and_then(|actions| self.engine.act_all(actions));
+                    if let Err(why) = &result {
+                        files.refuse(why.clone());
+                    }
+                    post(&FromWorker::Answer { id, result: result.map(|()| Answer::Done) });
+                    break true;
+                }
+                FilesProgress::Made(id, Err(why)) => {
+                    post(&FromWorker::Answer { id, result: Err(why) });
+                    break false;
+                }
+            }
+        };
+        if let Some(state) = files.take_state() {
+            post(&FromWorker::Files(Box::new(state)));
+        }
+        more
+    }
+
+    /// Lets a world that was opened read its files; it takes its place if they are good. Gives whether there is more to do.
+    fn read_candidate(&mut self, budget_ms: f64) -> bool {
+        let Some(candidate) = &mut self.candidate else { return false };
+        candidate.engine.advance(&wall_ms, budget_ms);
+        let refused = candidate.engine.refused_file();
+        if refused.is_none() && candidate.engine.starting() {
+            return true;
+        }
+        if let Some(LoadingWorld { id, engine }) = self.candidate.take() {
+            match refused {
+                Some(why) => self.refuse_files(id, why),
+                None => self.replace(id, *engine),
+            }
+        }
+        false
+    }
+
+    /// A slice of work. Gives whether there is more to do at once.
+    pub fn slice(&mut self, budget_ms: f64) -> bool {
+        self.take_before();
+        let reads = self.read_candidate(budget_ms) | self.read_files(budget_ms);
+        let was_starting = self.engine.starting();
+        let more = self.engine.advance(&wall_ms, budget_ms) || reads;
+        if was_starting && !self.engine.starting() {
+            // At once, whatever the page still draws, and before anything is stored.
+            self.show();
+        }
+        let waiting = code::take_waiting();
+        if waiting != self.waiting_code {
+            self.waiting_code.clone_from(&waiting);
+            post(&FromWorker::CodeWaits(waiting));
+        }
+        match &mut self.own {
+            Some(own) => {
+                self.keeper.keep(own);
+                // What a lesson's nodes promise is promised by this tab alone.
+                self.engine.go_without_storage();
+            }
+            None => self.keeper.keep(&mut self.engine),
+        }
+        self.flush();
+        let now = wall_ms();
+        let every = match () {
+            () if !self.drawn => FRAME_UNDRAWN_MS,
+            () if self.engine.starting() || self.engine.is_winding() => FRAME_STARTING_MS,
+            () if self.engine.fast_forwards() => FRAME_FAST_FORWARD_MS,
+            () => FRAME_MS,
+        };
+        if now - self.frame_ms >= every {
+            self.show();
+        }
+        if now - self.storage_ms >= STORAGE_MS {
+            self.storage_ms = now;
+            self.keeper.report();
+        }
+        more
+    }
+
+    /// Sends what has changed since the last frame, if anything did.
+    fn show(&mut self) {
+        self.frame_ms = wall_ms();
+        if let Some(frame) = self.engine.frame() {
+            self.drawn = false;
+            post(&FromWorker::Frame(Box::new(frame)));
+        }
+    }
+}
+
+/// What the browser keeps as a text, as far as it can be read.
+async fn save(store: &Store) -> Result<String, String> {
+    store.reconnect();
+    let (records, _) = store.db().await?.salvage().await?;
+    backup::to_text(&records)
+}

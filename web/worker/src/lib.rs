@@ -1,0 +1,178 @@
+//! The worker: the engine's home in the browser. It turns messages of the page into calls of [`Engine`], gives the engine
+//! time in slices so short that no message waits longer than a display frame, and keeps the cluster's disks in IndexedDB.
+//!
+//! It speaks first (`Hello`), then waits for `Start`. A panic is posted to the page before it becomes a trap.
+
+#![allow(missing_docs)]
+#![warn(clippy::too_many_lines)]
+
+mod code_port;
+mod dropped_file;
+mod host;
+mod storage;
+
+use crate::host::{Host, Start};
+use crate::storage::keeper::Tab;
+use js_sys::{Array, ArrayBuffer, Uint8Array};
+use std::cell::RefCell;
+use std::rc::Rc;
+use vitrine_protocol::{FromWorker, ToWorker, wire};
+use vitrine_session::device;
+use vitrine_session::engine::Engine;
+use wasm_bindgen::prelude::*;
+use web_sys::{DedicatedWorkerGlobalScope, File, MessageChannel, MessageEvent, MessagePort};
+
+/// How long a slice of the engine's work takes at the most, in milliseconds.
+const SLICE_MS: f64 = 8.0;
+/// How long the worker rests when nothing is due, in milliseconds.
+const REST_MS: i32 = 8;
+
+thread_local! {
+    /// The channel by which a busy worker comes back at once, after the messages that wait.
+    static AGAIN: RefCell<Option<MessagePort>> = const { RefCell::new(None) };
+}
+
+pub(crate) fn scope() -> DedicatedWorkerGlobalScope {
+    js_sys::global().unchecked_into()
+}
+
+/// Sends a message to the page.
+pub(crate) fn post(message: &FromWorker) {
+    if let Ok(bytes) = wire::to_bytes(message) {
+        let buffer = Uint8Array::from(&bytes[..]).buffer();
+        let _ = scope().post_message_with_transfer(&buffer, &Array::of1(&buffer));
+    }
+}
+
+/// Splits what the page posted into the message's buffer and the files that came with it.
+fn apart(data: JsValue) -> (JsValue, Vec<File>) {
+    match data.dyn_ref::<Array>() {
+        None => (data, Vec::new()),
+        Some(parts) => (parts.get(0), parts.iter().skip(1).filter_map(|part| part.dyn_into().ok()).collect()),
+    }
+}
+
+/// Decodes a message from the page.
+fn received(data: &JsValue) -> Result<ToWorker, String> {
+    let buffer = data.dyn_ref::<ArrayBuffer>().ok_or("it is no buffer")?;
+    wire::from_bytes(&Uint8Array::new(buffer).to_vec())
+}
+
+/// Random bytes: the one place where chance comes in.
+pub(crate) fn chance() -> u64 {
+    let mut bytes = [0; 4];
+    match getrandom::fill(&mut bytes) {
+        Ok(()) => vitrine_session::engine::fresh_seed(bytes),
+        Err(_) => js_sys::Date::now() as u64 & 0xffff_ffff,
+    }
+}
+
+/// The worker's one state: what waits until the world is there, then a host.
+enum WorkerState {
+    Early(Vec<(ToWorker, Vec<File>)>),
+    Running(Box<Host>),
+}
+
+type SharedState = Rc<RefCell<WorkerState>>;
+
+/// Serves the page, for as long as it is open.
+pub fn run() {
+    std::panic::set_hook(Box::new(|info| post(&FromWorker::Fatal { cause: info.to_string() })));
+    vitrine_session::code::connect(code_port::send);
+    let host: SharedState = Rc::new(RefCell::new(WorkerState::Early(Vec::new())));
+    let on_message = {
+        let host = host.clone();
+        Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
+            let (data, files) = apart(event.data());
+            match received(&data) {
+                Ok(message) => deliver(&host, message, files),
+                Err(error) => {
+                    post(&FromWorker::Fatal {
+                        cause: format!("The worker does not understand its page: {error}"),
+                    });
+                }
+            }
+        })
+    };
+    scope().set_onmessage(Some(on_message.as_ref().unchecked_ref()));
+    on_message.forget();
+    post(&FromWorker::Hello);
+}
+
+/// Hands a message to its receiver, or keeps it until that is there.
+fn deliver(shared: &SharedState, message: ToWorker, files: Vec<File>) {
+    match (message, &mut *shared.borrow_mut()) {
+        (ToWorker::Start { seed, fresh, open, covered, tab, left, device }, _) => {
+            device::set(device);
+            begin(shared.clone(), Start { seed, fresh, open, covered, tab: Tab { id: tab, left } });
+        }
+        (ToWorker::Ping(n), _) => post(&FromWorker::Pong(n)),
+        (message, WorkerState::Early(waiting)) => waiting.push((message, files)),
+        (ToWorker::Host(message), WorkerState::Running(host)) => host.handle(message, files),
+        (ToWorker::Engine(message), WorkerState::Running(host)) => host.pass_on(message),
+    }
+}
+
+/// Makes the world and starts the clockwork.
+fn begin(shared: SharedState, start: Start) {
+    wasm_bindgen_futures::spawn_local(async move {
+        match Host::start(start).await {
+            Ok(host) => {
+                if let WorkerState::Early(waiting) = shared.replace(WorkerState::Running(Box::new(host))) {
+                    for (message, files) in waiting {
+                        deliver(&shared, message, files);
+                    }
+                }
+                clockwork(shared);
+            }
+            Err(cause) => post(&FromWorker::Fatal { cause }),
+        }
+    });
+}
+
+/// Runs slices for ever: at once again while there is work, after a rest otherwise.
+fn clockwork(shared: SharedState) {
+    let Ok(channel) = MessageChannel::new() else {
+        post(&FromWorker::Fatal { cause: "This browser has no MessageChannel.".into() });
+        return;
+    };
+    let slice = move || match &mut *shared.borrow_mut() {
+        WorkerState::Running(host) => host.slice(SLICE_MS),
+        WorkerState::Early(_) => false,
+    };
+    // Time stands still until the runner has answered, so it goes on at once then.
+    let after_reply = slice.clone();
+    crate::code_port::listen(move || _ = after_reply());
+    let tick = Closure::<dyn FnMut()>::new(move || schedule(slice()));
+    let function: js_sys::Function = tick.as_ref().unchecked_ref::<js_sys::Function>().clone();
+    tick.forget();
+    channel.port1().set_onmessage(Some(&function));
+    AGAIN.with(|again| *again.borrow_mut() = Some(channel.port2()));
+    REST.with(|rest| *rest.borrow_mut() = Some(function));
+    schedule(true);
+}
+
+thread_local! {
+    static REST: RefCell<Option<js_sys::Function>> = const { RefCell::new(None) };
+}
+
+fn schedule(at_once: bool) {
+    if at_once {
+        AGAIN.with(|again| {
+            if let Some(port) = &*again.borrow() {
+                let _ = port.post_message(&JsValue::NULL);
+            }
+        });
+    } else {
+        REST.with(|rest| {
+            if let Some(function) = &*rest.borrow() {
+                let _ = scope().set_timeout_with_callback_and_timeout_and_arguments_0(function, REST_MS);
+            }
+        });
+    }
+}
+
+/// The engine of a new cluster.
+pub(crate) fn new_engine(seed: Option<&str>) -> Result<Engine, String> {
+    Engine::new(seed.map_or_else(chance, vitrine_protocol::shared::seeds::seed_of))
+}
