@@ -1,32 +1,33 @@
-//! Who thinks what of whom, kept by what is out of the ordinary: of a thousand nodes a million opinions are alike, and they would have
-//! to cross to the page whenever one of them changes.
+//! Each node's view of every other node, stored sparsely. A thousand nodes have a million entries, most of
+//! them equal, and a dense matrix would have to be sent to the page whenever one entry changes.
 
 use crate::model::{Belief, NodeIndex};
 use serde::ser::SerializeSeq;
 use serde::{Deserialize, Serialize, Serializer};
 
-/// What each node thinks of each other, by the observer's and the subject's places in [`Cluster::nodes`](crate::model::Cluster::nodes).
+/// Each node's view of every other node. Observer and subject are indices into
+/// [`Cluster::nodes`](crate::model::Cluster::nodes).
 #[derive(Clone, Debug, PartialEq, Default, Deserialize)]
 pub struct Beliefs {
     rows: Vec<Option<Row>>,
 }
 
-/// What one node thinks.
+/// One node's view of the others.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Row {
-    /// What it thinks of all of which nothing else is said.
+    /// Its view of every node that is not in `other`.
     pub usual: Belief,
-    /// What it thinks of others, in their order.
+    /// The exceptions, sorted by node index.
     pub other: Vec<(NodeIndex, Belief)>,
 }
 
 impl Beliefs {
-    /// Puts the next observer behind the others; without a row it is down and thinks nothing.
+    /// Appends the next observer's row. `None` means that the observer is down.
     pub fn push(&mut self, row: Option<Row>) {
         self.rows.push(row);
     }
 
-    /// What one node thinks of another; none if it is down, or if there is no such node.
+    /// Returns one node's view of another, or `None` if the observer is down or either node does not exist.
     pub fn get(&self, observer: usize, subject: usize) -> Option<Belief> {
         let row = self.rows.get(observer)?.as_ref().filter(|_| subject < self.rows.len())?;
         if observer == subject {
@@ -36,14 +37,14 @@ impl Beliefs {
         Some(other.map_or(row.usual, |at| row.other[at].1))
     }
 
-    /// What everybody who is up thinks of a node, with who it is.
+    /// Returns each running observer with its view of `subject`.
     pub fn of(&self, subject: usize) -> impl Iterator<Item = (usize, Belief)> + '_ {
         (0..self.rows.len())
             .filter(move |&o| o != subject)
             .filter_map(move |o| Some((o, self.get(o, subject)?)))
     }
 
-    /// Whether everybody who is up thinks of each other node what `of` says.
+    /// Returns true if every running node's view of each other node equals `of(node)`.
     pub fn all(&self, of: impl Fn(usize) -> Belief) -> bool {
         let nodes = 0..self.rows.len();
         let wanted: Vec<Belief> = nodes.map(of).collect();
@@ -59,7 +60,7 @@ impl Beliefs {
         })
     }
 
-    /// Who doubts whom (PFAIL or FAIL): observer, subject, belief.
+    /// Returns all PFAIL and FAIL entries as (observer, subject, belief).
     pub fn doubts(&self) -> impl Iterator<Item = (usize, usize, Belief)> + '_ {
         let rows = self.rows.iter().enumerate().filter_map(|(o, row)| Some((o, row.as_ref()?)));
         let all =
@@ -68,7 +69,7 @@ impl Beliefs {
     }
 }
 
-/// In JavaScript it is a list of lists, `beliefs[observer][subject]`, the inner one empty for an observer that is down.
+/// JavaScript gets nested arrays, `beliefs[observer][subject]`. The row of an observer that is down is empty.
 impl Serialize for Beliefs {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if !serializer.is_human_readable() {

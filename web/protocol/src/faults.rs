@@ -14,7 +14,8 @@ pub fn row_with(icon: &str) -> Option<u8> {
     tools().position(|(_, tool)| tool.icon == icon).and_then(|at| u8::try_from(at).ok())
 }
 
-/// What a label says of a fault. On a link its icon says what it is, as long as there is something else to say.
+/// Returns a fault's label. On a link the icon already shows its kind, so the verb is omitted unless nothing
+/// else is left.
 pub fn label(fault: &Fault, on_link: bool) -> String {
     let (verb, much) = fault.brief();
     let Some(link) = fault.link().filter(|_| on_link) else {
@@ -29,13 +30,14 @@ pub fn label(fault: &Fault, on_link: bool) -> String {
     format!("{way}{what}").trim_end().to_owned()
 }
 
-/// A name as a line has it: in quotes if it might be a word of the language, which has no capitals.
+/// Formats a name for a scenario command. Quotes it if it could be a keyword; keywords have no uppercase
+/// letters.
 pub fn name_in_line(name: &str) -> String {
     let plain = name.chars().all(|c| c.is_ascii_alphanumeric() || "_-.:".contains(c));
     if plain && name.chars().any(|c| c.is_ascii_uppercase()) { name.to_owned() } else { quote(name) }
 }
 
-/// Text in quotes, as a line has it.
+/// Quotes text for a scenario command.
 pub fn quote(text: &str) -> String {
     vitrine_core::sim::scenario::quote(text.as_bytes())
 }

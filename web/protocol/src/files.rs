@@ -1,57 +1,57 @@
-//! What the page and the worker say of files that were brought: dropped on the page, or chosen in a field.
+//! Messages about imported files, which the user dropped on the page or chose in a file input.
 
 use crate::model::NodeIndex;
 use serde::{Deserialize, Serialize};
 
-/// How far the worker is with the files.
+/// The state of a file import.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FilesState {
-    /// The files, each with what it is or why it cannot be used.
+    /// The files, each with its type or the reason why it cannot be used.
     pub files: Vec<FileSeen>,
-    /// What can be done with them, the most likely thing first.
+    /// The available actions, most likely first.
     pub offers: Vec<OfferSeen>,
-    /// What to know of the files.
+    /// Notes about the files.
     pub notes: Vec<String>,
-    /// What is being read, if anything is.
+    /// The read in progress, if any.
     pub reading: Option<Reading>,
-    /// The data in them, once it is read.
+    /// A summary of the data, once it has been read.
     pub data: Option<DataSeen>,
-    /// Where the data is to go.
+    /// Where to import the data.
     pub plan: Plan,
-    /// What the plan means for the data.
+    /// The consequences of the plan.
     pub outlook: Outlook,
-    /// Why the data cannot be read, or no cluster be made of it.
+    /// Why the data cannot be read, or why no cluster can be built from it.
     pub wrong: String,
-    /// What the running world could take of them.
+    /// The parts of the files that can be imported into the running world.
     pub usable: Usable,
 }
 
-/// What the running world could take of the files.
+/// The parts of the files that can be imported into the running world.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Usable {
-    /// The names that their servers would have there.
+    /// The names that the imported servers would get.
     pub servers: Vec<String>,
-    /// The path of their data, if there is that of one server.
+    /// The path of the data, if there is exactly one server's.
     pub data: Option<String>,
-    /// How many keys of that data belong to each master of the cluster, by the master's place. Empty until they are counted.
+    /// The number of its keys that belong to each master, by node index. Empty until they are counted.
     pub keys_of: Vec<(NodeIndex, u64)>,
     /// The name of the file, if there is only one.
     pub file: Option<String>,
 }
 
-/// What the running world takes of the files.
+/// How to import the files into the running world.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Use {
-    /// Their servers are added.
+    /// Adds their servers.
     Add,
-    /// The shard of this node gets their data in place of its own.
+    /// Replaces the data of this node's shard with theirs.
     Restore { node: String },
-    /// The file goes onto this node's disk as it is.
+    /// Copies the file to this node's disk unchanged.
     Upload { node: String, path: String },
 }
 
 impl FilesState {
-    /// The one thing to do with the files, if that needs no question.
+    /// Returns the only offer, if it is a text that can be opened without asking the user.
     pub fn only_text(&self) -> Option<&OfferSeen> {
         let clear =
             self.files.iter().all(|file| file.usable) && self.notes.is_empty() && self.wrong.is_empty();
@@ -63,12 +63,12 @@ impl FilesState {
     }
 }
 
-/// A file that was brought, as the dialog lists it.
+/// An imported file, as listed in the dialog.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FileSeen {
-    /// Its path and what it is, in a sentence.
+    /// Its path and type, in a sentence.
     pub says: String,
-    /// Whether it is of use.
+    /// Whether it can be used.
     pub usable: bool,
 }
 
@@ -77,85 +77,85 @@ pub struct FileSeen {
 pub enum OfferSeen {
     /// Open a scenario, a link or a saved cluster.
     Text {
-        /// Where it is from.
+        /// The source file.
         path: String,
     },
     /// Open a lesson.
     Lesson {
-        /// Where it is from.
+        /// The source file.
         path: String,
         text: String,
     },
     /// Check a runbook.
     Runbook {
-        /// Where it is from.
+        /// The source file.
         path: String,
         text: String,
     },
-    /// Start servers as they are described.
+    /// Start the servers that the files describe.
     Servers {
-        /// Where they are described, with the profile that is chosen.
+        /// The file that describes them, with the selected profile.
         from: String,
-        /// Who they are.
+        /// A description of the servers.
         says: String,
-        /// Files that are named and were not brought.
+        /// Files that are referenced but were not imported.
         missing: Vec<String>,
-        /// What is different here.
+        /// How the simulated servers differ from the description.
         notes: Vec<String>,
     },
-    /// Put data on one node or on a cluster.
+    /// Load data into a single node or a cluster.
     Keys {
-        /// Where it is from.
+        /// The source files.
         paths: Vec<String>,
     },
 }
 
-/// Work on the files that takes a while.
+/// The progress of a long read.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reading {
-    /// A cluster is being made of them; else they are being looked at.
+    /// True while a cluster is built from the files, false while they are scanned.
     pub makes: bool,
-    /// Bytes that are read.
+    /// Bytes read so far.
     pub done: u64,
-    /// Bytes that there are.
+    /// Total bytes.
     pub total: u64,
 }
 
-/// What is in the data.
+/// A summary of the data.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DataSeen {
-    /// All of it in a sentence.
+    /// The summary in a sentence.
     pub says: String,
-    /// Keys by type: the type, how many, and bytes of memory.
+    /// For each type: its name, the number of keys, and their memory in bytes.
     pub types: Vec<(String, u64, u64)>,
     /// Keys by database.
     pub databases: Vec<(u32, u64)>,
-    /// The keys that take most memory: name, type, length and bytes of memory.
+    /// The keys that use the most memory: name, type, length, and memory in bytes.
     pub biggest: Vec<(String, String, u64, u64)>,
-    /// What cannot be used, by the module or type that it is of: how many keys.
+    /// The number of unsupported keys, by module or type.
     pub left_out: Vec<(String, u64)>,
 }
 
-/// Where data goes.
+/// Where to import the data.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
-    /// Masters of the cluster, and replicas of each; none for one node.
+    /// The number of masters and of replicas per master; `None` for a single node.
     pub cluster: Option<(u32, u32)>,
-    /// In a cluster, keys of databases other than 0 are left out instead of moved there.
+    /// In a cluster, skip the keys of databases other than 0 instead of moving them to database 0.
     pub leaves_databases_out: bool,
 }
 
-/// What a plan means.
+/// The consequences of a plan.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Outlook {
-    /// How much memory it takes, and what would take less if that is too much.
+    /// The memory that it needs, with a smaller alternative if that is too much.
     pub memory: String,
-    /// Whether there is so much.
+    /// Whether enough memory is available.
     pub fits: bool,
     /// Whether it can be opened. On a small device `fits` is only an estimate.
     pub can_be_tried: bool,
-    /// What a cluster does not allow, or does otherwise.
+    /// What a cluster does not support, or handles differently.
     pub obstacles: Vec<String>,
-    /// Whether keys of other databases are to be moved or left out.
+    /// Whether the user has to choose between moving and skipping the keys of other databases.
     pub asks_for_databases: bool,
 }

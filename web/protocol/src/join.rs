@@ -6,7 +6,7 @@ use crate::model::{Belief, Cluster, Logins, Node};
 /// What new nodes do.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Join {
-    /// They wait for the visitor's own commands.
+    /// They wait for the user's own commands.
     No,
     /// The first becomes a master of the cluster and the others its replicas; with `slots`, it gets its share of them.
     Shard { slots: bool },
@@ -14,7 +14,7 @@ pub enum Join {
     Replicas(String),
 }
 
-/// The masters that run and that new nodes can follow.
+/// Returns the running masters that new nodes can replicate.
 fn masters(cluster: &Cluster) -> impl Iterator<Item = (usize, &Node)> {
     let serves =
         |at: usize| cluster.is_outside() || cluster.claims.iter().any(|claim| usize::from(claim.node) == at);
@@ -22,7 +22,7 @@ fn masters(cluster: &Cluster) -> impl Iterator<Item = (usize, &Node)> {
 }
 
 impl Join {
-    /// What there is to choose from in a world.
+    /// Returns the options for a cluster.
     pub fn choices(cluster: &Cluster) -> Vec<Join> {
         let mut all = vec![Join::No];
         if !cluster.is_outside() && masters(cluster).next().is_some() {
@@ -32,7 +32,7 @@ impl Join {
         all
     }
 
-    /// Its words in the list.
+    /// Returns its label in the list.
     pub fn label(&self) -> String {
         match self {
             Join::No => "Nothing: I type the commands".to_owned(),
@@ -42,9 +42,9 @@ impl Join {
         }
     }
 
-    /// Why nodes cannot join this cluster with these logins. It is asked before they are added.
+    /// Returns why nodes cannot join this cluster with these credentials. Called before they are added.
     pub fn obstacle(&self, cluster: &Cluster, logins: &Logins) -> Option<String> {
-        // Time goes on while the dialog is open.
+        // Time keeps running while the dialog is open.
         let is_offered = Join::choices(cluster).contains(self);
         match self {
             Join::No => None,
@@ -57,7 +57,8 @@ impl Join {
         }
     }
 
-    /// The lines for nodes that were just added to this cluster. Each waits for what the one before has begun.
+    /// Returns the commands for nodes that were just added to this cluster. Each waits for the effect of the
+    /// previous one.
     pub fn lines(&self, cluster: &Cluster, names: &[String], logins: &Logins) -> Vec<String> {
         let entry = masters(cluster)
             .find(|(_, node)| !matches!(self, Join::Replicas(master) if *master != node.name));
@@ -82,10 +83,11 @@ impl Join {
             let role = master.map_or_else(String::new, |master| {
                 format!(" --cluster-slave --cluster-master-id $id({master})")
             });
-            // A replica meets its own master. Of one without slots it may hear too late otherwise: redis-cli does not wait for that.
+            // A replica meets its own master directly. Otherwise it may learn of a master without slots too
+            // late, because redis-cli does not wait for that.
             let entry = master.unwrap_or(entry);
             if before == 1 && entry == first {
-                // redis-cli adds no node while the new master has not heard of all slots.
+                // redis-cli adds no node until the new master has learned of all slots.
                 lines.push(format!("expect cluster ok on {} within 60s", name_in_line(first)));
             }
             lines.push(format!("expect role {} master within 60s", name_in_line(name)));
@@ -106,7 +108,7 @@ impl Join {
     }
 }
 
-/// Outside of a cluster: a server becomes a replica.
+/// Returns the commands that make a server a replica, outside a cluster.
 fn follow(name: &str, master: &str, logins: &Logins) -> Vec<String> {
     let say = |command: String| format!("say {} {command}", name_in_line(name));
     let at_master = logins.replica.for_replica().or_else(|| logins.operator.for_replica());
@@ -116,7 +118,7 @@ fn follow(name: &str, master: &str, logins: &Logins) -> Vec<String> {
     commands.map(say).collect()
 }
 
-/// What to do about an expectation that has failed so, if the nodes have refused a login.
+/// Returns advice for a failed expectation, if the nodes rejected a login.
 pub fn advice(failure: &str) -> Option<&'static str> {
     let is_refused = ["NOAUTH", "WRONGPASS", "NOPERM"].iter().any(|code| failure.contains(code));
     is_refused.then_some(

@@ -1,8 +1,8 @@
-//! What the page and the worker say to each other.
+//! The messages between the page and the worker.
 //!
-//! Messages are plain serde types that cross as bytes ([`crate::wire`]). Every question that wants an answer carries an id which
-//! [`FromWorker::Answer`] repeats. The worker speaks first ([`FromWorker::Hello`]): a message posted to a worker that
-//! has no listener yet would be lost.
+//! Messages are plain serde types, sent as bytes ([`crate::wire`]). Every request that expects a response has
+//! an ID, which [`FromWorker::Answer`] echoes. The worker sends the first message ([`FromWorker::Hello`]),
+//! because a message posted to a worker that has no listener yet would be lost.
 
 #![allow(missing_docs)]
 #![warn(clippy::too_many_lines)]
@@ -29,19 +29,19 @@ use crate::model::{Boot, BootNode, Cluster, Frame};
 use serde::{Deserialize, Serialize};
 use vitrine_files::runbook;
 
-/// What a terminal sends for Ctrl-C: the end of text, as a tty does.
+/// What a terminal sends for Ctrl-C: ETX, like a tty.
 pub const INTERRUPT: &str = "\u{3}";
 
 /// From the worker to the page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum FromWorker {
-    /// The worker listens.
+    /// The worker is ready to receive messages.
     Hello,
-    /// What is being waited for before there is a world, in words.
+    /// A status message, shown until there is a world.
     Waiting(String),
-    /// A world begins; everything the page knew of another is void.
+    /// A new world has started. The page discards all state of the previous one.
     Boot(Box<Boot>),
-    /// Nodes were added, or the world is at an instant with other nodes: all of them, in place of those of [`Boot`].
+    /// Replaces the node list of [`Boot`], after nodes were added or a jump in time changed the set of nodes.
     Nodes(Vec<BootNode>),
     /// What changed since the last frame.
     Frame(Box<Frame>),
@@ -50,41 +50,43 @@ pub enum FromWorker {
         /// 0 is `cluster -c`; node n has tab n + 1.
         tab: u16,
         entries: Vec<TermEntry>,
-        /// The prompt now: `10.0.0.1:7001>`.
+        /// The current prompt: `10.0.0.1:7001>`.
         prompt: String,
         /// Whether a command is still waiting for its reply.
         busy: bool,
     },
-    /// The answer to a message that has an id.
+    /// The response to a request.
     Answer {
-        /// The question's id.
+        /// The request's ID.
         id: u32,
-        /// What it gives.
+        /// The result, or an error message.
         result: Result<Answer, String>,
     },
-    /// How far the lesson is; none if none is open any more.
+    /// The progress of the lesson; `None` once it is closed.
     Lesson(Option<LessonState>),
-    /// The cover of the shared run has changed; none once the visitor has taken over.
+    /// The cover page of the shared run has changed; `None` once the user has taken over.
     Cover(Option<Box<Cover>>),
-    /// Time ran to the next event, and none came: a sentence that says so.
+    /// A search for the next event found none. Holds the message to show.
     NothingCame(String),
-    /// Time stands still for code that the visitor has not started, until [`ToHost::AllowCode`]; none once it does no more.
+    /// Time is paused on code that the user has not approved, until [`ToHost::AllowCode`]; `None` once it no
+    /// longer is.
     CodeWaits(Option<WaitingCode>),
-    /// How far the files are that were brought.
+    /// The state of the file import.
     Files(Box<FilesState>),
-    /// How far the check of a runbook is.
+    /// The progress of a runbook check.
     Runbook(runbook::Progress),
-    /// How the browser's storage fares.
+    /// The status of browser storage.
     Storage(Storage),
-    /// The cluster that was stored gave way to this one and is kept beside; which one, in a few words.
+    /// This cluster replaced the stored one, which is kept as the previous cluster. Holds a short description
+    /// of that one.
     KeptBefore(String),
-    /// The engine cannot go on.
+    /// The engine has failed and cannot continue.
     Fatal { cause: String },
-    /// I am here.
+    /// The response to a ping.
     Pong(u32),
 }
 
-/// Code that came with a link or a file, and would run now.
+/// Code from a link or a file that needs the user's approval to run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WaitingCode {
     /// The name of its host.
@@ -93,54 +95,54 @@ pub struct WaitingCode {
     pub code: String,
 }
 
-/// What a question gives.
+/// The result of a request.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Answer {
-    /// It is done.
+    /// Success, without a value.
     Done,
     /// A hash in hexadecimal.
     Hash(String),
     /// A command's reply.
     Reply(Reply),
-    /// A virtual instant in microseconds.
+    /// A virtual time in microseconds.
     Time(u64),
-    /// The world as it is.
+    /// The current state of the world.
     State(Box<State>),
-    /// What came of a line, in words; may be empty.
+    /// A text result, such as the output of a scenario command; may be empty.
     Said(String),
-    /// Ways to go on with a line.
+    /// Completions for a command line.
     Completion(Completion),
-    /// The answer to [`ToEngine::Ask`], as the bytes of its own type ([`crate::questions::Question::Answer`]).
+    /// The response to [`ToEngine::Ask`]: a serialized [`crate::questions::Question::Answer`].
     ToQuestion(serde_bytes::ByteBuf),
-    /// What the check of a runbook has found.
+    /// The report of a runbook check.
     Runbook(Box<runbook::Report>),
 }
 
-/// Ways to go on with a line.
+/// Completions for a command line.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Completion {
-    /// Where the word begins that a candidate takes the place of, in bytes of the line.
+    /// The byte offset of the word that a candidate replaces.
     pub start: usize,
-    /// What could stand there.
+    /// The possible completions.
     pub candidates: Vec<Candidate>,
-    /// What redis-cli shows in grey behind the line.
+    /// The grey hint that redis-cli shows after the input.
     pub hint: String,
-    /// How the line's command is written; none without a command.
+    /// The command's syntax; `None` if the line has no command.
     pub syntax: Option<Syntax>,
 }
 
-/// Something that could stand in a line.
+/// A possible completion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Candidate {
-    /// What would stand there; empty for what has to be typed.
+    /// The text to insert; empty if the user has to type a value.
     pub text: String,
     /// The syntax of what follows it.
     pub syntax: String,
-    /// What it means, or what has to be typed.
+    /// What it means, or which value to type.
     pub help: String,
 }
 
-/// How a command is written, around the argument at the cursor.
+/// A command's syntax, split at the argument under the cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Syntax {
     /// What comes before the argument.
@@ -159,7 +161,7 @@ pub struct Syntax {
 pub struct State {
     /// Virtual time in microseconds.
     pub now_us: u64,
-    /// Whether virtual time moves with the wall clock.
+    /// Whether virtual time advances with the wall clock.
     pub playing: bool,
     /// Virtual seconds per wall second.
     pub speed: f64,
@@ -194,20 +196,20 @@ pub enum Reply {
 /// A line of the terminal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TermEntry {
-    /// What it is.
+    /// The kind of line.
     pub kind: TermKind,
-    /// The prompt before what was typed; empty for anything else.
+    /// The prompt before typed input; empty for other kinds.
     pub prompt: String,
     /// Its text; may have several lines.
     pub text: String,
-    /// Whether it is a status such as `OK`, and no value.
+    /// Whether it is a status reply such as `OK` rather than a value.
     pub status: bool,
-    /// For what a node said, its address.
+    /// The address of the node that replied, if any.
     pub from: Option<String>,
 }
 
 impl TermEntry {
-    /// What the terminal itself says.
+    /// Creates a line that comes from the terminal itself, not from a node.
     pub fn own(kind: TermKind, text: String) -> TermEntry {
         TermEntry { kind, prompt: String::new(), text, status: false, from: None }
     }
@@ -218,45 +220,45 @@ impl TermEntry {
     }
 }
 
-/// What a line of the terminal is.
+/// The kinds of terminal line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TermKind {
     /// What was typed.
     Typed,
-    /// A node's reply that is no error.
+    /// A node's reply, other than an error.
     Reply,
-    /// An error reply, or why a line failed.
+    /// An error reply, or the reason why a command failed.
     Error,
     /// `-> Redirected to slot …`.
     Redirect,
-    /// A remark of the page itself.
+    /// A note from the page itself.
     Note,
 }
 
-/// How the browser's storage fares.
+/// The status of browser storage.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Storage {
-    /// Fsynced bytes are kept.
+    /// Fsynced data is being stored.
     Kept {
-        /// Virtual time of the newest committed cut.
+        /// The virtual time of the latest committed snapshot.
         cut_us: u64,
-        /// Bytes of all files in it.
+        /// The total size of its files.
         bytes: u64,
         /// Commits since the page opened.
         commits: u64,
     },
-    /// Another tab has the storage; this one runs in memory.
+    /// Another tab owns the storage; this one runs in memory.
     OtherTab,
-    /// Another tab took the storage over while this one slept; this one goes on in memory.
+    /// Another tab took over the storage while this one was suspended; this one continues in memory.
     TakenOver,
-    /// What is stored stays as it is, until the visitor decides; the cluster runs in memory.
+    /// The stored data is left untouched until the user decides; the cluster runs in memory.
     Spared {
-        /// Why, in words.
+        /// The reason, for display.
         why: String,
     },
-    /// It failed; the cluster goes on in memory.
+    /// Storage failed; the cluster continues in memory.
     Failed {
-        /// Why, in words.
+        /// The reason, for display.
         why: String,
     },
 }

@@ -1,4 +1,4 @@
-//! What the page and the worker say to each other about handouts and results (docs/TEACHING.md).
+//! Messages about handouts and results (docs/TEACHING.md).
 
 use crate::TermEntry;
 use crate::lesson::TaskState;
@@ -6,93 +6,95 @@ use crate::model::Cluster;
 use crate::questions::AnyQuestion;
 use serde::{Deserialize, Serialize};
 
-/// What the page asks. None of it changes the world that is shown. The answers are [`super::Answer::ToQuestion`].
+/// A request from the page. None changes the displayed world. The responses are
+/// [`super::Answer::ToQuestion`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Teach {
-    /// The [`Heading`] of a result, without playing it.
+    /// Returns the [`Heading`] of a result, without replaying it.
     Heading { link: String },
-    /// Plays a lesson's text in a world of its own. Gives [`Played`].
+    /// Runs a lesson in a separate world. Returns [`Played`].
     Handout { text: String },
-    /// A question of a panel, for the world of one of the handout's pictures.
+    /// Asks a panel's question about the world of one of the handout's pictures.
     AskPicture { picture: usize, question: AnyQuestion },
-    /// The handout is closed, so its worlds can go.
+    /// The handout was closed, so its worlds can be freed.
     CloseHandout,
-    /// The link to the result of the open lesson, as a string.
+    /// Returns the link to the result of the open lesson, as a string.
     Result(Heading),
-    /// Plays the link of a result. Gives a [`Verdict`].
+    /// Replays a result link. Returns a [`Verdict`].
     Judge { link: String },
 }
 
-/// A lesson that was played as its text says.
+/// The outcome of running a lesson as written.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Played {
-    /// The steps that were done.
+    /// The completed steps.
     pub steps: Vec<PlayedStep>,
-    /// In order of time.
+    /// In chronological order.
     pub pictures: Vec<Picture>,
-    /// Why the other steps were not done; empty if all were.
+    /// Why the remaining steps were not completed; empty if all were.
     pub failed: String,
 }
 
-/// A step that was done.
+/// A completed step.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlayedStep {
     pub tasks: Vec<TaskState>,
-    /// The picture that gives no answer away: at the first question, at the start of a challenge, or else at the end.
+    /// A picture that reveals no answer: taken at the first question, at the start of a challenge, or else at
+    /// the end.
     pub picture: usize,
-    /// The picture at the end, if something was done since the other one.
+    /// The picture at the end of the step, if there were actions after the first picture.
     pub outcome: Option<usize>,
 }
 
-/// What the stage needs to draw one instant.
+/// The data that the diagram needs to draw one instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Picture {
     pub step: usize,
     pub now_us: u64,
     pub cluster: Cluster,
-    /// What the terminals have printed since the picture before, by tab.
+    /// The terminal output since the previous picture, by tab.
     pub printed: Vec<(u16, Vec<TermEntry>)>,
 }
 
-/// What a result says about itself. Playing proves none of it.
+/// The metadata of a result. Replaying verifies none of it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Heading {
     /// What the learner typed as a name; may be empty.
     pub learner: String,
     /// The name of the lesson's file on the site, if it has one.
     pub file: Option<String>,
-    /// The browser's language, such as `de`. It chooses a translation.
+    /// The browser's language, such as `de`. It selects a translation.
     pub language: String,
     /// The lesson's Markdown.
     pub text: String,
 }
 
-/// What the judge found by playing a result.
+/// The outcome of replaying a result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     pub heading: Heading,
     /// One for each step of the lesson.
     pub steps: Vec<StepVerdict>,
-    /// Whether it was played in the learner's own cluster, as the welcome is.
+    /// Whether the lesson ran in the learner's own cluster, as the welcome lesson does.
     pub own: bool,
     /// Whether the learner went back in time and acted there.
     pub rewound: bool,
     /// Whether another version of the engine recorded it.
     pub other_engine: bool,
-    /// Whether playing stopped early, because the world did not do what the link says.
+    /// Whether the replay stopped early, because the world diverged from the recording.
     pub differs: bool,
     /// The link to the run as a shared run; none if it is too long for one.
     pub run: Option<String>,
 }
 
-/// What the judge found about one step.
+/// The outcome of replaying one step.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepVerdict {
     pub outcome: Outcome,
     pub actions: u32,
-    /// How many of its questions the learner answered right at the first try.
+    /// How many of its questions the learner answered correctly on the first try.
     pub right_at_once: usize,
-    /// Whether a line of its hint has run.
+    /// Whether a command from its hint was run.
     pub hinted: bool,
     pub restarts: usize,
 }
@@ -101,11 +103,11 @@ pub struct StepVerdict {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     Passed,
-    /// The page did it, or a part of it: on the way to a later step, or for a clicker.
+    /// The page did all or part of it, to reach a later step or for a presentation clicker.
     ByPage,
-    /// It was begun. This is what is missing.
+    /// Started but not completed. Holds what is missing.
     Open(String),
-    /// It was not begun.
+    /// Not started.
     #[default]
     Skipped,
 }

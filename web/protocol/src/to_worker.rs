@@ -1,4 +1,5 @@
-//! What the page says: one enum for each receiver in the worker. A message with an `id` gets a [`super::FromWorker::Answer`] with that id.
+//! Messages from the page, with one enum for each receiver in the worker. A message with an `id` gets a
+//! [`super::FromWorker::Answer`] with that ID.
 
 use crate::cover::Watch;
 use crate::files::{Plan, Use};
@@ -7,34 +8,34 @@ use crate::questions::AnyQuestion;
 use crate::teach::Teach;
 use serde::{Deserialize, Serialize};
 
-/// Everything that the page sends. Messages for the host and the engine wait until there is a world.
+/// Any message from the page. Messages for the host and the engine are queued until there is a world.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToWorker {
-    /// Begin: bring the world back from storage or, if there is none (or `fresh`), make a new one.
+    /// Restores the world from storage. Creates a new one if none is stored, or if `fresh` is set.
     Start {
         /// The seed of a new world; chosen by the worker when there is none.
         seed: Option<String>,
-        /// Throw away what is stored.
+        /// Ignore the stored world.
         fresh: bool,
-        /// A link to a scenario: it is opened and waits, and what is stored stays until it is played.
+        /// A link to a scenario. It opens paused, and the stored world is kept until the scenario is played.
         open: Option<String>,
-        /// Whether that link gets a cover, as with [`ToHost::OpenShared`].
+        /// Whether that link gets a cover page, as with [`ToHost::OpenShared`].
         covered: bool,
-        /// A random number in hexadecimal that names the page's tab.
+        /// The tab's ID: a random number in hexadecimal.
         tab: String,
-        /// The tab whose page was closed last in this browser.
+        /// The ID of the tab whose page was closed last in this browser.
         left: Option<String>,
-        /// What the page runs on.
+        /// The device that the page runs on.
         device: vitrine_files::incoming::Device,
     },
-    /// Are you there?
+    /// Checks that the worker responds.
     Ping(u32),
     Host(ToHost),
     Engine(ToEngine),
 }
 
 impl ToWorker {
-    /// The same message as a call of `window.vitrine`.
+    /// Marks the message as a call of `window.vitrine`.
     pub fn of_script(self) -> ToWorker {
         match self {
             ToWorker::Engine(message) => ToHost::FromScript(message).into(),
@@ -55,89 +56,90 @@ impl From<ToEngine> for ToWorker {
     }
 }
 
-/// For the host, which has the display, the storage and the files, and decides which world is shown.
+/// Messages for the host, which manages frames, storage and files, and decides which world is shown.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToHost {
-    /// The last frame is on the display: the next may come.
+    /// The last frame was drawn, so the next one may be sent.
     Drawn,
-    /// Throw the world away and begin a new one.
+    /// Discards the world and creates a new one.
     Reset {
         id: u32,
-        /// Its seed, or chosen by the worker.
+        /// Its seed; the worker chooses one if this is `None`.
         seed: Option<String>,
     },
-    /// Put another world in the place of this one.
+    /// Replaces the world with that of a scenario.
     Open {
         id: u32,
         /// The text of a scenario, or a link to one.
         text: String,
-        /// Nothing happens before time is let go on, and what is stored stays until then.
+        /// Open it paused. The stored world is kept until time is resumed.
         wait: bool,
     },
-    /// Show a shared run under its cover. The visitor's own cluster stays as it is until the visitor takes over.
+    /// Shows a shared run with its cover page. The user's own cluster is kept until the user takes over.
     OpenShared { id: u32, link: String },
     /// A call of `window.vitrine` for the engine.
     FromScript(ToEngine),
-    /// Back to the visitor's own cluster, from a lesson or a shared run.
+    /// Returns to the user's own cluster from a lesson or a shared run.
     LeaveLesson { id: u32 },
-    /// Look at files, which come with this message: answered by [`super::FromWorker::Files`], as often as there is something new.
+    /// Inspects the files attached to this message. Each update is sent as [`super::FromWorker::Files`].
     Bring {
-        /// The path of each in the folder that it was in.
+        /// The path of each file, relative to the imported folder.
         paths: Vec<String>,
         /// The wall clock, in microseconds since the Unix epoch.
         wall_us: f64,
     },
-    /// Where the data in the files is to go.
+    /// Chooses where to import the data.
     PlanFiles(Plan),
-    /// Make a world of the files.
+    /// Creates a world from the files.
     OpenFiles {
         id: u32,
-        /// Which of the offers.
+        /// The index of the chosen offer.
         offer: u32,
     },
-    /// Take the files into the world that is shown.
+    /// Imports the files into the displayed world.
     UseFiles { id: u32, how: Use },
-    /// The files are not wanted any more, nor what is being made of them.
+    /// Cancels the import and discards the files.
     PutFilesAway,
-    /// What the browser keeps, as the text of a file that can be opened again: answered by [`super::Answer::Said`].
+    /// Exports the stored cluster as the text of a file that can be opened again. Returns
+    /// [`super::Answer::Said`].
     Backup { id: u32 },
-    /// The cluster that was kept before this one, in a few words: answered by [`super::Answer::Said`], empty if there is none.
+    /// Describes the previous cluster. Returns [`super::Answer::Said`], empty if there is none.
     Before { id: u32 },
-    /// Put the cluster that was kept before this one in its place; this one is kept then as the one before.
+    /// Restores the previous cluster. The current one becomes the previous one.
     BringBack { id: u32 },
-    /// Keep this cluster in the place of what is stored and could not be read.
+    /// Overwrites the unreadable stored data with this cluster.
     TakePlace { id: u32 },
-    /// The visitor has seen the code of [`super::FromWorker::CodeWaits`], and lets it run.
+    /// The user has seen the code from [`super::FromWorker::CodeWaits`] and allows it to run.
     AllowCode { code: String },
-    /// The text of a lesson that the page's own site has: its code may run without asking.
+    /// The text of a lesson from the page's own site. Its code may run without approval.
     TrustLesson { text: String },
-    /// End the engine by a panic: for tests of what the page does then.
+    /// Makes the engine panic, to test how the page handles that.
     Panic,
 }
 
-/// For the engine of the world that is shown.
+/// Messages for the engine of the displayed world.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToEngine {
-    /// Time follows the wall clock from now on, or is held.
+    /// Resumes or pauses time.
     Playing {
         id: u32,
-        /// Whether time moves.
+        /// True to resume.
         playing: bool,
     },
-    /// One event happens; time is held then.
+    /// Processes one event, then pauses.
     StepOne { id: u32 },
-    /// Sets how fast time goes.
+    /// Sets the simulation speed.
     Speed {
         id: u32,
         /// Virtual seconds per wall second, 0.001 to 1000.
         times: f64,
     },
-    /// Run to a virtual instant as fast as possible, then pause.
+    /// Fast-forwards to a virtual time, then pauses.
     RunUntil {
         id: u32,
-        /// The instant in virtual microseconds.
+        /// The target, in virtual microseconds.
         until_us: u64,
-        /// Counted from now.
+        /// Whether the target is relative to the current time.
         relative: bool,
     },
     /// A line typed in the terminal, or several that were pasted.
@@ -147,19 +149,20 @@ pub enum ToEngine {
         /// The line; [`super::INTERRUPT`] alone is Ctrl-C.
         line: String,
     },
-    /// A line of the language for scenarios (docs/SCENARIO.md): what a button does, and what is typed behind `:`. It is shown in the
-    /// cluster's terminal, and so is what came of it.
+    /// Runs a scenario command (docs/SCENARIO.md), from a button or typed after `:`. The cluster's terminal
+    /// shows the command and its result.
     Line {
         id: u32,
-        /// The line, with or without the prefix.
+        /// The command, with or without the prefix.
         line: String,
     },
-    /// A line that types a command into a node's terminal (`A1> SET a 1`), shown as every line; the answer comes with the reply, and
-    /// is an error if that is one. For `move-slots` the answer comes at the end of the move, and says how it ended.
+    /// Runs and shows a scenario command that types into a node's terminal (`A1> SET a 1`). The response is
+    /// sent when the node replies, and is an error if the reply is. For `move-slots`, the response is sent
+    /// when the move ends, and describes the result.
     Edit { id: u32, line: String },
-    /// A line about time alone, which is not shown: the head is dragged along the tape, or a key is held down.
+    /// Runs a time command without showing it. Used while the playhead is dragged or a key is held down.
     Quiet { id: u32, line: String },
-    /// A command of a script, on a connection of its own.
+    /// Runs a Redis command for a script, on a separate connection.
     Command {
         id: u32,
         /// The node's name; without one, the command follows MOVED and ASK.
@@ -167,80 +170,84 @@ pub enum ToEngine {
         /// The command and its arguments.
         args: Vec<serde_bytes::ByteBuf>,
     },
-    /// What could stand at a place of a line that is being typed.
+    /// Requests completions for a partly typed line.
     Complete {
         id: u32,
         /// The tab that it is typed into.
         tab: u16,
         line: String,
-        /// The place, in bytes.
+        /// The cursor position, in bytes.
         cursor: usize,
     },
-    /// How safe the last write of a tab's terminal is: answered by [`super::Answer::Said`], empty if it is safe or the last line was no write.
+    /// Describes the risk to the last write in a tab. Returns [`super::Answer::Said`], empty if the write is
+    /// safe or the last command was not a write.
     Risk { id: u32, tab: u16 },
-    /// A question of a panel, which changes nothing.
+    /// A read-only query from a panel.
     Ask { id: u32, question: AnyQuestion },
     /// The running hash of everything that happened.
     TraceHash { id: u32 },
-    /// Answer once the cluster is ready: `cluster_state:ok` everywhere and every slot served.
+    /// Responds once the cluster is ready: `cluster_state:ok` everywhere and every slot served.
     Ready { id: u32 },
-    /// Open a lesson: in a world of its own, beside the visitor's cluster, which stays as it is.
+    /// Opens a lesson in a separate world. The user's cluster is left unchanged.
     Lesson {
         id: u32,
         text: String,
-        /// The step to begin with, from 0.
+        /// The index of the step to start at.
         step: u32,
-        /// In the visitor's own cluster, if it has the nodes for it.
+        /// Use the user's own cluster instead, if it has the required nodes.
         own: bool,
     },
-    /// Play a lesson's own lines to their end in a world of its own, beside the one on the page: answered by [`super::Answer::Said`], with the first
-    /// line that does not hold, or nothing.
+    /// Runs a lesson's commands to the end in a background world. Returns [`super::Answer::Said`] with the
+    /// first line that fails, or an empty string.
     Rehearse {
         id: u32,
         /// The lesson's text.
         text: String,
-        /// Whether the visitor is asked to run code that they have not agreed to. Otherwise the playing ends there, with nothing.
+        /// Whether to ask the user before running unapproved code. If false, the run stops there and returns
+        /// an empty string.
         may_ask: bool,
     },
-    /// Try a lesson at a reader's pace, typed, and with lines left out: answered by [`super::Answer::Said`], with a line for each finding.
-    /// The next `Rehearse` calls it off, and it is answered with nothing.
+    /// Tests a lesson at reading speed, with typed commands, and with commands omitted. Returns
+    /// [`super::Answer::Said`] with one line per finding. The next `Rehearse` cancels it, and it then returns
+    /// an empty string.
     TryLesson {
         id: u32,
         /// The lesson's text.
         text: String,
     },
-    /// What was done so far as the text of a lesson: answered by [`super::Answer::Said`].
+    /// Generates the text of a lesson from the run so far. Returns [`super::Answer::Said`].
     WriteLesson {
         id: u32,
-        /// With generated data and other passwords.
+        /// Replace the data and passwords with generated ones.
         generated: bool,
     },
-    /// The learner does something in the lesson that is open.
+    /// An action of the learner in the open lesson.
     Learn { id: u32, what: Learn },
-    /// Something about a handout or a result.
+    /// A request about a handout or a result.
     Teach { id: u32, what: Teach },
-    /// The visitor does something with the shared run that is shown.
+    /// An action of the user on the displayed shared run.
     Watch(Watch),
-    /// The run so far: the text of a scenario, or what stands in the address of a link to it.
+    /// Exports the run so far as scenario text, or as the URL fragment of a link.
     Share {
         id: u32,
-        /// Whether a link is wanted.
+        /// True for a link.
         link: bool,
-        /// With generated data and other passwords.
+        /// Replace the data and passwords with generated ones.
         generated: bool,
     },
-    /// Play a scenario in a world of its own, beside the one on the page, and answer with its trace hash.
+    /// Runs a scenario in a background world, and returns its trace hash.
     Scenario {
         id: u32,
         /// The text of a scenario, or a link to one.
         text: String,
     },
-    /// Check a runbook on a copy of the world: answered by [`super::Answer::Runbook`], with [`super::FromWorker::Runbook`] meanwhile.
+    /// Checks a runbook against a copy of the world. Returns [`super::FromWorker::Runbook`], and reports
+    /// progress with [`super::FromWorker::Runbook`].
     CheckRunbook { id: u32, text: String, inputs: Box<vitrine_files::runbook::Inputs> },
-    /// Checks of runbooks end now, and are answered with what they have found so far.
+    /// Stops all runbook checks. Each returns its findings so far.
     StopRunbook,
-    /// A runbook that fits this world: answered by [`super::Answer::Said`].
+    /// Generates an example runbook for this world. Returns [`super::Answer::Said`].
     RunbookExample { id: u32 },
-    /// The world as it is now, without waiting for the next frame.
+    /// Returns the current state without waiting for the next frame.
     State { id: u32 },
 }

@@ -1,24 +1,25 @@
-//! How messages cross between the page and its worker: as bytes (postcard), in a buffer that is handed over.
+//! The wire format between page and worker: postcard bytes in a transferred buffer.
 //!
-//! As JavaScript objects they would cost a call into the browser for each field of each node in each frame, and much more code to read: a
-//! field would be looked for by its name. Both ends are built together, so the bytes need no version. A plain string comes from a
-//! worker that could not load its program (static/engine.js).
+//! JavaScript objects would cost a call into the browser for each field of each node in each frame, and much
+//! more deserialization code, because fields would be looked up by name. Both ends are built together, so the
+//! format needs no version. A plain string is the error of a worker that could not load its program
+//! (static/engine.js).
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// A message as bytes.
+/// Serializes a message.
 ///
 /// # Errors
-/// None for the types of the protocol, all of which know their lengths.
+/// Never fails for the protocol's types, because all of them know their lengths.
 pub fn to_bytes(message: &impl Serialize) -> Result<Vec<u8>, String> {
     postcard::to_allocvec(message).map_err(|error| error.to_string())
 }
 
-/// A message out of bytes.
+/// Deserializes a message.
 ///
 /// # Errors
-/// Why these are not the bytes of one.
+/// The bytes are not exactly one valid message.
 pub fn from_bytes<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     match postcard::take_from_bytes(bytes) {
         Ok((message, [])) => Ok(message),
@@ -47,7 +48,7 @@ mod tests {
         assert!(from_bytes::<ToWorker>(&bytes[..bytes.len() - 1]).is_err());
         assert!(from_bytes::<ToWorker>(&[&bytes[..], &[0]].concat()).is_err());
         assert!(from_bytes::<ToWorker>(&[255; 4]).is_err());
-        // A length that the bytes cannot hold asks for no memory.
+        // A length prefix that exceeds the input must not cause an allocation.
         assert!(from_bytes::<FromWorker>(&[1, 255, 255, 255, 255, 15]).is_err());
     }
 }

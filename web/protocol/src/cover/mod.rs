@@ -1,80 +1,80 @@
-//! A run that somebody shared: what happens in it, and how far the visitor has watched it.
+//! A shared run: its outline, and the state of its playback.
 
 pub mod words;
 
 use crate::model::TapeMark;
 use serde::{Deserialize, Serialize};
 
-/// What the cover of a shared run shows. Times are virtual microseconds.
+/// The cover page of a shared run. Times are in virtual microseconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Cover {
     /// The scenario's title; may be empty.
     pub title: String,
-    /// Whether it came as a link, not as the text of a file.
+    /// Whether it was opened from a link rather than a file.
     pub linked: bool,
-    /// Whether another version of the engine made it.
+    /// Whether another version of the engine recorded it.
     pub other_engine: bool,
     pub watching: Watching,
-    /// Where watching starts.
+    /// The time at which playback starts.
     pub start_us: u64,
     pub outline: Outline,
-    /// At the end: which line was refused, or how many expectations failed. Empty if all went well.
+    /// Set at the end: the command that was rejected, or the number of failed expectations. Empty on success.
     pub trouble: String,
     /// The first JavaScript that the run starts, if it starts any.
     pub code: Option<String>,
 }
 
 impl Cover {
-    /// How long it is watched, if that is known. Never 0.
+    /// Returns the length of the playback, if known. Never 0.
     pub fn length_us(&self) -> Option<u64> {
         self.outline.end_us.map(|end_us| end_us.saturating_sub(self.start_us).max(1))
     }
 }
 
-/// How far a shared run was watched.
+/// The playback state of a shared run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Watching {
-    /// It runs as fast as it can to where something happens.
+    /// Fast-forwarding to the first thing that happens.
     #[default]
     Winding,
-    /// It waits there for Play.
+    /// Waiting there for Play.
     Ready,
-    /// It waits, and no fault or command is to come: there is only a cluster to start with.
+    /// Waiting, but the run has no faults or commands: it is only a cluster to start from.
     Nothing,
-    /// It plays, or the visitor has paused it.
+    /// Playing, or paused by the user.
     Playing,
     Over,
 }
 
-/// What happens in a run, as far as that is known.
+/// The events of a run, as far as they are known.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Outline {
-    /// In order of time. Of each kind only the first ones are kept.
+    /// In chronological order. Only the first few of each kind are kept.
     pub moments: Vec<Moment>,
-    /// How many faults there are, including those that `moments` has no room for.
+    /// The number of faults, including those omitted from `moments`.
     pub faults: usize,
     /// The same for commands.
     pub commands: usize,
-    /// The same for replicas that take over.
+    /// The same for failovers.
     pub takeovers: usize,
-    /// How many acknowledged writes are lost in the end.
+    /// The number of acknowledged writes that are lost by the end.
     pub lost: u64,
-    /// Where the run ends, if that is known.
+    /// The end time of the run, if known.
     pub end_us: Option<u64>,
-    /// Whether all of the run was looked at.
+    /// Whether the whole run has been scanned.
     pub whole: bool,
-    /// From this instant on, `moments` leaves things out.
+    /// From this time on, `moments` is incomplete.
     pub gaps_from_us: Option<u64>,
 }
 
 impl Outline {
-    /// Whether `moments` has everything up to this instant.
+    /// Returns true if `moments` is complete up to `at_us`.
     pub fn knows(&self, at_us: u64) -> bool {
         self.gaps_from_us.is_none_or(|from_us| at_us < from_us)
     }
 }
 
-/// Something that happens in a run.
+/// An event in a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Moment {
     /// In virtual microseconds.
@@ -82,29 +82,29 @@ pub struct Moment {
     pub what: Happening,
 }
 
-/// What can happen. Actions come with their words, as they do on the tape.
+/// The kinds of event. Actions carry the same description as on the timeline.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Happening {
-    /// Something is broken.
+    /// A fault begins.
     Fault(TapeMark, String),
     /// A fault ends, or a node is started.
     Repair(TapeMark, String),
     /// A command is typed, a workload begins, or slots are moved.
     Command(String),
-    /// The replica of this name becomes a master.
+    /// The named replica is promoted to master.
     Takeover(String),
-    /// So many acknowledged writes are lost by now.
+    /// The number of acknowledged writes lost so far.
     Loss(u64),
 }
 
-/// What the visitor can do with a shared run, besides playing and pausing it.
+/// What the user can do with a shared run, besides play and pause.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Watch {
-    /// The rest of the run does not happen, and the cluster is the visitor's own.
+    /// Discards the rest of the run and makes the cluster the user's own.
     TakeOver,
-    /// It plays again from where watching started.
+    /// Restarts playback.
     Again,
 }
 
-/// Watching starts so long before the first thing that happens, in virtual microseconds.
+/// Playback starts this long before the first event, in virtual microseconds.
 pub const LEAD_US: u64 = 3_000_000;

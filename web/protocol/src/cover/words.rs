@@ -1,4 +1,4 @@
-//! What a cover says. Text between backticks is a command.
+//! The text of a cover page. Commands are in backticks.
 
 use crate::cover::{Cover, Happening, Outline, Watching};
 use crate::model::TapeMark;
@@ -7,17 +7,17 @@ use crate::shared::words::{amount, shortened};
 use vitrine_core::sim::fault::{Action, Fault, Shape};
 use vitrine_core::sim::trace::explain::action_words;
 
-/// How many sentences tell a run.
+/// The maximum number of sentences in a run's summary.
 const SENTENCES_MAX: usize = 3;
-/// How many letters of a command are shown.
+/// The maximum length of a command, in characters.
 const COMMAND_LETTERS: usize = 32;
-/// How many letters any other action may take.
+/// The maximum length of any other action's description, in characters.
 const CLAUSE_LETTERS: usize = 90;
 /// The words that the simulator begins its clauses with. Anything else is a name, whose case must stay.
 const FIRST_WORDS: [&str; 9] =
     ["the", "nothing", "everything", "message", "messages", "segments", "bits", "connections", "slots"];
 
-/// What is said of AUTH. A story begins with it only if nothing else was typed.
+/// The description of AUTH. A summary begins with it only if nothing else was typed.
 const LOGS_IN: &str = "Somebody logs in";
 
 /// An action as a sentence in the present tense, without its full stop.
@@ -46,7 +46,8 @@ pub fn clause(action: &Action) -> String {
     text
 }
 
-/// The simulator's words describe a fault that has begun. Where they do not fit one that is to come, these stand in.
+/// Describes a fault that is yet to come. The simulator's descriptions are for faults that have begun, so
+/// some are replaced here.
 fn fault_clause(fault: &Fault) -> String {
     match fault {
         Fault::PowerLoss { node, .. } | Fault::PowerLossAt { node, .. } => format!("{node} loses its power"),
@@ -75,7 +76,7 @@ pub fn happening(what: &Happening) -> String {
     }
 }
 
-/// What stands on top of a cover: the run's story, or else its title.
+/// Returns the heading of a cover page: the run's summary, or else its title.
 pub fn heading(cover: &Cover) -> String {
     let story = if cover.watching == Watching::Winding { String::new() } else { story(&cover.outline) };
     match cover.watching {
@@ -87,7 +88,8 @@ pub fn heading(cover: &Cover) -> String {
     }
 }
 
-/// A run in three sentences at most: its faults (or else its commands), who takes over, and what is lost. Empty if nothing happens.
+/// Summarizes a run in at most three sentences: its faults (or else its commands), failovers, and lost
+/// writes. Empty if nothing happens.
 pub fn story(outline: &Outline) -> String {
     let loss = (outline.lost > 0).then(|| happening(&Happening::Loss(outline.lost)));
     let results: Vec<String> = takeovers(outline).into_iter().chain(loss).collect();
@@ -108,7 +110,7 @@ fn causes(outline: &Outline, room: usize) -> Vec<String> {
     }
     let skipped = commands.iter().position(|text| *text != LOGS_IN).unwrap_or(0);
     let (command, later) = (commands.get(skipped).copied(), outline.commands.saturating_sub(skipped + 1));
-    // The faults that have a mark of their own are the grave ones.
+    // Faults that have their own mark are the serious ones.
     let gravest = faults.iter().min_by_key(|(mark, _)| matches!(mark, TapeMark::Other(_)));
     let repeats = faults.windows(2).any(|pair| pair[0] == pair[1]);
     match (gravest, command) {
@@ -139,7 +141,8 @@ fn takeovers(outline: &Outline) -> Option<String> {
     })
 }
 
-/// ` after 8 s`, if it is clear what that is counted from: all faults begin within a second, before `at_us`.
+/// Returns ` after 8 s` if the starting point is unambiguous: all faults begin within one second, before
+/// `at_us`.
 fn delay(outline: &Outline, at_us: u64) -> Option<String> {
     let mut faults = outline.moments.iter().filter(|moment| matches!(moment.what, Happening::Fault(..)));
     let first_us = faults.next()?.at_us;

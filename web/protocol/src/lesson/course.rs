@@ -1,11 +1,12 @@
-//! The list of all lessons: `lessons/README.md`, a text with a table for each kind. It reads as well where the folder is looked at without the page.
+//! The list of all lessons: `lessons/README.md`, with a table for each kind. It is also readable without the
+//! page.
 
 use super::markdown::{Block, Inline, Problem, blocks, plain};
 
 /// What the lessons of the path are called.
 pub const STOP: &str = "stop";
 
-/// Names of released lessons that have become a part of another one. Links to them go on working.
+/// The names of released lessons that were merged into another, so that links to them keep working.
 pub const MERGED: [(&str, &str); 7] = [
     ("all-power", "power-cut"),
     ("aof-turned-on", "both-files"),
@@ -20,9 +21,9 @@ pub const MERGED: [(&str, &str); 7] = [
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CourseSection {
     pub title: String,
-    /// What stands between the title and the table.
+    /// The text between the title and the table.
     pub about: String,
-    /// What one of its lessons is called: the head of the first column. [`STOP`] makes them a path.
+    /// The word for one of its lessons, from the header of the first column. [`STOP`] makes them a path.
     pub kind: String,
     pub entries: Vec<CourseEntry>,
 }
@@ -30,16 +31,16 @@ pub struct CourseSection {
 /// A lesson in the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CourseEntry {
-    /// Its file without the ending.
+    /// Its file name without the extension.
     pub name: String,
     pub title: String,
     pub about: String,
     pub minutes: String,
-    /// What it builds on: names and titles.
+    /// Its prerequisites: names and titles.
     pub after: Vec<(String, String)>,
 }
 
-/// The name of a lesson's file in a link, without its ending.
+/// Returns the lesson's file name in a link, without the extension.
 pub fn name_in(to: &str) -> Option<&str> {
     to.strip_suffix(".md")
         .filter(|name| !name.is_empty() && !name.contains([':', '\\']) && !name.starts_with('/'))
@@ -53,10 +54,10 @@ fn links(words: &[Inline]) -> Vec<(String, String)> {
     words.iter().filter_map(link).collect()
 }
 
-/// Reads the list. In each row: the lesson, what it shows, its minutes, what it builds on.
+/// Parses the list. Each row has the lesson, its topic, its minutes, and its prerequisites.
 ///
 /// # Errors
-/// The text is nothing that can be read.
+/// The text cannot be parsed.
 pub fn groups(text: &str) -> Result<Vec<CourseSection>, Problem> {
     let mut groups: Vec<CourseSection> = Vec::new();
     for placed in blocks(text)? {

@@ -1,16 +1,17 @@
-//! Markdown as blocks: what lessons and their list are made of, with the line on which each block begins.
+//! Parses Markdown into blocks with line numbers, for lessons and the lesson list.
 //!
-//! The parser is pulldown-cmark (CommonMark with tables and task lists). Nothing becomes HTML: the page draws blocks as elements of its own,
-//! and HTML in a text is shown as text. Only comments are kept apart, because they are notes for the speaker.
+//! The parser is pulldown-cmark (CommonMark with tables and task lists). No HTML is generated: the page
+//! builds its own elements from the blocks, and shows embedded HTML as text. Only comments are treated
+//! specially, as speaker notes.
 
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Options, Parser, Tag, TagEnd};
 use std::iter::Peekable;
 use std::ops::Range;
 
-/// How deep lists and quotes may stand in one another.
+/// The maximum nesting depth of lists and quotes.
 const DEPTH_MAX: usize = 12;
 
-/// What is wrong with a text, and on which line.
+/// An error in a text, with its line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
     /// The line, from 1.
@@ -38,7 +39,7 @@ pub struct Placed {
     pub block: Block,
 }
 
-/// A part of a text that stands by itself.
+/// A block-level element.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Block {
     Heading {
@@ -52,26 +53,26 @@ pub enum Block {
         first: Option<u64>,
         items: Vec<Vec<Placed>>,
     },
-    /// A list of boxes, `- [x]` and `- [ ]`: the answers to a question.
+    /// A task list, `- [x]` and `- [ ]`: the answers to a question.
     Tasks(Vec<TaskItem>),
     Quote(Vec<Placed>),
     Code {
-        /// What stands behind the opening fence, in small letters.
+        /// The language tag after the opening fence, in lowercase.
         language: String,
         /// What follows the language on the first line.
         option: String,
         /// Its lines, each with its number.
         lines: Vec<(u32, String)>,
-        /// Whether a fence ends it.
+        /// Whether it has a closing fence.
         closed: bool,
     },
-    /// The first row is the head.
+    /// The first row is the header.
     Table(Vec<Vec<Vec<Inline>>>),
-    /// What stands in `<!-- -->`.
+    /// The text inside `<!-- -->`.
     Comment(String),
 }
 
-/// A box of a task list with what stands behind it.
+/// An item of a task list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskItem {
     pub line: u32,
@@ -79,7 +80,7 @@ pub struct TaskItem {
     pub words: Vec<Inline>,
 }
 
-/// A part of a line.
+/// An inline element.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Inline {
     Text(String),
@@ -92,13 +93,13 @@ pub enum Inline {
     },
     Image {
         from: String,
-        /// What it shows, in words.
+        /// Its alternative text.
         alt: String,
     },
     Break,
 }
 
-/// The text of some words, without their form.
+/// Returns the text of inline elements, without formatting.
 pub fn plain(words: &[Inline]) -> String {
     let part = |word: &Inline| match word {
         Inline::Text(text) | Inline::Code(text) => text.clone(),
@@ -109,10 +110,10 @@ pub fn plain(words: &[Inline]) -> String {
     words.iter().map(part).collect()
 }
 
-/// The blocks of a text.
+/// Parses a text into blocks.
 ///
 /// # Errors
-/// Something stands too deep in something else.
+/// Lists or quotes are nested too deeply.
 pub fn blocks(text: &str) -> Result<Vec<Placed>, Problem> {
     let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
     let options = Options::ENABLE_TABLES | Options::ENABLE_TASKLISTS;
@@ -144,7 +145,7 @@ impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> MarkdownReader<'a, I> {
         self.starts.partition_point(|start| *start <= at) as u32
     }
 
-    /// The blocks up to the end of what they stand in.
+    /// Reads blocks up to the end of their container.
     fn blocks(&mut self, depth: usize) -> Result<Vec<Placed>, Problem> {
         let mut blocks = Vec::new();
         while let Some((event, range)) = self.events.peek().cloned() {
@@ -192,7 +193,7 @@ impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> MarkdownReader<'a, I> {
                     self.events.next();
                     continue;
                 }
-                // An item of a list has its words without a paragraph around them.
+                // A list item's text has no paragraph around it.
                 _ if is_inline(&event) => Block::Paragraph(self.words()),
                 Event::Start(_) => {
                     self.events.next();
@@ -200,7 +201,7 @@ impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> MarkdownReader<'a, I> {
                     self.events.next();
                     continue;
                 }
-                // Such as the box of a task that does not begin its item.
+                // For example, a task list marker that does not start its item.
                 _ => {
                     self.events.next();
                     continue;
@@ -263,7 +264,7 @@ impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> MarkdownReader<'a, I> {
         }
     }
 
-    /// A comment, or HTML, which is a text like any other.
+    /// Reads an HTML block: a comment, or anything else as plain text.
     fn html(&mut self) -> Block {
         let mut text = String::new();
         while let Some((Event::Html(part) | Event::Text(part), _)) =
@@ -296,19 +297,19 @@ impl<'a, I: Iterator<Item = (Event<'a>, Range<usize>)>> MarkdownReader<'a, I> {
         Block::Table(rows)
     }
 
-    /// The words up to the end of what they stand in, and that end.
+    /// Reads inline elements up to the end of their container, and consumes that end.
     fn words_to_end(&mut self) -> Vec<Inline> {
         let words = self.words();
         self.events.next();
         words
     }
 
-    /// The words up to the next block or the end of what they stand in. What stands in one another is unfolded on a stack of its own, for
-    /// people may write a thousand asterisks.
+    /// Reads inline elements up to the next block or the end of their container. Uses an explicit stack
+    /// instead of recursion, because a text may nest a thousand asterisks.
     fn words(&mut self) -> Vec<Inline> {
         let mut open: Vec<(Tag<'a>, Vec<Inline>)> = Vec::new();
         let mut words = Vec::new();
-        // How many tags are open below the deepest level. Their words are joined there.
+        // The number of open tags beyond the maximum depth. Their text is merged into the deepest level.
         let mut flattened = 0usize;
         while let Some((event, _)) =
             self.events.next_if(|(event, _)| is_inline(event) || (is_end(event) && !open.is_empty()))

@@ -1,21 +1,22 @@
-//! Mistakes that authors make, each with its line and what to write instead.
+//! Detects common mistakes of lesson authors, each with its line and a correction.
 //!
-//! [`refusal`] words those that keep a lesson from opening. [`in_text`] finds those that it opens with, such as a block that is not played.
+//! [`refusal`] describes those that prevent a lesson from opening. [`in_text`] finds those that do not, such
+//! as a block that is not executed.
 
 use super::markdown::{Block, Inline, Placed, Problem, blocks, each_block};
 use super::text::{HOLD, PLAYED, as_saved};
 use vitrine_core::sim::scenario::{self, Command, ScenarioError};
 
-/// What a block without its closing fence is answered with.
+/// The error for a block without a closing fence.
 pub const NOT_CLOSED: &str = "this block has no end. Close it with a line of three backticks.";
 
-/// What is wrong with a line, and where in it.
+/// Formats a scenario error as a sentence.
 pub fn error_text(error: &ScenarioError) -> String {
     let text = format!("{error:#}");
     if text.ends_with('?') { text } else { format!("{text}.") }
 }
 
-/// Why `line` is no line of the language for scenarios. Most often it is a command for Redis that does not say who gets it.
+/// Explains why `line` is not a scenario command. Usually it is a Redis command without a target node.
 pub fn refusal(error: &ScenarioError, line: &str) -> String {
     let line = line.trim();
     let first = line.split_whitespace().next().unwrap_or_default();
@@ -40,24 +41,24 @@ pub fn refusal(error: &ScenarioError, line: &str) -> String {
     }
     let command = line.strip_prefix("redis-cli ").filter(|rest| !rest.starts_with('-')).unwrap_or(line);
     let advice = format!("command for Redis needs its server in front: {}", to_node(command));
-    // Capitals are Redis's way to write a command, so a guess at one of our words would mislead.
+    // Uppercase indicates a Redis command, so suggesting a similar scenario command would mislead.
     if first.chars().all(|letter| letter.is_ascii_uppercase()) && line.split(' ').count() > 2 {
         return format!("a {advice}");
     }
     format!("{} A {advice}", error_text(error))
 }
 
-/// Whether the next played block begins inside this one, because its own end was forgotten.
+/// Returns true if the next executable block begins inside this one, because its closing fence is missing.
 fn runs_into_next(lines: &[(u32, String)]) -> bool {
     let opens = |text: &str| text.trim_start().strip_prefix("```").is_some_and(|info| info.contains(PLAYED));
     lines.iter().any(|(_, text)| opens(text))
 }
 
-/// Why a block is not played although it seems meant to be.
+/// Reports a block that looks executable but has another language tag.
 fn not_played(line: u32, language: &str, lines: &[(u32, String)]) -> Option<Problem> {
     let first = lines.iter().map(|(_, text)| text.trim()).find(|text| !text.is_empty())?;
     let is_ours = |text: &str| match scenario::parse_line(text) {
-        // A pasted session of redis-cli is there to be read.
+        // A pasted redis-cli session is only meant to be read.
         Ok(Command::Say { .. }) => {
             !text.split('>').next().is_some_and(|prompt| prompt.contains(':') || prompt == "redis")
         }
@@ -70,7 +71,7 @@ fn not_played(line: u32, language: &str, lines: &[(u32, String)]) -> Option<Prob
     })
 }
 
-/// The pictures of a text: the line of their paragraph, and where they are said to be.
+/// Returns the images in a text: the line of each one's paragraph, and its URL.
 pub fn pictures(text: &str) -> Vec<(u32, String)> {
     fn gather(line: u32, words: &[Inline], found: &mut Vec<(u32, String)>) {
         for word in words {
@@ -90,12 +91,12 @@ pub fn pictures(text: &str) -> Vec<(u32, String)> {
     found
 }
 
-/// Whether a picture is on another site, from which the page loads nothing.
+/// Returns true if an image is on another site. The page loads nothing from other sites.
 pub fn is_elsewhere(from: &str) -> bool {
     from.contains(':') || from.starts_with("//")
 }
 
-/// Blocks that are not played as their author means it.
+/// Finds blocks that are not executed as their author intended.
 pub fn of_blocks(text: &str) -> Vec<Problem> {
     let mut found = Vec::new();
     each_block(&blocks(&as_saved(text)).unwrap_or_default(), &mut |Placed { line, block }| match block {
@@ -132,7 +133,7 @@ mod tests {
     use super::*;
     use crate::lesson::text::Lesson;
 
-    /// A lesson whose first step has its text on line 10.
+    /// Returns a lesson whose first step has its text on line 10.
     fn lesson(step: &str) -> String {
         format!("# T\n\n```vitrine\nvitrine 1\nnodes A1\n```\n\n## One\n\n{step}\n")
     }

@@ -1,4 +1,4 @@
-//! What the page and the worker say to each other about a lesson. Both have its text, and mean the same step and task by a number.
+//! Messages about a lesson. Page and worker both have its text, so they refer to steps and tasks by index.
 
 pub mod course;
 pub mod markdown;
@@ -10,74 +10,75 @@ pub mod text;
 
 use serde::{Deserialize, Serialize};
 
-/// How much of an answer stands under its line, in characters.
+/// The maximum length of the reply shown under a command, in characters.
 pub const SAID_LEN_MAX: usize = 300;
 
-/// What the learner does in the lesson that is open.
+/// An action of the learner in the open lesson.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Learn {
-    /// Runs a line of the present step.
+    /// Runs a command of the current step.
     Run {
-        /// Which of its tasks.
+        /// The task's index.
         task: u32,
     },
     /// Chooses an answer.
     Answer {
-        /// Which of the step's tasks the question is.
+        /// The question's task index.
         task: u32,
-        /// The answer's number, from 0.
+        /// The answer's index.
         answer: u32,
     },
-    /// The next step begins, in the world as it is.
+    /// Starts the next step in the current world.
     Next,
-    /// Time passes as fast as it can until the wait is over.
+    /// Fast-forwards to the end of the wait.
     Skip,
-    /// A clicker does the next thing, so the present step is not the learner's work.
+    /// A presentation clicker triggers the next action, so the current step does not count as the learner's
+    /// work.
     Clicker,
-    /// The text was changed; the world and the present step stay.
+    /// The text was edited. The world and the current step are kept.
     Rewrite {
         /// The new text.
         text: String,
     },
-    /// Back to the beginning of a step that was reached, or on to another as if all before it had been done.
+    /// Restarts a step that was reached, or jumps to a later one as if all steps before it had been done.
     Restart {
-        /// The step's number, from 0.
+        /// The step's index.
         step: u32,
     },
 }
 
-/// How far a lesson is. It is judged by the world alone.
+/// The progress of a lesson. It is determined only by the state of the world.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LessonState {
-    /// The present step, from 0.
+    /// The index of the current step.
     pub step: u32,
-    /// The world is being prepared: what happens before the step is played as fast as possible.
+    /// Whether the world is being prepared: everything before the step is fast-forwarded.
     pub preparing: bool,
-    /// Why the world could not be prepared; empty if it could.
+    /// Why preparation failed; empty on success.
     pub failed: String,
-    /// What became of each task of the step.
+    /// The state of each task of the step.
     pub tasks: Vec<TaskState>,
-    /// The question that is open: time stands still until it is answered.
+    /// The open question. Time is paused until it is answered.
     pub question: Option<u32>,
-    /// The answers to that question that were tried and are wrong.
+    /// The wrong answers that were already tried.
     pub struck: Vec<u32>,
-    /// Whether a line is under way: its reply has not come, or it lets time pass.
+    /// Whether a command is running: it waits for its reply, or advances time.
     pub busy: bool,
-    /// Whether it is still being worked out if time alone makes the awaited check hold.
+    /// Whether the worker is still computing if the pending check will pass just by waiting.
     pub foresees: bool,
-    /// How long the awaited check takes, if a check is awaited.
+    /// The wait for the pending check, if there is one.
     pub waiting: Option<Waiting>,
-    /// Whether everything of the step is done.
+    /// Whether the step is complete.
     pub done: bool,
-    /// Whether time stands still until the next line is run.
+    /// Whether time is paused until the next command runs.
     pub held: bool,
-    /// Why the last thing that was typed did not count; empty if there is nothing to say.
+    /// Why the last typed command did not count; may be empty.
     pub remark: String,
-    /// Why the check that is waited for does not hold, if its time has passed or the reply is wrong.
+    /// Why the pending check fails, once it has timed out or the reply is wrong.
     pub late: String,
-    /// How many things the learner did since the lesson began.
+    /// The number of the learner's actions since the lesson began.
     pub actions: u32,
-    /// Whether it plays in the visitor's own cluster.
+    /// Whether the lesson runs in the user's own cluster.
     pub own: bool,
 }
 
@@ -86,36 +87,36 @@ pub struct LessonState {
 pub struct Waiting {
     pub since_us: u64,
     pub until_us: u64,
-    /// Whether a copy of the world has shown that it ends then. Otherwise the check is late from then on.
+    /// Whether `until_us` was predicted by running a copy of the world. Otherwise it is the check's timeout.
     pub foreseen: bool,
 }
 
-/// What became of a task.
+/// The state of a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskState {
-    /// A line, with what was answered to it last; empty if nothing was.
+    /// A command, with its latest reply (empty if there is none).
     Line {
         /// Whether it was run in this step.
         run: bool,
-        /// The answer, as the terminal prints it.
+        /// The reply, as the terminal prints it.
         said: String,
-        /// Whether that is an error.
+        /// Whether the reply is an error.
         error: bool,
-        /// The line with the addresses and ids that it names; empty if it names none.
+        /// The command with node addresses and IDs substituted; empty if it has no placeholders.
         expanded: String,
     },
-    /// A check, and whether it has held.
+    /// A check, and whether it has passed.
     Check(bool),
     Question {
         /// The answer that was chosen.
         chosen: Option<u32>,
-        /// The right one, once it can be told.
+        /// The correct answer, once it is known.
         right: Option<u32>,
     },
 }
 
 impl TaskState {
-    /// Whether it is a check that has not held, or a question without an answer.
+    /// Returns true for a check that has not passed and for an unanswered question.
     pub fn is_open(&self) -> bool {
         matches!(self, TaskState::Check(false) | TaskState::Question { chosen: None, .. })
     }

@@ -1,10 +1,10 @@
-//! The next thing to do in a lesson. Every state has one, and the foot of the card shows it.
+//! The next action in a lesson. Every state has one, which the card's footer shows.
 
 use super::text::{Check, Lesson, LessonStep, LineButton, Task};
 use crate::lesson::{LessonState, TaskState};
 use vitrine_core::sim::scenario::{Command, TimeCommand, Whom};
 
-/// What the foot offers. A task is given by its place in the present step.
+/// What the footer offers. Tasks are identified by their index in the current step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
     /// The world is not ready yet.
@@ -13,24 +13,25 @@ pub enum Next {
     Answer(usize),
     /// Time has to pass.
     Wait,
-    /// The learner has to find a way to make this check hold.
+    /// The learner has to find a way to pass this check.
     Solve(usize),
-    /// This check should hold by now, and does not.
+    /// This check should have passed by now.
     Stuck(usize),
     /// The step is done, and another one follows.
     Step,
     /// The lesson is done.
     End,
-    /// Another step than the present one is read. The foot leads to this step.
+    /// The learner is viewing a step other than the current one. The footer leads to this step.
     Read(usize),
 }
 
 impl Next {
-    /// The next thing for somebody who reads the step `shown`. `hint` says whether its hint is open.
+    /// Returns the next action for a learner who is viewing the step `shown`. `hint` is whether its hint is
+    /// open.
     pub fn of(lesson: &Lesson, state: Option<&LessonState>, shown: usize, hint: bool) -> Next {
         let Some(state) = state.filter(|state| !state.preparing) else { return Next::Preparing };
         let at = state.step as usize;
-        // After an edit the state is that of the old text for a moment.
+        // Right after an edit, the state still belongs to the old text.
         let Some(step) = lesson.steps.get(at).filter(|step| step.tasks.len() == state.tasks.len()) else {
             return Next::Preparing;
         };
@@ -51,7 +52,7 @@ impl Next {
         }
     }
 
-    /// The next thing while a check does not hold, and all lines above it have run.
+    /// Returns the next action while a check is pending and all commands above it have run.
     fn for_check(step: &LessonStep, state: &LessonState, check: usize, hint: bool) -> Next {
         let may_come = state.foresees || state.waiting.is_some_and(|waiting| waiting.foreseen);
         let hinted = step.line_to_run(&state.tasks, true);
@@ -70,7 +71,7 @@ impl Next {
         if state.late.is_empty() { Next::Wait } else { Next::Stuck(check) }
     }
 
-    /// The task that it is about.
+    /// Returns the index of its task, if it has one.
     pub fn task(self) -> Option<usize> {
         match self {
             Next::Run(task) | Next::Answer(task) | Next::Solve(task) | Next::Stuck(task) => Some(task),
@@ -80,8 +81,9 @@ impl Next {
 }
 
 impl Lesson {
-    /// Whether time stands still for the line that comes next, be it in a later step. A hint holds time only for somebody who
-    /// `follows_hint`: whoever finds the same line alone has not seen what comes after it.
+    /// Returns true if time pauses for the next command, even if that is in a later step. A hint pauses time
+    /// only if the learner `follows_hint`: a learner who finds the same command alone has not seen what comes
+    /// after it.
     pub fn holds_time(&self, step: usize, states: &[TaskState], follows_hint: bool) -> bool {
         let text = &self.steps[step];
         let is_held = |task: &Task| task.line().is_some_and(|line| line.held);
@@ -98,18 +100,18 @@ impl Lesson {
 }
 
 impl Task {
-    /// The line that it is, if it is one.
+    /// Returns the command, if this task is one.
     pub fn line(&self) -> Option<&LineButton> {
         if let Task::Line(line) = self { Some(line) } else { None }
     }
 
-    /// Whether it is a line that does what waiting does.
+    /// Returns true for a command that only advances time, which waiting does too.
     pub fn lets_time_pass(&self) -> bool {
         let command = self.line().map(|line| &line.command);
         matches!(command, Some(Command::Time(TimeCommand::RunFor { .. } | TimeCommand::RunUntil { .. })))
     }
 
-    /// Where it is typed, if it is a command for Redis.
+    /// Returns the target terminal, if this is a Redis command.
     pub fn terminal(&self) -> Option<&Whom> {
         match self {
             Task::Line(LineButton { command: Command::Say { whom, .. }, .. }) => Some(whom),
@@ -119,14 +121,15 @@ impl Task {
 }
 
 impl Check {
-    /// Whether it names a time.
+    /// Returns true if it has a `within` or `for` duration.
     pub fn takes_time(&self) -> bool {
         self.expect.within_us.is_some() || self.expect.for_us.is_some()
     }
 }
 
 impl LessonStep {
-    /// The lines among `states` that have not run: of those in hints, or of the others. A ticked check has settled the lines above it.
+    /// Returns the commands among `states` that have not run: those in hints if `hinted`, otherwise the rest.
+    /// Commands above a passed check are skipped, unless they are in a hint.
     pub fn lines_to_run(&self, states: &[TaskState], hinted: bool) -> impl Iterator<Item = usize> {
         let settled =
             states.iter().rposition(|state| !hinted && *state == TaskState::Check(true)).unwrap_or(0);
@@ -151,12 +154,13 @@ impl LessonStep {
             .any(|button| matches!(&button.command, Command::Say { line, .. } if is_long(line)))
     }
 
-    /// Whether a check is about the reply to this line.
+    /// Returns true if a check tests the reply to this command.
     pub fn is_judged(&self, line: usize) -> bool {
         (line..self.tasks.len()).any(|check| self.line_judged_by(check) == Some(line))
     }
 
-    /// Whether two lines do the same to different nodes, so that their order is free. A hint has no checks that could fix an order.
+    /// Returns true if two commands do the same to different nodes, so that their order does not matter.
+    /// Commands in hints never qualify, because a hint has no checks that could enforce an order.
     pub fn are_alike(&self, one: usize, other: usize) -> bool {
         let command = |at: usize| self.tasks[at].line().filter(|line| !line.hinted).map(|line| &line.command);
         match (command(one), command(other)) {
@@ -172,7 +176,7 @@ impl LessonStep {
         }
     }
 
-    /// The check after which the answer to a question is judged. Without one it is judged at once.
+    /// Returns the check after which a question's answer is graded. Without one, it is graded immediately.
     pub fn judged_after(&self, question: usize) -> Option<&Check> {
         self.tasks[question..]
             .iter()
@@ -180,24 +184,26 @@ impl LessonStep {
             .find_map(|task| if let Task::Check(check) = task { Some(check) } else { None })
     }
 
-    /// Whether the text has a line above this task. If it has none, the way is left to the learner.
+    /// Returns true if a command outside a hint precedes this task. If none does, the learner has to find the
+    /// solution.
     pub fn leads_to(&self, task: usize) -> bool {
         self.tasks[..task].iter().any(|task| matches!(task, Task::Line(line) if !line.hinted))
     }
 
-    /// Whether a task judges how a goal was reached: it follows another check, and has to hold from then on.
+    /// Returns true if a task checks how a goal was reached: it follows another check, and has to stay true
+    /// from then on.
     pub fn judges_the_way(&self, task: usize) -> bool {
         let [.., Task::Check(_), Task::Check(check)] = &self.tasks[..=task] else { return false };
         check.expect.for_us.is_some() && check.expect.within_us.is_none() && !self.leads_to(task)
     }
 
-    /// The words of this check and of those right after it. One of them alone can mislead.
+    /// Describes this check together with those right after it. One of them alone can mislead.
     pub fn goal(&self, check: usize) -> String {
         let words = (check..).map(|task| self.check_words(task)).take_while(|words| !words.is_empty());
         format!("Your goal: {}", words.collect::<Vec<_>>().join(", "))
     }
 
-    /// The words of a task that is a check.
+    /// Returns a check's description; empty for other tasks.
     pub fn check_words(&self, task: usize) -> &str {
         match self.tasks.get(task) {
             Some(Task::Check(check)) => &check.words,

@@ -1,20 +1,20 @@
-//! What a learner broke besides what the lesson breaks, and the line that mends it.
+//! Finds faults that the learner caused beyond the lesson's own, and the commands that repair them.
 
 use super::text::{Lesson, Task};
 use crate::faults::name_in_line;
 use crate::model::{Cluster, NodeIndex, Process};
 use vitrine_core::sim::scenario::{Command, show_name};
 
-/// Something that may keep a check from holding.
+/// Something that may prevent a check from passing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Obstacle {
-    /// What it is, in words.
+    /// Its description.
     pub text: String,
-    /// The line that ends it.
+    /// The command that repairs it.
     pub undo: String,
 }
 
-/// The lines that a lesson has up to a step, those before the first step too.
+/// A lesson's commands and checks up to a step, including its setup.
 #[derive(Clone, Default)]
 pub struct OwnLines(Vec<String>);
 
@@ -65,7 +65,7 @@ impl OwnLines {
         OwnLines(OwnLines::of_world(lesson).0.into_iter().chain(of_steps).collect())
     }
 
-    /// Whether this is one of them. A fault is listed without how long it lasts.
+    /// Returns true if `line` is one of them. A fault matches with any duration.
     pub fn have(&self, line: &str) -> bool {
         self.0.iter().any(|own| own == line) || self.begin_with(&format!("{line} for"))
     }
@@ -75,13 +75,13 @@ impl OwnLines {
         self.0.iter().any(|own| begins_with(own, words))
     }
 
-    /// Whether they stop a node, or speak of its process. Then the lesson means it to be off.
+    /// Returns true if they stop a node or mention its process. The lesson then intends it to be down.
     pub fn stop(&self, node: &str) -> bool {
         let name = show_name(node);
         self.0.iter().any(|line| is_about_process(line, &name)) || self.black_out(&name)
     }
 
-    /// Returns whether the last of them that speaks of a node's process leaves it off.
+    /// Returns true if the last one that mentions a node's process leaves it down.
     fn leave_off(&self, node: &str) -> bool {
         let name = show_name(node);
         let runs =
@@ -99,7 +99,7 @@ impl OwnLines {
     }
 }
 
-/// What is in the way in this step.
+/// Returns the faults and stopped nodes that the lesson does not intend in this step.
 pub fn obstacles(lesson: &Lesson, step: usize, cluster: &Cluster) -> Vec<Obstacle> {
     let lines = OwnLines::of(lesson, step);
     let is_own = |line: &str| {

@@ -3,16 +3,16 @@
 use super::markdown::{Block, Inline};
 use super::text::{LessonPart, LessonStep};
 
-/// Words that are cut in two.
+/// Inline elements, split in two.
 pub type Halves = (Vec<Inline>, Vec<Inline>);
 
-/// Where a sentence begins after another: in which of the words, and at which byte of its text.
+/// Returns the start of each sentence after the first: the element's index, and the byte offset in its text.
 fn beginnings(words: &[Inline]) -> Vec<(usize, usize)> {
     let mut found = Vec::new();
     for (at, word) in words.iter().enumerate() {
         let Inline::Text(text) = word else { continue };
         let ends = text.match_indices(['.', '?', '!']).map(|(end, _)| end + 1);
-        // A small letter follows an abbreviation.
+        // A lowercase letter follows an abbreviation.
         let begins = |end: &usize| {
             text[*end..].strip_prefix(' ').is_some_and(|rest| !rest.starts_with(char::is_lowercase))
         };
@@ -35,7 +35,8 @@ pub fn split_first(words: &[Inline]) -> Halves {
 }
 
 impl LessonStep {
-    /// The paragraph above a question: its place among the parts, and its words cut before the last sentence.
+    /// Returns the paragraph above a question: its index among the parts, and its text split before the last
+    /// sentence.
     pub fn paragraph_above(&self, question: usize) -> Option<(usize, Halves)> {
         let has_it =
             |part: &LessonPart| matches!(part, LessonPart::Tasks(tasks) if tasks.contains(&question));

@@ -1,7 +1,7 @@
-//! A lesson as it is written: Markdown whose blocks of the language for scenarios are played (docs/LESSONS.md).
+//! The lesson format: Markdown with executable blocks of scenario commands (docs/LESSONS.md).
 //!
-//! All ```` ```vitrine ```` blocks together are one scenario. They are read as one text in which every other line is blank, so whatever is
-//! wrong with a line is said with the line of the lesson.
+//! All ```` ```vitrine ```` blocks together form one scenario. It is parsed from a copy of the text in which
+//! all other lines are empty, so errors have the lesson's line numbers.
 
 use super::markdown::{Block, Inline, Placed, Problem, TaskItem, blocks, each_block, plain};
 use super::mistakes::{self, NOT_CLOSED, error_text};
@@ -14,28 +14,28 @@ use vitrine_core::sim::scenario::{
 };
 use vitrine_core::store::slot::crc16;
 
-/// The longest text, in bytes: a hundred times what a long lesson has.
+/// The maximum size of a lesson, in bytes: a hundred times that of a long one.
 pub const TEXT_LEN_MAX: usize = 1 << 20;
-/// How many steps a lesson has at the most.
+/// The maximum number of steps.
 pub const STEPS_MAX: usize = 100;
-/// How many lines and checks it has at the most.
+/// The maximum number of commands and checks.
 pub const LINES_MAX: usize = 2_000;
-/// The longest time that a line of a lesson may let pass, in microseconds: a day.
+/// The maximum time that one command may advance, in microseconds: a day.
 const RUN_US_MAX: u64 = 86_400_000_000;
-/// The language of the blocks that are played.
+/// The language tag of executable blocks.
 pub const PLAYED: &str = "vitrine";
-/// After the language: time stands still before each line of the block.
+/// An option after the language tag: time pauses before each command of the block.
 pub const HOLD: &str = "hold";
 
-/// A lesson as it was read from its Markdown.
+/// A parsed lesson.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lesson {
     pub title: String,
-    /// What stands before the first step.
+    /// The content before the first step.
     pub intro: Vec<LessonPart>,
-    /// The world, and what happens in it before the first step.
+    /// The world, and its setup commands before the first step.
     pub world: Scenario,
-    /// The line of each thing that happens before the first step.
+    /// The line number of each setup command.
     pub world_lines: Vec<u32>,
     pub steps: Vec<LessonStep>,
 }
@@ -46,11 +46,11 @@ pub struct LessonStep {
     pub title: String,
     pub line: u32,
     pub parts: Vec<LessonPart>,
-    /// What is there to do, in the order of the text.
+    /// Its tasks, in text order.
     pub tasks: Vec<Task>,
 }
 
-/// A panel that a step can speak of: `[ledger](#ledger)`. It has a tab from then on.
+/// A panel that a step can link to: `[ledger](#ledger)`. It has a tab from then on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum PanelName {
     Ledger,
@@ -63,7 +63,7 @@ impl PanelName {
     pub const ALL: [PanelName; 4] =
         [PanelName::Ledger, PanelName::Tape, PanelName::Inspector, PanelName::Code];
 
-    /// What a link to it leads to, without the `#`; the id of its element too.
+    /// Returns its link target without the `#`, which is also its element's ID.
     pub fn id(self) -> &'static str {
         match self {
             PanelName::Ledger => "ledger",
@@ -73,14 +73,14 @@ impl PanelName {
         }
     }
 
-    /// The panel that a link leads to.
+    /// Returns the panel that a link points to.
     pub fn of_link(to: &str) -> Option<PanelName> {
         PanelName::ALL.into_iter().find(|panel| to.strip_prefix('#') == Some(panel.id()))
     }
 }
 
 impl LessonStep {
-    /// The line whose reply a check is about, if it is about one.
+    /// Returns the command whose reply a check tests, if any.
     pub fn line_judged_by(&self, check: usize) -> Option<usize> {
         let Task::Check(Check { about: Some(_), .. }) = self.tasks.get(check)? else { return None };
         self.tasks[..check]
@@ -88,7 +88,7 @@ impl LessonStep {
             .rposition(|task| matches!(task, Task::Line(LineButton { command: Command::Say { .. }, .. })))
     }
 
-    /// The panels that it speaks of. The text after its tasks counts once it is `done`.
+    /// Returns the panels that it links to. Links after its tasks count only once it is `done`.
     pub fn panels(&self, done: bool) -> Vec<PanelName> {
         let last = self.parts.iter().rposition(|part| !done && matches!(part, LessonPart::Tasks(_)));
         let mut links = Vec::new();
@@ -105,7 +105,7 @@ fn links_of_part<'a>(part: &'a LessonPart, out: &mut Vec<&'a str>) {
     }
 }
 
-/// Where the links of a block lead to.
+/// Collects the link targets in a block.
 fn links_of<'a>(block: &'a Block, out: &mut Vec<&'a str>) {
     fn of_words<'a>(words: &'a [Inline], out: &mut Vec<&'a str>) {
         for word in words {
@@ -124,43 +124,43 @@ fn links_of<'a>(block: &'a Block, out: &mut Vec<&'a str>) {
     }
 }
 
-/// What a lesson is drawn from.
+/// A displayed part of a lesson.
 #[derive(Clone, Debug, PartialEq)]
 pub enum LessonPart {
     Text(Block),
-    /// Tasks that stand together, as a range of the step's.
+    /// Adjacent tasks, as a range of the step's tasks.
     Tasks(std::ops::Range<usize>),
-    /// A quote, which is shown when it is asked for: a word for it, and what it says.
+    /// A block quote that is shown on request: its label and its content.
     Hint(String, Vec<LessonPart>),
-    /// What only the speaker is shown.
+    /// A speaker note.
     Note(String),
 }
 
 /// Something to do or to reach.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Task {
-    /// A line that a button runs.
+    /// A command that a button runs.
     Line(LineButton),
-    /// Something that is to be so.
+    /// A condition that has to become true.
     Check(Check),
     Question(Question),
 }
 
-/// A line of the language for scenarios, as a button.
+/// A scenario command, shown as a button.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LineButton {
     pub line: u32,
     pub command: Command,
-    /// What its comment says.
+    /// The text of its comment.
     pub words: String,
-    /// Whether it stands in a hint.
+    /// Whether it is inside a hint.
     pub hinted: bool,
-    /// Whether time stands still while it is the next line.
+    /// Whether time pauses while it is the next command.
     pub held: bool,
 }
 
 impl LineButton {
-    /// The JavaScript that it starts, if it starts any. It is shown beside the line.
+    /// Returns the JavaScript that it starts, if any. That is shown beside the command.
     pub fn code(&self) -> Option<&str> {
         match &self.command {
             Command::Act(Action::StartApp { code, .. }) => Some(code.trim_end()),
@@ -168,7 +168,8 @@ impl LineButton {
         }
     }
 
-    /// The line as the learner could type it, without its code. Only the present step has a `state`, and knows addresses and ids.
+    /// Returns the command as the learner could type it, without its code. Only the current step has a
+    /// `state`, with the real addresses and IDs.
     pub fn typed(&self, state: Option<&TaskState>) -> String {
         match (&self.command, state) {
             (_, Some(TaskState::Line { expanded, .. })) if !expanded.is_empty() => expanded.clone(),
@@ -188,14 +189,14 @@ fn described(word: &str) -> String {
     }
 }
 
-/// An `expect` line, which the card ticks once it holds.
+/// An `expect` line, which the card marks once it passes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Check {
     pub line: u32,
     pub expect: Expect,
-    /// What its comment says, or else the line itself.
+    /// The text of its comment, or else the line itself.
     pub words: String,
-    /// The line for redis-cli whose answer it is about, if it is about one.
+    /// The redis-cli command whose reply it tests, if any.
     pub about: Option<String>,
 }
 
@@ -208,7 +209,7 @@ pub struct Question {
 }
 
 impl Question {
-    /// The place of the right answer. Once the cluster has judged, that wins over the text.
+    /// Returns the index of the correct answer. Once known, the outcome in the cluster overrides the text.
     pub fn right_answer(&self, state: Option<&TaskState>) -> Option<usize> {
         match state {
             Some(TaskState::Question { right: Some(right), .. }) => Some(*right as usize),
@@ -222,17 +223,17 @@ impl Question {
 pub struct Answer {
     pub words: Vec<Inline>,
     pub right: bool,
-    /// Its place in the text, from 0.
+    /// Its index in the source text.
     pub written: usize,
-    /// What is so if the answer is right: then the cluster judges, and not the text.
+    /// A condition that is true if this answer is correct. With it, the cluster decides instead of the text.
     pub proof: Option<Condition>,
 }
 
 impl Lesson {
-    /// Reads a lesson.
+    /// Parses a lesson.
     ///
     /// # Errors
-    /// The first thing that is wrong, with its line and what to do.
+    /// The first error, with its line and a remedy.
     pub fn parse(text: &str) -> Result<Rc<Lesson>, Problem> {
         let text = as_saved(text);
         if text.len() > TEXT_LEN_MAX {
@@ -242,7 +243,7 @@ impl Lesson {
                 format!("this text is longer than {size}. Make several lessons of it."),
             ));
         }
-        // A block that is not played is the likely cause of whatever is missing afterwards.
+        // A block that is not executed is the likely cause of anything missing after it.
         Lesson::read(&text)
             .map_err(|problem| mistakes::of_blocks(&text).into_iter().next().unwrap_or(problem))
     }
@@ -271,10 +272,11 @@ impl Lesson {
         reader.lesson(placed, first as u32 + 1)
     }
 
-    /// What somebody does next who follows the text: the first line, question or step that is not done. Nothing while a check is waited for.
+    /// Returns the next action of a learner who follows the text: the first command, question or step that is
+    /// not done. Returns `None` while a check is pending.
     pub fn next(&self, state: &LessonState) -> Option<Learn> {
         let step = self.steps.get(state.step as usize)?;
-        // A challenge shows its way in a hint only.
+        // A challenge shows its solution only in a hint.
         let own = step.tasks.iter().any(|task| matches!(task, Task::Line(line) if !line.hinted));
         let mut waits = false;
         let to_run = step.line_to_run(&state.tasks, !own);
@@ -296,13 +298,13 @@ impl Lesson {
         (state.done && state.step as usize + 1 < self.steps.len()).then_some(Learn::Next)
     }
 
-    /// All that it does: in its world, and by the lines of its steps.
+    /// Returns all its commands: those of the setup, then those of the steps.
     pub fn commands(&self) -> impl Iterator<Item = &Command> {
         let lines = self.steps.iter().flat_map(|step| &step.tasks).filter_map(Task::line);
         self.world.steps.iter().map(|step| &step.what).chain(lines.map(|line| &line.command))
     }
 
-    /// Whether it says what is to be reached, and not how.
+    /// Returns true if it states goals without the commands to reach them.
     pub fn is_challenge(&self) -> bool {
         let tasks = || self.steps.iter().flat_map(|step| &step.tasks);
         tasks().any(|task| matches!(task, Task::Check(_)))
@@ -314,12 +316,12 @@ fn is_title(placed: &Placed) -> bool {
     matches!(placed.block, Block::Heading { level: 1, .. })
 }
 
-/// The text without what editors add: a byte order mark, and Windows's line ends.
+/// Removes what editors add: a byte order mark, and Windows line endings.
 pub fn as_saved(text: &str) -> String {
     text.trim_start_matches('\u{feff}').replace("\r\n", "\n")
 }
 
-/// Puts the lines of all blocks that are played to their places in the text.
+/// Copies the lines of all executable blocks into `played`, at their line numbers.
 fn gather(placed: &[Placed], played: &mut [String]) -> Result<(), Problem> {
     let mut open = None;
     each_block(placed, &mut |Placed { line, block }| match block {
@@ -336,7 +338,7 @@ fn gather(placed: &[Placed], played: &mut [String]) -> Result<(), Problem> {
     open.map_or(Ok(()), |line| Err(Problem::new(line, NOT_CLOSED)))
 }
 
-/// The `expect` that stands behind an answer as code.
+/// Returns the `expect` line that follows an answer as inline code.
 fn proof_of(words: &[Inline]) -> Option<&str> {
     match words.last()? {
         Inline::Code(code) if code.starts_with("expect ") => Some(code),
@@ -344,7 +346,7 @@ fn proof_of(words: &[Inline]) -> Option<&str> {
     }
 }
 
-/// Reads the proofs of all answers as lines of the scenario, which knows the names of the nodes.
+/// Validates the answers' conditions as part of the scenario, which defines the node names.
 fn check_proofs(placed: &[Placed], mut played: Vec<String>) -> Result<(), Problem> {
     each_block(placed, &mut |placed| {
         let Block::Tasks(items) = &placed.block else { return };
@@ -362,12 +364,12 @@ fn check_proofs(placed: &[Placed], mut played: Vec<String>) -> Result<(), Proble
 }
 
 struct LessonReader<'a> {
-    /// The lines that are played, each in its place.
+    /// The executable lines, each at its line number.
     played: &'a [String],
     world: Scenario,
-    /// The line of each step of the scenario.
+    /// The line number of each step of the scenario.
     numbers: Vec<u32>,
-    /// How many lines and checks there are so far.
+    /// The number of commands and checks so far.
     lines: usize,
 }
 
@@ -418,12 +420,12 @@ impl LessonReader<'_> {
                 "no step has anything to do. Give one a ```vitrine block with an `expect` line, or a question.",
             ));
         }
-        // What happens before the first step belongs to the world.
+        // Commands before the first step are the world's setup.
         let set_up = self.numbers.iter().take_while(|line| **line < begin).count();
         self.world.steps.truncate(set_up);
         self.world.title.clone_from(&title);
         let mut tasks = Vec::new();
-        // The world's own block is no part of the text.
+        // The world's own block is not displayed.
         let shown =
             |placed: &Placed| !matches!(&placed.block, Block::Code { language, .. } if language == PLAYED);
         let intro = self.parts(intro.into_iter().filter(shown).collect(), &mut tasks, false)?;
@@ -474,7 +476,7 @@ impl LessonReader<'_> {
         Ok(parts)
     }
 
-    /// What a line of a step is.
+    /// Adds the tasks for one line of a step.
     fn play(&mut self, number: u32, tasks: &mut Vec<Task>, hinted: bool, held: bool) -> Result<(), Problem> {
         let refuse = |text: String| Err(Problem::new(number, text));
         for place in (0..self.numbers.len()).filter(|place| self.numbers[*place] == number) {
@@ -511,7 +513,7 @@ impl LessonReader<'_> {
     }
 }
 
-/// The last line for redis-cli before a check.
+/// Returns the last redis-cli command before a check.
 fn typed_before(tasks: &[Task]) -> Option<String> {
     tasks.iter().rev().find_map(|task| match task {
         Task::Line(LineButton { command: Command::Say { line, .. }, .. }) => Some(line.clone()),
@@ -519,7 +521,7 @@ fn typed_before(tasks: &[Task]) -> Option<String> {
     })
 }
 
-/// The word before the colon with which a hint begins, and the hint without it.
+/// Splits a hint into its label (the word before the colon) and the rest.
 fn hint_word(mut inner: Vec<Placed>) -> (String, Vec<Placed>) {
     if let Some(Placed { block: Block::Paragraph(words), .. }) = inner.first_mut()
         && let Some(Inline::Text(text)) = words.first_mut()
@@ -536,7 +538,7 @@ fn hint_word(mut inner: Vec<Placed>) -> (String, Vec<Placed>) {
     ("Hint".to_owned(), inner)
 }
 
-/// The answers of a question.
+/// Builds a question from its task list items.
 fn question(line: u32, items: Vec<TaskItem>) -> Result<Question, Problem> {
     if items.len() < 2 {
         return Err(Problem::new(line, "a question needs two answers or more."));
@@ -559,7 +561,8 @@ fn question(line: u32, items: Vec<TaskItem>) -> Result<Question, Problem> {
     Ok(Question { line, answers })
 }
 
-/// Authors tend to write the right answer first. The order depends only on the words, so that a class, its projector and its handout agree.
+/// Authors tend to write the correct answer first. The order depends only on the text, so that learners, the
+/// projector and the handout all show the same one.
 fn shuffle(answers: &mut [Answer]) {
     answers.sort_by_cached_key(|answer| plain(&answer.words));
     let words: String = answers.iter().map(|answer| plain(&answer.words)).collect();
@@ -569,7 +572,7 @@ fn shuffle(answers: &mut [Answer]) {
     }
 }
 
-/// An answer, with the expectation that stands behind it as code.
+/// Builds an answer, with the expectation that follows it as inline code.
 fn answer((written, TaskItem { line, checked, mut words }): (usize, TaskItem)) -> Result<Answer, Problem> {
     let proof = match proof_of(&words).map(scenario::parse_line) {
         Some(Ok(Command::Expect(expect))) => Some(expect.what),
@@ -672,7 +675,7 @@ mod tests {
         }
     }
 
-    /// The box of a task where no item begins was read again and again, for ever.
+    /// A task list marker that does not start an item must not cause an infinite loop.
     #[test]
     fn a_box_in_a_strange_place_ends() {
         let text = "1. | a | b |\n| - | - |\n- [x] - [ ] # ```<<END\n\t- \r\n- [x] vitrine 1\n#1. ```vitrine\nEND\n\n> crash A1\n\

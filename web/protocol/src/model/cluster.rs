@@ -1,4 +1,4 @@
-//! The cluster as a whole: its nodes, who owns which slots, and what is done to it.
+//! The cluster as a whole: its nodes, slot ownership, and active faults.
 
 use super::{Belief, Node, NodeIndex, Process, SLOTS};
 use crate::beliefs::Beliefs;
@@ -10,9 +10,10 @@ use vitrine_core::sim::zones::{Zone, ZoneLoss};
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Cluster {
-    /// Whether a node that is up says `cluster_state:ok`, by the majority of the masters that are up.
+    /// Whether the reference node reports `cluster_state:ok`. That is a running node in the partition with
+    /// the most masters.
     pub ok: bool,
-    /// `cluster_slots_ok` in that same majority's view.
+    /// `cluster_slots_ok` in the reference node's view.
     pub slots_ok: u16,
     /// How many slots have an owner in that view.
     pub slots_assigned: u16,
@@ -20,52 +21,55 @@ pub struct Cluster {
     pub epoch: u64,
     /// One entry per node.
     pub nodes: Vec<Node>,
-    /// Who claims which slots. Ranges of one slot may overlap: then two nodes claim it.
+    /// The slot ranges that masters claim. Ranges overlap when two nodes claim the same slot.
     pub claims: Vec<Claim>,
-    /// What each node thinks of each other.
+    /// Each node's view of every other node.
     pub beliefs: Beliefs,
-    /// Partitions in force: every inner list is a group that reaches only itself. Empty when there is no wall.
+    /// The current network partition: nodes reach only those in their own group. Empty if there is no
+    /// partition.
     pub groups: Vec<Vec<NodeIndex>>,
-    /// Links that are cut one by one, as directions from → to.
+    /// Individually cut links, as directed pairs (from, to).
     pub cuts: Vec<(NodeIndex, NodeIndex)>,
-    /// Faults that last, in the order in which they began.
+    /// Active faults, oldest first.
     pub faults: Vec<ActiveFault>,
-    /// Masters outside of a cluster that take writes to the same data; empty unless there are two or more.
+    /// Masters outside a cluster that accept writes to the same data (split brain); empty unless there are
+    /// two or more.
     pub rival_masters: Vec<NodeIndex>,
-    /// Why a manual failover is slow or has failed, while it lasts and for some seconds after.
+    /// Why a manual failover is slow or has failed. Set while it runs and for a few seconds afterwards.
     pub remark: Option<String>,
-    /// What the stage draws.
+    /// The kind of diagram to draw.
     pub scene: Scene,
     /// The zones, by name; empty if the nodes have none.
     pub zones: Vec<Zone>,
-    /// What the loss of each would mean now; empty while no node runs.
+    /// The effect that losing each zone would have now; empty while no node runs.
     pub zone_losses: Vec<ZoneLoss>,
 }
 
-/// A kind of drawing on the stage.
+/// A kind of diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Scene {
-    /// A cluster, and whatever the other scenes have no room for.
+    /// A cluster, and any setup that does not fit the other scenes.
     #[default]
     Ring,
-    /// A few servers that never followed each other, each with its memory and disk.
+    /// A few servers that never replicated each other, each with its memory and disk.
     Server,
-    /// Servers that follow each other outside of a cluster, or did so.
+    /// Servers that replicate, or used to replicate, outside a cluster.
     Replicas,
     /// Sentinels above their servers, and beside them a small cluster if there is one.
     Sentinel,
-    /// A column for each zone and a row for each shard. The visitor chooses it.
+    /// A column for each zone and a row for each shard. Only shown if the user selects it.
     Zones,
 }
 
 impl Cluster {
-    /// The nodes that were not removed, with their places.
+    /// Returns the nodes that were not removed, with their indices.
     pub fn present(&self) -> impl Iterator<Item = (usize, &Node)> {
         self.nodes.iter().enumerate().filter(|(_, node)| node.process != Process::Removed)
     }
 
-    /// The nodes, slots and walls as they would be if one node had never been there: what seats are made of.
+    /// Returns the nodes, slots and partition groups as if node `gone` had never existed. Used for the ring's
+    /// layout.
     pub fn without(&self, gone: usize) -> Cluster {
         let new = |node: NodeIndex| {
             (usize::from(node) != gone).then(|| node - NodeIndex::from(usize::from(node) > gone))
@@ -85,7 +89,7 @@ impl Cluster {
         self.sentinels().filter(|node| node.process != Process::Removed)
     }
 
-    /// The nodes that are Sentinels, running, off or removed.
+    /// Returns all Sentinels, whether running, down or removed.
     pub fn sentinels(&self) -> impl Iterator<Item = &Node> {
         self.nodes.iter().filter(|node| node.is_sentinel())
     }
@@ -94,7 +98,8 @@ impl Cluster {
         self.sentinels().next().is_some()
     }
 
-    /// Whether the first tab of the terminal goes to the master that Sentinels name. Beside a cluster it belongs to the cluster.
+    /// Returns true if the first terminal tab connects to the master that the Sentinels report. If there is
+    /// also a cluster, the tab connects to the cluster.
     pub fn follows_sentinels(&self) -> bool {
         self.has_sentinels() && self.is_outside()
     }
@@ -104,7 +109,8 @@ impl Cluster {
         if self.follows_sentinels() { "via Sentinels" } else { "cluster -c" }
     }
 
-    /// For a master in its own view: the other master that the Sentinels with the newest configuration name in its place.
+    /// For a node that considers itself a master: returns the other master that the Sentinel with the newest
+    /// configuration reports instead, if any.
     pub fn named_instead_of(&self, index: usize) -> Option<&str> {
         let is_it = |node: Option<NodeIndex>| node == Some(index as NodeIndex);
         let watches = self.nodes.iter().filter_map(|node| node.watch.as_deref());
@@ -114,20 +120,21 @@ impl Cluster {
         (self.nodes[index].master && !is_it(newest.master)).then_some(&newest.master_name)
     }
 
-    /// Whether a node is a Sentinel, or a server beside Sentinels that is in no cluster.
+    /// Returns true for a Sentinel, and for a non-cluster server in a world with Sentinels.
     pub fn is_with_sentinels(&self, node: &Node) -> bool {
         node.id.is_empty() && self.has_sentinels()
     }
 
-    /// How many slots somebody serves at this instant, as the ring shows it. `slots_ok` is what nodes say: they count the slots of a master that
-    /// has just gone, and not those of one that they only suspect.
+    /// Returns the number of slots actually served now, as the ring shows it. In contrast, `slots_ok` is what
+    /// nodes report: they still count the slots of a master that has just died, and omit those of one that
+    /// they only suspect.
     pub fn slots_served(&self) -> u16 {
         let served = self.claims.iter().filter(|claim| claim.accepted && claim.served);
         let slots: u32 = served.map(claim_len).sum();
         slots.min(u32::from(SLOTS)) as u16
     }
 
-    /// Whether every node that is up knows of each other node whether it is up or down.
+    /// Returns true if every running node knows correctly whether each other node is up or down.
     pub fn is_agreed(&self) -> bool {
         let right = |subject: usize| match self.nodes[subject].process {
             Process::Crashed | Process::Killed | Process::Stopped => Belief::Fail,
@@ -138,13 +145,14 @@ impl Cluster {
         !self.nodes.is_empty() && self.beliefs.all(right)
     }
 
-    /// Whether there are nodes, and none of them takes part in a cluster.
+    /// Returns true if there are nodes and none of them is in a cluster.
     pub fn is_outside(&self) -> bool {
         !self.nodes.is_empty() && self.nodes.iter().all(|n| n.id.is_empty())
     }
 
-    /// Whether a node that owns slots has voted in the latest election that is going on, and for whom, as far as it knows; nothing if
-    /// there is none, and for nodes without a vote.
+    /// Returns a master's vote in the latest running election: `Some(None)` if it has not voted, otherwise
+    /// the candidate's name (empty if it no longer knows). Returns `None` if there is no election or the node
+    /// has no vote.
     pub fn voted(&self, index: NodeIndex) -> Option<Option<&str>> {
         let epoch = self.nodes.iter().filter_map(|n| Some(n.candidate?.epoch)).max()?;
         let owns = self.claims.iter().any(|claim| claim.node == index && claim.accepted);
@@ -153,8 +161,8 @@ impl Cluster {
         Some((node.epoch_voted >= epoch).then_some(whom.map_or("", |whom| &whom.name)))
     }
 
-    /// Whether another view of the same cluster differs in more than what counts up: in who there is, what each is, and what is done to
-    /// it. Under load numbers change with every frame, and this once in a while.
+    /// Returns true if `other` differs in more than counters: in its nodes, their roles, zones or faults.
+    /// Under load the counters change with every frame, while these change rarely.
     pub fn is_otherwise(&self, other: &Cluster) -> bool {
         let alike = |(a, b): (&Node, &Node)| {
             let same_process = (a.process, a.process_since_us) == (b.process, b.process_since_us);
@@ -171,13 +179,14 @@ impl Cluster {
             || self.cuts != other.cuts
     }
 
-    /// Whether no wall is between two nodes.
+    /// Returns true if no partition separates the two nodes.
     pub fn together(&self, a: NodeIndex, b: NodeIndex) -> bool {
         self.groups.is_empty() || self.groups.iter().any(|g| g.contains(&a) && g.contains(&b))
     }
 
-    /// How many masters stand on one side of a wall, and of how many: elections count the owners of slots as that side knows
-    /// them, and whoever took slots over on the other side is not heard of here.
+    /// Returns the number of masters on one side of a partition, and the total that this side knows of.
+    /// Elections count the slot owners known to that side, which has not heard of failovers on the other
+    /// side.
     pub fn masters_seen_from(&self, side: impl Fn(NodeIndex) -> bool) -> (usize, usize) {
         let distinct = |claims: &[&Claim]| {
             let mut owners: Vec<NodeIndex> = claims.iter().map(|claim| claim.node).collect();
@@ -194,34 +203,35 @@ impl Cluster {
     }
 }
 
-/// The places of nodes, shard by shard: what belongs together stands together in every list of them.
+/// Returns the node indices sorted by shard, so that every list of nodes groups them in the same way.
 pub fn by_shard(nodes: &[Node]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..nodes.len()).collect();
     order.sort_by_key(|&i| nodes[i].shard);
     order
 }
 
-/// A fault that is in force, or a process that is not there without one.
+/// An active fault, or a process that is not running although no fault stopped it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ActiveFault {
-    /// What it is, in words: `nothing gets through between A1 and B1`.
+    /// Its description: `nothing gets through between A1 and B1`.
     pub text: String,
-    /// The symbol that stands for it.
+    /// The ID of its icon.
     pub icon: String,
-    /// What a label beside the node or on the link says: `disk-slow 100x`, `C1→B1 2s`.
+    /// The label beside the node or on the link: `disk-slow 100x`, `C1→B1 2s`.
     pub label: String,
-    /// The nodes that it is about.
+    /// The affected nodes.
     pub nodes: Vec<NodeIndex>,
     /// When it began, in virtual microseconds.
     pub since_us: u64,
-    /// When it ends by itself; none if it lasts until it is ended.
+    /// When it expires; `None` if it has to be ended explicitly.
     pub until_us: Option<u64>,
-    /// The line that ends it: `end 3`, `start A1`.
+    /// The command that ends it: `end 3`, `start A1`.
     pub undo: String,
-    /// The line that did it, without its end: `cut A1 B1`; empty for a process that is gone without a fault.
+    /// The command that caused it, without its duration: `cut A1 B1`. Empty for a process that stopped
+    /// without a fault.
     pub line: String,
-    /// The sides of a wall, hosts by name; empty for anything else.
+    /// The host names on each side of a partition; empty for other faults.
     pub sides: Vec<Vec<String>>,
 }
 
@@ -246,7 +256,7 @@ impl Cluster {
     }
 }
 
-/// A range of slots that a master says it owns.
+/// A range of slots that a master claims.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Claim {
@@ -258,7 +268,7 @@ pub struct Claim {
     pub node: NodeIndex,
     /// The owner's config epoch.
     pub epoch: u64,
-    /// Whether it is what most masters believe; the other claims are drawn outside the ring.
+    /// Whether the reference node agrees. Other claims are drawn outside the ring.
     pub accepted: bool,
     /// Whether the owner answers.
     pub served: bool,
@@ -279,7 +289,7 @@ mod tests {
         assert_eq!((c.voted(0), c.voted(1), c.voted(3)), (None, Some(None), None));
         (c.nodes[1].epoch_voted, c.nodes[1].voted_for) = (4, Some(3));
         assert_eq!((c.voted(1), c.voted(2)), (Some(Some("A2")), Some(None)));
-        // Whoever began again since has voted, and does not know for whom.
+        // A node that has restarted since still knows that it voted, but not for whom.
         c.nodes[1].voted_for = None;
         assert_eq!(c.voted(1), Some(Some("")));
     }
@@ -320,7 +330,7 @@ mod tests {
         let minority = |node: NodeIndex| node == 0;
         assert_eq!(cluster.masters_seen_from(minority), (1, 3));
         assert_eq!(cluster.masters_seen_from(|node| !minority(node)), (2, 3));
-        // The majority promotes a replica; the master behind the wall does not know.
+        // The majority promotes a replica; the partitioned master does not know.
         cluster.claims[0].accepted = false;
         cluster.claims.push(claim(3, 0, 5460, true));
         assert_eq!(cluster.masters_seen_from(minority), (1, 3));

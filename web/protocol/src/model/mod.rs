@@ -1,9 +1,9 @@
-//! What the page draws: plain data, filled by the worker from the engine's view of itself.
+//! The view model: plain data that the worker derives from the simulation and the page draws.
 //!
-//! It is kept apart from the simulator's own types so that a change of the engine's insides stops at the worker, and
-//! because what travels to the page sixty times a second has to be small: what never changes ([`Boot`]) travels once, and
-//! a [`Frame`] leaves out the cluster when nothing about it changed.
-//! All times are virtual microseconds since the start of the world unless a name says otherwise.
+//! It is separate from the simulator's types so that changes to the engine's internals affect only the
+//! worker, and because data sent sixty times a second has to be small: constant data ([`Boot`]) is sent once,
+//! and a [`Frame`] omits the cluster if it has not changed. Times are virtual microseconds since the start of
+//! the world, unless the name says otherwise.
 
 pub mod cluster;
 pub mod node;
@@ -22,28 +22,28 @@ pub use watch::{Attempt, Contender, Decider, Step, Verdict, Watch, Watchers};
 use crate::cover::Cover;
 use serde::{Deserialize, Serialize};
 
-/// Where a node stands in [`Cluster::nodes`] and in every list that is parallel to it.
+/// An index into [`Cluster::nodes`] and every list parallel to it.
 pub type NodeIndex = u16;
 
-/// Into how many parts the slots are divided to show where the keys are.
+/// The number of slot buckets in the key density display.
 pub const DENSITY_PARTS: usize = 128;
 
-/// What holds for a world as long as it lives; sent once.
+/// Data that is constant for the lifetime of a world; sent once.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Boot {
     /// The seed of the world in hexadecimal, as the page shows it.
     pub seed: String,
-    /// Whether the world came back from the browser's storage (as opposed to a new one).
+    /// Whether the world was restored from browser storage.
     pub restored: bool,
-    /// What was opened, in a sentence; empty for a world that was not.
+    /// A sentence that describes what was opened; empty if nothing was.
     pub opened: String,
-    /// Why something was not opened that should have been; empty if nothing was refused.
+    /// Why a requested link or file could not be opened; empty if there was no error.
     pub refused: String,
     /// The first line of the title, if this is the run of a failed test.
     pub failed_test: String,
-    /// The cover, if this is a shared run.
+    /// The cover page, if this is a shared run.
     pub cover: Option<Cover>,
-    /// The virtual instant at which this run began: that of the stored cut, if it was restored.
+    /// The virtual time at which this run began. For a restored world, it is the time of the stored snapshot.
     pub start_us: u64,
     /// One entry per node.
     pub nodes: Vec<BootNode>,
@@ -56,7 +56,7 @@ impl Boot {
     }
 }
 
-/// What holds for a node as long as the world lives.
+/// Data that is constant for the lifetime of a node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BootNode {
     /// The short name: `A1`.
@@ -65,71 +65,72 @@ pub struct BootNode {
     pub addr: String,
     /// The text of redis.conf that the node was started with.
     pub conf: String,
-    /// How to log in there, as far as its files tell.
+    /// The credentials found in its files.
     pub logins: Logins,
 }
 
-/// What changed since the last one. At most one per display frame.
+/// The changes since the previous frame. At most one is sent per display refresh.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Frame {
     /// Virtual time in microseconds.
     pub now_us: u64,
-    /// Whether virtual time moves with the wall clock.
+    /// Whether virtual time advances with the wall clock.
     pub playing: bool,
-    /// Whether it goes on as fast as it can, up to something that was asked for.
+    /// Whether a fast-forward is running.
     pub going: bool,
     /// Virtual seconds per wall second.
     pub speed: f64,
-    /// What the world is doing as a whole.
+    /// Whether the world is starting or live.
     pub phase: Phase,
     /// The cluster, if anything about it changed.
     pub cluster: Option<Cluster>,
     /// Cluster-bus packets that were sent since the last frame.
     pub messages: Vec<Message>,
-    /// Packets of earlier frames that turned out to be lost, by id.
+    /// The IDs of packets from earlier frames that have since been dropped.
     pub dropped: Vec<u64>,
-    /// How busy each pair of nodes was since the last frame, when packets are too many to be drawn one by one.
+    /// Packet counts per pair of nodes since the last frame, when there are too many packets to draw
+    /// individually.
     pub traffic: Vec<Traffic>,
-    /// Whether the tape begins anew: the world is at another place of a run.
+    /// Whether the page must clear its timeline, because the world has jumped in time.
     pub tape_reset: bool,
-    /// What to add to the tape.
+    /// Items to append to the timeline.
     pub tape: Vec<TapeItem>,
-    /// The runs and where the world is in them, if that changed otherwise than by time passing.
+    /// The runs and the current position, if they changed other than by time passing.
     pub time: Option<Time>,
     /// How many events the world has processed.
     pub steps: u64,
 }
 
-/// The runs of this world, and where it is in them: who acts in the past begins another run.
+/// The runs (branches) of this world, and the current position. An action in the past starts a new branch.
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
 pub struct Time {
-    /// The run that it is in.
+    /// The current run.
     pub run: u32,
-    /// Where that run ends, if the world is not there but in its past.
+    /// The end of that run, if the current position is in its past.
     pub end_us: Option<u64>,
     /// All runs, oldest first.
     pub runs: Vec<Run>,
-    /// How often the world was put into another place of a run than the one that followed.
+    /// The number of jumps in time.
     pub travels: u64,
 }
 
-/// A run: a beginning and what was done since.
+/// A run: a starting point and the actions since.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Run {
     /// Its number; the first is 0.
     pub number: u32,
-    /// The run that it left, and when; none for the first.
+    /// The run that it branched from, and when; `None` for the first.
     pub from: Option<(u32, u64)>,
-    /// How far it was played; of the present run only while the world is in its past.
+    /// Its end time. For the current run, this is set only while the world is in its past.
     pub end_us: u64,
 }
 
-/// What the world is doing as a whole.
+/// Whether the world is starting or live.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Phase {
-    /// The cluster is being formed, or nodes load their files, as fast as the machine can.
+    /// The cluster is forming or nodes are loading their files, at maximum speed.
     Starting {
-        /// What is being waited for, in words.
+        /// A status message.
         what: String,
     },
     /// It runs or is paused.
@@ -141,7 +142,7 @@ pub fn claim_len(c: &Claim) -> u32 {
     u32::from(c.end).saturating_sub(u32::from(c.start)) + 1
 }
 
-/// Whether this many nodes are so many that they are not looked at, and not drawn, one by one.
+/// Returns true if a cluster of this size is too large to inspect and draw node by node.
 pub fn crowd(nodes: usize) -> bool {
     nodes > 60
 }

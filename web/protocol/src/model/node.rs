@@ -1,21 +1,21 @@
-//! One node: its process, its role, and how it fares.
+//! One node: its process, role and health.
 
 use super::{NodeIndex, Watch};
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::ProgramKind;
 
-/// The [`Node::hue`] of what belongs to no shard.
+/// The [`Node::hue`] of a node that belongs to no shard.
 pub const GREY: u16 = u16::MAX;
 
-/// A command that the whole node waited for, as SAVE is one.
+/// A command that blocked the whole node, such as SAVE.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Hold {
-    /// The command, as one types it.
+    /// The command as it is typed.
     pub command: String,
     /// When it began, in virtual microseconds.
     pub seen_us: u64,
-    /// How long nobody was served, in microseconds; nothing while it lasts.
+    /// How long the node was blocked, in microseconds; `None` while it still is.
     pub took_us: Option<u64>,
 }
 
@@ -27,19 +27,19 @@ pub struct Node {
     pub name: String,
     /// What it runs. A program without keys is neither master nor replica.
     pub program: ProgramKind,
-    /// The 40-character cluster id, empty while it has none.
+    /// The 40-character node ID; empty while it has none.
     pub id: String,
     /// The address as clients see it.
     pub addr: String,
-    /// The shard whose colour it wears, counted from 0.
+    /// The index of the shard that determines its colour.
     pub shard: u16,
-    /// Whether its process runs.
+    /// The state of its process.
     pub process: Process,
-    /// Since when that is so.
+    /// When the process entered that state.
     pub process_since_us: u64,
-    /// Whether it is a master in its own view (the last one it had, when it is down).
+    /// Whether it considers itself a master. For a node that is down, this is its last role.
     pub master: bool,
-    /// Whom it replicates.
+    /// Its master.
     pub replica_of: Option<NodeIndex>,
     /// Its own `cluster_state`.
     pub cluster_ok: bool,
@@ -49,33 +49,34 @@ pub struct Node {
     pub epoch_config: u64,
     /// How many keys it holds.
     pub keys: u64,
-    /// How long the clients of workloads wait for 99 of 100 of its answers, in microseconds; 0 if it has lately answered none.
+    /// The p99 latency that workload clients see, in microseconds; 0 if it has sent them no replies recently.
     pub p99_us: u64,
-    /// The last command that kept it from serving anybody else.
+    /// The last command that blocked the node.
     pub hold: Option<Hold>,
     /// Its replication offset.
     pub offset: i64,
-    /// By how many bytes that grew in the last whole second.
+    /// The growth of that offset in the last full second, in bytes.
     pub written_per_second: u64,
     /// How many bytes it is behind its master, for a replica whose master is known.
     pub lag_bytes: Option<u64>,
     /// The link to its master, for a replica.
     pub link: LinkState,
-    /// While it reads its files or receives a snapshot: how far it is, in percent, if the length is known.
+    /// The progress of loading files or receiving a snapshot, in percent, if the total size is known.
     pub progress_percent: Option<u8>,
-    /// The last 256 KiB of its append-only file (or all since the last rewrite, if less), by how safe it is.
+    /// The last 256 KiB of its AOF (or everything since the last rewrite, if less), by durability.
     pub disk: Disk,
-    /// The election it stands in.
+    /// The election in which it is a candidate.
     pub candidate: Option<Candidate>,
-    /// The epoch that it voted in last; 0 before its first vote.
+    /// The epoch of its last vote; 0 before its first.
     pub epoch_voted: u64,
-    /// Whom it voted for then; none if its process began after that.
+    /// The candidate that it voted for; `None` if it has restarted since.
     pub voted_for: Option<NodeIndex>,
     /// Whether no other node can reach it.
     pub isolated: bool,
-    /// What it believes, if it is a Sentinel whose process is there and has a master.
+    /// Its view of its master, if it is a Sentinel that has a process and monitors one.
     pub watch: Option<Box<Watch>>,
-    /// Whether it was removed and no node that runs lists it any more. It keeps its place in the lists, and the ring has no seat for it.
+    /// Whether it was removed and no running node lists it any more. It keeps its index, but the ring does
+    /// not draw it.
     pub gone: bool,
 }
 
@@ -89,7 +90,7 @@ impl Node {
         if self.is_sentinel() { GREY } else { self.shard }
     }
 
-    /// Whether it is a replica in its own view (the last one it had, when it is down).
+    /// Returns true if it considers itself a replica. For a node that is down, this is its last role.
     pub fn is_replica(&self) -> bool {
         self.program.holds_data() && !self.master
     }
@@ -141,23 +142,23 @@ impl Node {
     }
 }
 
-/// The life of a node's process.
+/// The state of a node's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Process {
-    /// It runs.
+    /// Running.
     Up,
-    /// It runs and reads its files.
+    /// Running, and loading its files.
     Loading,
-    /// It is stopped (SIGSTOP): memory and connections are there, nothing moves.
+    /// Suspended by SIGSTOP: it keeps its memory and connections, but does nothing.
     Paused,
     /// It lost power: memory and everything not fsynced are gone.
     Crashed,
-    /// Its process was killed: memory is gone, what was written is in the page cache.
+    /// Killed: memory is gone, but written data is still in the page cache.
     Killed,
-    /// It ended in order.
+    /// It exited, or refused to start.
     Stopped,
-    /// Its machine was taken away.
+    /// Its machine was removed.
     Removed,
 }
 
@@ -172,33 +173,33 @@ impl Process {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum LinkState {
-    /// It is a master, or follows nobody.
+    /// The node is not a replica.
     None,
     Online,
-    /// A full synchronisation is under way.
+    /// A full sync is in progress.
     Syncing,
     Down,
 }
 
-/// Bytes of an append-only file by how safe they are.
+/// Bytes of an AOF, by durability.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Disk {
-    /// Survive a loss of power.
+    /// Fsynced: survive a power loss.
     pub synced: u64,
     /// In the page cache: survive a killed process.
     pub written: u64,
-    /// In the process alone.
+    /// Only in the process's buffer.
     pub buffered: u64,
 }
 
-/// An election that a replica stands in.
+/// An election in which a replica is a candidate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Candidate {
     /// The election's epoch.
     pub epoch: u64,
-    /// The rank among its siblings; 0 is the freshest.
+    /// Its rank among its master's replicas; 0 is the most up to date.
     pub rank: u32,
     /// Votes it has.
     pub votes: u32,
@@ -206,15 +207,15 @@ pub struct Candidate {
     pub needed: u32,
 }
 
-/// What a node thinks of another.
+/// One node's view of another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Belief {
-    /// It is itself.
+    /// The subject is the observer itself.
     Own,
-    /// It does not know it.
+    /// The observer does not know the subject.
     Unknown,
-    /// It answers.
+    /// Reachable.
     Ok,
     /// Suspected (PFAIL).
     Pfail,

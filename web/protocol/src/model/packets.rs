@@ -1,4 +1,4 @@
-//! Packets on their way, one by one or counted.
+//! Packets in flight, listed individually or counted.
 
 use super::NodeIndex;
 use serde::{Deserialize, Serialize};
@@ -6,35 +6,35 @@ use serde::{Deserialize, Serialize};
 /// The kinds of packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Kind {
-    /// A question about life.
+    /// A heartbeat.
     Ping,
     /// The answer to a ping.
     Pong,
-    /// The first packet to a node not met before.
+    /// The first packet to an unknown node.
     Meet,
-    /// The verdict that a node failed.
+    /// Announces that a node has failed.
     Fail,
     /// A candidate asks for a vote.
     AuthRequest,
     /// A master votes.
     AuthAck,
-    /// News of a newer owner of slots.
+    /// Announces a newer owner of slots.
     Update,
     /// Everything else (PUBLISH, MFSTART, module).
     Other,
-    /// What a client asks.
+    /// A client's request.
     Request,
-    /// What it is answered.
+    /// The reply to a client.
     Reply,
 }
 
-/// One packet under way: of the cluster bus, or between a client and a node. The ends of a client's are hosts as the engine numbers
-/// them: nodes first.
+/// A packet in flight, on the cluster bus or between a client and a node. The endpoints of a client's packet
+/// are the engine's host numbers, in which nodes come first.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Message {
-    /// Which one; counts up.
+    /// An increasing ID.
     pub id: u64,
-    /// What it is.
+    /// The kind of packet.
     pub kind: Kind,
     /// The sender.
     pub from: NodeIndex,
@@ -44,7 +44,7 @@ pub struct Message {
     pub sent_us: u64,
     /// When it arrives, or would have.
     pub arrive_us: u64,
-    /// Whether a cut, a wall or loss stops it.
+    /// Whether a cut link, a partition or packet loss drops it.
     pub dropped: bool,
 }
 
@@ -53,6 +53,6 @@ pub struct Message {
 pub struct Traffic {
     pub a: NodeIndex,
     pub b: NodeIndex,
-    /// Packets both ways.
+    /// Packets in both directions.
     pub packets: u32,
 }

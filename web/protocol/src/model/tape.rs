@@ -1,12 +1,12 @@
-//! What the tape shows: the states of nodes over time, and marks.
+//! The contents of the timeline: node states over time, and marks.
 
 use super::NodeIndex;
 use serde::{Deserialize, Serialize};
 
-/// Something new on the tape.
+/// A new item on the timeline.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum TapeItem {
-    /// From this instant on a node is in this state.
+    /// A node enters a state.
     Lane {
         node: NodeIndex,
         /// When it began, in virtual microseconds.
@@ -19,25 +19,25 @@ pub enum TapeItem {
         node: Option<NodeIndex>,
         /// In virtual microseconds.
         at_us: u64,
-        /// Its shape.
+        /// Its symbol.
         mark: TapeMark,
-        /// What it says.
+        /// Its description.
         text: String,
     },
 }
 
-/// How a lane of the tape is drawn.
+/// A node's state on the timeline, and how its lane is drawn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LaneState {
     /// A master: thick.
     Master,
     /// A replica: thin.
     Replica,
-    /// A replica without its master's data yet: broken.
+    /// A replica that is still syncing: a broken line.
     Syncing,
-    /// Reading its files: dots.
+    /// Loading its files: dots.
     Loading,
-    /// Stopped: two hairlines.
+    /// Paused: two hairlines.
     Paused,
     /// A master cut off from the majority: notched and underlined.
     CutOff,
@@ -45,20 +45,20 @@ pub enum LaneState {
     Pfail,
     /// Failed: solid warm.
     Fail,
-    /// Standing in an election: hollow.
+    /// A candidate in an election: hollow.
     Election,
     /// Down: dotted hairline.
     Down,
 }
 
-/// The shapes of marks on the tape.
+/// The kinds of mark on the timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TapeMark {
     /// Power loss.
     Crash,
     /// SIGKILL.
     Kill,
-    /// Asked to end.
+    /// A shutdown request.
     Shutdown,
     /// SIGSTOP.
     Pause,
@@ -68,17 +68,17 @@ pub enum TapeMark {
     Restart,
     /// A partition began.
     Wall,
-    /// A wall or cut ended.
+    /// A partition or a cut link healed.
     Heal,
     /// A node was marked FAIL.
     Fail,
-    /// Asks for votes.
+    /// A candidate requested votes.
     Ballot,
     /// A master gave its vote.
     Vote,
     /// A Sentinel won its election.
     Elected,
-    /// A Sentinel gave up a failover.
+    /// A Sentinel aborted a failover.
     GaveUp,
     /// Became master.
     Up,

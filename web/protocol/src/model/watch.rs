@@ -1,49 +1,49 @@
-//! What Sentinels believe of a master: each one, and all together.
+//! The Sentinels' views of a master, individually and combined.
 
 use super::{Cluster, NodeIndex, Process};
 use serde::{Deserialize, Serialize};
 use vitrine_core::sentinel::{FailoverState, Unfit};
 use vitrine_core::sim::obstacle::sentinel::FailoverWait;
 
-/// What one Sentinel believes of one master's name.
+/// One Sentinel's view of one master name.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Watch {
     /// The name that clients ask for: `mymaster`.
     pub name: String,
-    /// The node whose address it gives to clients; none if no node is there.
+    /// The node whose address it returns to clients; `None` if no node has that address.
     pub master: Option<NodeIndex>,
     /// That node's name, or else the address.
     pub master_name: String,
-    /// The epoch of the failover that gave this address; 0 before the first.
+    /// The epoch of the failover that set this address; 0 before the first.
     pub config_epoch: u64,
     pub verdict: Verdict,
-    /// For how long that master has owed a reply, in tenths of a second; 0 while that is usual.
+    /// How long the master has been unresponsive, in tenths of a second; 0 while the delay is normal.
     pub silent_tenths: u64,
     /// The error that the master sends instead of PONG. It counts as no reply.
     pub error: Option<String>,
     /// `down-after-milliseconds`
     pub down_after_ms: u64,
-    /// How many Sentinels find the master down as far as it knows, and how many must.
+    /// How many Sentinels consider the master down, as far as this one knows. Compare with `quorum`.
     pub agreeing: usize,
     pub quorum: usize,
     pub votes_needed: usize,
     pub is_in_tilt: bool,
-    /// Whom it voted for last, and in which epoch.
+    /// Its last vote: the candidate and the epoch.
     pub vote: Option<(NodeIndex, u64)>,
-    /// The failover that it tries or leads.
+    /// The failover that it is attempting or leading.
     pub attempt: Option<Attempt>,
-    /// The replicas as it knows them now.
+    /// Its current view of the replicas.
     pub replicas: Vec<Contender>,
-    /// The epoch in which it chose a replica last, and the replicas as it knew them then.
+    /// The epoch in which it last selected a replica, and its view of the replicas at that time.
     pub choice: Option<(u64, Vec<Contender>)>,
-    /// The other Sentinels that it knows by name, and whether each answers.
+    /// The names of the other Sentinels that it knows, and whether each is reachable.
     pub peers: Vec<(String, bool)>,
-    /// What keeps it from failing over, and the same as a clause.
+    /// What prevents a failover, and a clause that describes it.
     pub obstacle: Option<(FailoverWait, String)>,
 }
 
-/// What a Sentinel thinks of the master that it names.
+/// A Sentinel's view of its master's health.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Verdict {
     Trusts,
@@ -53,18 +53,18 @@ pub enum Verdict {
     Agreed,
 }
 
-/// A failover as its Sentinel has it.
+/// A failover, as seen by the Sentinel that attempts it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Attempt {
     pub epoch: u64,
     pub state: FailoverState,
     pub votes: usize,
-    /// `SENTINEL FAILOVER` asked for it, so it needs no votes.
+    /// Forced by `SENTINEL FAILOVER`, so it needs no votes.
     pub is_forced: bool,
 }
 
-/// A replica as a Sentinel judges it.
+/// A replica, as a Sentinel evaluates it for promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Contender {
@@ -79,10 +79,10 @@ pub struct Contender {
     pub is_best: bool,
 }
 
-/// What makes one replica the best, in the order in which a Sentinel compares.
+/// The criterion that selects the best replica, in the order in which a Sentinel applies them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Decider {
-    /// No other may be promoted.
+    /// No other replica is eligible.
     OnlyOne,
     Priority,
     Offset,
@@ -90,7 +90,7 @@ pub enum Decider {
 }
 
 impl Decider {
-    /// The best of some replicas, and what sets it apart from the second best.
+    /// Returns the best replica, and the criterion that ranks it above the second best.
     pub fn of(all: &[Contender]) -> Option<(&Contender, Decider)> {
         let best = all.iter().find(|one| one.is_best)?;
         let against = |other: &Contender| match () {
@@ -114,13 +114,13 @@ impl Decider {
 }
 
 impl Watch {
-    /// Whether it has won an election, or needed none, and is not done yet.
+    /// Returns true if it leads an unfinished failover: it won the election, or needed none.
     pub fn leads(&self) -> bool {
         self.attempt.is_some_and(|attempt| attempt.state > FailoverState::WaitStart)
     }
 }
 
-/// How far the Sentinels are with a failover.
+/// The stage that a failover has reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
     Watching,
@@ -130,17 +130,17 @@ pub enum Step {
     Replaced,
 }
 
-/// The running Sentinels that watch one name.
+/// The running Sentinels that monitor one master name.
 pub struct Watchers<'a> {
     pub cluster: &'a Cluster,
-    /// Each with its place among the nodes.
+    /// Each with its node index.
     pub all: Vec<(usize, &'a Watch)>,
-    /// The one that has got furthest: by the epoch of its configuration, and then by its part in a failover.
+    /// The most advanced one: by config epoch, then by its progress in a failover.
     pub first: (usize, &'a Watch),
 }
 
 impl<'a> Watchers<'a> {
-    /// There are none if no Sentinel runs that has a master.
+    /// Returns `None` if no running Sentinel monitors a master.
     pub fn of(cluster: &'a Cluster) -> Option<Watchers<'a>> {
         let running = cluster.nodes.iter().enumerate().filter(|(_, node)| node.process == Process::Up);
         let mut all: Vec<(usize, &Watch)> =
@@ -156,17 +156,18 @@ impl<'a> Watchers<'a> {
         Some(Watchers { cluster, all, first })
     }
 
-    /// Whether a Sentinel has not heard of the last failover.
+    /// Returns true if this Sentinel has not learned of the last failover.
     pub fn lags(&self, watch: &Watch) -> bool {
         watch.name == self.first.1.name && watch.config_epoch < self.first.1.config_epoch
     }
 
-    /// How many have not.
+    /// Returns the number of Sentinels that have not.
     pub fn lagging(&self) -> usize {
         self.all.iter().filter(|(_, watch)| self.lags(watch)).count()
     }
 
-    /// A server that the Sentinels count as a replica, and that is a master or was one when it went off.
+    /// Returns a server that the Sentinels list as a replica, although it is a master or was one when it went
+    /// down.
     pub fn deposed(&self) -> Option<&'a Contender> {
         let is_master = |one: &&Contender| {
             one.node != self.first.1.master
@@ -187,7 +188,7 @@ impl<'a> Watchers<'a> {
         }
     }
 
-    /// The Sentinel that chose the present master, and among which replicas.
+    /// Returns the Sentinel that selected the current master, and the replicas that it chose from.
     pub fn last_choice(&self) -> Option<(usize, &'a [Contender])> {
         self.all.iter().find_map(|&(at, watch)| {
             let (epoch, replicas) = watch.choice.as_ref()?;
@@ -195,7 +196,7 @@ impl<'a> Watchers<'a> {
         })
     }
 
-    /// The replicas that a leader has chosen from while it leads, or of which none is fit.
+    /// Returns the replicas that the current leader chose from, or all replicas if none is eligible.
     pub fn table(&self) -> Option<&'a [Contender]> {
         let first = self.first.1;
         match (first.attempt, &first.choice, &first.obstacle) {
@@ -205,7 +206,7 @@ impl<'a> Watchers<'a> {
         }
     }
 
-    /// Whom a Sentinel has voted for in an election or a failover that is going on.
+    /// Returns the node that a Sentinel voted for, if that election or failover is still in progress.
     pub fn ballot(&self, watch: &Watch) -> Option<usize> {
         let (whom, epoch) = watch.vote?;
         let is_on = |(_, other): &(usize, &Watch)| {

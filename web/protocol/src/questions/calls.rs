@@ -1,4 +1,5 @@
-//! What the page asks about calls: who makes some, a window of one client's calls, and the story of one call.
+//! Queries about client calls: the clients that make them, a time window of one client's calls, and the
+//! details of one call.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -20,16 +21,16 @@ pub struct Lanes {
     pub picked: Option<u64>,
     /// How wide the lanes are, in units of the drawing.
     pub width: u32,
-    /// Whether lost, stale and doubled calls are told apart.
+    /// Whether to distinguish lost, stale and duplicated calls.
     pub verdicts: bool,
 }
 
-/// How a call went, from the best to the worst.
+/// The outcome of a call, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Class {
     Answered,
     Redirected,
-    /// It has no result: it waits, or its program ended first.
+    /// No result: it is still waiting, or its program exited first.
     Open,
     Failed,
     Stale,
@@ -37,7 +38,7 @@ pub enum Class {
     Lost,
 }
 
-/// A call in short.
+/// A summary of a call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Brief {
     pub number: u64,
@@ -45,18 +46,18 @@ pub struct Brief {
     pub line: u32,
     pub command: String,
     pub writes: bool,
-    /// When it began, and when it ended or the present instant, in virtual microseconds.
+    /// Its start, and its end or the current time, in virtual microseconds.
     pub from_us: u64,
     pub to_us: u64,
     pub ending: Option<Ending>,
     pub class: Class,
-    /// Whether it only waits as it was told to, like BLPOP.
+    /// Whether it blocks by design, like BLPOP.
     pub waits_by_design: bool,
     /// What a stale read has missed, with the result of that write if the same client made it.
     pub stale: Option<(Stale, Option<String>)>,
 }
 
-/// The end of one call, or of several that are too close to be told apart.
+/// The end of one call, or of several that are too close to draw separately.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tick {
     pub at_us: u64,
@@ -64,7 +65,7 @@ pub struct Tick {
     pub count: u32,
     /// The worst among them.
     pub class: Class,
-    /// The worst call. There is none for lost writes of a workload that were not followed.
+    /// The worst call. `None` for lost writes of a workload whose calls were not recorded.
     pub call: Option<Brief>,
 }
 
@@ -81,11 +82,11 @@ pub struct CodeLine {
     /// From 1.
     pub number: u32,
     pub text: String,
-    /// The call that a press on it selects: its worst in the window, or else its last.
+    /// The call that a click on it selects: its worst in the window, or else its last.
     pub call: Option<u64>,
 }
 
-/// The numbers of the calls that the keys and buttons go to.
+/// The numbers of the calls that the keys and buttons navigate to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Neighbours {
     pub before: Option<u64>,
@@ -98,11 +99,11 @@ pub struct Neighbours {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Window {
     pub client: u32,
-    /// Its ends and the present instant, in virtual microseconds.
+    /// Its bounds and the current time, in virtual microseconds.
     pub from_us: u64,
     pub to_us: u64,
     pub now_us: u64,
-    /// Before this instant only calls in trouble are kept.
+    /// Before this time, only calls with problems are kept.
     pub whole_from_us: Option<u64>,
     pub tally: Tally,
     pub ticks: Vec<Tick>,
@@ -111,10 +112,10 @@ pub struct Window {
     /// When other long calls wait, for writes and for reads.
     pub others: [Vec<(u64, u64)>; 2],
     pub marks: Vec<Mark>,
-    /// The selected call, or else the one most worth a look.
+    /// The selected call, or else the most notable one.
     pub lit: Option<Brief>,
     pub neighbours: Neighbours,
-    /// The lines of the code around the lit call.
+    /// The lines of code around the highlighted call.
     pub code: Vec<CodeLine>,
 }
 
@@ -127,18 +128,18 @@ impl Question for Lanes {
 pub struct WhyCall {
     pub client: u32,
     pub number: u64,
-    /// Whether what the ledger says of it is told.
+    /// Whether to include the ledger's verdict.
     pub verdicts: bool,
 }
 
-/// What has become of a call's write.
+/// The status of a call's write.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
     Safe,
     AtRisk,
-    /// Only nodes have it whose data will be replaced.
+    /// It exists only on nodes whose data will be replaced.
     Stranded,
-    /// When, in virtual microseconds, and the ledger's sentence.
+    /// The time of the loss, in virtual microseconds, and the ledger's explanation.
     Lost(u64, String),
 }
 
@@ -148,7 +149,7 @@ pub struct Story {
     pub steps: Vec<Step>,
     pub attempts_left_out: u32,
     pub fate: Option<Fate>,
-    /// The fault that came before its trouble, and what has happened since.
+    /// The fault that preceded its problem, and the events since.
     pub marks: Vec<Mark>,
 }
 
@@ -171,7 +172,8 @@ pub struct WhyStep {
     pub writes: bool,
     /// The node's error; none if it did not reply.
     pub error: Option<String>,
-    /// When the node is inspected, in virtual microseconds: at the second instant only if the first shows no cause.
+    /// The times at which the node is inspected, in virtual microseconds. The second is used only if the
+    /// first shows no cause.
     pub instants: [u64; 2],
 }
 
@@ -221,9 +223,9 @@ pub struct Mark {
     /// In virtual microseconds.
     pub at_us: u64,
     pub text: String,
-    /// Whether it is something that was broken.
+    /// Whether it is a fault.
     pub is_fault: bool,
-    /// Whether its words are placed before those of others.
+    /// Whether its label is placed before those of other marks.
     pub is_major: bool,
 }
 
@@ -241,7 +243,8 @@ pub enum Refusal {
     TooManyClients,
 }
 
-/// How they begin. The page reads this table, so it must not point to the functions below: they would link the engine into the page.
+/// The prefix of each error. The page reads this table, so it must not point to the functions that explain
+/// them: they would link the engine into the page.
 const ERRORS: [(&str, Refusal); 9] = [
     ("READONLY", Refusal::ReadOnly),
     ("LOADING", Refusal::Loading),

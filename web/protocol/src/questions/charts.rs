@@ -1,4 +1,4 @@
-//! What is drawn over time: operations a second, latencies, memory, replication.
+//! Time series for the charts: throughput, latency, memory and replication.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -6,16 +6,16 @@ use serde::{Deserialize, Serialize};
 /// The lines of all charts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Charts {
-    /// Of the whole run; otherwise of its last minutes.
+    /// True for the whole run, false for its last minutes.
     pub whole: bool,
 }
 
-/// Lines over the same instants.
+/// Time series with the same sample times.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Lines {
-    /// Whether they begin where the run does.
+    /// Whether they start at the beginning of the run.
     pub is_all: bool,
-    /// The instants, in virtual seconds.
+    /// The sample times, in virtual seconds.
     pub at_s: Vec<u64>,
     /// The lines, with a value for each instant.
     pub lines: Vec<ChartLine>,
@@ -26,7 +26,7 @@ pub struct Lines {
 pub struct ChartLine {
     /// What it counts.
     pub what: Quantity,
-    /// Which of the lines of that chart it is: `p99`, a node's name.
+    /// Its label in the chart: `p99`, or a node's name.
     pub name: String,
     /// One value for each instant, oldest first.
     pub values: Vec<f64>,
@@ -35,9 +35,9 @@ pub struct ChartLine {
 /// What a chart shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Quantity {
-    /// Operations of the workloads, a second.
+    /// Workload operations per second.
     Operations,
-    /// How long their clients waited, in microseconds.
+    /// The latency that workload clients see, in microseconds.
     Latency,
     /// The memory of nodes, in bytes.
     Memory,

@@ -1,4 +1,4 @@
-//! Who is connected to a node, by its CLIENT LIST.
+//! A node's connections, from CLIENT LIST.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -15,30 +15,30 @@ pub struct Clients {
 pub struct ConnectedClient {
     /// The address that it comes from.
     pub addr: String,
-    /// What CLIENT SETNAME called it; empty for most.
+    /// The name set by CLIENT SETNAME; usually empty.
     pub name: String,
-    /// What it is.
+    /// The kind of client.
     pub kind: ClientKind,
-    /// For how many seconds it has been there.
+    /// The connection's age, in seconds.
     pub age_s: u64,
-    /// For how many seconds it has sent nothing.
+    /// Its idle time, in seconds.
     pub idle_s: u64,
-    /// The command that it ran last, in small letters; none before the first.
+    /// Its last command, in lowercase; `None` before the first.
     pub command: Option<String>,
-    /// How many channels and patterns it hears.
+    /// The number of channels and patterns that it subscribes to.
     pub subscriptions: u64,
-    /// How many bytes of replies wait for it.
+    /// The size of its output buffer, in bytes.
     pub output: u64,
 }
 
-/// What a client is.
+/// The kinds of client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ClientKind {
-    /// An application, or somebody with redis-cli.
+    /// An application, or redis-cli.
     Normal,
     /// A replica, which is sent every write.
     Replica,
-    /// The master that the node follows.
+    /// The node's master.
     Master,
 }
 

@@ -3,13 +3,13 @@
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// How many lines of the console are told.
+/// The maximum number of console lines returned.
 pub const LINES_MAX: usize = 200;
 
 /// The apps of the world, and one of them in full.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Code {
-    /// Which one. Without a name, or if no app has it, the one that was started last.
+    /// The app to show. If this is `None` or unknown, the one started last is shown.
     pub name: Option<String>,
 }
 
@@ -36,21 +36,21 @@ pub struct App {
     pub has_earlier: bool,
 }
 
-/// Whether an app runs, or how it ended.
+/// An app's state: running, or how it ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
     Running,
     Stopped,
     Exited,
     Failed(Failure),
-    /// Nothing runs its JavaScript.
+    /// No runner executes its JavaScript.
     Silent,
 }
 
 /// The error that ended an app.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// From 1; 0 if it is not known. So is the column.
+    /// Line and column start at 1; 0 means unknown.
     pub line: u32,
     pub column: u32,
     pub text: String,
@@ -59,7 +59,7 @@ pub struct Failure {
 /// A line of the console.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Printed {
-    /// Counts up.
+    /// An increasing sequence number.
     pub number: u64,
     /// In virtual microseconds.
     pub at_us: u64,

@@ -1,21 +1,20 @@
-//! Two runs side by side at one instant: what became of the writes, the keys and the nodes in each, and the tape of each since
-//! they parted, with the settings that differ and their cost. Both are played to that instant again, so this is the one
-//! question that takes a while.
+//! Compares two runs at one time: their writes, keys and nodes, their timelines since the branch point, and
+//! the settings that differ with their cost. Both runs are replayed to that time, so this query is slow.
 
 use crate::model::{Process, TapeItem};
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::calls::Tally;
 
-/// How many keys or writes are named.
+/// The maximum number of keys or writes listed.
 const NAMED_MAX: usize = 8;
 
 /// How two runs differ at an instant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
-    /// The number of the run at the left.
+    /// The number of the run on the left.
     pub a: u32,
-    /// The number of the run at the right.
+    /// The number of the run on the right.
     pub b: u32,
     /// The instant, in virtual microseconds.
     pub at_us: u64,
@@ -26,7 +25,7 @@ pub struct Compare {
 pub struct Compared {
     /// The instant, in virtual microseconds.
     pub at_us: u64,
-    /// When they parted.
+    /// The time of the branch point.
     pub parted_us: u64,
     /// Whether they are the same to the last byte.
     pub same: bool,
@@ -34,9 +33,9 @@ pub struct Compared {
     pub a: Run,
     /// The run at the right.
     pub b: Run,
-    /// Keys that both have, with other values.
+    /// Keys that both have, with different values.
     pub changed: KeySample,
-    /// Nodes that differ: the name, and what each is in the first run and in the second.
+    /// Nodes that differ: the name, and the node's state in each run.
     pub nodes: Vec<(String, Node, Node)>,
     /// Settings that differ on nodes that run in both.
     pub settings: Vec<Setting>,
@@ -54,7 +53,7 @@ pub struct Setting {
     pub nodes: Vec<String>,
 }
 
-/// What the operations of a workload went through since its last start.
+/// A workload's statistics since its last start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Load {
     pub name: String,
@@ -81,14 +80,14 @@ pub struct Run {
     pub writes: Option<Writes>,
     /// How many keys its masters hold.
     pub keys: usize,
-    /// Those that the other run's do not.
+    /// The keys that the other run's masters lack.
     pub keys_only: KeySample,
-    /// Its tape since they parted, with the state of every node's lane before.
+    /// Its timeline since the branch point, preceded by the state of each node's lane.
     pub tape: Vec<TapeItem>,
-    /// The name of each app, and what its calls went through since its last start.
+    /// The name of each app, and its call statistics since its last start.
     pub calls: Vec<(String, Tally)>,
     pub loads: Vec<Load>,
-    /// Commands that were typed since the runs parted, and not in the other run. A restart may have undone their settings.
+    /// Commands typed since the branch point in this run only. A restart may have undone their settings.
     pub commands_only: KeySample,
 }
 
@@ -101,20 +100,20 @@ pub struct Writes {
     pub stranded: u64,
     /// Those at risk whose key has no master. The next master decides whether they survive.
     pub ownerless: u64,
-    /// How many were acknowledged since the runs parted.
+    /// How many were acknowledged since the branch point.
     pub since: u64,
     /// Those that are lost.
     pub lost: KeySample,
-    /// Why, in the engine's words.
+    /// The engine's explanation of the losses.
     pub why: String,
 }
 
-/// A number of things, and the first of them.
+/// A count, and the first few names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeySample {
-    /// How many keys there are, also those that are not named.
+    /// The total, including those not listed.
     pub count: usize,
-    /// The names of the first.
+    /// The first few names.
     pub first: Vec<String>,
 }
 
@@ -124,19 +123,19 @@ impl KeySample {
     }
 }
 
-/// What a node is.
+/// A node's state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Node {
     /// Whether it runs.
     pub process: Process,
-    /// What it says of itself; none if it does not run.
+    /// Its reported state; `None` if it is not running.
     pub says: Option<Says>,
 }
 
-/// What a node says of itself.
+/// The state that a node reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Says {
-    /// Whom it replicates; none for a master.
+    /// Its master; `None` if it is a master itself.
     pub master: Option<String>,
     /// Its config epoch, in a cluster.
     pub epoch: Option<u64>,
@@ -144,7 +143,7 @@ pub struct Says {
     pub slots: u32,
     /// How many keys it holds.
     pub keys: u64,
-    /// Whether the cluster serves, in a cluster.
+    /// Whether its `cluster_state` is ok; `None` outside a cluster.
     pub cluster_ok: Option<bool>,
 }
 

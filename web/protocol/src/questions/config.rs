@@ -1,4 +1,4 @@
-//! The configuration of a node: what is in force, what would be without a redis.conf, its users, and the file itself.
+//! A node's configuration: the current values, their defaults, its users, and redis.conf itself.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -14,9 +14,9 @@ pub struct Config {
 /// A node's configuration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Configuration {
-    /// What is in force, what differs from its default first; nothing while the process does not run.
+    /// The current values, non-default ones first. Empty while the process is not running.
     pub in_force: Vec<Directive>,
-    /// The users, by name; nothing while the process does not run.
+    /// The users, sorted by name. Empty while the process is not running.
     pub users: Vec<UserView>,
     /// The text of redis.conf on the disk.
     pub file: String,
@@ -31,7 +31,7 @@ pub struct Directive {
     pub name: String,
     /// Its value now.
     pub value: String,
-    /// Its value where redis.conf does not name it.
+    /// Its default value.
     pub usual: String,
     /// Whether CONFIG SET cannot change it.
     pub fixed: bool,

@@ -1,7 +1,8 @@
-//! The durability lens: how much of each file is where, and where the records of one of them begin.
+//! The disk inspector: how much of each file is durable, and the record boundaries in one file.
 //!
-//! Boundaries come from the file's own format: commands of an append-only file, sections of an RDB file, lines of anything else. Of a
-//! long file the end is read (of an RDB file the beginning); the first boundary in it is the first place from which whole commands follow to the end.
+//! Boundaries follow the file's format: commands in an AOF, sections in an RDB file, and lines in anything
+//! else. Only the tail of a long file is read (the head, for an RDB file). The first boundary in it is the
+//! first offset from which complete commands follow.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -12,13 +13,13 @@ use serde_bytes::ByteBuf;
 pub struct Disk {
     /// The node's name.
     pub node: String,
-    /// The file that is opened; without one, that which writes go to.
+    /// The file to open. The default is the one that receives writes.
     pub path: Option<String>,
-    /// The byte whose record is read; without one, the last record's.
+    /// An offset in the record to read. The default is the last record.
     pub at: Option<u64>,
 }
 
-/// A whole file of a node as its processes see it, to be saved.
+/// A node's whole file as its process sees it, for download.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SavedFile {
     /// The node's name.
@@ -34,22 +35,22 @@ pub struct DiskContents {
     pub appendfsync: Option<String>,
     /// How many bytes of the append-only file the process has not written yet.
     pub buffered: u64,
-    /// Its files; the one that writes go to comes first.
+    /// Its files; the one that receives writes comes first.
     pub files: Vec<File>,
     /// The file that was asked for; none if there are no files.
     pub opened: Option<OpenedFile>,
 }
 
-/// A file, in bytes.
+/// A file and its sizes, in bytes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct File {
     /// Its path in the node's folder.
     pub path: String,
-    /// How much of it survives a loss of power.
+    /// How much of it survives a power loss.
     pub durable: u64,
     /// How much is written.
     pub written: u64,
-    /// How much is on its way to the disk.
+    /// How much is still being written.
     pub pending: u64,
 }
 
@@ -60,7 +61,7 @@ pub struct OpenedFile {
     pub file: File,
     /// Its records, or the last of them.
     pub records: Vec<Record>,
-    /// Whether these are all.
+    /// Whether `records` is complete.
     pub whole: bool,
     /// The bytes of one record; none if there are no records.
     pub bytes: Option<RecordBytes>,
@@ -73,16 +74,16 @@ pub struct Record {
     pub from: u64,
     /// Where it ends.
     pub to: u64,
-    /// What it is.
+    /// A description of the record.
     pub label: String,
 }
 
 /// A record, byte by byte.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RecordBytes {
-    /// What it is.
+    /// A description of the record.
     pub label: String,
-    /// Its bytes, cut into pieces that each have a meaning.
+    /// Its bytes, split into parts that each have a meaning.
     pub parts: Vec<RecordPart>,
 }
 
@@ -93,22 +94,22 @@ pub struct RecordPart {
     pub at: u64,
     /// Its first bytes.
     pub bytes: ByteBuf,
-    /// What it is there for.
+    /// Its role in the record.
     pub meaning: Meaning,
 }
 
-/// What a part of a record is there for.
+/// The role of a part in its record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Meaning {
-    /// Nothing that is known.
+    /// Unknown.
     Plain,
-    /// So many words of a command follow.
+    /// The number of arguments that follow.
     Words(usize),
-    /// So many bytes of a word follow.
+    /// The length of the argument that follows.
     Bytes(usize),
-    /// A word of a command; word 0 is its name.
+    /// An argument, by index. Argument 0 is the command's name.
     Word(usize),
-    /// A command that breaks off.
+    /// A truncated command.
     Broken,
 }
 

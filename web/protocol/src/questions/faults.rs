@@ -1,10 +1,10 @@
-//! Whether lines can be done, before they are.
+//! Validates scenario commands before they run.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// Whether lines of the language for scenarios can be read, and the first of them be done now; what the others meet is made by
-/// those before them.
+/// Checks that all commands parse, and that the first can run now. The others depend on the commands before
+/// them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckLines(pub String);
 

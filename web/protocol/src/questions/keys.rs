@@ -1,25 +1,25 @@
-//! The keys of a node, as SCAN finds them, with what they are; and one value ([`value`]).
+//! Queries for a node's keys with their metadata, and for one value.
 //!
-//! A node can hold millions: so a question goes no further than [`SCANNED_MAX`] keys, asks about [`ASKED_MAX`] of those and gives
-//! [`ROWS_MAX`], and says so.
+//! A node can hold millions of keys, so a query scans only some, returns at most [`ROWS_MAX`], and reports
+//! that it was truncated.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-/// How many rows are given.
+/// The maximum number of rows returned.
 pub const ROWS_MAX: usize = 200;
 
-/// The keys of a node that fit.
+/// Asks for a node's keys that match a filter.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Keys {
     /// The node's name.
     pub node: String,
-    /// What their names match, as KEYS reads it; empty for all.
+    /// A glob pattern, as for KEYS; empty for all.
     pub pattern: String,
     /// Their type; none for any.
     pub kind: Option<KeyType>,
-    /// Those that expire, and no others.
+    /// Only keys with a TTL.
     pub expires: bool,
     /// Their slot; none for any.
     pub slot: Option<u16>,
@@ -87,16 +87,16 @@ pub struct FoundKeys {
     pub stopped: bool,
 }
 
-/// A key with what it is.
+/// A key with its metadata.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Key {
     /// Any bytes, not only UTF-8.
     pub name: ByteBuf,
-    /// As TYPE gives it.
+    /// As returned by TYPE.
     pub kind: KeyType,
-    /// How the value is kept in memory.
+    /// The value's encoding.
     pub encoding: String,
-    /// In how many milliseconds it expires; none if it never does.
+    /// Its TTL in milliseconds; `None` if it has none.
     pub ttl_ms: Option<u64>,
     /// How much memory it takes.
     pub bytes: u64,
@@ -115,52 +115,52 @@ pub struct Value {
     pub node: String,
     /// The key's name: any bytes.
     pub key: ByteBuf,
-    /// Where the page begins, as the one before said; none for the first.
+    /// Where the page begins, as returned with the previous page; `None` for the first.
     pub from: Option<ValueCursor>,
 }
 
-/// A place in a value.
+/// A position in a value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ValueCursor {
-    /// A byte of a string, or the place of an element in a list or a sorted set.
+    /// A byte offset in a string, or an index in a list or a sorted set.
     Index(u64),
     /// The cursor of HSCAN or SSCAN.
     Cursor(String),
-    /// Behind this entry of a stream.
+    /// After this entry of a stream.
     After(String),
 }
 
-/// A page of a value, and what the value is as a whole.
+/// A page of a value, with a summary of the whole value.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ValuePage {
-    /// About all of it.
+    /// The summary.
     pub facts: ValueSummary,
-    /// This part of it.
+    /// The page's contents.
     pub elements: Elements,
     /// Where the next page begins, if there is more.
     pub next: Option<ValueCursor>,
-    /// The groups that read a stream.
+    /// A stream's consumer groups.
     pub groups: Vec<ConsumerGroup>,
 }
 
-/// What a value is as a whole.
+/// A summary of a value.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ValueSummary {
-    /// As TYPE gives it.
+    /// As returned by TYPE.
     pub kind: KeyType,
-    /// How it is kept in memory.
+    /// Its encoding.
     pub encoding: String,
-    /// How many bytes a string has, or how many elements anything else.
+    /// The length of a string in bytes, or the number of elements of any other type.
     pub len: u64,
     /// How much memory it takes.
     pub bytes: u64,
-    /// In how many milliseconds it expires; none if it never does.
+    /// Its TTL in milliseconds; `None` if it has none.
     pub ttl_ms: Option<u64>,
     /// The key's slot.
     pub slot: u16,
-    /// For how many seconds nobody has asked for it.
+    /// Its idle time, in seconds.
     pub idle_s: u64,
-    /// What OBJECT REFCOUNT says.
+    /// The result of OBJECT REFCOUNT.
     pub references: i64,
 }
 
@@ -169,9 +169,9 @@ pub struct ValueSummary {
 pub enum Elements {
     /// A whole string that is text.
     Text(ByteBuf),
-    /// Bytes of a string, from this one on.
+    /// Bytes of a string, with their offset.
     Bytes(u64, ByteBuf),
-    /// Elements, each with its place.
+    /// Elements, each with its index.
     List(Vec<(u64, Cell)>),
     /// Fields and their values.
     Hash(Vec<(Cell, Cell)>),
@@ -183,7 +183,7 @@ pub enum Elements {
     Stream(Vec<(String, Vec<Cell>)>),
 }
 
-/// The beginning of a string, and how long all of it is.
+/// A prefix of a string, and its full length.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cell {
     /// Up to 200 bytes of it.
@@ -193,7 +193,7 @@ pub struct Cell {
 }
 
 impl Cell {
-    /// How many bytes are told.
+    /// The maximum length of the prefix.
     const START_LEN: usize = 200;
 
     pub fn of(all: &[u8]) -> Cell {
@@ -206,7 +206,7 @@ impl Cell {
     }
 }
 
-/// A group that reads a stream.
+/// A consumer group of a stream.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ConsumerGroup {
     /// As XINFO GROUPS names it.
@@ -217,7 +217,7 @@ pub struct ConsumerGroup {
     pub pending: u64,
     /// How many entries it has not read yet, if that is known.
     pub lag: Option<u64>,
-    /// The last entry that it was given.
+    /// The ID of the last entry delivered to it.
     pub last_id: String,
 }
 

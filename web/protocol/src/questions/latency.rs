@@ -1,9 +1,9 @@
-//! How long a node takes: what its clients waited, its slow log, and what LATENCY says.
+//! A node's latency: what its clients measured, its slow log, and the output of LATENCY.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// How long a node takes.
+/// Asks for a node's latencies.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Latency {
     /// The node's name.
@@ -15,26 +15,26 @@ pub struct Latency {
 pub struct Latencies {
     /// How long the clients of workloads waited, in the last ten seconds.
     pub waits: Waits,
-    /// From how many microseconds on a command comes into the slow log; none if it is off.
+    /// The slow log's threshold, in microseconds; `None` if it is disabled.
     pub slow_from_us: Option<u64>,
     /// The slow log, newest first.
     pub slow: Vec<SlowCommand>,
-    /// What LATENCY LATEST has.
+    /// The output of LATENCY LATEST.
     pub events: Vec<LatencyEvent>,
-    /// What LATENCY HISTOGRAM has.
+    /// The output of LATENCY HISTOGRAM.
     pub commands: Vec<CommandLatency>,
-    /// What LATENCY DOCTOR says.
+    /// The output of LATENCY DOCTOR.
     pub doctor: String,
 }
 
-/// Answers by how long clients waited for them.
+/// The distribution of client latency.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Waits {
-    /// Half of the answers came within this, in microseconds.
+    /// The median, in microseconds.
     pub p50_us: u64,
-    /// 99 of 100 did.
+    /// The 99th percentile.
     pub p99_us: u64,
-    /// Up to how many microseconds, and how many answers; the shortest waits first.
+    /// The histogram in ascending order: each bucket's upper bound in microseconds, and its count.
     pub bars: Vec<(u64, u64)>,
 }
 
@@ -45,7 +45,7 @@ pub struct SlowCommand {
     pub took_us: u64,
     /// The command with its arguments.
     pub line: String,
-    /// Who asked for it, by address.
+    /// The client's address.
     pub client: String,
 }
 
@@ -63,13 +63,13 @@ pub struct LatencyEvent {
 /// How long the calls of a command took.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CommandLatency {
-    /// As INFO names it, in lower case.
+    /// The name that INFO uses, in lowercase.
     pub name: String,
     /// How often it was called.
     pub calls: u64,
-    /// Half of the calls took no longer, in microseconds.
+    /// The median, in microseconds.
     pub p50_us: Option<u64>,
-    /// 99 of 100 took no longer.
+    /// The 99th percentile.
     pub p99_us: Option<u64>,
 }
 

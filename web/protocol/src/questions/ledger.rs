@@ -1,7 +1,8 @@
-//! What became of every acknowledged write: counts, the ribbon and what matters most ([`Ledger`]), and the writes of one class ([`Writes`]).
+//! The status of every acknowledged write: counts, the ribbon and the main warning ([`Ledger`]), and the
+//! writes of one class ([`Writes`]).
 //!
-//! The ledger is asked for on every beat, so it asks the engine for what is bounded ([`World::ledger_counts`], [`World::ledger_ribbon`]);
-//! only an open list looks at single writes, and at no more than [`LIST_MAX`] of them.
+//! The ledger is queried on every refresh, so it uses only bounded calls ([`World::ledger_counts`],
+//! [`World::ledger_ribbon`]). Only an open list reads individual writes, and at most [`LIST_MAX`] of them.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ pub const TICKS: usize = 132;
 /// How many writes a list shows.
 pub const LIST_MAX: usize = 100;
 
-/// How all acknowledged writes are.
+/// Asks for a summary of all acknowledged writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ledger;
 
@@ -24,9 +25,9 @@ pub struct Writes(pub Class);
 /// How safe an acknowledged write is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Class {
-    /// No single failure takes it.
+    /// It survives any single failure.
     Safe,
-    /// One failure would be enough.
+    /// A single failure could lose it.
     AtRisk,
     /// It is gone.
     Lost,
@@ -47,41 +48,42 @@ impl Class {
 pub struct Counts {
     /// Executed, and the reply has not reached the client.
     pub pending: u64,
-    /// Acknowledged, and no single failure takes them.
+    /// Acknowledged, and they survive any single failure.
     pub safe: u64,
-    /// Acknowledged, and one failure would be enough.
+    /// Acknowledged, but a single failure could lose them.
     pub at_risk: u64,
     /// Acknowledged and gone.
     pub lost: u64,
-    /// What is to be said first; nothing if all is well.
+    /// The most important warning, if any.
     pub warning: Option<Warning>,
-    /// How many writes a tick of the ribbon stands for.
+    /// The number of writes per tick of the ribbon.
     pub each: u64,
     /// The ribbon, oldest first.
     pub ribbon: Vec<Class>,
-    /// What all workloads together did in the last whole second, as the clients' cards count; none without a workload.
+    /// The total of all workloads in the last full second, matching the clients' cards; `None` without a
+    /// workload.
     pub last_second: Option<Throughput>,
     /// The same over the last ten seconds, for `vitrine.ledger()`.
     pub load: Option<Throughput>,
-    /// Their last acknowledged operations a second, oldest first, and the last 99th percentiles of their latency in microseconds.
+    /// Recent samples of their throughput, oldest first, and of their p99 latency in microseconds.
     pub recent: (Vec<f64>, Vec<f64>),
 }
 
-/// What all workloads do together.
+/// The combined throughput of all workloads.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Throughput {
-    /// Acknowledged operations a second.
+    /// Acknowledged operations per second.
     pub per_second: f64,
     /// The 99th percentile of their latency, in microseconds.
     pub p99_us: u64,
 }
 
-/// The greatest loss or, without one, what most of the writes at risk wait for.
+/// The largest loss or, if there is none, the most common risk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Warning {
-    /// So many were lost together, and why.
+    /// The number of writes lost together, and the cause.
     Lost(u64, String),
-    /// So many are at this risk, on these nodes.
+    /// The number of writes with this risk, and the nodes that hold them.
     AtRisk(u64, Danger, Vec<String>),
 }
 
@@ -90,13 +92,13 @@ pub enum Warning {
 pub enum Danger {
     /// A failover: no majority of the shard has it.
     Failover,
-    /// A loss of power of its master.
+    /// A power loss on its master.
     PowerLoss,
-    /// A failover, or a loss of power of its master.
+    /// A failover, or a power loss on its master.
     FailoverOrPowerLoss,
-    /// Nothing more: the owner's data will replace it.
+    /// No further failure is needed: the slot owner's data will replace it.
     Stranded,
-    /// Nobody serves its key.
+    /// No node serves its key.
     NoOwner,
 }
 
@@ -129,11 +131,11 @@ pub struct Write {
     pub node: String,
     /// The nodes that have it.
     pub held: Vec<Holder>,
-    /// Why it is not safe; nothing for one that is.
+    /// Why it is not safe; `None` if it is.
     pub why: Option<Reason>,
 }
 
-/// How a node has a write.
+/// Where a node holds a write.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Holder {
     /// The node's name.
@@ -144,14 +146,14 @@ pub struct Holder {
     pub files: InFiles,
 }
 
-/// How the files of a node have a write.
+/// The durability of a write in a node's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum InFiles {
-    /// Not at all.
+    /// Not in any file.
     Nothing,
-    /// Written, and a loss of power takes it.
+    /// Written but not fsynced, so a power loss destroys it.
     Written,
-    /// Fsynced, so it survives a loss of power.
+    /// Fsynced, so it survives a power loss.
     Fsynced,
 }
 
@@ -160,7 +162,7 @@ pub enum InFiles {
 pub enum Reason {
     /// What would lose it.
     AtRisk(Danger),
-    /// What lost it, in the engine's words.
+    /// The engine's explanation of the loss.
     Lost(String),
 }
 
@@ -184,10 +186,10 @@ impl Class {
         }
     }
 
-    /// The class of a name that a script gives.
+    /// Parses a class name from a script.
     ///
     /// # Errors
-    /// There is none of that name.
+    /// The name is unknown.
     pub fn named(name: &str) -> Result<Class, String> {
         match name {
             "safe" => Ok(Class::Safe),

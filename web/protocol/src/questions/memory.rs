@@ -14,13 +14,13 @@ pub struct Memory {
 /// A node's memory.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Usage {
-    /// What MEMORY DOCTOR says.
+    /// The output of MEMORY DOCTOR.
     pub doctor: String,
-    /// The biggest of the keys that were looked at, with their bytes.
+    /// The biggest of the sampled keys, with their sizes in bytes.
     pub biggest: Vec<(ByteBuf, u64)>,
-    /// What MEMORY STATS has, as names and values.
+    /// The output of MEMORY STATS, as names and values.
     pub stats: Vec<(String, String)>,
-    /// What INFO has.
+    /// The memory section of INFO.
     pub info: Vec<(String, String)>,
 }
 

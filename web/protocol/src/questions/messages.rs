@@ -1,30 +1,30 @@
-//! The messages that are on their way from host to host.
+//! The messages in flight between hosts.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// What is under way now.
+/// Asks for the messages in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnderWay;
 
-/// A message under way.
+/// A message in flight.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
-    /// Its number, by which lines name it.
+    /// Its number, which scenario commands use to refer to it.
     pub number: u64,
     /// What it carries.
     pub what: Content,
-    /// From which host.
+    /// The sending host.
     pub from: String,
-    /// To which host.
+    /// The receiving host.
     pub to: String,
     /// When it arrives, in virtual microseconds.
     pub arrives_us: u64,
-    /// In how many microseconds that is.
+    /// The time until it arrives, in microseconds.
     pub left_us: u64,
-    /// It is lost, and comes by retransmission.
+    /// Whether it was dropped and will be retransmitted.
     pub lost: bool,
-    /// A copy of it arrives as well.
+    /// Whether it is duplicated.
     pub twice: bool,
 }
 
@@ -33,7 +33,7 @@ pub struct Message {
 pub enum Content {
     /// A packet of the cluster bus, by the name of its type if it has one.
     Bus(Option<String>),
-    /// So many bytes of commands or replies.
+    /// Commands or replies, with their size in bytes.
     Bytes(usize),
 }
 

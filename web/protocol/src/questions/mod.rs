@@ -35,7 +35,7 @@ pub trait Question: Clone + PartialEq + Into<AnyQuestion> + 'static {
 
 macro_rules! questions {
     ($( $name:ident($question:ty), )+) => {
-        /// Any question of a panel, on its way to the engine.
+        /// Any question of a panel, as it is sent to the engine.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
         pub enum AnyQuestion {
             $( $name($question), )+
@@ -90,10 +90,10 @@ questions! {
     Workloads(workload::Workloads),
 }
 
-/// Reads what the engine answered to a question of this type.
+/// Decodes the engine's response to a question of this type.
 ///
 /// # Errors
-/// It answered another one.
+/// The response has another type.
 pub fn answer_of<Q: Question>(answer: Answer) -> Result<Q::Answer, String> {
     match answer {
         Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),

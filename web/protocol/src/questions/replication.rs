@@ -1,9 +1,9 @@
-//! What a node says of its replication, read from INFO.
+//! A node's replication state, from INFO.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// How a node's replication is.
+/// Asks for a node's replication state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Replication {
     /// The node's name.
@@ -13,13 +13,13 @@ pub struct Replication {
 /// A node's replication.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ReplicationState {
-    /// Up to where its stream goes.
+    /// Its replication offset.
     pub offset: u64,
-    /// Whom it follows, and whether that link is up; none for a master.
+    /// Its master, and whether the link is up; `None` for a master.
     pub master: Option<(Peer, bool)>,
-    /// What can be replayed to a replica that comes back; none before the first one came.
+    /// The replication backlog; `None` until the first replica has connected.
     pub backlog: Option<Backlog>,
-    /// Who follows it.
+    /// Its replicas.
     pub replicas: Vec<Replica>,
     /// All lines of the section, as names and values.
     pub info: Vec<(String, String)>,
@@ -34,27 +34,27 @@ pub struct Peer {
     pub name: Option<String>,
 }
 
-/// A window of the stream, in bytes.
+/// The replication backlog, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backlog {
     /// The offset of its first byte.
     pub first: u64,
-    /// How much is in it.
+    /// The number of bytes in it.
     pub len: u64,
-    /// How much fits.
+    /// Its capacity.
     pub size: u64,
 }
 
 /// A replica in the view of its master.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Replica {
-    /// Who it is.
+    /// Its address and name.
     pub peer: Peer,
-    /// The last offset that it confirmed.
+    /// The last offset that it acknowledged.
     pub offset: u64,
-    /// For how many seconds nothing has come from it.
+    /// The seconds since its last acknowledgement.
     pub silent_s: u64,
-    /// The state of the link, in the master's word: `online` or `wait_bgsave`.
+    /// The link state that the master reports, such as `online` or `wait_bgsave`.
     pub state: String,
 }
 

@@ -1,19 +1,19 @@
-//! What is saved of the present world: its nodes as real servers, and the trace of its last minute.
+//! Exports of the current world: its nodes as real servers, and the trace of its last minute.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-/// All nodes as the files of real servers, at a place as it was typed.
+/// Asks for all nodes as the files of real servers. The fields hold the user's input.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RealServers {
     /// The address of the machine.
     pub address: String,
     /// The port of the first one.
     pub first_port: String,
-    /// The password of all of them; empty leaves each its own.
+    /// The password for all servers. If empty, each keeps its own.
     pub password: String,
-    /// The present, in microseconds since the Unix epoch.
+    /// The current time, in microseconds since the Unix epoch.
     pub wall_us: u64,
 }
 
@@ -22,9 +22,9 @@ pub struct RealServers {
 pub struct Archive {
     /// The zip file, ready to be saved.
     pub zip: ByteBuf,
-    /// The oldest servers that read it, in words.
+    /// Describes the oldest server versions that can read it.
     pub versions: String,
-    /// What is not as here, a sentence each.
+    /// The differences from the simulation, one sentence each.
     pub remarks: Vec<String>,
 }
 
@@ -32,7 +32,7 @@ impl Question for RealServers {
     type Answer = Archive;
 }
 
-/// How many bytes of files from outside the run has: those that it began with, and uploads.
+/// Asks for the total size of the run's imported files: its initial files, and uploads.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Carried;
 
@@ -40,7 +40,7 @@ impl Question for Carried {
     type Answer = u64;
 }
 
-/// What happened last, as JSON Lines.
+/// Asks for the recent trace, as JSON Lines.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TraceLines {
     /// How far back, in virtual microseconds.

@@ -1,10 +1,10 @@
-//! Keys per slot over the whole cluster, and slots on their way from one node to another.
+//! Keys per slot across the cluster, and slots that are being migrated.
 
 use crate::model::NodeIndex;
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// How full the slots are, and which are on their way.
+/// Asks for the key counts of the slots, and for the slots that are being migrated.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Slots {
     /// Ranges whose keys are counted.
@@ -14,31 +14,31 @@ pub struct Slots {
 /// The slots of the cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SlotMap {
-    /// For each slot, how many bits the number of its keys has: 0 for none, and one more for each doubling.
+    /// For each slot, the bit length of its key count: 0 for no keys, and one more for each doubling.
     pub levels: Vec<u8>,
     /// How many keys are in the chosen ones.
     pub keys: usize,
-    /// Slots on their way, as the nodes tell of them.
+    /// The migrating and importing slots that the nodes report.
     pub moving: Vec<Moving>,
-    /// The move of the line `move-slots`, if one runs.
+    /// The progress of `move-slots`, if it is running.
     pub progress: Option<Progress>,
 }
 
-/// What one node says of a slot that is on its way.
+/// One node's report of a slot migration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moving {
     /// The slot that moves, 0 to 16383.
     pub slot: u16,
-    /// Whether the node gives it away or takes it in.
+    /// Whether the node is the source or the target.
     pub end: MoveSide,
-    /// The node that says so.
+    /// The reporting node.
     pub node: String,
     /// The other one.
     pub other: String,
 }
 
 impl Moving {
-    /// From whom to whom the slot goes.
+    /// Returns the source and the target.
     pub fn way(&self) -> (&str, &str) {
         match self.end {
             MoveSide::Migrating => (&self.node, &self.other),
@@ -47,23 +47,23 @@ impl Moving {
     }
 }
 
-/// An end of a slot's way.
+/// A side of a slot migration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MoveSide {
-    /// The node gives the slot away.
+    /// The node is the source.
     Migrating,
-    /// It takes it in.
+    /// The node is the target.
     Importing,
 }
 
-/// How far a move of slots is.
+/// The progress of a slot move.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Progress {
-    /// To which node they go.
+    /// The target node.
     pub to: String,
-    /// How many there were to move.
+    /// The total number of slots to move.
     pub slots: usize,
-    /// How many are there.
+    /// The number moved so far.
     pub moved: usize,
     /// How many keys went with them.
     pub keys: u64,
@@ -75,12 +75,12 @@ impl Question for Slots {
     type Answer = SlotMap;
 }
 
-/// Slots that go the same way, whichever end says so.
+/// Consecutive slots with the same source and target, whichever side reports them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct MovingRange {
-    /// Who gives them away.
+    /// The source.
     pub from: NodeIndex,
-    /// Who takes them in.
+    /// The target.
     pub to: NodeIndex,
     /// The first slot.
     pub first: u16,

@@ -1,17 +1,17 @@
-//! Why something is so, or became so: what led to it, as the trace has it. Where nobody listened, that part of the run is played
-//! again beside the one that is shown.
+//! Explains a node's state by its causes in the trace. If that part of the run was not traced, it is replayed
+//! in a separate world.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 
-/// Why something is so.
+/// Asks why a node is in some state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Why {
     /// What is asked about the node.
     pub fact: Fact,
     /// The node's name.
     pub node: String,
-    /// When it came to be so, in virtual microseconds; without one, why it is so now.
+    /// When the state was entered, in virtual microseconds. `None` asks about the current state.
     pub at_us: Option<u64>,
 }
 
@@ -22,7 +22,7 @@ pub enum Fact {
     Role,
     /// That others suspect it.
     Failing,
-    /// What it says of the cluster's state.
+    /// The cluster state that it reports.
     State,
     /// Its replication link.
     Link,
@@ -34,23 +34,23 @@ pub enum Fact {
     Failover,
 }
 
-/// Something that led to something else.
+/// An event that led to another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cause {
-    /// How far in it stands under what it caused.
+    /// Its depth in the tree of causes.
     pub depth: usize,
     /// When it happened, in virtual microseconds.
     pub at_us: u64,
-    /// What it was, in the trace's words.
+    /// Its description from the trace.
     pub text: String,
 }
 
-/// The answer, and how it came about.
+/// The explanation, and the events behind it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Because {
     /// The instant that it is about, in virtual microseconds.
     pub at_us: u64,
-    /// The rule, what made it apply, and what will end it. Directives and commands stand between backticks.
+    /// The rule, what triggered it, and what will end it. Directives and commands are in backticks.
     pub answer: String,
     /// The event and what led to it; empty if nothing in this run did.
     pub causes: Vec<Cause>,

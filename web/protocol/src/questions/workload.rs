@@ -1,44 +1,44 @@
-//! What the workloads of this world do.
+//! The state of this world's workloads.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Asks for the state and the figures of every workload.
+/// Asks for the state and statistics of every workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Workloads;
 
-/// What came of a workload.
+/// A workload's state and statistics.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Workload {
     /// As in `workload NAME`.
     pub name: String,
-    /// Whether it goes on.
+    /// Whether it is running.
     pub state: State,
-    /// Operations a second over the last ten seconds.
+    /// Operations per second over the last ten seconds.
     pub per_second: f64,
-    /// Half of the answers came within this over the same time, in microseconds.
+    /// The median latency over the same period, in microseconds.
     pub p50_us: u64,
-    /// 99 of 100 did.
+    /// The 99th percentile.
     pub p99_us: u64,
-    /// 999 of 1,000 did.
+    /// The 99.9th percentile.
     pub p999_us: u64,
     /// Operations acknowledged since it was started.
     pub acknowledged: u64,
     /// Errors by kind.
     pub errors: BTreeMap<String, u64>,
-    /// What was tried again, by kind.
+    /// Retries by kind.
     pub retried: BTreeMap<String, u64>,
-    /// The line that started it last.
+    /// The command that last started it.
     pub line: String,
 }
 
-/// Whether a workload goes on.
+/// Whether a workload is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum State {
-    /// Its clients begin new operations.
+    /// Its clients start new operations.
     Running,
-    /// It begins nothing more, and waits for answers.
+    /// It starts no new operations, and waits for replies.
     Stopping,
     /// It has ended.
     Stopped,

@@ -1,4 +1,4 @@
-//! Bytes as a hex dump has them.
+//! Formats bytes for a hex dump.
 
 /// `2a 33 0d 0a`.
 pub fn hex(b: &[u8]) -> String {

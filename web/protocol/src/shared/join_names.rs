@@ -1,4 +1,4 @@
-//! Small words that several panels need.
+//! Formats lists of names.
 
 /// `A1`, `A1 and A2`, `A1, A2 and A3`; from five names on the first three and how many more.
 pub fn spell(names: &[String]) -> String {

@@ -1,13 +1,13 @@
 //! The scenario of a new cluster: what the page begins with, and what the presets of Free play write.
 
-/// The usual cluster: six nodes.
+/// The default cluster: six nodes.
 pub const SIX_NODES: &str = "cluster shards 3 replicas 1 timeout 5s\n";
 
-/// The save points that redis.conf had for many years, and that most tutorials have. A cluster without a word about them has redis-server's
-/// defaults, which is what older links and stored clusters mean.
+/// The save points that redis.conf had for many years, and that most tutorials have. A cluster that does not
+/// set any has redis-server's defaults, which older links and stored clusters rely on.
 const SAVE_POINTS: &str = "conf all add <<END\nsave 900 1\nsave 300 10\nsave 60 10000\nEND\n";
 
-/// The text of a scenario with this seed and these lines of its head; the nodes of a cluster get the save points.
+/// Returns a scenario with this seed and these header lines. The nodes of a cluster get the save points.
 pub fn scenario_text(seed: &str, lines: &str) -> String {
     let save_points = if lines.starts_with("cluster") { SAVE_POINTS } else { "" };
     format!("vitrine 1\nseed {seed}\n{lines}{save_points}")

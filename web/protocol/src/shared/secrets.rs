@@ -1,10 +1,10 @@
-//! Commands without their passwords, for what the page says by itself. It may be on a projector.
+//! Masks passwords in commands that the page shows on its own initiative, because it may be on a projector.
 
 use super::words::split_args;
 use vitrine_core::resp::{encode_command, show_requests};
 use vitrine_files::secrets::{Secret, command_at, secrets};
 
-/// What stands in place of a password.
+/// The replacement for a password.
 pub const MASK: &str = "***";
 
 /// The words of a line. If its quotes do not close, the first open quote takes the rest.
@@ -26,7 +26,7 @@ pub fn masked(line: &str) -> String {
     let words = words_of(line);
     let shown = words.iter().zip(secrets(&words)).filter_map(|(word, secret)| match secret {
         None => Some(word.as_slice()),
-        // It is a password if somebody has mixed them up.
+        // Hide the user name too: it is the password if the two were swapped.
         Some(Secret::User) => None,
         Some(Secret::Password(_) | Secret::Rule) => Some(MASK.as_bytes()),
     });

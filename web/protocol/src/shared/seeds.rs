@@ -1,4 +1,4 @@
-//! Seeds, as visitors read and type them.
+//! Parses and formats seeds.
 
 /// Reads a seed: up to 16 hexadecimal digits, with `0x` before them or without; anything else is hashed, so that a word is a seed too.
 pub fn seed_of(text: &str) -> u64 {
@@ -11,7 +11,7 @@ pub fn seed_of(text: &str) -> u64 {
     }
 }
 
-/// A seed as the page shows it, and as the language for scenarios reads it.
+/// Formats a seed for the page and for scenarios.
 pub fn seed_text(seed: u64) -> String {
     if seed <= u64::from(u32::MAX) { format!("0x{seed:08x}") } else { format!("0x{seed:016x}") }
 }

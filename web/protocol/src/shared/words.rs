@@ -1,4 +1,4 @@
-//! Numbers and times as the page writes them: thousands parted by a no-break space, no unit without its number.
+//! Formats numbers and times for the page. Thousands are separated, and units attached, by a no-break space.
 
 use vitrine_core::resp::quoting::{self, quote};
 use vitrine_files::numbers::NBSP;
@@ -39,7 +39,7 @@ pub fn duration(us: u64) -> String {
     }
 }
 
-/// A latency: `84 µs`, `1.2 ms`, `850 ms`, `2.4 s`; a dash for none, for nothing is answered within no time.
+/// Formats a latency: `84 µs`, `1.2 ms`, `850 ms`, `2.4 s`. Zero means no data, and is shown as a dash.
 pub fn latency(us: u64) -> String {
     match us {
         0 => "–".to_owned(),
@@ -56,7 +56,7 @@ pub fn speed(s: f64) -> String {
 /// The speeds of the seven notches.
 pub const SPEEDS: [f64; 7] = [0.001, 0.01, 0.1, 1.0, 10.0, 100.0, 1000.0];
 
-/// Slot ranges as `0–5460`, several parted by commas, at most three named.
+/// Formats slot ranges as `0–5460`, separated by commas. Lists at most three.
 pub fn ranges(r: &[(u16, u16)]) -> String {
     let mut out: Vec<String> =
         r.iter().take(3).map(|&(a, b)| if a == b { a.to_string() } else { format!("{a}–{b}") }).collect();
@@ -75,7 +75,7 @@ pub fn short_id(id: &str) -> String {
     }
 }
 
-/// A text of so many letters at the most, with an ellipsis if it was longer.
+/// Truncates a text to at most `letters` characters, with an ellipsis if it was longer.
 pub fn shortened(text: &str, letters: usize) -> String {
     match text.char_indices().nth(letters) {
         None => text.to_owned(),
@@ -88,16 +88,17 @@ pub fn count(n: usize, one: &str, many: &str) -> String {
     format!("{n}{NBSP}{}", if n == 1 { one } else { many })
 }
 
-/// Cuts a line into the words of a command by redis-cli's rules.
+/// Splits a line into arguments by redis-cli's rules.
 ///
 /// # Errors
-/// What redis-cli prints when quotes are not balanced.
+/// redis-cli's message for unbalanced quotes.
 pub fn split_args(line: &str) -> Result<Vec<Vec<u8>>, &'static str> {
     quoting::split_binary(line.as_bytes()).ok_or("Invalid argument(s)")
 }
 
-/// A word for redis-cli: what is in its double quotes already stays. Anything else gets them, its backslashes read as escapes if it is
-/// typed beside values that are shown with escapes, and as themselves otherwise. A dollar sign must not name a node.
+/// Quotes an argument for redis-cli, unless it is already in double quotes. With `escapes` (for input beside
+/// values that are shown with escapes), backslashes start escapes; otherwise they are literal. Dollar signs
+/// are escaped, so that they do not refer to a node.
 pub fn cli_word(text: &str, escapes: bool) -> String {
     let quoted = text.starts_with('"') && split_args(text).is_ok_and(|w| w.len() == 1);
     let word = if quoted {
@@ -123,7 +124,7 @@ pub fn cli_word(text: &str, escapes: bool) -> String {
     word.replace('$', "\\x24")
 }
 
-/// The name of a node's shard: `A1` and `S028-1` without what tells its nodes apart.
+/// Returns the shard part of a node's name, such as `A1` or `S028-1`, by removing the trailing number.
 pub fn stem(name: &str) -> &str {
     name.trim_end_matches(|c: char| c.is_ascii_digit()).trim_end_matches('-')
 }
@@ -169,10 +170,10 @@ mod tests {
 
     #[test]
     fn what_is_typed_is_read_as_values_are_shown() {
-        // Beside plain values, a backslash is one.
+        // Without `escapes`, a backslash is literal.
         assert_eq!(cli_word(r"C:\new\x41", false), r#""C:\\new\\x41""#);
         assert_eq!(cli_word(r#"it's "new""#, false), r#""it's \"new\"""#);
-        // Beside values with escapes, it begins one, and two are one.
+        // With `escapes`, a backslash starts an escape, and two are a literal one.
         assert_eq!(cli_word(r"\x00\xffZ", true), r#""\x00\xffZ""#);
         assert_eq!(cli_word(r"C:\\new", true), r#""C:\\new""#);
         assert_eq!(cli_word("a \"b\" é\\", true), r#""a \"b\" \xc3\xa9\\""#);
@@ -184,7 +185,7 @@ mod tests {
             assert_eq!(cli_word("", escapes), r#""""#);
             assert_eq!(cli_word("$A1", escapes), r#""\x24A1""#);
         }
-        // Whatever a value is, typing what is shown of it gives it back.
+        // Typing the displayed form of any value yields that value.
         let bytes: Vec<u8> = (0..=255).collect();
         let shown = quote(&bytes);
         let typed = cli_word(&shown[1..shown.len() - 1], true);

@@ -1,4 +1,4 @@
-//! What the stage draws beside the cluster itself: where the keys are, slots on their way, and the clients of the workloads.
+//! What the diagram draws besides the nodes: key locations, migrating slots, and workload clients.
 
 pub mod replicas;
 pub mod server;
@@ -8,7 +8,7 @@ use crate::questions::Question;
 use crate::questions::slots::MovingRange;
 use serde::{Deserialize, Serialize};
 
-/// What is around the cluster.
+/// Asks for the keys, migrating slots and clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Around;
 
@@ -17,11 +17,11 @@ pub struct Around;
 pub struct Surroundings {
     /// How many keys each of [`DENSITY_PARTS`] equal parts of the slots has.
     pub keys: Vec<usize>,
-    /// Slots on their way.
+    /// The slots that are being migrated.
     pub moving: Vec<MovingRange>,
     /// The clients of each workload.
     pub clients: Vec<Clients>,
-    /// Where the key is that a command has named last.
+    /// The location of the last key that a command named.
     pub last_key: Option<KeyPlaces>,
 }
 
@@ -30,7 +30,7 @@ pub struct Surroundings {
 pub struct Clients {
     /// The workload's name, which is that of its host.
     pub name: String,
-    /// Its host, as the engine numbers messages' ends.
+    /// Its host number, as used for the endpoints of packets.
     pub host: NodeIndex,
     /// How many clients it has.
     pub count: u32,
@@ -38,17 +38,17 @@ pub struct Clients {
     pub per_second: u64,
     /// How many operations have failed since it started.
     pub errors: u64,
-    /// The nodes that they know at first, in order; empty for all.
+    /// Their seed nodes, in order; empty for all nodes.
     pub seeds: Vec<String>,
-    /// The address that a Sentinel gave them last.
+    /// The last master address that a Sentinel returned to them.
     pub given: Option<Given>,
-    /// Whether it goes on.
+    /// Whether the workload is running.
     pub running: bool,
-    /// A node on its side of a wall; none if it reaches both sides.
+    /// A node on its side of a partition; `None` if it reaches both sides.
     pub with: Option<NodeIndex>,
     /// The operation that ended last.
     pub newest: Option<Operation>,
-    /// The nodes that it had to do with in the last second, and what each did.
+    /// The nodes that it contacted in the last second, and how each responded.
     pub talks: Vec<(NodeIndex, Did)>,
 }
 
@@ -71,14 +71,14 @@ pub struct Operation {
     pub error: Option<String>,
 }
 
-/// What a node did with what clients sent it.
+/// How a node responded to clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Did {
     /// It answered.
     Answer,
-    /// It sent clients to another node for good (MOVED).
+    /// It redirected them permanently (MOVED).
     Moved,
-    /// It sent clients to another node this once (ASK).
+    /// It redirected them once (ASK).
     Ask,
     /// It did not answer, or its connection broke.
     Silent,
@@ -95,6 +95,6 @@ pub struct KeyPlaces {
     pub name: String,
     /// The nodes that have it in memory.
     pub held: Vec<NodeIndex>,
-    /// The nodes that are off, and had it when their process ended.
+    /// The nodes that are down, and had it when their process ended.
     pub gone: Vec<NodeIndex>,
 }

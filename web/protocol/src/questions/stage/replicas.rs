@@ -1,4 +1,4 @@
-//! Where each server stands in the replication stream.
+//! Each server's position in the replication stream.
 
 use crate::model::{Cluster, NodeIndex};
 use crate::questions::Question;
@@ -22,34 +22,35 @@ pub struct Line {
 pub struct Stream {
     pub offset: u64,
     pub backlog: Option<Backlog>,
-    /// Up to which offset it is the same as the stream that is drawn; nothing if they have no common history.
+    /// The offset up to which it matches the drawn stream; `None` if they have no common history.
     pub common: Option<u64>,
-    /// How many bytes it has after that; nothing if a restart has begun another count.
+    /// The number of bytes that it has after that; `None` if a restart has reset its offset.
     pub own: Option<u64>,
-    /// What its master would answer to PSYNC now; nothing unless both run.
+    /// What its master would reply to PSYNC now; `None` unless both are running.
     pub needs: Option<Needs>,
-    /// Whether its last resynchronisation was a full one.
+    /// Whether its last resync was a full sync.
     pub copied_fully: Option<bool>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backlog {
-    /// How many bytes it holds, and how many fit.
+    /// The number of bytes in it. `size` is its capacity.
     pub len: u64,
     pub size: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Needs {
-    /// A partial copy: so many bytes from the backlog.
+    /// A partial resync of this many bytes from the backlog.
     Rest(u64),
-    /// A full copy, because the backlog has dropped what it misses.
+    /// A full sync, because the missing bytes are no longer in the backlog.
     AllTooOld,
-    /// A full copy, because its data has another history.
+    /// A full sync, because its data has a different history.
     AllForeign,
 }
 
-/// The server whose stream is drawn: of those that follow nobody, one that has a backlog, with most replicas.
+/// Returns the server whose stream is drawn. Of those without a master, it prefers one with a backlog, then
+/// the one with the most replicas.
 pub fn main(cluster: &Cluster, has_backlog: impl Fn(usize) -> bool) -> NodeIndex {
     let followers =
         |at: usize| cluster.nodes.iter().filter(|n| n.replica_of == Some(at as NodeIndex)).count();

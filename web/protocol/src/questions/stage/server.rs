@@ -1,4 +1,5 @@
-//! What each server has in memory, in the cache of its system and on its disk, and what it would have after a kill or a power cut.
+//! What each server has in memory, in the page cache and on disk, and what would survive a kill or a power
+//! loss.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,7 @@ pub enum Stop {
     PowerCut,
 }
 
-/// The files that a start can read.
+/// The files that a server can load at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataFile {
     Dump,
@@ -32,33 +33,33 @@ impl DataFile {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Server {
-    /// How many keys are in memory; nothing without a process.
+    /// The number of keys in memory; `None` without a process.
     pub keys: Option<u64>,
     /// `used_memory` and `maxmemory`, if there is such a limit.
     pub limit: Option<(u64, u64)>,
-    /// Some of the keys, the most telling first.
+    /// Some of the keys, the most relevant first.
     pub rows: Vec<Row>,
-    /// `dbfilename`, and the file if it is there.
+    /// `dbfilename`. `dump` is the file, if it exists.
     pub dump_name: String,
     pub dump: Option<Dump>,
-    /// `appendonly` as it is in force, and the file if it is there.
+    /// The current value of `appendonly`. `log` is the file, if it exists.
     pub appendonly: bool,
     pub log: Option<Log>,
-    /// What the next start reads, by redis.conf.
+    /// The file that the next start loads, according to redis.conf.
     pub reads: DataFile,
     /// The writes since the last snapshot, for a server that runs without an append-only file.
     pub unsaved: Option<Pile>,
     pub next_save: NextSave,
-    /// Its start, if that was a moment ago.
+    /// Its last start, if that was recent.
     pub start: Option<Start>,
-    /// The acknowledged writes that went with its last process, while it is off or has just started.
-    /// The next write takes the place of their cards.
+    /// The acknowledged writes lost with its last process, while it is down or has just started. Their cards
+    /// disappear with the next write.
     pub lost: Pile,
     pub lost_power: bool,
     pub preview: Option<Preview>,
 }
 
-/// A key, with the starts of its values.
+/// A key, with the first bytes of its values.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Row {
     pub db: usize,
@@ -67,7 +68,7 @@ pub struct Row {
     pub expires_in_s: Option<u64>,
     pub saved: Option<String>,
     pub likeness: Likeness,
-    /// What the previewed stop makes of it.
+    /// Its state after the previewed stop.
     pub after: After,
 }
 
@@ -78,7 +79,7 @@ pub enum Likeness {
     Differs,
     Unsaved,
     OnlySaved,
-    /// The file or the value is too long to be read whole.
+    /// The file or the value is too long to read completely.
     Unknown,
 }
 
@@ -93,7 +94,7 @@ pub enum After {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Dump {
     pub len: u64,
-    /// Nothing if it was not read to its end.
+    /// `None` if the file was not read to its end.
     pub keys: Option<u64>,
     pub age_s: Option<u64>,
 }
@@ -101,19 +102,19 @@ pub struct Dump {
 /// An append-only file.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Log {
-    /// What the last rewrite made.
+    /// The base file from the last rewrite.
     pub base: Option<Dump>,
     pub synced: Pile,
     pub cached: Pile,
     pub buffered: Pile,
 }
 
-/// The writes in one place.
+/// A summary of the writes in one place, such as the page cache.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Pile {
     /// Their bytes, in an append-only file.
     pub len: u64,
-    /// Nothing if they are too many to be counted.
+    /// `None` if there are too many to count.
     pub writes: Option<u64>,
     /// Whether `writes` counts changes as the save points do: one for each key or element that a command touches.
     pub of_changes: bool,
@@ -128,7 +129,7 @@ impl Pile {
     }
 }
 
-/// A command that came so many times in a row.
+/// A command, and how often it ran in a row.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Card {
     pub words: String,
@@ -142,7 +143,7 @@ pub enum NextSave {
     Never,
     /// No rule has enough changes yet.
     NotDue,
-    /// By the rule with these seconds and changes.
+    /// Due under the `save` rule with these seconds and changes.
     Due {
         in_s: u64,
         rule: (i64, i32),
@@ -163,14 +164,15 @@ pub struct Start {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Preview {
     pub stop: Stop,
-    /// How many keys the server would start with; nothing if its files are too long to try that, or it does not start.
+    /// The number of keys after the restart; `None` if the files are too large to try, or the server does not
+    /// start.
     pub keys: Option<u64>,
-    /// Whether it would end while it reads its files.
+    /// Whether it would exit while loading its files.
     pub fails: bool,
 }
 
 impl Question for Servers {
     type Answer = Vec<Server>;
 }
-/// How many rows the page gets, and among how many keys of each source they are chosen.
+/// The maximum number of rows sent to the page.
 pub const ROWS_MAX: usize = 10;
