@@ -1,24 +1,24 @@
-//! How many writes were acknowledged to the clients of this tab: its terminals, its scripts, the inspector.
+//! Counts the writes acknowledged to this tab's clients: its terminals, its scripts and the inspector.
 //!
-//! A write is a command that the command table flags as one and that was answered by something other than an error or nil. The
-//! writes of a transaction count when EXEC answers. What a script wrote inside the server is not seen from out here, and
-//! whether a write is safe is not said: that takes the engine's own account of every write.
+//! A write is a command that has the write flag in the command table and got a reply other than an error or
+//! nil. The writes of a transaction count when EXEC replies. Writes made by a server-side script are not
+//! visible here. Nor is durability, which needs the engine's ledger.
 
 use vitrine_core::command_table::{flags, lookup};
 use vitrine_core::resp::Value;
 use vitrine_protocol::shared::words::split_args;
 
-/// The count of one connection.
+/// The write counter of one connection.
 #[derive(Clone, Debug, Default)]
 pub struct Acks {
-    /// Which of the commands that wait for EXEC are writes.
+    /// For each command queued for EXEC, whether it is a write.
     queued: Vec<bool>,
-    /// The command that a terminal is busy with.
+    /// The command that a terminal is running.
     typed: Vec<Vec<u8>>,
 }
 
 impl Acks {
-    /// A terminal begins with a line. A number before a command repeats it, as in redis-cli.
+    /// Records a line typed into a terminal. A leading number repeats the command, as in redis-cli.
     pub fn typed(&mut self, line: &str) {
         let mut args = split_args(line).unwrap_or_default();
         let repeats =
@@ -29,7 +29,7 @@ impl Acks {
         self.typed = args;
     }
 
-    /// The terminal shows a reply to the line: how many writes it acknowledges.
+    /// Returns the number of writes acknowledged by a reply to the typed line.
     pub fn replied(&mut self, reply: &Value) -> u64 {
         let args = std::mem::take(&mut self.typed);
         let writes = self.answered(&args, reply);
@@ -37,7 +37,7 @@ impl Acks {
         writes
     }
 
-    /// A command was answered: how many writes that acknowledges.
+    /// Returns the number of writes acknowledged by a reply to `args`.
     pub fn answered(&mut self, args: &[Vec<u8>], reply: &Value) -> u64 {
         let Some(command) = args.first().and_then(|name| lookup(name)) else { return 0 };
         let is_write = command.has(flags::WRITE);

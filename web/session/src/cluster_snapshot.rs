@@ -1,11 +1,12 @@
-//! The engine's view of itself, turned into what the page draws.
+//! Builds the page's view of the cluster from the state of the simulation.
 //!
-//! Nothing is decided here that the engine could contradict. Where nodes disagree, the page shows the view of the *reference*: the
-//! node that is up with the highest current epoch, among those that reach most masters. What a node that is down last said of
-//! itself is remembered, since it says nothing any more.
+//! Nothing is decided here that the engine could contradict. Where nodes disagree, the page shows the view of
+//! the *reference node*: of the running nodes that reach the most masters, the one with the highest current
+//! epoch. A node that is down is shown with the last state that it reported.
 //!
-//! Of a [crowd] of nodes only the reference is asked for everything that it knows; the others are asked who they are and whom they
-//! doubt, so that a look at a thousand nodes is one at some thousand things and not at a million.
+//! In a large cluster (see [`crowd`]), only the reference node is asked for its full view. The others report
+//! only themselves and the nodes that they suspect, so a thousand nodes cost thousands of entries instead of
+//! a million.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -27,34 +28,34 @@ use vitrine_protocol::model::{
     crowd,
 };
 
-/// The share of the append-only file that the disk ring shows, in bytes.
+/// The length of the AOF tail that the disk ring shows, in bytes.
 const RING_LEN: u64 = 256 << 10;
 
-/// What a node says of itself, and of its cluster if it is in one.
+/// A node's status, and its view of the cluster if it is in one.
 type NodeReport = Option<(NodeStatus, Option<ClusterView>)>;
 
-/// What has to be remembered of a run to describe its nodes.
+/// The history of a run that is needed to describe its nodes.
 #[derive(Clone, Default)]
 pub struct Gatherer {
     programs: Vec<ProgramKind>,
     shards: Vec<u16>,
-    /// How many of the shards are those that the world's setup speaks of; a node of another one goes with the master that it has.
+    /// The number of shards in the world's setup. A node outside these shards joins the shard of its master.
     planned: u16,
     /// What each node was when its last process ended.
     last: Vec<Option<Rc<Node>>>,
-    /// Cluster id → node.
+    /// Node indices by cluster node ID.
     ids: Rc<BTreeMap<String, NodeIndex>>,
 }
 
 impl Gatherer {
-    /// For a world of this setup.
+    /// Creates a gatherer for a world with this setup.
     pub fn new(setup: &Setup) -> Gatherer {
         let plan = setup.formation.iter().flat_map(|formation| formation.shards.iter().zip(0u16..));
         let named =
             plan.flat_map(|(shard, number)| shard.nodes.iter().map(move |name| (name.as_str(), number)));
         let named: BTreeMap<&str, u16> = named.collect();
         let planned = setup.formation.as_ref().map_or(0, |formation| formation.shards.len() as u16);
-        // Who is in no plan is alone at first.
+        // A node outside the planned shards starts in a shard of its own.
         let mut alone = planned..;
         let shard_of = |name: &str| named.get(name).copied().or_else(|| alone.next()).unwrap_or(0);
         Gatherer {
@@ -66,24 +67,25 @@ impl Gatherer {
         }
     }
 
-    /// The world has one more node. It is alone at first.
+    /// Adds a node, initially in a shard of its own.
     pub fn add(&mut self, node: &NodeSetup) {
         self.shards.push(self.shards.iter().map(|shard| shard + 1).fold(self.planned, u16::max));
         self.programs.push(node.program());
         self.last.push(None);
     }
 
-    /// Whether a Redis server is in a shard of the world's setup, or the setup has none.
+    /// Returns true for a Redis server in one of the setup's shards, or for any Redis server if the setup has
+    /// none.
     pub fn is_planned(&self, node: usize) -> bool {
         self.programs[node].holds_data() && (self.planned == 0 || self.shards[node] < self.planned)
     }
 
-    /// Which node has this cluster id, as far as one ever said so.
+    /// Returns the node that has reported this node ID, if any.
     pub fn by_id(&self, id: &str) -> Option<NodeIndex> {
         self.ids.get(id).copied()
     }
 
-    /// Whether a node has ever said that it has a cluster id.
+    /// Returns true if the node has ever reported a node ID.
     pub fn has_id(&self, node: u32) -> bool {
         self.ids.values().any(|&known| u32::from(known) == node)
     }
@@ -94,7 +96,7 @@ impl Gatherer {
         }
     }
 
-    /// A node has started or changed its role: remembers its id, and the shard that it joins.
+    /// Records a node's ID and shard after it starts or changes its role.
     pub fn note_role(&mut self, world: &World, index: u32) {
         if let Some(cluster) = world.node_at(index).and_then(|node| node.cluster()) {
             self.note_id(cluster.myself().name.as_str(), index as NodeIndex);
@@ -106,7 +108,7 @@ impl Gatherer {
         }
     }
 
-    /// The process of a node ends: remembers what the node was.
+    /// Records a node's last state when its process ends.
     pub fn note_end(&mut self, world: &World, index: u32) {
         let (Some(node), Some(entry)) = (world.node_at(index), world.node_entry(index)) else { return };
         self.note_role(world, index);
@@ -116,7 +118,7 @@ impl Gatherer {
         self.last[index as usize] = Some(Rc::new(last));
     }
 
-    /// The cluster as it is now.
+    /// Returns the current state of the cluster.
     pub fn cluster(&mut self, world: &World) -> Cluster {
         let entries = world.node_entries();
         let said = self.ask_all(world);
@@ -162,7 +164,7 @@ impl Gatherer {
         cluster
     }
 
-    /// What every node says of itself; from now on it is known by its id.
+    /// Collects every node's report, and records its ID.
     fn ask_all(&mut self, world: &World) -> Vec<NodeReport> {
         let many = crowd(world.setup().nodes.len());
         let view = |n: &vitrine_core::node::Node| if many { n.cluster_glance() } else { n.cluster_view() };
@@ -175,7 +177,8 @@ impl Gatherer {
         said
     }
 
-    /// All nodes, with what one of them alone does not tell: who its master is outside of a cluster, its shard, and how far it is behind.
+    /// Returns all nodes, with the fields that a node's own report lacks: its master outside a cluster, its
+    /// shard, and its lag.
     fn nodes(&mut self, world: &World, entries: &[NodeEntry], said: &[NodeReport]) -> Vec<Node> {
         let mut nodes: Vec<Node> = (0..entries.len()).map(|i| self.node(i, &entries[i], &said[i])).collect();
         for (i, node) in nodes.iter_mut().enumerate() {
@@ -199,7 +202,7 @@ impl Gatherer {
         nodes
     }
 
-    /// Of a node that has been down for as long as anybody looked, the others say what it is.
+    /// Fills in nodes that have never reported from the reference node's view of them.
     fn describe_silent(&self, nodes: &mut [Node], view: &ClusterView, said: &[NodeReport]) {
         for other in &view.nodes {
             let Some(i) = self.by_id(&other.name).map(usize::from).filter(|&i| said[i].is_none()) else {
@@ -213,7 +216,7 @@ impl Gatherer {
         }
     }
 
-    /// Who owns which slots in the reference's view.
+    /// Adds the slot owners from the reference node's view.
     fn add_owners(&self, cluster: &mut Cluster, view: &ClusterView) {
         for owner in view.nodes.iter().filter(|n| !n.slots.is_empty()) {
             let len: u32 = owner.slots.iter().map(|&(a, b)| u32::from(b) - u32::from(a) + 1).sum();
@@ -222,7 +225,7 @@ impl Gatherer {
                 cluster.slots_ok += len as u16;
             }
             let Some(node) = self.by_id(&owner.name) else { continue };
-            // A node that finds its cluster down answers CLUSTERDOWN for every slot.
+            // A node that considers the cluster down replies CLUSTERDOWN for every slot.
             let node_itself = &cluster.nodes[usize::from(node)];
             let served = node_itself.process == Process::Up
                 && node_itself.cluster_ok
@@ -234,7 +237,7 @@ impl Gatherer {
         }
     }
 
-    /// What a node says of itself, with what its host knows; of one that is down, what it said last.
+    /// Combines a node's report with its host's state. For a node that is down, uses its last report.
     fn node(&self, i: usize, entry: &NodeEntry, said: &NodeReport) -> Node {
         let mut node = self.last[i]
             .as_deref()
@@ -272,7 +275,7 @@ impl Gatherer {
         node
     }
 
-    /// What a node is in its own view of the cluster.
+    /// Adds a node's role from its own view of the cluster.
     fn add_role(&self, node: &mut Node, view: &ClusterView) {
         node.id.clone_from(&view.name);
         node.cluster_ok = view.ok;
@@ -297,7 +300,8 @@ impl Gatherer {
         });
     }
 
-    /// What a node thinks of the others. Of a crowd it is not asked whom it does not know: all or none, as it knows most of them or not.
+    /// Returns a node's view of the others. In a large cluster, unknown nodes are not listed: those missing
+    /// from the report all count as known if the node knows most nodes, and as unknown otherwise.
     fn beliefs(&self, said: &NodeReport, nodes: usize) -> Option<Row> {
         let c = said.as_ref()?.1.as_ref()?;
         let usual = if c.known * 2 > nodes { Belief::Ok } else { Belief::Unknown };
@@ -320,7 +324,7 @@ impl Gatherer {
     }
 }
 
-/// A node that never said anything yet.
+/// Returns the placeholder for a node that has never reported.
 fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
     Node {
         name: name.to_owned(),
@@ -353,7 +357,7 @@ fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
     }
 }
 
-/// A removed node is drawn as long as a node that runs lists it.
+/// Marks removed nodes. One is still drawn as long as a running node lists it.
 fn mark_removed(world: &World, nodes: &mut [Node], said: &[NodeReport]) {
     let views = || said.iter().flatten().filter_map(|(_, view)| view.as_ref());
     for (_, node) in (0..).zip(nodes).filter(|(index, _)| world.is_removed(*index)) {
@@ -376,7 +380,7 @@ fn process(life: &Life, said: &NodeReport) -> Process {
     }
 }
 
-/// How safe the end of the append-only file is, of which so many bytes are still in the process.
+/// Splits the AOF's tail by durability. `in_process` is the number of bytes in the process's buffer.
 fn disk(entry: &NodeEntry, in_process: u64) -> Disk {
     let aof = entry.files.iter().filter(|f| f.path.contains(".aof.") && !f.path.ends_with(".manifest"));
     let (mut len, mut dirty, mut pending) = (0, 0, 0);
@@ -392,7 +396,8 @@ fn master_of(world: &World, replica: u32) -> Option<NodeIndex> {
     world.master_followed_by(replica).map(|master| master as NodeIndex)
 }
 
-/// The last command that kept a node from serving anybody else. MIGRATE does so for each of the slots that are moved.
+/// Returns the last command that blocked a node. Ignores MIGRATE, which blocks once for each slot that is
+/// moved.
 fn hold(world: &World, node: u32, status: &NodeStatus) -> Option<Hold> {
     let hold = status.hold.filter(|hold| hold.command != "migrate")?;
     let ago_us = world.clocks_of(node).mono_us.saturating_sub(hold.since_us);
@@ -400,8 +405,8 @@ fn hold(world: &World, node: u32, status: &NodeStatus) -> Option<Hold> {
     Some(Hold { command: hold.command.to_uppercase().replace('|', " "), seen_us, took_us: hold.took_us })
 }
 
-/// Masters outside of a cluster that take writes to the same data: one has followed the other in this run, or their files have a
-/// common replication history. Servers that never had to do with each other are no rivals.
+/// Returns masters outside a cluster that accept writes to the same data: one has replicated the other in
+/// this run, or they share a replication ID. Unrelated servers do not count.
 fn rival_masters(world: &World, nodes: &[Node]) -> Vec<NodeIndex> {
     let mut by_origin: BTreeMap<String, Vec<NodeIndex>> = BTreeMap::new();
     for ((index, shown), node) in (0..).zip(nodes).zip(world.nodes()) {
@@ -421,7 +426,7 @@ fn rival_masters(world: &World, nodes: &[Node]) -> Vec<NodeIndex> {
     by_origin.into_values().filter(|masters| masters.len() > 1).max_by_key(Vec::len).unwrap_or_default()
 }
 
-/// For each node its side of the walls, and whether it reaches no other node.
+/// Returns each node's partition group, and whether it is isolated from all other nodes.
 pub fn walls(world: &World) -> Vec<(usize, bool)> {
     let nodes = world.setup().nodes.len();
     let sides = group_of(nodes, &groups(world));
@@ -429,7 +434,7 @@ pub fn walls(world: &World) -> Vec<(usize, bool)> {
     sides.into_iter().zip(isolated).collect()
 }
 
-/// Links that are cut one by one, in order.
+/// Returns the individually cut links, sorted.
 fn cuts(world: &World) -> Vec<(NodeIndex, NodeIndex)> {
     (world.faulty_paths().iter())
         .filter(|p| p.state.cut && world.program_of(p.from).and(world.program_of(p.to)).is_some())
@@ -437,7 +442,8 @@ fn cuts(world: &World) -> Vec<(NodeIndex, NodeIndex)> {
         .collect()
 }
 
-/// The whole view of the reference: of a crowd it is asked for it now, and has said it already otherwise.
+/// Returns the reference node's full view. In a large cluster it is fetched here; otherwise it is already in
+/// the reports.
 fn reference_view<'a>(
     world: &World,
     reference: Option<usize>,
@@ -453,7 +459,8 @@ fn reference_view<'a>(
     said[at].as_ref()?.1.as_ref().map(Cow::Borrowed)
 }
 
-/// Masters that are up and claim what the reference gives to others; without a reference, what all claim.
+/// Adds the claims of running masters that conflict with the reference view. Without a reference, adds all
+/// claims.
 fn add_rivals(cluster: &mut Cluster, said: &[NodeReport], no_reference: bool) {
     for (i, node) in cluster.nodes.iter().enumerate() {
         let view = said[i].as_ref().and_then(|said| said.1.as_ref());
@@ -472,12 +479,13 @@ fn add_rivals(cluster: &mut Cluster, said: &[NodeReport], no_reference: bool) {
     }
 }
 
-/// How much of a whole is done; nothing is no whole.
+/// Returns `done` as a percentage of `of`, or `None` if `of` is 0.
 fn percent(done: u64, of: u64) -> Option<u8> {
     (done.min(of) * 100).checked_div(of).and_then(|p| u8::try_from(p).ok())
 }
 
-/// The groups of the partition by node; nodes that no group names reach all and are put into the first.
+/// Returns the partition groups as node indices. Nodes in no group reach all others, and are added to the
+/// first.
 fn groups(world: &World) -> Vec<Vec<NodeIndex>> {
     let entries = &world.setup().nodes;
     let places: BTreeMap<&str, NodeIndex> =
@@ -496,7 +504,7 @@ fn groups(world: &World) -> Vec<Vec<NodeIndex>> {
     if groups.len() < 2 { Vec::new() } else { groups }
 }
 
-/// Which group each of so many nodes is in; without groups all are in one.
+/// Returns the group of each node. Without a partition, all are in group 0.
 fn group_of(nodes: usize, groups: &[Vec<NodeIndex>]) -> Vec<usize> {
     let mut of = vec![0; nodes];
     for (group, members) in groups.iter().enumerate() {
@@ -507,7 +515,7 @@ fn group_of(nodes: usize, groups: &[Vec<NodeIndex>]) -> Vec<usize> {
     of
 }
 
-/// Which nodes reach no other one, by their groups and by the cuts, which are in order.
+/// Returns for each node whether it reaches no other node. `cuts` must be sorted.
 fn isolated(group_of: &[usize], cuts: &[(NodeIndex, NodeIndex)]) -> Vec<bool> {
     let mut sizes = vec![0_usize; group_of.len()];
     for &group in group_of {
@@ -523,7 +531,7 @@ fn isolated(group_of: &[usize], cuts: &[(NodeIndex, NodeIndex)]) -> Vec<bool> {
     reached.iter().map(|&reached| group_of.len() > 1 && reached == 0).collect()
 }
 
-/// The node whose view the page shows where nodes disagree.
+/// Selects the node whose view the page shows where nodes disagree.
 fn reference(nodes: &[Node], group_of: &[usize], said: &[NodeReport]) -> Option<usize> {
     let mut masters = vec![0_usize; nodes.len()];
     for (node, &group) in nodes.iter().zip(group_of) {
@@ -538,7 +546,7 @@ fn reference(nodes: &[Node], group_of: &[usize], said: &[NodeReport]) -> Option<
         })
 }
 
-/// Faults that last, with what ends them; a process that is not there without a fault is told of as well.
+/// Returns the active faults with the commands that end them, plus processes that stopped without a fault.
 fn faults(world: &World, entries: &[NodeEntry]) -> Vec<ActiveFault> {
     let active = &world.active_faults();
     let place = |name: &str| entries.iter().position(|n| n.name == name).map(|i| i as NodeIndex);

@@ -1,6 +1,6 @@
-//! What could come next in a line for redis-cli that is being typed: commands, subcommands, words of their syntax, keys, parameters,
-//! addresses and ids of nodes. Everything comes from the command table and from the world as it is; keys are those that a SCAN would
-//! give now, asked of a copy of the node.
+//! Completes a partly typed redis-cli line: commands, subcommands, syntax keywords, keys, parameters, and
+//! node addresses and IDs. Candidates come from the command table and the current world. Keys come from a
+//! SCAN on a copy of the node.
 
 use vitrine_core::command_table::{Arg, ArgType, CommandId, keys_of, lookup, parse_args};
 use vitrine_core::config::table::directives;
@@ -10,7 +10,7 @@ use vitrine_core::sim::terminal::help;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::{Candidate, Completion, Syntax};
 
-/// How many candidates are given.
+/// The maximum number of candidates.
 const CANDIDATES_MAX: usize = 60;
 /// How many keys of a node SCAN looks at, and how many nodes are asked.
 const SCAN_COUNT: &str = "500";
@@ -64,7 +64,7 @@ const CLUSTER_OPTIONS: [WordHelp; 14] = [
 ];
 
 struct Matches {
-    /// What is typed of the word, without a quote in front, in lower case.
+    /// The typed prefix of the word, in lowercase and without a leading quote.
     typed: String,
     list: Vec<Candidate>,
 }
@@ -83,7 +83,7 @@ impl Matches {
     }
 }
 
-/// What could stand at byte `cursor` of a line in the tab of a node, or of the whole cluster.
+/// Returns the completions at byte `cursor` of a line, in a node's tab or the cluster's.
 pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) -> Completion {
     let cursor = (0..=cursor.min(line.len())).rev().find(|&i| line.is_char_boundary(i)).unwrap_or(0);
     let line = &line[..cursor];
@@ -118,7 +118,7 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
             [due] if due.text.is_empty() => due.help.clone(),
             _ => text,
         };
-        // A name that is typed to its end says what it is as well.
+        // A fully typed command name also shows its syntax.
         if syntax.is_none() {
             syntax = syntax_of(&all, 0);
         }
@@ -141,7 +141,7 @@ fn master_names(world: &World, node: Option<&str>, found: &mut Matches) {
     }
 }
 
-/// Where the word begins that the line ends in: behind the last blank that no quote holds.
+/// Returns the start of the line's last word: after the last unquoted space.
 fn word_start(line: &str) -> usize {
     let (mut start, mut quote, mut escaped) = (0, None, false);
     for (i, c) in line.char_indices() {
@@ -157,13 +157,13 @@ fn word_start(line: &str) -> usize {
     start
 }
 
-/// The syntax of the command of a line in three parts, of which the middle is the argument at the cursor, and what it does. `typed` counts
-/// the arguments before it.
+/// Returns the command's syntax, split around the argument at the cursor, and its summary. `typed` is the
+/// number of arguments before the cursor.
 fn syntax_of(args: &[Vec<u8>], typed: usize) -> Option<Syntax> {
     let (id, _) = help::command_of(args)?;
     let pieces = help::pieces(id);
     let spec = parse_args(id.spec().args);
-    // One that may be repeated takes all that come, and what is optional cannot be told apart.
+    // A repeatable argument consumes all the rest, and optional ones cannot be told apart.
     let stays = spec.iter().position(|a| a.multiple).unwrap_or(pieces.len().saturating_sub(1));
     let here = typed.min(stays).min(pieces.len().saturating_sub(1));
     let part = |range: &[String]| range.join(" ");
@@ -214,7 +214,7 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
     let spec = parse_args(id.spec().args);
     let mut request = args.to_vec();
     request.push(b"k".to_vec());
-    // Commands that end in something else than a key need that to be understood.
+    // If a command's last argument is not a key, its keys are found only once that argument is present.
     let at = args.len();
     let mut longer = request.clone();
     longer.push(b"1".to_vec());
@@ -237,7 +237,7 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
         _ => {}
     }
     let required = spec.iter().take_while(|a| !a.optional && a.token.is_none() && a.args.is_empty()).count();
-    // A token that takes something is followed by that, and by nothing else.
+    // A token that takes a value has to be followed by that value.
     let due = args.last().filter(|_| typed > required).and_then(|word| {
         let of = |(at, arg)| Some((at, value_of(std::slice::from_ref(arg), word)?));
         spec.iter().enumerate().find_map(of)
@@ -258,7 +258,7 @@ fn parameters(found: &mut Matches) {
     found.add_all(&all);
 }
 
-/// Something of each node that runs: it is chosen of its ip, port and id.
+/// Adds a candidate for each node, which `choose` builds from its IP address, port and ID.
 fn addresses(world: &World, found: &mut Matches, choose: fn(&str, u16, &str) -> String) {
     for (node, entry) in world.present_nodes().iter() {
         let cluster = world.node_at(*node).and_then(|n| n.cluster());
@@ -295,7 +295,7 @@ fn keys(world: &World, node: Option<&str>, found: &mut Matches) {
         }
     };
     let escape = |c: char| if "*?[]\\".contains(c) { format!("\\{c}") } else { c.to_string() };
-    // The case is that of the line; candidates are matched without it, so the pattern has to let both pass.
+    // Candidates match case-insensitively, so the pattern has to accept both cases.
     let pattern: String = found.typed.chars().take_while(|c| c.is_ascii()).map(escape).collect();
     let either: String =
         pattern

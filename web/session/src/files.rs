@@ -1,6 +1,6 @@
-//! Files that were brought to the page: what they are, what is in them, and the world that is made of them.
+//! File import: identifies the files, scans their data, and builds a world from them.
 //!
-//! All of it happens a step at a time beside the cluster on the page, which stays until the new world has read its files.
+//! The work is incremental. The displayed cluster keeps running until the new world has loaded its files.
 
 use crate::device;
 use crate::engine::Engine;
@@ -19,53 +19,53 @@ use vitrine_protocol::files::{
 use vitrine_protocol::model::Claim;
 use vitrine_protocol::shared::words;
 
-/// Why nothing can be made of files that were put away.
+/// The error for an import whose files were discarded.
 pub const GONE: &str = "These files are not there any more. Drop them again.";
-/// The longest list of files that is shown.
+/// The maximum number of files listed.
 const FILES_SHOWN_MAX: usize = 200;
 /// How many of the biggest keys are shown.
 const BIGGEST_SHOWN: usize = 5;
 
-/// Files from the moment they are brought until a world is made of them.
+/// An import in progress, from receiving the files to building a world.
 pub struct BroughtFiles {
     incoming: Incoming,
-    /// The file, if only one was brought.
+    /// The file, if there is exactly one.
     only: Option<Brought>,
-    /// Who waits for the running world to take some of them, and what is read for that.
+    /// A running import into the displayed world, with its request ID.
     change: Option<(u32, Change)>,
     offers: Vec<Offer>,
     survey: Option<Survey>,
     report: Report,
-    /// Who serves which slots in the world that runs.
+    /// The slot owners in the displayed world.
     claims: Vec<Claim>,
     build: Option<Making>,
-    /// The wall clock when they were brought, in microseconds since the Unix epoch.
+    /// The wall-clock time of the import, in microseconds since the Unix epoch.
     wall_us: u64,
     state: FilesState,
     changed: bool,
 }
 
-/// A world in the making.
+/// A world that is being built.
 struct Making {
     id: u32,
     build: Build,
     from: String,
 }
 
-/// What came of a step.
+/// The result of one step of an import.
 pub enum FilesProgress {
     /// There is nothing to do.
     Idle,
     /// There is more to do.
     More,
-    /// A world is made: who asked for it, and what it is.
+    /// A new world was built: the request ID, and the world.
     Made(u32, Result<Box<Engine>, String>),
-    /// What the running world is to take is read: who asked for it, and what to do there.
+    /// An import into the displayed world was read: the request ID, and the actions to execute.
     Read(u32, Result<Vec<Action>, String>),
 }
 
 impl BroughtFiles {
-    /// Looks at the files. `wall_us` is the wall clock, in microseconds since the Unix epoch.
+    /// Identifies the files. `wall_us` is the wall-clock time, in microseconds since the Unix epoch.
     pub fn new(files: Vec<Brought>, wall_us: u64) -> BroughtFiles {
         let only = files.first().filter(|_| files.len() == 1).cloned();
         let incoming = recognise(files);
@@ -97,14 +97,14 @@ impl BroughtFiles {
         }
     }
 
-    /// The data of the one server that was brought.
+    /// Returns the data set, if the files have exactly one that is usable.
     fn only_data(&self) -> Option<&KeySet> {
         let mut sets =
             self.incoming.keys.iter().filter(|set| !set.is_superseded() && set.problem().is_none());
         sets.next().filter(|_| sets.next().is_none())
     }
 
-    /// Looks what a running world could take of them.
+    /// Determines what can be imported into a running world.
     pub fn offer_to(&mut self, world: &World) {
         let servers = self.incoming.newcomers(world).map(|servers| servers.nodes).unwrap_or_default();
         self.state.usable = Usable {
@@ -117,7 +117,7 @@ impl BroughtFiles {
         self.count_by_master();
     }
 
-    /// Finds out whose slots the keys are in.
+    /// Counts the keys for each master, by the slots that it owns.
     fn count_by_master(&mut self) {
         if self.state.usable.data.is_none() {
             return;
@@ -131,10 +131,10 @@ impl BroughtFiles {
         self.changed = true;
     }
 
-    /// Begins to read what a running world is to take.
+    /// Starts an import into a running world.
     ///
     /// # Errors
-    /// It cannot take that.
+    /// The files cannot be imported in this way.
     pub fn use_in(&mut self, id: u32, how: &Use, world: &World) -> Result<(), String> {
         let change = match how {
             Use::Add => self.incoming.newcomers(world).map(|servers| Change::add(&servers, world)),
@@ -146,12 +146,12 @@ impl BroughtFiles {
         Ok(())
     }
 
-    /// How far it is, if that has changed since it was asked.
+    /// Returns the state, if it has changed since the last call.
     pub fn take_state(&mut self) -> Option<FilesState> {
         std::mem::take(&mut self.changed).then(|| self.state.clone())
     }
 
-    /// Another plan for the data.
+    /// Sets where to import the data.
     pub fn plan(&mut self, plan: Plan) {
         self.state.plan = plan;
         self.look_ahead();
@@ -171,10 +171,10 @@ impl BroughtFiles {
         self.changed = true;
     }
 
-    /// Begins to make the world of an offer. One that is there at once is given back.
+    /// Starts building the world for an offer. Returns it right away if it needs no reading.
     ///
     /// # Errors
-    /// There can be no such world.
+    /// The world cannot be created.
     pub fn open(&mut self, id: u32, offer: usize, seed: u64) -> Result<Option<Box<Engine>>, String> {
         self.state.wrong.clear();
         self.changed = true;
@@ -196,7 +196,7 @@ impl BroughtFiles {
         Ok(None)
     }
 
-    /// Reads on, about a megabyte.
+    /// Reads about one more megabyte.
     pub fn step(&mut self) -> FilesProgress {
         if let Some((id, mut change)) = self.change.take() {
             return match change.step() {
@@ -212,7 +212,7 @@ impl BroughtFiles {
             return match making.build.step() {
                 Err(problem) => self.made(making.id, Err(problem.to_string())),
                 Ok(progress) if progress.finished => {
-                    // The nodes still have to read their files.
+                    // The nodes still have to load their files.
                     self.reads(Reading { makes: true, done: progress.total, total: progress.total });
                     let engine = world_of(making.build.finish(), &making.from, self.wall_us);
                     self.made(making.id, engine.map(Box::new))
@@ -259,7 +259,7 @@ impl BroughtFiles {
         FilesProgress::Made(id, made)
     }
 
-    /// The world that was made of the files cannot be used.
+    /// Records why the import failed.
     pub fn refuse(&mut self, why: String) {
         (self.state.wrong, self.state.reading) = (why, None);
         self.changed = true;
@@ -280,7 +280,8 @@ fn choice_of(plan: Plan) -> Choice {
     }
 }
 
-/// The world whose nodes have these files. Its clocks show the present, by which keys expire.
+/// Creates the world whose nodes have these files. Its clocks show the real time, which determines when keys
+/// expire.
 fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
     let Ready { setup, images, notes, zones } = ready;
     let nodes = words::count(setup.nodes.len(), "node", "nodes");
@@ -295,7 +296,7 @@ fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
 
 fn files_seen(incoming: &Incoming, offers: &[Offer]) -> Vec<FileSeen> {
     let unusable: BTreeSet<&str> = incoming.unusable().map(|(file, _)| file.path()).collect();
-    // Beside files that open, others need no explanation.
+    // If some files are usable, unrecognized ones need no explanation.
     let is_unknown = |found: &Found| matches!(found.kind, Kind::Unusable(Problem::Unknown));
     let is_read = |found: &Found| {
         offers.iter().any(|offer| matches!(offer, Offer::Servers(it) if it.read.contains(found.file.path())))
@@ -307,7 +308,7 @@ fn files_seen(incoming: &Incoming, offers: &[Offer]) -> Vec<FileSeen> {
         true => FileSeen { says: format!("{}: a file that a service uses", found.file.path()), usable: true },
         false => FileSeen { says: found.to_string(), usable: !unusable.contains(found.file.path()) },
     };
-    // What is wrong comes first: it must not be below the end of the list.
+    // List unusable files first, so that truncating the list does not hide them.
     let listed = incoming.found.iter().filter(|found| !(folds && is_other(found)));
     let mut files: Vec<FileSeen> = listed.map(seen).collect();
     files.sort_by_key(|file| file.usable);

@@ -1,6 +1,7 @@
-//! What is worth seeing in a run: where `next` and `last` stop when no kind of event is given.
+//! Notable events: where `next` and `last` stop if no class of event is given.
 //!
-//! That is every mark on the tape, and a few things that have no mark. What all nodes find out one after the other counts once.
+//! These are all timeline marks, plus a few events without a mark. Something that all nodes detect one after
+//! another counts once.
 
 use std::collections::BTreeSet;
 use vitrine_core::event::{Event, Opinion};
@@ -12,26 +13,27 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::model::TapeItem;
 use vitrine_protocol::shared::secrets::masked;
 
-/// Something worth seeing.
+/// A notable event.
 #[derive(Clone)]
 pub struct Item {
-    /// How many steps of the run have happened right after it.
+    /// The run's step count right after it.
     pub step: u64,
-    /// Its virtual instant, in microseconds.
+    /// Its virtual time, in microseconds.
     pub at_us: u64,
     pub text: String,
 }
 
-/// The latest news of a run. It goes back in time with the world, so two items are enough to reach all earlier ones.
+/// The latest notable events of a run. This state rewinds with the world, so two items are enough to reach
+/// all earlier ones.
 #[derive(Clone, Default)]
 pub struct News {
     latest: Option<Item>,
     before: Option<Item>,
-    /// The nodes that somebody suspects.
+    /// The nodes that some node suspects.
     suspected: BTreeSet<u32>,
-    /// Whether the cluster was last said to be down.
+    /// Whether the cluster was last reported as down.
     down: bool,
-    /// The node that got slots last. A move of a thousand slots is news once.
+    /// The node that last received slots. A move of a thousand slots counts once.
     receiver: Option<u32>,
 }
 
@@ -41,12 +43,12 @@ impl News {
         self.latest.as_ref().filter(|item| item.step > step)
     }
 
-    /// The last item before the present step.
+    /// Returns the last item before this step.
     pub fn before(&self, step: u64) -> Option<&Item> {
         self.latest.iter().chain(&self.before).find(|item| item.step < step)
     }
 
-    /// Takes in what a step has put on the tape. A mark says more than anything else of the same step.
+    /// Records a step's first timeline mark. It takes precedence over other events of the same step.
     pub fn follow_marks(&mut self, world: &World, items: &[TapeItem]) {
         if let Some(TapeItem::Mark { text, .. }) =
             items.iter().find(|item| matches!(item, TapeItem::Mark { .. }))
@@ -55,7 +57,7 @@ impl News {
         }
     }
 
-    /// Takes in a change that may have no mark. `by_id` finds a node by its cluster id.
+    /// Records a change that may have no mark. `by_id` finds a node by its node ID.
     pub fn follow(&mut self, world: &World, change: &TapeChange, by_id: impl Fn(&str) -> Option<u32>) {
         let text = match (&change.what, change.node) {
             (TapeKind::Action { action: Action::TypeLine { terminal, line } }, _) => {

@@ -1,4 +1,4 @@
-//! Finds out what happens in a scenario, by playing it ahead in a world of its own.
+//! Finds out what happens in a scenario, by running it ahead in a separate world.
 
 use crate::memory::is_forming;
 use crate::memory::lanes::action_mark;
@@ -12,16 +12,17 @@ use vitrine_protocol::cover::words::clause;
 use vitrine_protocol::cover::{Happening, LEAD_US, Moment, Outline};
 use vitrine_protocol::model::TapeMark;
 
-/// How many events happen between two looks.
+/// The number of events in one batch.
 const EVENTS_PER_LOOK: u64 = 64;
-/// A run can last for years. The scout gives up after so many events.
+/// A run can last for years, so the scout gives up after this many events.
 const EVENTS_MAX: u64 = 5_000_000;
 /// How many moments of one kind are kept.
 const MOMENTS_MAX: usize = 40;
-/// Lost writes are counted after a change on the tape, but no more often than this, in virtual microseconds.
+/// Lost writes are counted after a change on the tape, at most once in this interval. In virtual
+/// microseconds.
 const COUNT_EVERY_US: u64 = 100_000;
 
-/// What a run is watched from.
+/// The kind of event at which playback starts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Opening {
     Nothing,
@@ -47,28 +48,29 @@ impl Opening {
     }
 }
 
-/// Where watching starts, in virtual microseconds: at `from_us`, or later once the cluster is ready, but before `before_us`.
+/// The start of playback, in virtual microseconds: at `from_us`, or later once the cluster is ready, but
+/// before `before_us`.
 #[derive(Clone, Copy)]
 pub struct Start {
     pub from_us: u64,
     pub before_us: u64,
 }
 
-/// A scenario that is played ahead.
+/// A scenario that runs ahead.
 pub struct Scout {
-    /// None once it is over or was given up.
+    /// `None` once it has finished or given up.
     player: Option<Box<Player>>,
     opening: Opening,
     /// Known once the first fault is found, or the first command of a run without faults.
     pub start: Option<Start>,
     /// Up to this instant there is nothing to watch.
     pub quiet_us: u64,
-    /// What happens before this instant is not told: it was done before the check of a runbook.
+    /// Events before this time are omitted, because they precede a runbook check.
     tells_from_us: u64,
-    /// How many writes were lost by then, once it has come.
+    /// The number of writes lost by that time, once it is reached.
     lost_before: Option<u64>,
     events: u64,
-    /// The number of the last change of the tape that was looked at.
+    /// The number of the last tape change that was processed.
     seen: u64,
     /// When the tape changed last, if lost writes were not counted since.
     changed_us: Option<u64>,
@@ -77,17 +79,17 @@ pub struct Scout {
 }
 
 impl Scout {
-    /// A scout that has seen nothing yet.
+    /// Creates a scout at the start of a scenario.
     ///
     /// # Errors
-    /// There can be no such world.
+    /// The world cannot be created.
     pub fn new(scenario: &Scenario) -> Result<Scout, String> {
         let mut player = scenario.play()?;
         player.host_mut().keep_ledger(true);
         player.host_mut().run_apps_with(crate::code::runner());
         let opening = scenario.steps.iter().map(Opening::of_step).max().unwrap_or(Opening::Nothing);
         let empty = opening == Opening::Nothing;
-        // A runbook is watched from its first line, whatever was done before.
+        // A runbook's playback starts at its first line, whatever happened before.
         let runbook = vitrine_files::runbook::start_in(scenario);
         let runbook = runbook.map(|us| Start { from_us: us.saturating_sub(LEAD_US / 3), before_us: us });
         let tells_from_us = runbook.map(|start| start.from_us);
@@ -111,12 +113,12 @@ impl Scout {
         self.opening != Opening::Nothing
     }
 
-    /// Whether there is more to find out.
+    /// Returns true until the scout has finished or given up.
     pub fn is_looking(&self) -> bool {
         self.player.is_some()
     }
 
-    /// Plays a few events.
+    /// Runs one batch of events.
     pub fn go_on(&mut self) {
         let Some(mut player) = self.player.take() else { return };
         let until_us = if self.lost_before.is_some() { u64::MAX } else { self.tells_from_us };
@@ -172,7 +174,7 @@ impl Scout {
         if alike.count() < MOMENTS_MAX {
             outline.moments.push(Moment { at_us, what });
         } else if self.opening == Opening::Command || !matches!(what, Happening::Command(_)) {
-            // Where there are faults, the cover does not miss a command.
+            // If the run has faults, the cover page does not need its commands.
             outline.gaps_from_us.get_or_insert(at_us);
         }
     }
@@ -191,7 +193,7 @@ fn lost_in(world: &World) -> u64 {
     world.ledger_counts().map_or(0, |counts| counts.lost)
 }
 
-/// Where a scenario ends, if its lines say so. Those of a recorded run do.
+/// Returns a scenario's end time, if its commands determine it. Those of a recorded run do.
 fn written_end_us(scenario: &Scenario) -> Option<u64> {
     let mut now_us = Some(scenario.setup.start_us);
     for step in &scenario.steps {

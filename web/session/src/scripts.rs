@@ -1,5 +1,6 @@
-//! Commands from scripts and from the inspector: each runs on a connection of its own, one after the other, and gives its
-//! reply as data. Without a node it goes to the cluster and follows MOVED and ASK, as a cluster client does.
+//! Runs Redis commands for scripts and the inspector, and returns their replies as data. Each target has a
+//! dedicated connection, on which commands run in sequence. A command without a node goes to the cluster and
+//! follows MOVED and ASK, like a cluster client.
 
 use std::collections::{BTreeMap, VecDeque};
 use vitrine_core::resp::{Value, encode_command};
@@ -10,14 +11,14 @@ use vitrine_core::sim::world::World;
 use vitrine_core::store::float::of_decimal;
 use vitrine_protocol::Reply;
 
-/// No answer after this is said to be none, in virtual microseconds; commands that wait by design have no such limit.
+/// The reply timeout, in virtual microseconds. Blocking commands have none.
 const ANSWER_TIMEOUT_US: u64 = 5_000_000;
-/// In a cluster the next node is asked when one does not answer a PING within this, in virtual microseconds.
+/// In a cluster, the next node is tried if a PING gets no reply within this time, in virtual microseconds.
 const PING_TIMEOUT_US: u64 = 1_000_000;
-/// As many redirections as a client follows.
+/// The maximum number of redirects for one command.
 const REDIRECTS_MAX: u32 = 16;
 
-/// Commands that may wait by design.
+/// Commands that may block by design.
 const WAITERS: [&str; 11] = [
     "BLPOP",
     "BRPOP",
@@ -35,14 +36,15 @@ const WAITERS: [&str; 11] = [
 struct RunningCommand {
     id: u32,
     args: Vec<Vec<u8>>,
-    /// When the node that is asked now was asked.
+    /// When the last request was sent to the current node.
     asked_us: u64,
     redirects: u32,
     /// Nodes that did not answer the PING before the command.
     unreached: usize,
-    /// Replies that come before the command's own (ASKING's).
+    /// The number of replies to skip before the command's own (for ASKING).
     skip: u32,
-    /// A PING is on its way: the command itself is sent only to a node that answers, so that none runs twice.
+    /// Whether a PING is in flight. The command is sent only to a node that responds, so that it never runs
+    /// twice.
     checking: bool,
     asking: bool,
 }
@@ -66,14 +68,14 @@ pub struct Scripts {
     travels: u32,
 }
 
-/// An answer to the command with this id.
+/// A request ID and the command's result.
 pub type Answered = (u32, Result<Reply, String>);
 
 impl Scripts {
-    /// Runs a command on a node, or cluster-wide. It waits for those before it on the same connection.
+    /// Runs a command on a node or on the cluster, after earlier commands on the same connection.
     ///
     /// # Errors
-    /// There is no such node, or the world takes no more clients.
+    /// The node does not exist, the command is empty, or the world accepts no more clients.
     pub fn run(
         &mut self,
         time: &mut Timeline,
@@ -112,7 +114,7 @@ impl Scripts {
         Ok(())
     }
 
-    /// The world is at another place of a run, where none of these connections is known: commands that wait get this answer.
+    /// Drops all connections after a jump in time, which invalidates them. Pending commands fail with `why`.
     pub fn forget(&mut self, why: &str, out: &mut Vec<Answered>) {
         self.travels += 1;
         out.extend(self.cancel().into_iter().map(|id| (id, Err(why.to_owned()))));
@@ -130,12 +132,12 @@ impl Scripts {
         ids
     }
 
-    /// Whether any command waits for its answer.
+    /// Returns true if any command is waiting for its reply.
     pub fn busy(&self) -> bool {
         self.by_target.values().any(|s| s.running.is_some())
     }
 
-    /// Looks what came in, and goes on.
+    /// Collects replies, and starts the next commands.
     pub fn poll(&mut self, time: &mut Timeline, out: &mut Vec<Answered>) {
         for (target, script) in &mut self.by_target {
             let before = out.len();
@@ -173,8 +175,8 @@ impl Script {
         }
     }
 
-    /// Begins to send the running command to a node, over the connection that stands or a new one: first a PING, since a
-    /// host without power says nothing about the connections that it had.
+    /// Starts sending the running command to a node, over the existing connection or a new one. Sends a PING
+    /// first, because a host without power does not close its connections.
     fn send_to(&mut self, time: &mut Timeline, node: &str, asking: bool) {
         let Some(running) = &mut self.running else { return };
         let stands = self.node.as_deref() == Some(node) && time.world().client_ended(self.client).is_none();
@@ -220,7 +222,7 @@ impl Script {
         let Some(running) = &mut self.running else { return };
         if running.checking {
             match replies.next() {
-                // A node that reads its files serves nobody; a cluster has others.
+                // A node that is loading serves no commands, so try another node of the cluster.
                 Some(value)
                     if !(self.cluster && value.as_error().is_some_and(|e| e.starts_with(b"LOADING"))) =>
                 {
@@ -252,7 +254,7 @@ impl Script {
         self.look_after(time, out);
     }
 
-    /// No reply yet: is the connection still there, and is there still time?
+    /// Checks for a closed connection or a timeout, while there is no reply.
     fn look_after(&mut self, time: &mut Timeline, out: &mut Vec<Answered>) {
         let Some(running) = &self.running else { return };
         let waited = time.world().now_us().saturating_sub(running.asked_us);
@@ -266,7 +268,7 @@ impl Script {
         }
     }
 
-    /// The node that is asked cannot serve: tries the next one while nothing but a PING was sent, else says so.
+    /// Handles a node that cannot serve: retries if only a PING was sent, otherwise fails the command.
     fn give_up(&mut self, time: &mut Timeline, why: String, out: &mut Vec<Answered>) {
         let Some(running) = &mut self.running else { return };
         let at = self.node.take().unwrap_or_default();
@@ -277,7 +279,7 @@ impl Script {
                 let here = nodes.iter().position(|n| n.name == at).unwrap_or(0);
                 Some(nodes[(here + 1) % nodes.len()].name.clone())
             }
-            // An old connection may have ended while nobody looked: one new one is worth a try.
+            // An idle connection may have closed unnoticed, so reconnect once.
             false if running.unreached < 2 => Some(at.clone()),
             _ => None,
         };
@@ -313,7 +315,7 @@ fn node_at(world: &World, addr: &str) -> Option<String> {
     world.present_nodes().find(|n| format!("{}:{}", n.ip, n.port) == addr).map(|(_, n)| n.name.clone())
 }
 
-/// A reply as the page has it.
+/// Converts a RESP value to its protocol type.
 pub fn reply(value: Value) -> Reply {
     let text = |b: Vec<u8>| String::from_utf8_lossy(&b).into_owned();
     let list = |v: Vec<Value>| Reply::List(v.into_iter().map(reply).collect());

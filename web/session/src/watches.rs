@@ -1,10 +1,11 @@
-//! What Sentinels believe, turned into what the page draws.
+//! Converts the Sentinels' state to the page's view model.
 
 use vitrine_core::sentinel::view::{MasterView, ReplicaView, SentinelView};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::{Attempt, Contender, Node, NodeIndex, Verdict, Watch};
 
-/// Gives each Sentinel among the nodes its belief. Of several masters, all show the first that some Sentinel finds down.
+/// Sets `watch` for each Sentinel. With several masters, all show the first one that some Sentinel considers
+/// down.
 pub fn add(world: &World, nodes: &mut [Node]) {
     let views: Vec<(u32, SentinelView)> =
         world.sentinels().filter_map(|index| Some((index, world.sentinel_view(index)?))).collect();
@@ -17,7 +18,7 @@ pub fn add(world: &World, nodes: &mut [Node]) {
     }
 }
 
-/// What a Sentinel believes of one of its masters.
+/// Returns a Sentinel's view of one of its masters.
 pub fn watch(world: &World, index: u32, view: &SentinelView, master: &MasterView) -> Watch {
     // While a leader reconfigures the replicas, its flags are still about the old master.
     let has_moved_on = master.address != master.watched;

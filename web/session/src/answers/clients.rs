@@ -1,4 +1,4 @@
-//! Who is connected to a node, by its CLIENT LIST.
+//! A node's connections, from CLIENT LIST.
 
 use crate::answers::Answerable;
 use crate::answers::replies::{number, text};
@@ -8,7 +8,7 @@ use vitrine_protocol::questions::clients::{ClientKind, Clients, ConnectedClient}
 
 impl Answerable for Clients {
     fn answer(self, engine: &Engine) -> Result<Vec<ConnectedClient>, String> {
-        // The copy has a client more than the node: the one that asks.
+        // The node's copy has one extra client: the one that sends this query.
         let lines: [Vec<&[u8]>; 2] = [vec![b"CLIENT", b"ID"], vec![b"CLIENT", b"LIST"]];
         let replies = engine.world().peek(&self.node, &lines)?;
         let [own, list] = replies.as_slice() else { return Err("The node did not answer.".into()) };
@@ -17,7 +17,8 @@ impl Answerable for Clients {
     }
 }
 
-/// Reads `id=7 addr=10.0.0.9:40001 name= age=3 idle=0 flags=N …`; none for the client with this id.
+/// Parses `id=7 addr=10.0.0.9:40001 name= age=3 idle=0 flags=N …`. Returns `None` for the client with the ID
+/// `own`.
 fn client(line: &str, own: &str) -> Option<ConnectedClient> {
     let fields: BTreeMap<&str, &str> = line.split(' ').filter_map(|field| field.split_once('=')).collect();
     let word = |name: &str| fields.get(name).copied().unwrap_or_default();
@@ -49,7 +50,7 @@ mod tests {
     #[test]
     fn a_terminal_is_a_client_and_the_one_who_asks_is_none() {
         let mut engine = formed();
-        // The name is that of one connection: a redirect would make another.
+        // The name belongs to one connection, and a redirect would open another.
         typed(&mut engine, &["GET a", "CLIENT SETNAME me"]);
         let before = hash(&mut engine);
         let mut named = Vec::new();

@@ -7,7 +7,7 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::code::{App, Apps, Code, Failure, LINES_MAX, Printed, State};
 use vitrine_protocol::shared::words::shortened;
 
-/// How many letters of each.
+/// The maximum length of each, in characters.
 const LINE_LEN_MAX: usize = 1_000;
 
 impl Answerable for Code {

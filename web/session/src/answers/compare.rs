@@ -1,6 +1,5 @@
-//! Two runs side by side at one instant: what became of the writes, the keys and the nodes in each, and the tape of each since
-//! they parted, with the settings that differ and their cost. Both are played to that instant again, so this is the one
-//! question that takes a while.
+//! Compares two runs at one time: their writes, keys and nodes, their timelines since the branch point, and
+//! the settings that differ with their cost. Both runs are replayed to that time, so this query is slow.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -72,7 +71,7 @@ fn acknowledged(ledger: &Summary) -> u64 {
     ledger.safe + ledger.at_risk + ledger.lost
 }
 
-/// Returns the writes of a run, of which `before` were acknowledged before the runs parted.
+/// Returns the writes of a run. `before` is the number acknowledged before the branch point.
 fn writes_of(world: &World, before: u64) -> Option<Writes> {
     let named = |write: &WriteView| {
         format!("{} {}", write.command.to_ascii_uppercase(), String::from_utf8_lossy(&write.key))
@@ -100,7 +99,7 @@ fn loads(world: &World) -> Vec<Load> {
     let load = |name: String| {
         let stats = world.workload_stats(&name)?;
         let failed = stats.run.errors + stats.run.unknown;
-        // The workload's own figures time only its successes. Its calls time the failures too.
+        // The workload's own statistics time only its successes. Its call records also time the failures.
         let client = callers.iter().find(|caller| caller.name == name).map(|caller| caller.client);
         let calls =
             client.and_then(|client| world.calls(client)).map(|calls| calls.tally()).unwrap_or_default();
@@ -141,7 +140,7 @@ fn settings(a: &World, b: &World) -> Vec<Setting> {
         let all = config::get(world.node(node)?.config(), &[b"*".as_slice()]);
         Some(all.into_iter().map(|(name, value)| (text(name), text(value))).collect::<BTreeMap<_, _>>())
     };
-    // CONFIG GET lists a directive under its old name too, and the table of nodes has the roles.
+    // CONFIG GET also lists directives under their old names, and the node table already shows the roles.
     let is_shown = |name: &str| {
         !["slave", "ziplist", "lua-time-limit", "replicaof"].iter().any(|old| name.contains(old))
     };
@@ -190,7 +189,7 @@ fn node(world: &World, facts: &NodeFacts) -> Node {
     }
 }
 
-/// A world's tape since an instant, with the state of each lane before it.
+/// Returns a world's timeline from `since_us` on, preceded by the state of each lane.
 fn tape(world: &World, since_us: u64) -> Vec<TapeItem> {
     let mut before: Vec<Option<TapeItem>> = vec![None; world.setup().nodes.len()];
     let mut since = Vec::new();

@@ -1,4 +1,4 @@
-//! The configuration of a node: what is in force, what would be without a redis.conf, its users, and the file itself.
+//! A node's configuration: the current values, their defaults, its users, and redis.conf itself.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -35,7 +35,7 @@ impl Answerable for Config {
     }
 }
 
-/// What CONFIG GET says of one directive.
+/// Returns the CONFIG GET value of one directive.
 fn value(settings: &Settings, name: &str) -> String {
     let found = get(settings, &[name.as_bytes()]).into_iter().next();
     found.map_or_else(String::new, |(_, value)| String::from_utf8_lossy(&value).into_owned())

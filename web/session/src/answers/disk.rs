@@ -1,7 +1,8 @@
-//! The durability lens: how much of each file is where, and where the records of one of them begin.
+//! The disk inspector: how much of each file is durable, and the record boundaries in one file.
 //!
-//! Boundaries come from the file's own format: commands of an append-only file, sections of an RDB file, lines of anything else. Of a
-//! long file the end is read (of an RDB file the beginning); the first boundary in it is the first place from which whole commands follow to the end.
+//! Boundaries follow the file's format: commands in an AOF, sections in an RDB file, and lines in anything
+//! else. Only the tail of a long file is read (the head, for an RDB file). The first boundary in it is the
+//! first offset from which complete commands follow.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -20,14 +21,14 @@ use vitrine_protocol::shared::hex::{hex, printable};
 const TAIL_LEN: u64 = 256 << 10;
 /// How many records are shown.
 const RECORDS_MAX: usize = 160;
-/// How many parts of a record are shown as bytes.
+/// The maximum number of parts of a record that are shown as bytes.
 const PARTS_MAX: usize = 64;
 /// How many bytes of a part are shown.
 const PART_LEN: usize = 64;
-/// How many bytes of a record's words its label has.
+/// The maximum length of a record's label, in bytes.
 const LABEL_LEN: usize = 60;
 
-/// The labels of a command that breaks off, and of bytes without any whole command.
+/// The label of a truncated command. `NONE_WHOLE` labels bytes without any complete command.
 pub(crate) const BROKEN: &str = "not a whole command";
 pub(crate) const NONE_WHOLE: &str = "no whole command";
 
@@ -98,10 +99,10 @@ fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> OpenedFile {
     OpenedFile { file: file.clone(), records, whole: hidden == 0 && from == 0, bytes }
 }
 
-/// A record: where it begins and ends in the bytes that were read, and what it is.
+/// A record's start and end in the bytes that were read, and its label.
 type Span = (usize, usize, String);
 
-/// The number behind `*` or `$` at a place, and where its line ends.
+/// Parses the number after `*` or `$` at `at`. Returns it with the end of its line.
 fn count(b: &[u8], at: usize, sign: u8) -> Option<(usize, usize)> {
     if b.get(at) != Some(&sign) {
         return None;
@@ -111,7 +112,7 @@ fn count(b: &[u8], at: usize, sign: u8) -> Option<(usize, usize)> {
     Some((digits.parse().ok()?, end))
 }
 
-/// The words of the command at a place as ranges, and where it ends. `None` if it is no whole command.
+/// Returns the argument ranges and the end of the command at `at`, or `None` if it is incomplete.
 fn command(b: &[u8], at: usize) -> Option<(Vec<(usize, usize)>, usize)> {
     let (words, mut at) = count(b, at, b'*')?;
     let mut out = Vec::new();
@@ -144,7 +145,7 @@ fn label(b: &[u8], words: &[(usize, usize)]) -> String {
     out
 }
 
-/// The commands of an append-only file, or of its end.
+/// Returns the commands in an AOF, or in its tail.
 pub(crate) fn commands(b: &[u8], whole: bool) -> Vec<Span> {
     if b.is_empty() {
         return Vec::new();
@@ -166,7 +167,7 @@ pub(crate) fn commands(b: &[u8], whole: bool) -> Vec<Span> {
         (out, at)
     };
     let starts = |at: &usize| (whole && *at == 0) || b[*at..].starts_with(b"*");
-    // Bytes of a value can look like a command: what follows a true boundary is whole commands.
+    // The bytes of a value can look like a command. After a real boundary come only complete commands.
     let first = (0..b.len()).filter(starts).find(|&at| {
         at == 0 && whole
             || command(b, at).is_some_and(|(_, end)| b.get(end).is_none_or(|next| b"*#".contains(next)))
@@ -179,7 +180,7 @@ pub(crate) fn commands(b: &[u8], whole: bool) -> Vec<Span> {
     out
 }
 
-/// The parts of a command: its count, and length and bytes of each word.
+/// Splits a command into its argument count, and the length and bytes of each argument.
 fn words(b: &[u8]) -> Vec<(usize, usize, Meaning)> {
     let Some((words, _)) = command(b, 0) else { return vec![(0, b.len(), Meaning::Broken)] };
     let mut at = count(b, 0, b'*').map_or(0, |c| c.1);
@@ -227,7 +228,7 @@ fn sections(b: &[u8], len: usize) -> Vec<Span> {
     out
 }
 
-/// One section behind the magic; `None` if it is not whole or not known.
+/// Reads one section after the magic string. Returns `None` if it is incomplete or unknown.
 fn section(c: &mut Cursor<'_>) -> Option<String> {
     let text = |c: &mut Cursor<'_>| c.string().ok().map(|s| label(&s, &[(0, s.len())]));
     let mut expires = "";

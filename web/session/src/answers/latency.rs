@@ -1,4 +1,4 @@
-//! How long a node takes: what its clients waited, its slow log, and what LATENCY says.
+//! A node's latency: what its clients measured, its slow log, and the output of LATENCY.
 
 use crate::answers::Answerable;
 use crate::answers::replies::{items, number, text};
@@ -8,7 +8,7 @@ use vitrine_protocol::questions::latency::{
     CommandLatency, Latencies, Latency, LatencyEvent, SlowCommand, Waits,
 };
 
-/// How many entries of the slow log are told.
+/// The maximum number of slow log entries returned.
 const SLOW_MAX: &[u8] = b"50";
 /// The chart has no more bars than this.
 const BARS_MAX: usize = 24;
@@ -16,7 +16,8 @@ const BARS_MAX: usize = 24;
 impl Answerable for Latency {
     fn answer(self, engine: &Engine) -> Result<Latencies, String> {
         let world = engine.world();
-        // Each is asked of a copy of its own, without anything before it: that would stand in the answers to the rest.
+        // Each command runs on a fresh copy of the node. Otherwise it would show up in the replies to the
+        // others.
         let asked = |line: &[&[u8]]| -> Result<Value, String> {
             world.peek(&self.node, &[line.to_vec()])?.pop().ok_or_else(|| "The node did not answer.".into())
         };
@@ -25,7 +26,7 @@ impl Answerable for Latency {
         let latency = waits.latency();
         Ok(Latencies {
             waits: Waits { p50_us: latency.p50_us, p99_us: latency.p99_us, bars: waits.bars(BARS_MAX) },
-            // Less than 0 turns it off.
+            // A negative value disables it.
             slow_from_us: threshold.and_then(|us| text(&us).parse().ok()),
             slow: items(asked(&[b"SLOWLOG", b"GET", SLOW_MAX])?)
                 .into_iter()
@@ -41,7 +42,7 @@ impl Answerable for Latency {
     }
 }
 
-/// A number that is none below 0.
+/// Returns a number, with negative values clamped to 0.
 fn count(value: &Value) -> u64 {
     number(value).max(0) as u64
 }
@@ -64,7 +65,7 @@ fn command(pair: &[Value]) -> Option<CommandLatency> {
     let facts = items(pair.get(1)?.clone());
     let [_, calls, _, buckets] = facts.as_slice() else { return None };
     let (calls, buckets) = (count(calls), items(buckets.clone()));
-    // Buckets are cumulative: up to so many microseconds, so many calls.
+    // Buckets are cumulative: an upper bound in microseconds, and the number of calls up to it.
     let within = |percent: u64| {
         let found = buckets.chunks_exact(2).find(|bucket| count(&bucket[1]) * 100 >= calls * percent);
         found.map(|bucket| count(&bucket[0]))

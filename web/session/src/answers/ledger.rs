@@ -1,7 +1,8 @@
-//! What became of every acknowledged write: counts, the ribbon and what matters most ([`Ledger`]), and the writes of one class ([`Writes`]).
+//! The status of every acknowledged write: counts, the ribbon and the main warning ([`Ledger`]), and the
+//! writes of one class ([`Writes`]).
 //!
-//! The ledger is asked for on every beat, so it asks the engine for what is bounded ([`World::ledger_counts`], [`World::ledger_ribbon`]);
-//! only an open list looks at single writes, and at no more than [`LIST_MAX`] of them.
+//! The ledger is queried on every refresh, so it uses only bounded calls ([`World::ledger_counts`],
+//! [`World::ledger_ribbon`]). Only an open list reads individual writes, and at most [`LIST_MAX`] of them.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;

@@ -4,7 +4,7 @@ use crate::answers::Answerable;
 use crate::engine::Engine;
 use vitrine_protocol::questions::log::{Log, LoggedLine};
 
-/// How many lines are told.
+/// The maximum number of lines returned.
 const LINES_MAX: usize = 200;
 
 impl Answerable for Log {

@@ -7,7 +7,7 @@ use crate::engine::Engine;
 use vitrine_core::resp::Value;
 use vitrine_protocol::questions::memory::{Memory, Usage};
 
-/// How many of the biggest keys are told.
+/// The number of biggest keys returned.
 const BIGGEST: usize = 10;
 
 impl Answerable for Memory {
@@ -26,7 +26,7 @@ impl Answerable for Memory {
     }
 }
 
-/// A name with its value; of a database, that is a list of such pairs.
+/// Flattens one entry of MEMORY STATS. A database's value is itself a list of pairs.
 fn stat(pair: &[Value]) -> Vec<(String, String)> {
     let name = text(&pair[0]);
     match &pair[1] {

@@ -1,4 +1,4 @@
-//! The messages that are on their way from host to host.
+//! The messages in flight between hosts.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -8,7 +8,7 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::messages::{Content, Message, UnderWay};
 
 impl Answerable for UnderWay {
-    /// The first to arrive come first.
+    /// Returns the messages in order of arrival.
     fn answer(self, engine: &Engine) -> Result<Vec<Message>, String> {
         let world = engine.world();
         let mut all = world.in_flight();

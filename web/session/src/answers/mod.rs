@@ -1,6 +1,7 @@
-//! The answers to the panels' questions ([`vitrine_protocol::questions`]): a module for each panel.
+//! The answers to the panels' questions ([`vitrine_protocol::questions`]), with a module for each panel.
 //!
-//! What only a command can tell is asked of a copy of the node (`replies`), so looking never changes a run.
+//! A question that needs a Redis command runs it on a copy of the node (`replies`), so inspecting never
+//! changes a run.
 
 mod calls;
 mod charts;

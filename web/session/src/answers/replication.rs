@@ -1,4 +1,4 @@
-//! What a node says of its replication, read from INFO.
+//! A node's replication state, from INFO.
 
 use crate::answers::Answerable;
 use crate::answers::replies::{ask_one, info};

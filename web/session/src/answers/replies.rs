@@ -1,10 +1,10 @@
-//! What commands would reply on a node, without running them there.
+//! Runs commands on a copy of a node, and parses their replies.
 
 use vitrine_core::resp::Value;
 use vitrine_core::sim::world::World;
 
-/// The replies of commands that read keys. A replica answers for its master's slots, and a node of a cluster that is down answers
-/// from its memory: what is asked is a copy, which nobody else sees.
+/// Returns the replies to commands that read keys. They run on a private copy, on which a replica serves its
+/// master's slots, and a node serves reads even if its cluster is down.
 pub fn ask(world: &World, node: &str, lines: &[Vec<&[u8]>]) -> Result<Vec<Value>, String> {
     let before: [&[&[u8]]; 2] =
         [&[b"READONLY"], &[b"CONFIG", b"SET", b"cluster-allow-reads-when-down", b"yes"]];
@@ -40,7 +40,7 @@ pub fn number(value: &Value) -> i64 {
     if let Value::Integer(n) = value { *n } else { 0 }
 }
 
-/// The elements of an array, a set or a map laid flat.
+/// Returns the elements of an array or a set, or the flattened pairs of a map.
 pub fn items(value: Value) -> Vec<Value> {
     match value {
         Value::Array(v) | Value::Set(v) => v,
@@ -49,7 +49,7 @@ pub fn items(value: Value) -> Vec<Value> {
     }
 }
 
-/// What SCAN and its like give: the next cursor and the elements.
+/// Splits the reply of a SCAN command into the next cursor and the elements.
 pub fn scanned(value: Value) -> (String, Vec<Value>) {
     let mut parts = items(value);
     let found = parts.pop().map(items).unwrap_or_default();

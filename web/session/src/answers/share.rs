@@ -1,4 +1,4 @@
-//! What is saved of the present world: its nodes as real servers, and the trace of its last minute.
+//! Exports of the current world: its nodes as real servers, and the trace of its last minute.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -25,7 +25,7 @@ impl Answerable for Carried {
 }
 
 impl Answerable for TraceLines {
-    /// The engine keeps a short trace, so this time is played once more beside the run.
+    /// The engine keeps only a short trace, so this replays the period in a separate world.
     fn answer(self, engine: &Engine) -> Result<String, String> {
         let time = engine.timeline();
         let to_us = engine.now_us();

@@ -1,4 +1,4 @@
-//! Keys per slot over the whole cluster, and slots on their way from one node to another.
+//! Keys per slot across the cluster, and slots that are being migrated.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -10,7 +10,7 @@ use vitrine_protocol::model::{NodeIndex, SLOTS};
 use vitrine_protocol::questions::slots::{MoveSide, Moving, MovingRange, SlotMap, Slots};
 use vitrine_protocol::shared::words::short_id;
 
-/// The most ranges of slots on their way that the ring shows.
+/// The maximum number of migrating slot ranges that the ring shows.
 const RANGES_MAX: usize = 64;
 
 impl Answerable for Slots {
@@ -28,7 +28,7 @@ impl Answerable for Slots {
     }
 }
 
-/// How many bits a number of keys has.
+/// Returns the bit length of a key count.
 fn level(keys: usize) -> u8 {
     (usize::BITS - keys.leading_zeros()) as u8
 }
@@ -39,7 +39,7 @@ pub fn views(world: &World) -> Vec<(&NodeSetup, &Node, ClusterView)> {
     nodes.filter_map(|(setup, node)| Some((setup, node?, node?.cluster_view()?))).collect()
 }
 
-/// Counts the keys of a master, slot by slot: of those it serves and of those that arrive.
+/// Counts a master's keys per slot, for the slots that it owns or is importing.
 fn count(node: &Node, view: &ClusterView, mut add: impl FnMut(u16, usize)) {
     let Some(me) = view.nodes.iter().find(|n| n.myself && !n.replica) else { return };
     let arriving = view.importing.iter().map(|(slot, _)| (*slot, *slot));
@@ -48,7 +48,7 @@ fn count(node: &Node, view: &ClusterView, mut add: impl FnMut(u16, usize)) {
     }
 }
 
-/// How many keys there are in each of so many equal parts of the slots.
+/// Returns the number of keys in each of `parts` equal slot ranges.
 pub fn density(views: &[(&NodeSetup, &Node, ClusterView)], parts: usize) -> Vec<usize> {
     let mut keys = vec![0; parts];
     for (_, node, view) in views {
@@ -57,7 +57,7 @@ pub fn density(views: &[(&NodeSetup, &Node, ClusterView)], parts: usize) -> Vec<
     keys
 }
 
-/// What the nodes say of slots on their way.
+/// Returns the slot migrations that the nodes report.
 fn moving(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<Moving> {
     let mut out = Vec::new();
     for (setup, _, view) in views {
@@ -79,7 +79,7 @@ fn moving(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<Movi
     out
 }
 
-/// Slots on their way between nodes of this world.
+/// Returns the slot ranges that are migrating between nodes of this world.
 pub fn moving_ranges(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<MovingRange> {
     let index = |name: &str| world.node_index(name).map(|index| index as NodeIndex);
     let range = |moving: &Moving| {

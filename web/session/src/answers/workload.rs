@@ -1,4 +1,4 @@
-//! What the workloads of this world do.
+//! The state of this world's workloads.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -12,7 +12,7 @@ impl Answerable for Workloads {
     /// In the order in which they were first started.
     fn answer(self, engine: &Engine) -> Result<Vec<Workload>, String> {
         let world = engine.world();
-        // The newest line of each name.
+        // The latest start command for each name.
         let mut lines: BTreeMap<String, String> = BTreeMap::new();
         for record in world.actions().iter() {
             if let Action::StartWorkload { name, .. } = &record.action {

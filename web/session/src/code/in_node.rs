@@ -1,4 +1,4 @@
-//! The runner for native tests: the same one as in the page, in a process of Node.js for each test that runs code.
+//! The JavaScript runner for native tests: the same one as in the page, in one Node.js process per test.
 
 use std::cell::{Cell, RefCell};
 use std::io::{BufRead, BufReader, Write};
@@ -22,12 +22,12 @@ impl Drop for Process {
 
 thread_local! {
     static PROCESS: RefCell<Option<Process>> = const { RefCell::new(None) };
-    /// If answers come late: the turn that was asked for last, and how often.
+    /// If responses are delayed: the last requested turn, and how often it was requested.
     static LATE: Cell<Option<(u64, u32)>> = const { Cell::new(None) };
     static ASKS_FIRST: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Bundles the runner beside the test's program, once.
+/// Bundles the runner next to the test executable, once.
 fn program() -> &'static Path {
     static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
     PROGRAM.get_or_init(|| {
@@ -45,7 +45,7 @@ fn start() -> Process {
     Process { replies: BufReader::new(child.stdout.take().unwrap()), child }
 }
 
-/// The runner's reply to a request.
+/// Sends a request to the runner and returns its reply.
 pub fn exchange(request: &str) -> String {
     PROCESS.with_borrow_mut(|process| {
         let process = process.get_or_insert_with(start);
@@ -56,23 +56,23 @@ pub fn exchange(request: &str) -> String {
     })
 }
 
-/// Whether this test runs code that no visitor has started: most do, as the page does with its own lessons.
+/// Returns true if this test runs code without approval. Most do, as the page does for its own lessons.
 pub fn runs_any_code() -> bool {
     !ASKS_FIRST.get()
 }
 
-/// From now on this test is like a new visit: no code is allowed, and no answer is known.
+/// Makes this test behave like a new visit: no code is approved, and no responses are cached.
 pub fn ask_first() {
     ASKS_FIRST.set(true);
     super::STATE.take();
 }
 
-/// From now on a turn is answered only when it was asked for several times, as in a browser.
+/// Delays each response until its turn has been requested several times, as in a browser.
 pub fn answer_late() {
     LATE.set(Some((0, 0)));
 }
 
-/// Whether the answer to this turn is still on its way.
+/// Returns true while the response to this turn is delayed.
 pub fn is_late(key: u64) -> bool {
     let Some((last, times)) = LATE.get() else { return false };
     let times = if last == key { times + 1 } else { 0 };

@@ -1,11 +1,12 @@
-//! The worker's line to the runner of JavaScript (`web/code`), and which code may run there.
+//! The worker's connection to the JavaScript runner (`web/code`), and the list of code that may run there.
 //!
-//! All worlds of a worker share it: the one that is shown, and those that run ahead or try a lesson. A request is JSON, and gets one reply:
+//! All worlds of a worker share it: the displayed one, and those that run ahead or test a lesson. A request
+//! is JSON, and gets one reply:
 //!
-//! | request | means |
+//! | request | meaning |
 //! | --- | --- |
-//! | `key`, `before`, `input` | go on with the session whose last key is `before`. The reply has `answer`, or `unknown` if it is gone |
-//! | `key`, `code`, `inputs` | begin a session, and answer the last input |
+//! | `key`, `before`, `input` | continue the session whose last key is `before`. The reply has `answer`, or `unknown` if the session is gone |
+//! | `key`, `code`, `inputs` | start a session, and answer the last input |
 
 #[cfg(any(test, feature = "testing"))]
 mod in_node;
@@ -20,24 +21,25 @@ use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, parse_line};
 use vitrine_protocol::WaitingCode;
 
-/// How many bytes of recent answers are kept. A world that follows another one through the same run needs no runner then.
+/// The size of the cache of recent answers, in bytes. With it, a world that repeats another one's run needs
+/// no runner.
 const RECENT_LEN_MAX: usize = 16 << 20;
-/// What a recent answer takes in memory beside its text, in bytes.
+/// The overhead of a cache entry besides its text, in bytes.
 const ENTRY_LEN: usize = 64;
 
 /// The runner's reply to a request.
 #[derive(Deserialize)]
 struct Reply {
     key: String,
-    /// None if it has no such session.
+    /// `None` if the runner has no such session.
     answer: Option<String>,
 }
 
 #[derive(Default)]
 struct State {
-    /// Code that the visitor has started or agreed to.
+    /// Code that the user has started or approved.
     allowed: BTreeSet<String>,
-    /// The first other code that time has stood still for, since this was taken last.
+    /// The first unapproved code that has stalled a world since the last [`take_waiting`].
     waiting: Option<WaitingCode>,
     /// Turns that the runner has not answered yet, by key.
     asked: BTreeSet<u64>,
@@ -47,7 +49,7 @@ struct State {
     /// The keys of `recent`, oldest first.
     order: VecDeque<u64>,
     recent_len: usize,
-    /// How often a world had to stand still.
+    /// How often a world has stalled for lack of an answer.
     stalls: u64,
 }
 
@@ -144,42 +146,43 @@ impl Runner for Shared {
     }
 }
 
-/// The runner for a world of this worker.
+/// Returns the runner for this worker's worlds.
 pub fn runner() -> Rc<dyn Runner> {
     Rc::new(Shared)
 }
 
-/// Lets this code run from now on.
+/// Approves this code.
 pub fn allow(code: &str) {
     STATE.with_borrow_mut(|state| state.allowed.insert(code.to_owned()));
 }
 
-/// Lets the code run that a line starts, if it starts any.
+/// Approves the code that a command starts, if any.
 pub fn allow_line(command: &Command) {
     if let Command::Act(Action::StartApp { code, .. }) | Command::CodeAgain { code, .. } = command {
         allow(code);
     }
 }
 
-/// The same for lines that the visitor has typed, or run with a button.
+/// Approves the code in commands that the user typed or ran with a button.
 pub fn allow_typed(lines: &str) {
     lines.lines().filter_map(|line| parse_line(line).ok()).for_each(|command| allow_line(&command));
 }
 
-/// The code that time has stood still for since the last call, because it may not run yet.
+/// Returns the unapproved code that has stalled a world since the last call.
 pub fn take_waiting() -> Option<WaitingCode> {
     STATE.with_borrow_mut(|state| state.waiting.take())
 }
 
-/// Does some work that the visitor has not asked for. Gives whether it came to code that may not run yet; they are not told of that code.
+/// Runs background work, and returns true if it reached unapproved code. The user is not asked about that
+/// code.
 pub fn would_ask(work: impl FnOnce()) -> bool {
     let before = take_waiting();
     work();
     STATE.with_borrow_mut(|state| std::mem::replace(&mut state.waiting, before).is_some())
 }
 
-/// Does some work that goes on while `has_time`, but no longer than until a world has to wait for the runner. Gives whether there is more to
-/// do at once: waiting is not, because the runner's reply begins the next slice.
+/// Runs `work` until time is up or a world has to wait for the runner. Returns true if more work is ready.
+/// Waiting does not count, because the runner's reply starts the next slice.
 pub fn until_stalled(has_time: &dyn Fn() -> bool, work: impl FnOnce(&dyn Fn() -> bool) -> bool) -> bool {
     let stalls = || STATE.with_borrow(|state| state.stalls);
     let before = stalls();

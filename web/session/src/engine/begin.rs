@@ -1,8 +1,8 @@
-//! How a world begins: from the text of a scenario, from a link to one, or from files; and what happens in it by itself afterwards.
+//! Creates a world from scenario text, a link or files, and runs the scenario's commands in it.
 //!
-//! A scenario's head makes the world, and its lines are carried out while time passes, whoever else acts meanwhile. A world that was
-//! opened *waits*: nothing happens in it before the visitor lets time go on. The head is kept as text beside the files in the browser's
-//! storage, so that a reload knows what the files are of.
+//! A scenario's header defines the world. Its commands execute as time passes, alongside any other actions.
+//! An opened world *waits*: nothing happens until the user resumes time. The header is stored as text with
+//! the files in browser storage, so that a reload knows which setup they belong to.
 
 use super::lines::in_short;
 use super::{CLUSTER_TAB, Engine, FastForward, Images};
@@ -27,42 +27,42 @@ use vitrine_protocol::shared::seeds::{seed_of, seed_text};
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{TermEntry, TermKind};
 
-/// What stands before a scenario in the address of a link.
+/// The prefix of a scenario in a URL.
 const IN_ADDRESS: &str = "#s=";
-/// A script that carries out more lines than this between two looks does not show them.
+/// If a script executes more commands than this in one batch, they are not shown.
 const SHOWN_MAX: usize = 32;
 const OTHER_HASH: &str =
     "Another version recorded this run, so its hash cannot tell whether the run is the same here.";
 
-/// Where a world came from, and the lines of its scenario that are still to come.
+/// The origin of a world, and the remaining commands of its scenario.
 #[derive(Default)]
 pub(super) struct Beginning {
-    /// The head of the scenario as text; empty for the usual six nodes.
+    /// The scenario's header as text; empty for the default six nodes.
     pub text: String,
-    /// Whether somebody forms a cluster, so that the world is ready when all slots are served.
+    /// Whether the setup forms a cluster, in which case the world is ready when all slots are served.
     pub formed: bool,
-    /// What was opened, in a sentence; empty for a world that was not.
+    /// A sentence that describes what was opened; empty if nothing was.
     pub opened: String,
-    /// Why something that should have been opened was not.
+    /// Why a requested link or file could not be opened.
     pub refused: String,
-    /// Whether the scenario has lines: then nothing is done to the world but what they say.
+    /// Whether the scenario has commands. If so, the page adds no actions of its own.
     pub scripted: bool,
-    /// Nothing happens yet.
+    /// Whether the world waits for the user to start it.
     pub waiting: bool,
-    /// Another version of the engine made the scenario.
+    /// Whether another version of the engine recorded the scenario.
     other_engine: bool,
     /// The title, if this is the run of a failed test: its name, its line and its error.
     pub failed_test: String,
     /// The last commands of a failed test, which are shown when its run is over.
     last_lines: Vec<TermEntry>,
     pub script: Option<Script>,
-    /// How many steps and failures have been shown.
+    /// The number of steps and of failures already shown.
     shown: (usize, usize),
-    /// Terminals that the script opened by their number.
+    /// The terminals that the script opened, with their numbers.
     pub replayed: Vec<(Whom, u32)>,
 }
 
-/// A scenario that came from somewhere, and what to say of it.
+/// A parsed scenario, with a description of its source.
 pub(super) struct Opened {
     pub scenario: Scenario,
     text: String,
@@ -70,9 +70,9 @@ pub(super) struct Opened {
     pub other_engine: bool,
 }
 
-/// Reads a link (the whole address or what stands behind `#s=` in it) or the text of a scenario.
+/// Parses scenario text or a link (a full URL, or the part after `#s=`).
 pub(super) fn read(text: &str) -> Result<Opened, String> {
-    // Windows' editors put a byte-order mark before a text.
+    // Editors on Windows add a byte-order mark.
     let text = text.trim_start_matches('\u{feff}').trim();
     let link = match text.split_once(IN_ADDRESS) {
         Some((_, link)) => Some(link),
@@ -98,14 +98,14 @@ pub(super) fn read(text: &str) -> Result<Opened, String> {
     })
 }
 
-/// A scenario, or what a link leads to, in a world of its own.
+/// Creates a player that runs a scenario or a link in a separate world.
 pub(super) fn player(text: &str) -> Result<Player, String> {
     let mut player = read(text)?.scenario.play()?;
     player.host_mut().run_apps_with(crate::code::runner());
     Ok(player)
 }
 
-/// The trace hash, if everything was carried out and held.
+/// Returns the trace hash if all commands ran and all expectations passed.
 pub(super) fn hash_of(outcome: Outcome) -> Result<String, String> {
     match outcome.refused.or(outcome.failures.into_iter().next()) {
         Some(remark) => Err(format!("`{}`: {}", remark.line, remark.why)),
@@ -121,15 +121,15 @@ fn told(from: &str, scenario: &Scenario) -> String {
     format!("{from}: {title}seed {}, {actions}.", seed_text(scenario.setup.seed))
 }
 
-/// The setup of a stored world: from its text, or the usual six nodes of a seed.
+/// Returns the setup of a stored world: parsed from `text`, or the default six nodes if that is empty.
 ///
 /// # Errors
-/// The text is no scenario.
+/// The text is not a valid scenario.
 pub fn setup_of(text: &str, seed: u64) -> Result<Setup, String> {
     head_of(text, seed).map(|head| head.setup)
 }
 
-/// The same with its zones as steps.
+/// Like [`setup_of`], but also returns the zones, as steps.
 fn head_of(text: &str, seed: u64) -> Result<Scenario, String> {
     if text.is_empty() {
         return Ok(Scenario::new(Setup::six_nodes(seed)));
@@ -137,7 +137,8 @@ fn head_of(text: &str, seed: u64) -> Result<Scenario, String> {
     Scenario::parse(text).map_err(|error| error.to_string())
 }
 
-/// Whether every process has begun and none reads its files: what a world without a cluster is ready by.
+/// Returns true if every process has started and none is loading. This defines readiness for a world without
+/// a cluster.
 fn settled(world: &World) -> bool {
     world.node_entries().iter().zip(world.nodes()).all(|(entry, node)| match entry.process {
         Life::Running => node.is_none_or(|node| !node.status().loading),
@@ -146,10 +147,11 @@ fn settled(world: &World) -> bool {
 }
 
 impl Engine {
-    /// The world of a scenario, from its text or a link to it; its lines happen as time passes. It waits for that if it should.
+    /// Opens scenario text or a link. Its commands execute as time passes. With `wait`, the world starts
+    /// paused.
     ///
     /// # Errors
-    /// What is wrong with the text, with its place.
+    /// The text is invalid. The message has the position.
     pub fn open(text: &str, wait: bool) -> Result<Engine, String> {
         Engine::of_opened(read(text)?, wait)
     }
@@ -163,16 +165,16 @@ impl Engine {
         if scenario.title.starts_with(FAILED_TEST) {
             engine.begin.last_lines = last_lines(&scenario);
             engine.begin.failed_test = scenario.title;
-            // The way ends with the script.
+            // The fast-forward ends when the script does.
             engine.set_out(FastForward::to(TIME_US_MAX));
         }
         Ok(engine)
     }
 
-    /// The world of a scenario, whose lines happen as time passes.
+    /// Creates the world of a scenario. Its commands execute as time passes.
     ///
     /// # Errors
-    /// There can be no such world.
+    /// The world cannot be created.
     pub(super) fn of_scenario(scenario: &Scenario) -> Result<Engine, String> {
         let mut engine = Engine::with(scenario.world()?, scenario.setup.seed, false);
         let begin = &mut engine.begin;
@@ -186,16 +188,16 @@ impl Engine {
         Ok(engine)
     }
 
-    /// This world was made of files that somebody brought. What is to be known of them is said in the cluster's terminal.
+    /// Marks this world as imported from files, and prints the notes about them in the cluster's terminal.
     pub fn is_of_files(&mut self, opened: String, notes: impl Iterator<Item = String>) {
         self.begin.opened = opened;
         notes.for_each(|note| self.note(CLUSTER_TAB, note));
     }
 
-    /// A cluster that was saved from a browser's storage ([`backup`]).
+    /// Opens a cluster that was exported from browser storage ([`backup`]).
     ///
     /// # Errors
-    /// What is wrong with the text.
+    /// The text is not a valid export.
     pub fn open_backup(text: &str) -> Result<Engine, String> {
         let world = backup::from_text(text)?.into_world()?;
         let mut engine = Engine::of_stored(&world.ok_or("There is no cluster in this file.")?)?;
@@ -204,10 +206,10 @@ impl Engine {
         Ok(engine)
     }
 
-    /// The cluster that a browser kept.
+    /// Restores a cluster from browser storage.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// The stored data is invalid.
     pub fn of_stored(stored: &Stored) -> Result<Engine, String> {
         let Meta { seed, runs, wall_us, cut_us, setup } = &stored.meta;
         let Scenario { setup, steps, .. } = head_of(setup, seed_of(seed))?;
@@ -220,15 +222,15 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Gives the nodes of a world that was just made their zones.
+    /// Assigns zones to the nodes of a new world.
     ///
     /// # Errors
-    /// One of them names no node.
+    /// A zone names an unknown node.
     pub fn put_in_zones(&mut self, zones: impl IntoIterator<Item = Action>) -> Result<(), String> {
         zones.into_iter().try_for_each(|zone| self.time.act(zone).map(drop))
     }
 
-    /// Why a node did not read the files that it was given, in the words of its log; nothing as long as all run.
+    /// Returns why a node failed to load its files, quoting its log. Returns `None` while all nodes run.
     pub fn refused_file(&self) -> Option<String> {
         let world = self.time.world();
         let nodes = world.present_nodes();
@@ -238,10 +240,10 @@ impl Engine {
         Some(format!("{} cannot start with these files. Its log says: {}.", node.name, said.join(". ")))
     }
 
-    /// The cluster that the files are of, as [`Engine::restore`], with what it was made of.
+    /// Restores a cluster from its setup and its nodes' files.
     ///
     /// # Errors
-    /// What is wrong with the files.
+    /// The files are invalid.
     pub fn restore_as(
         setup: Setup,
         runs: u64,
@@ -252,9 +254,9 @@ impl Engine {
         let (seed, formed) = (setup.seed, setup.formation.is_some());
         let usual = setup == Setup::six_nodes(seed);
         let text = if usual { String::new() } else { Scenario::new(setup.clone()).to_text() };
-        // Another run must not repeat the random choices of the one before.
+        // A new run must not repeat the random choices of the previous one.
         let seed_here = seed ^ runs.wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        // The plan of its shards gives the nodes their colours and their order, whoever is a master now.
+        // The planned shards determine the nodes' colours and order, whichever nodes are masters now.
         let gatherer = Gatherer::new(&setup);
         let setup = Setup { seed: seed_here, formation: None, start_us, ..setup };
         let world = World::restore(setup, images, wall_us)?;
@@ -265,12 +267,13 @@ impl Engine {
         Ok(engine)
     }
 
-    /// What was to be opened and could not be: the page says so.
+    /// Records why a link could not be opened, for the page to show.
     pub fn refuse(&mut self, why: String) {
         self.begin.refused = why;
     }
 
-    /// The head of this world's scenario with its zones, to be kept with its files; empty for the usual six nodes.
+    /// Returns this world's scenario header and zones, to be stored with its files. Empty for the default six
+    /// nodes.
     pub fn head(&self) -> String {
         let (world, zones) = (self.world(), self.world().zone_actions());
         let is_as_it_began = !world.has_new_addresses() && !world.has_other_nodes();
@@ -280,7 +283,7 @@ impl Engine {
             setup_of(&self.begin.text, self.seed).ok()
         };
         let Some(setup) = head else { return self.begin.text.clone() };
-        // The files know the nodes that there are now, by their present addresses.
+        // The files refer to the current nodes, by their current addresses.
         let mut setup = Setup { nodes: world.setup_now().nodes, ..setup };
         setup.keep_nodes(|name| world.node_index(name).is_some_and(|node| !world.is_removed(node)));
         let steps =
@@ -288,10 +291,10 @@ impl Engine {
         Scenario { steps, ..Scenario::new(setup) }.to_text()
     }
 
-    /// The run so far as a scenario's text, or as a link to it; if wanted with `generated` data and other passwords.
+    /// Exports the run so far as scenario text or as a link. `generated` replaces the data and passwords.
     ///
     /// # Errors
-    /// This run cannot be given away, or is too long for a link.
+    /// The run cannot be shared, or is too long for a link.
     pub fn share(&self, link: bool, generated: bool) -> Result<String, String> {
         let scenario =
             if generated { StandIn::new(self.world()).scenario() } else { Scenario::of(self.world()) }?;
@@ -302,20 +305,21 @@ impl Engine {
         Ok(format!("{IN_ADDRESS}{link}"))
     }
 
-    /// Whether the world can be shown: the cluster serves, or what there is of nodes has read its files.
+    /// Returns true if the world is ready to show: the cluster is up or, without a cluster, the nodes have
+    /// loaded their files.
     pub(super) fn is_up(&mut self) -> bool {
         if !self.begin.formed {
             return settled(self.time.world());
         }
         let (c, gatherer) = (Memory::cluster(self.world()), &Memory::of(self.world()).gatherer);
-        // A spare node is in no cluster yet, and says that its own is down.
+        // A spare node is in no cluster yet, and reports its own as down.
         let up = |(i, n): (usize, &vitrine_protocol::model::Node)| {
             n.process != vitrine_protocol::model::Process::Up || n.cluster_ok || !gatherer.is_planned(i)
         };
         c.ok && c.slots_ok == vitrine_protocol::model::SLOTS && c.nodes.iter().enumerate().all(up)
     }
 
-    /// Lets time pass, up to an instant or a number of events, and lets the lines of the scenario happen.
+    /// Advances until `until_us` or for `events_max` events, and executes the scenario commands that are due.
     pub(super) fn pass(&mut self, until_us: u64, events_max: u64) -> Progress {
         let Some(script) = &mut self.begin.script else {
             return self.time.run_until_or_events(until_us, events_max);
@@ -326,16 +330,16 @@ impl Engine {
         Progress { reached, ..progress }
     }
 
-    /// Whether lines are still to come.
+    /// Returns true if scenario commands remain.
     pub(super) fn plays(&self) -> bool {
         self.begin.script.is_some()
     }
 
-    /// Shows in the cluster's terminal which lines were carried out, what did not hold, and how it ended.
+    /// Prints the script's executed commands, failed expectations and final result in the cluster's terminal.
     fn tell(&mut self) {
         let Some(script) = &self.begin.script else { return };
         if self.lesson.is_some() {
-            // What prepares a lesson is not shown.
+            // A lesson's setup commands are not shown.
             let wrong = script.refused().or(script.failures().first()).cloned();
             if script.is_over() {
                 self.begin.replayed = script.opened().to_vec();
@@ -350,10 +354,10 @@ impl Engine {
         let is_failed_test = !self.begin.failed_test.is_empty();
         if done.len() <= SHOWN_MAX && !is_failed_test {
             let typed = |step: &&TimedCommand| match &step.what {
-                // What is typed into a terminal is shown there.
+                // Terminal input already appears in its terminal.
                 Command::Say { .. } | Command::Time(_) | Command::Head(_) => false,
                 Command::Act(Action::TypeLine { .. } | Action::OpenTerminal { .. }) => false,
-                // Every recorded run begins with these, and nobody has typed them.
+                // Every recorded run begins with these, but the user did not type them.
                 Command::Act(Action::SyncDisk { .. }) => self.covered.is_none(),
                 _ => true,
             };
@@ -361,7 +365,7 @@ impl Engine {
             entries
                 .extend(shown.flat_map(|step| entries_of(&step.what, |client| format!("client {client}"))));
         }
-        // Versions can hash the same run in different ways.
+        // Different versions can hash the same run differently.
         let counts = |failed: &Remark| {
             !(self.begin.other_engine && script.steps().get(failed.step).is_some_and(expects_hash))
         };
@@ -388,13 +392,13 @@ impl Engine {
             } else {
                 entries.push(ending);
             }
-            // Who recorded a run wants its end to be looked at.
+            // A recorded run pauses at its end, so that the final state can be inspected.
             let recorded = script.steps().last().is_some_and(expects_hash);
             self.begin.script = None;
             self.end_watching(trouble);
             if recorded || is_failed_test {
                 self.end_fast_forward(Ok(String::new()));
-                // Nor does a cluster form on that was still being formed.
+                // This also stops a cluster that is still forming.
                 (self.pace.playing, self.readiness.starting) = (false, false);
                 self.pending.paused_by_page = true;
             }
@@ -404,7 +408,7 @@ impl Engine {
         }
     }
 
-    /// The world was taken elsewhere: the lines do not fit there.
+    /// Drops the script after a jump in time, because its commands no longer apply.
     pub(super) fn drop_script(&mut self) {
         self.uncover();
         self.begin.replayed.clear();
@@ -414,7 +418,8 @@ impl Engine {
     }
 }
 
-/// A line as the terminal shows it. What a client sends stands there as commands, behind the prompt that `whom` gives for its number.
+/// Formats a command for the terminal. Bytes that a client sends are shown as Redis commands, after the
+/// prompt `whom(client)`.
 fn entries_of(line: &Command, whom: impl Fn(u32) -> String) -> Vec<TermEntry> {
     match line {
         Command::Act(Action::Send { client, bytes }) => {
@@ -425,7 +430,7 @@ fn entries_of(line: &Command, whom: impl Fn(u32) -> String) -> Vec<TermEntry> {
     }
 }
 
-/// What a test did: all that broke or mended the servers, and the last commands that its clients sent.
+/// Summarizes a test: all faults and repairs, and the last commands that its clients sent.
 fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
     let is_send = |step: &&TimedCommand| matches!(step.what, Command::Act(Action::Send { .. }));
     let mut hidden = scenario.steps.iter().filter(is_send).count().saturating_sub(SHOWN_MAX);
@@ -453,7 +458,7 @@ fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
     entries
 }
 
-/// How a script ended in which so many expectations `failed`.
+/// Returns the final message of a script. `failed` is the number of failed expectations.
 fn ending(script: &Script, failed: usize) -> TermEntry {
     if let Some(refused) = script.refused() {
         let text = format!("The scenario stopped at `{}`: {}", refused.line, refused.why);

@@ -1,7 +1,8 @@
-//! A shared run under its cover: it goes silently to where something happens, waits for Play, and stands still at its end.
+//! Playback of a shared run: it fast-forwards to the first thing that happens, waits for Play, and pauses at
+//! its end.
 //!
-//! A [`Scout`] plays the same scenario ahead, in the time that a slice has left. The cover comes off when the visitor takes over. Only then
-//! does the host store this world in place of the visitor's own.
+//! A [`Scout`] runs the same scenario ahead, in the spare time of each slice. The cover page is removed when
+//! the user takes over. Only then does the host store this world in place of the user's own.
 
 use super::begin::read;
 use super::pace::EVENTS_PER_LOOK;
@@ -14,35 +15,37 @@ use vitrine_protocol::cover::LEAD_US;
 use vitrine_protocol::cover::{Cover, Watch, Watching};
 use vitrine_protocol::{FromWorker, ToEngine};
 
-/// Before this the nodes have not read their files, so there is nothing to show. In virtual microseconds.
+/// Before this time the nodes have not loaded their files, so there is nothing to show. In virtual
+/// microseconds.
 const BOOT_US: u64 = 50_000;
-/// How long a scenario is watched after a last line that is a fault, in virtual microseconds.
+/// How long playback continues if the last command is a fault, in virtual microseconds.
 const AFTERMATH_US: u64 = 20_000_000;
-/// How often the page is told what the scout has found so far, in milliseconds.
+/// The interval at which the scout's findings are sent to the page, in milliseconds.
 const TELL_EVERY_MS: f64 = 500.0;
 
-/// What an engine has while its run is watched.
+/// The playback state of a shared run.
 pub(super) struct Covered {
-    /// The link or the scenario, to begin again.
+    /// The link or scenario text, kept for restarting.
     text: String,
-    /// As the page knows it.
+    /// The state last sent to the page.
     cover: Cover,
     told_ms: f64,
     scout: Scout,
-    /// It plays as soon as it is where watching starts.
+    /// Whether to start playing as soon as the start position is reached.
     again: bool,
-    /// Scripts that wait for the cluster to be ready. For them it is not before the run is played.
+    /// The IDs of script calls that wait for readiness. For scripts, the cluster is not ready until playback
+    /// starts.
     pub ready: Vec<u32>,
 }
 
-/// Lets time go on after a last line that does something, so that one sees what comes of it.
+/// Appends some time after a final action, so that its effect is visible.
 fn add_aftermath(scenario: &mut Scenario) {
     let us = match scenario.steps.last().map(|step| &step.what) {
         Some(Command::Act(_)) => AFTERMATH_US,
         Some(Command::Say { .. }) => LEAD_US,
         _ => return,
     };
-    // What is repeated ends with the last line: more time would make it another run.
+    // Repeated commands stop at the last step, so adding time would change the run.
     if !scenario.steps.iter().any(|step| matches!(step.when, When::Every { .. })) {
         scenario
             .steps
@@ -53,20 +56,20 @@ fn add_aftermath(scenario: &mut Scenario) {
     }
 }
 
-/// The JavaScript that a line starts.
+/// Returns the JavaScript that a command starts, if any.
 fn code_of(command: &Command) -> Option<String> {
     if let Command::Act(Action::StartApp { code, .. }) = command { Some(code.clone()) } else { None }
 }
 
 impl Engine {
-    /// The world of a scenario or a link, under a cover.
+    /// Opens scenario text or a link as a shared run, with a cover page.
     ///
     /// # Errors
-    /// What is wrong with the text, with its place.
+    /// The text is invalid. The message has the position.
     pub fn open_covered(text: &str) -> Result<Engine, String> {
         let mut opened = read(text)?;
         if opened.scenario.title.starts_with(vitrine_core::sim::testbed::FAILED_TEST) {
-            // Its author wants the instant of the failure, with all panels.
+            // The test's author wants to see the moment of failure, with all panels.
             return Engine::of_opened(opened, true);
         }
         add_aftermath(&mut opened.scenario);
@@ -85,17 +88,18 @@ impl Engine {
         Ok(engine.opened_by_link())
     }
 
-    /// The cover, until the visitor takes over.
+    /// Returns the cover page, until the user takes over.
     pub fn cover(&self) -> Option<&Cover> {
         self.covered.as_ref().map(|covered| &covered.cover)
     }
 
-    /// Whether the run is on its way to where watching starts.
+    /// Returns true while the run fast-forwards to the start of playback.
     pub fn is_winding(&self) -> bool {
         self.begin.waiting && self.cover().is_some_and(|cover| cover.watching == Watching::Winding)
     }
 
-    /// Winds the run forward and lets the scout go on, for as long as there is time. Gives whether there is more to do.
+    /// Advances the run towards the start of playback, and the scout ahead of it, while there is time.
+    /// Returns true if work remains.
     pub(super) fn work_on_cover(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         loop {
             let wound = self.is_winding() && self.wind();
@@ -115,7 +119,8 @@ impl Engine {
         }
     }
 
-    /// A few events towards where watching starts. False if the scout has to look further first.
+    /// Runs one batch of events towards the start of playback. Returns false if the scout has to advance
+    /// first.
     fn wind(&mut self) -> bool {
         let Some(covered) = &self.covered else { return false };
         let (start, again, has_something) =
@@ -127,7 +132,8 @@ impl Engine {
             _ => covered.scout.quiet_us,
         };
         if self.now_us() < until_us {
-            // Short steps while it starts, because a quiet server has few events, and is ready long before they are used up.
+            // Use short steps during startup: an idle server has few events, and is ready long before a batch
+            // ends.
             let step_us = if self.starting() { self.now_us() + BOOT_US } else { until_us };
             self.pass(until_us.min(step_us), EVENTS_PER_LOOK);
             self.after_events();
@@ -148,7 +154,7 @@ impl Engine {
     }
 
     fn start_watching(&mut self, watching: Watching) {
-        // Time races while a cluster starts. From here on it goes at the visitor's speed.
+        // Startup runs at maximum speed. From here on, use the user's speed.
         if self.starting() {
             self.started();
         }
@@ -164,7 +170,7 @@ impl Engine {
         self.out.push(FromWorker::Cover(Some(Box::new(covered.cover.clone()))));
     }
 
-    /// Follows time, which any button or key may have set going.
+    /// Updates the playback state, because any button or key may have resumed time.
     pub(super) fn follow_cover(&mut self) {
         let Some(covered) = self.covered.as_mut().filter(|_| !self.begin.waiting) else { return };
         let (watching, has_something) = (covered.cover.watching, covered.scout.has_something());
@@ -180,7 +186,7 @@ impl Engine {
         }
     }
 
-    /// The last line of the scenario was carried out. `trouble` says what went wrong, if anything did.
+    /// Handles the end of the scenario. `trouble` describes what failed, if anything did.
     pub(super) fn end_watching(&mut self, trouble: String) {
         if self.begin.waiting {
             self.change_cover(|cover| cover.trouble = trouble);
@@ -191,7 +197,7 @@ impl Engine {
         }
     }
 
-    /// Takes the cover off. The scenario goes on.
+    /// Removes the cover page. The scenario continues.
     pub(super) fn uncover(&mut self) {
         let Some(covered) = self.covered.take() else { return };
         self.out.push(FromWorker::Cover(None));
@@ -200,7 +206,7 @@ impl Engine {
         }
     }
 
-    /// If the run is watched: the rest of it does not happen, and time goes on for the visitor.
+    /// If this is a shared run, discards the rest of it and resumes time for the user.
     pub(super) fn take_over(&mut self) {
         if self.covered.is_none() {
             return;
@@ -229,7 +235,7 @@ impl Engine {
         }
     }
 
-    /// Puts another world in place of this one, with the speed and the jobs that this one has.
+    /// Replaces this engine, keeping its speed and jobs.
     fn begin_anew(&mut self, engine: Engine) {
         let mut old = std::mem::replace(self, engine);
         (self.out, self.jobs, self.pace.speed) = (old.take_out(), take(&mut old.jobs), old.pace.speed);
@@ -237,8 +243,9 @@ impl Engine {
         old.hand_over(self);
     }
 
-    /// Takes in a call of `window.vitrine`. Scripts know no cover: for them a link waits at its very beginning until it is played, so
-    /// what they get does not depend on how far it was wound. And its lines go on whatever they do.
+    /// Handles a call of `window.vitrine`. Scripts do not see the cover page: for them, a link waits at its
+    /// very beginning until it is played, so results do not depend on how far it has fast-forwarded. A
+    /// script's actions do not cancel the scenario's commands.
     pub fn handle_script(&mut self, message: ToEngine) -> Flow {
         use ToEngine as T;
         let Some(covered) = self.covered.as_mut().filter(|_| self.begin.waiting) else {

@@ -1,4 +1,4 @@
-//! What is durable in the world and not yet in the browser's storage, and the replies that wait for it there.
+//! Durable changes that are not yet in browser storage, and the replies that wait for their commit.
 
 use super::Engine;
 use std::collections::VecDeque;
@@ -6,18 +6,20 @@ use vitrine_core::sim::disk::{ChangeKind, DurableChange};
 use vitrine_core::sim::zones::Zone;
 use vitrine_protocol::FromWorker;
 
-/// So many bytes of changes are stored at once, however fast time goes. Until then they are in memory a second time.
+/// Pending changes above this size, in bytes, are committed at once at any speed. Until then they are a
+/// second copy in memory.
 const WAITING_LEN_MAX: usize = 512 << 10;
 
 #[derive(Default)]
 pub(super) struct Durable {
     changes: Vec<DurableChange>,
-    /// How many bytes of memory they take.
+    /// Their size in memory, in bytes.
     changes_len: usize,
     recording: bool,
-    /// The zones as they were last given to the storage, and how many actions the run had when they were last found to be so.
+    /// The zones last handed to storage, and the run's action count when they were last found unchanged.
     zones: (Vec<Zone>, usize),
-    /// Messages that promise something, each with the virtual instant up to which the storage has to be.
+    /// Messages that imply durability, each with the virtual time up to which storage must be committed
+    /// first.
     held: VecDeque<(u64, FromWorker)>,
 }
 
@@ -31,7 +33,7 @@ impl Durable {
         self.changes.extend(changes);
     }
 
-    /// The changes that wait. None is left.
+    /// Removes and returns the pending changes.
     pub(super) fn take_changes(&mut self) -> Vec<DurableChange> {
         self.changes_len = 0;
         std::mem::take(&mut self.changes)
@@ -50,7 +52,7 @@ impl Durable {
 }
 
 impl Engine {
-    /// Notes changes of what is durable from now on.
+    /// Starts recording durable changes.
     pub fn record(&mut self) {
         self.time.record_durable_changes(true);
         self.durable.recording = true;
@@ -62,7 +64,7 @@ impl Engine {
         self.durable.zones = (self.world().zones(), self.world().actions().len());
     }
 
-    /// Zones are stored with the head, and change no disk.
+    /// Returns true if the zones have changed. They are stored in the header, so no disk change reveals that.
     fn has_other_zones(&mut self) -> bool {
         let actions = self.world().actions().len();
         let are_other = self.durable.zones.1 != actions && self.durable.zones.0 != self.world().zones();
@@ -80,18 +82,18 @@ impl Engine {
         !self.durable.changes.is_empty() || (self.durable.recording && self.has_other_zones())
     }
 
-    /// Whether so much has changed that the next commit should not wait.
+    /// Returns true if so much has changed that the next commit should not wait.
     pub fn has_many_changes(&mut self) -> bool {
         self.has_changes() && self.durable.changes_len > WAITING_LEN_MAX
     }
 
-    /// Nothing is stored of what has happened since the last call: all replies leave, and the changes are dropped.
+    /// Skips storage for everything since the last call: releases all replies and drops the changes.
     pub fn go_without_storage(&mut self) {
         self.take_changes();
         self.release(u64::MAX);
     }
 
-    /// What durably changed, up to now.
+    /// Removes and returns the durable changes up to now.
     pub fn take_changes(&mut self) -> Vec<DurableChange> {
         self.has_changes();
         self.note_zones();
@@ -103,7 +105,7 @@ impl Engine {
         !self.durable.held.is_empty()
     }
 
-    /// Lets the replies go that depend on nothing after this virtual instant.
+    /// Releases the replies that depend on nothing after `committed_us`.
     pub fn release(&mut self, committed_us: u64) {
         let due = self.durable.held.iter().take_while(|(at_us, _)| *at_us <= committed_us).count();
         for (_, message) in self.durable.held.drain(..due) {
@@ -111,13 +113,13 @@ impl Engine {
         }
     }
 
-    /// Sends a message once everything that is durable now is in the browser's storage.
+    /// Queues a message until everything that is durable now has been committed to browser storage.
     pub(super) fn hold(&mut self, message: FromWorker) {
         self.durable.held.push_back((self.time.world().now_us(), message));
     }
 }
 
-/// Adds a message. What a tab goes on printing in the same state, as under MONITOR, joins the message before.
+/// Appends a message. Consecutive output of one tab in the same state, as under MONITOR, is merged.
 fn push_joined(out: &mut Vec<FromWorker>, mut message: FromWorker) {
     if let Some(FromWorker::Terminal { tab: before, entries: all, prompt: last, busy: was }) = out.last_mut()
         && let FromWorker::Terminal { tab, entries, prompt, busy } = &mut message

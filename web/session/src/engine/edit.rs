@@ -1,5 +1,5 @@
-//! Commands that a pane of the page types into a node's terminal. The line is done at once, while the reply comes later and in that
-//! terminal, where the visitor may not be looking: so the pane is told how it ended.
+//! Commands that a panel types into a node's terminal. The scenario command returns at once, but the reply
+//! arrives later in a terminal that the user may not see. So the result is also reported to the panel.
 
 use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
 use vitrine_core::resp::Value;
@@ -14,7 +14,7 @@ use vitrine_protocol::Answer;
 pub struct AwaitedReply {
     terminal: u32,
     text: String,
-    /// Whether the terminal has taken it up: a reply before that is another line's.
+    /// Whether the terminal has started on it. An earlier reply belongs to another line.
     taken: bool,
 }
 
@@ -24,7 +24,8 @@ impl AwaitedReply {
         AwaitedReply { terminal, text: text.to_owned(), taken: false }
     }
 
-    /// A terminal printed something: the reply if it is that, or why there is none, in the terminal's words.
+    /// Handles terminal output. If it ends the awaited command, returns the reply or the terminal's error
+    /// message.
     fn hear(&mut self, terminal: u32, line: &TermLine) -> Option<Result<Value, String>> {
         if self.terminal != terminal {
             return None;
@@ -41,7 +42,8 @@ impl AwaitedReply {
 }
 
 impl Engine {
-    /// Runs a line such as `A1> SET a 1` and shows it as every line; the answer comes with the reply, or at the end of `move-slots`.
+    /// Runs and shows a command such as `A1> SET a 1`. Responds when the reply arrives, or when `move-slots`
+    /// ends.
     pub(super) fn edit(&mut self, id: u32, line: &str) {
         if let Ok(Command::Act(Action::MoveSlots { slots, to, login })) = parse_line(line) {
             let login = login.or_else(|| self.login_to_move(&to));
@@ -63,7 +65,8 @@ impl Engine {
         }
     }
 
-    /// What a move of slots to a node has to log in with. By itself it knows only `requirepass`.
+    /// Returns the credentials for moving slots to a node, if the default is not enough. `move-slots` itself
+    /// knows only `requirepass`.
     fn login_to_move(&self, to: &str) -> Option<Login> {
         let world = self.world();
         let login = logins_of(world, world.node_index(to)?).operator;
@@ -73,7 +76,7 @@ impl Engine {
             .then(|| Login { user: login.name().to_owned(), password: login.password.clone() })
     }
 
-    /// A terminal printed something.
+    /// Handles terminal output, and responds to the edit that it completes.
     pub(super) fn hear_edits(&mut self, terminal: u32, line: &TermLine) {
         let mut ended = None;
         self.edits.retain_mut(|(id, awaited)| {
@@ -93,7 +96,7 @@ impl Engine {
         }
     }
 
-    /// The world is somewhere else: no reply comes.
+    /// Fails all pending edits after a jump in time, because their replies will never arrive.
     pub(super) fn forget_edits(&mut self) {
         for (id, _) in std::mem::take(&mut self.edits) {
             self.answer(id, Err(TAKEN_AWAY.into()));

@@ -1,4 +1,4 @@
-//! What the page is told with each frame: only what changed since the last one.
+//! Builds frames. Each contains only what changed since the previous one.
 
 use super::Engine;
 use crate::memory::Memory;
@@ -7,13 +7,13 @@ use vitrine_protocol::FromWorker;
 use vitrine_protocol::model::crowd;
 use vitrine_protocol::model::{Cluster, Frame, Phase, TapeItem, Time};
 
-/// While time goes on, the nodes are looked at again after this, in milliseconds: under load numbers change with every event, and
-/// nobody reads them sixty times a second.
+/// The interval between refreshes of the node state while time runs, in milliseconds. Under load the numbers
+/// change with every event, and nobody can read them sixty times a second.
 const REFRESH_MS: f64 = 100.0;
-/// The same of a crowd of nodes: it takes some milliseconds to look at.
+/// The same for a large cluster, where a refresh takes several milliseconds.
 const CROWD_REFRESH_MS: f64 = 300.0;
 
-/// What every frame says of time.
+/// The time state that every frame carries.
 #[derive(PartialEq)]
 struct FrameClock {
     now_us: u64,
@@ -21,41 +21,42 @@ struct FrameClock {
     going: bool,
     speed: f64,
     phase: Phase,
-    /// How many actions and events there were, if there is code. It can stop or print while nothing else changes.
+    /// The action and event counts, if the world has apps. An app can stop or print while nothing else
+    /// changes.
     code: Option<(usize, u64)>,
 }
 
-/// The state of the world when the nodes were looked at last.
+/// The state of the world at the last refresh.
 #[derive(Clone, Copy)]
 struct Refresh {
     wall_ms: f64,
     events: u64,
     now_us: u64,
-    /// What was done until then: actions, travels, and the end of the start.
+    /// The action count, the number of jumps in time, and whether the world was starting.
     done: (usize, u64, bool),
 }
 
-/// What the page knows.
+/// The state last sent to the page.
 #[derive(Default)]
 pub(super) struct Sent {
     cluster: Option<Cluster>,
-    /// How many actions the run had at that cluster.
+    /// The run's action count when `cluster` was sent.
     actions: usize,
-    /// Whether it was last told of other nodes than the world began with.
+    /// Whether the last node list differed from the world's initial one.
     has_other_nodes: bool,
     clock: Option<FrameClock>,
     time: Option<Time>,
     refresh: Option<Refresh>,
-    /// The last record of the trace whose packet the page was told of.
+    /// The ID of the last trace record that was scanned for packets.
     pub(super) last_record: u64,
-    /// Whether the page's tape begins anew with the next frame.
+    /// Whether the next frame clears the page's timeline.
     pub(super) tape_reset: bool,
-    /// How many items of the tape the page has.
+    /// The number of timeline items that the page has.
     tape_len: usize,
 }
 
 impl Sent {
-    /// The world is at another instant: the tape begins anew, and the nodes are told of again.
+    /// Handles a jump in time: the timeline and the nodes are sent again.
     pub fn travelled(&mut self, last_record: u64) {
         (self.tape_reset, self.tape_len, self.cluster) = (true, 0, None);
         self.last_record = last_record;
@@ -63,15 +64,15 @@ impl Sent {
 }
 
 impl Engine {
-    /// Nothing is known any more of what the page was told: it showed another world meanwhile.
+    /// Forgets what was sent, because the page has shown another world in the meantime.
     pub fn show_all(&mut self) {
         let last_record = self.sent.last_record;
         self.sent = Sent { last_record, tape_reset: true, ..Sent::default() };
     }
 
-    /// What changed since the last frame, if anything did.
+    /// Returns the changes since the last frame, if any.
     pub fn frame(&mut self) -> Option<Frame> {
-        // Where time is held, what was done may have changed what a lesson waits for.
+        // While time is paused, an action may still have satisfied a lesson's check.
         self.look_at_lesson();
         let time = self.time_view();
         let cluster = self.refresh_due(time.travels).then(|| Memory::cluster(self.time.world()));
@@ -115,7 +116,7 @@ impl Engine {
         Some(frame)
     }
 
-    /// Sends the nodes' configurations again if there are other nodes than the page was told of.
+    /// Resends the nodes' configurations if the set of nodes has changed.
     fn tell_of_nodes(&mut self) {
         let world = self.time.world();
         let seen = std::mem::replace(&mut self.sent.actions, world.actions().len());
@@ -132,15 +133,16 @@ impl Engine {
         }
     }
 
-    /// What happened since the last frame, as the tape shows it.
+    /// Returns the timeline items added since the last frame.
     fn new_on_tape(&mut self) -> Vec<TapeItem> {
         let memory = Memory::of(self.time.world());
         let known = std::mem::replace(&mut self.sent.tape_len, memory.tape_len());
         memory.tape_after(known).cloned().collect()
     }
 
-    /// Whether the nodes are to be looked at for this frame: now and then while time goes on, always while it is held, and at once when
-    /// something was done. A crowd, which takes longest, waits for its turn while time goes on.
+    /// Returns true if this frame should refresh the nodes: periodically while time runs, on any change while
+    /// it is paused, and right after an action. A large cluster is slow to refresh, so it always waits for
+    /// the interval while time runs.
     fn refresh_due(&mut self, travels: u64) -> bool {
         let world = self.time.world();
         let many = crowd(world.setup().nodes.len());

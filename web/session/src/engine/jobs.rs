@@ -1,4 +1,4 @@
-//! What is played in a world of its own beside the one on the page: scenarios for scripts, runbooks, and lessons to find what cannot hold.
+//! Background jobs, each in a separate world: scenarios for scripts, runbook checks, and lesson validation.
 
 use super::lesson::confs;
 use super::lesson::trial::{Trial, Way};
@@ -11,10 +11,10 @@ use vitrine_protocol::lesson::mistakes;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
 
-/// As many events as a lesson may take to be tried.
+/// The maximum number of events for validating a lesson.
 const LESSON_EVENTS_MAX: u64 = 20_000_000;
 
-/// Something that is played, with who asked.
+/// A background job, with the ID of its request.
 pub(super) struct Job {
     id: u32,
     what: JobKind,
@@ -22,39 +22,40 @@ pub(super) struct Job {
 
 enum JobKind {
     Scenario(Box<Player>),
-    /// A lesson on its way to its end, with the likely cause in case it does not get there, and whether the visitor may be asked to run its code.
+    /// A lesson that runs to its end. `cause` is the likely reason if it fails. `may_ask` allows asking the
+    /// user to approve its code.
     Lesson {
         engine: Box<Engine>,
         cause: Option<String>,
         may_ask: bool,
     },
-    /// A lesson that is tried as people do it.
+    /// A lesson that is tested with simulated learners.
     Trial(Box<Trial>),
-    /// The check of a runbook, with the progress that the page was told last.
+    /// A runbook check, with the progress last sent to the page.
     Runbook(Check, Progress),
 }
 
 impl Job {
-    /// A scenario, which is played to its end.
+    /// Creates a job that runs a scenario to its end.
     pub fn scenario(id: u32, player: Player) -> Job {
         Job { id, what: JobKind::Scenario(Box::new(player)) }
     }
 
-    /// Ends it early if it is the check of a runbook.
+    /// Stops the job if it is a runbook check.
     pub fn stop_runbook(&self) {
         if let JobKind::Runbook(check, _) = &self.what {
             check.stop();
         }
     }
 
-    /// How far the check of a runbook is, if the page does not know that yet.
+    /// Returns the progress of a runbook check, if it has changed since it was last sent.
     fn news(&mut self) -> Option<FromWorker> {
         let JobKind::Runbook(check, told) = &mut self.what else { return None };
         let now = check.progress();
         (std::mem::replace(told, now).seconds != now.seconds).then_some(FromWorker::Runbook(now))
     }
 
-    /// Goes on for as long as there is time; gives the answer once it is over.
+    /// Runs while there is time. Returns the result once the job has finished.
     fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Answer, String>> {
         match &mut self.what {
             JobKind::Scenario(player) => {
@@ -94,10 +95,10 @@ impl Job {
     }
 }
 
-/// The job that plays a lesson's own lines.
+/// Creates the job that runs a lesson's own commands.
 ///
 /// # Errors
-/// The mistakes that can be found without playing, a line for each.
+/// The mistakes that can be found without running it, one per line.
 fn rehearsal(text: &str, may_ask: bool) -> Result<JobKind, String> {
     let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
     let found = mistakes::in_text(text).into_iter().chain(confs::in_world(&lesson, text));
@@ -111,7 +112,7 @@ fn rehearsal(text: &str, may_ask: bool) -> Result<JobKind, String> {
 }
 
 impl Engine {
-    /// Tries whether a lesson can be done to its end as it says. A newer text takes the place of one that is still being tried.
+    /// Checks that a lesson can be completed as written. Cancels any lesson that is still being checked.
     pub(super) fn rehearse(&mut self, id: u32, text: &str, may_ask: bool) {
         let is_lesson = |job: &Job| matches!(job.what, JobKind::Lesson { .. } | JobKind::Trial(_));
         let (olds, others): (Vec<Job>, Vec<Job>) =
@@ -126,7 +127,7 @@ impl Engine {
         }
     }
 
-    /// Tries a lesson in all the ways of [`Way::all`].
+    /// Tests a lesson with every strategy in [`Way::all`].
     pub(super) fn try_lesson(&mut self, id: u32, text: &str) {
         match Lesson::parse(text) {
             Ok(lesson) => {
@@ -137,7 +138,7 @@ impl Engine {
         }
     }
 
-    /// Begins to check a runbook. Somebody waits for it, so it comes before other jobs.
+    /// Starts a runbook check. The user is waiting for it, so it goes before other jobs.
     pub(super) fn check_runbook(&mut self, id: u32, text: &str, inputs: runbook::Inputs) {
         match Check::new(self.world(), text, inputs) {
             Ok(check) => self.jobs.push_front(Job { id, what: JobKind::Runbook(check, Progress::default()) }),
@@ -149,7 +150,8 @@ impl Engine {
         self.answer(id, Ok(Answer::Said(runbook::example(self.world()))));
     }
 
-    /// Moves the scenarios to the engine that replaces this one. Checks of runbooks are about this world: drops them, and returns their ids.
+    /// Moves scenario jobs to the engine that replaces this one. Runbook checks depend on this world, so it
+    /// drops them and returns their IDs.
     pub(super) fn hand_over_jobs(&mut self, next: &mut Engine) -> Vec<u32> {
         let mut dropped = Vec::new();
         for job in std::mem::take(&mut self.jobs) {
@@ -162,14 +164,14 @@ impl Engine {
         dropped
     }
 
-    /// Some events of a world that nobody looks at.
+    /// Runs one batch of events in a background world, and discards its output.
     pub fn go_on_alone(&mut self) {
         self.advance(&|| 0.0, 0.0);
         self.release(u64::MAX);
         self.take_out();
     }
 
-    /// Goes on with the first job. Gives whether there was one.
+    /// Advances the first job. Returns true if there was one.
     pub(super) fn play_jobs(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         let Some(job) = self.jobs.front_mut() else { return false };
         let id = job.id;

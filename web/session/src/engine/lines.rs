@@ -1,6 +1,6 @@
-//! Lines of the language for scenarios: what is typed behind `:` in a terminal, and what every button does.
+//! Executes scenario commands, which are typed after `:` in a terminal or sent by buttons.
 //!
-//! A line is shown as it was run and followed by what came of it, so that what was clicked can be pasted into a scenario.
+//! Each command is shown with its result, so that what the user clicked can be pasted into a scenario.
 
 use super::{CLUSTER_TAB, Engine, FastForward};
 use crate::code;
@@ -16,14 +16,14 @@ use vitrine_core::sim::zones::zone_in;
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, Candidate, Completion, Syntax, TermEntry, TermKind};
 
-/// How many letters of code the terminal shows.
+/// The number of characters of code that the terminal shows.
 const CODE_LETTERS: usize = 60;
 
 impl Engine {
-    /// Carries out a line and shows it in a tab, with what came of it.
+    /// Executes a command, and shows it with its result in a tab.
     ///
     /// # Errors
-    /// Why it cannot be done, in a sentence that the tab shows too.
+    /// Why the command failed. The tab shows the same message.
     pub(super) fn line(&mut self, tab: u16, line: &str) -> Result<String, String> {
         let line = line.trim_start().trim_start_matches(PREFIX).trim();
         let parsed = scenario::parse_line(&scenario::with_exact_names(self.world(), line));
@@ -31,10 +31,10 @@ impl Engine {
         self.run_shown(tab, shown, parsed.map_err(|error| refusal(line, &error)))
     }
 
-    /// Carries out actions, and shows their lines in the cluster's terminal.
+    /// Executes actions, and shows their commands in the cluster's terminal.
     ///
     /// # Errors
-    /// Why one cannot be done. Those behind it are not tried.
+    /// Why an action failed. The remaining ones are skipped.
     pub fn act_all(&mut self, actions: Vec<Action>) -> Result<(), String> {
         actions.into_iter().map(Command::Act).try_for_each(|command| {
             let shown = in_short(&command).unwrap_or_else(|| command.to_string());
@@ -48,7 +48,7 @@ impl Engine {
         shown: String,
         parsed: Result<Command, String>,
     ) -> Result<String, String> {
-        // What was answered before stands above it.
+        // Print earlier replies first, so that they appear above the command.
         self.take_terminals();
         self.print(tab, vec![TermEntry::typed(PREFIX, shown)]);
         let before = (self.time.branch(), self.time.here());
@@ -70,18 +70,18 @@ impl Engine {
         result
     }
 
-    /// Carries out lines that somebody waits for.
+    /// Executes commands for the request `id`, and responds to it.
     pub(super) fn line_asked(&mut self, id: u32, lines: &str) {
         code::allow_typed(lines);
         self.asking = Some(id);
         let result = self.lines(CLUSTER_TAB, lines, false);
-        // Unless the line took it, to answer once it is carried out.
+        // A command may have taken the ID, in order to respond when it finishes.
         if self.asking.take().is_some() {
             self.answer(id, result.map(Answer::Said));
         }
     }
 
-    /// Carries out a line about time without showing it.
+    /// Executes a time command without showing it.
     pub(super) fn quiet_line(&mut self, line: &str) -> Result<String, String> {
         match scenario::parse_line(line) {
             Ok(Command::Time(time)) => self.time_line(CLUSTER_TAB, &time),
@@ -121,14 +121,14 @@ impl Engine {
                 {
                     return Err(why);
                 }
-                // A client's number means nothing to a visitor, for it has a name; a fault has none.
+                // Only a fault's number is useful to the user: a client has a name, but a fault does not.
                 let fault = done.number.filter(|_| matches!(action, Action::Fault { .. }));
                 Ok(fault
                     .map_or_else(|| self.what_follows(action), |n| format!("Type :end {n} to undo this.")))
             }
             Command::Say { whom, .. } => {
                 if *whom == Whom::Each {
-                    // Whatever the nodes' terminals print comes here too, from now on.
+                    // From now on, the output of the nodes' terminals is copied to this tab.
                     self.terminals.each = Some(tab);
                 }
                 self.terminals.console.carry_out(&mut self.time, command)?;
@@ -151,7 +151,7 @@ impl Engine {
         }
     }
 
-    /// What to know after an action that has no fault's number.
+    /// Returns the note to show after an action that has no fault number.
     fn what_follows(&self, action: &Action) -> String {
         let world = self.world();
         let entry = |name: &str| world.node_entry(world.node_index(name)?);
@@ -171,7 +171,7 @@ impl Engine {
         said.unwrap_or_default()
     }
 
-    /// Why a node did not start, if it was refused.
+    /// Returns why a node refused to start, if it did.
     fn refused(&self, node: &str) -> Option<String> {
         let entry = self.time.world().node_entries().into_iter().find(|entry| entry.name == node)?;
         match entry.process {
@@ -223,7 +223,7 @@ impl Engine {
         Ok(String::new())
     }
 
-    /// What could stand at a place of a line that is being typed into a tab.
+    /// Returns the completions at `cursor` for a line that is being typed in a tab.
     pub(super) fn complete(&self, tab: u16, line: &str, cursor: usize) -> Completion {
         let world = self.time.world();
         if !line.trim_start().starts_with(PREFIX) {
@@ -238,7 +238,7 @@ impl Engine {
         }
         let found = scenario::complete(line, cursor, &Names::of(world));
         let candidate = |c: scenario::Candidate| Candidate { text: c.text, syntax: c.syntax, help: c.help };
-        // The core gives the parts of the syntax in this order.
+        // The core returns the parts of the syntax in this order.
         let syntax = <[String; 4]>::try_from(found.syntax).ok();
         Completion {
             start: found.start,
@@ -248,7 +248,7 @@ impl Engine {
         }
     }
 
-    /// Ctrl-C in a tab: what runs there ends, and so does what `each>` began from there.
+    /// Handles Ctrl-C: interrupts the tab's command, and any that `each>` started from this tab.
     pub(super) fn interrupt(&mut self, tab: u16) {
         self.take_over();
         let every = self.terminals.each.take_if(|each| *each == tab).is_some();
@@ -261,7 +261,7 @@ impl Engine {
         self.take_terminals();
     }
 
-    /// How safe the last write of a tab is, in words; empty if it is safe, or if the last line was none.
+    /// Describes the risk to a tab's last write. Empty if it is safe, or if the last command was not a write.
     pub(super) fn risk(&self, tab: u16) -> String {
         if !self.terminals.wrote(tab) {
             return String::new();
@@ -288,7 +288,7 @@ impl Engine {
     }
 }
 
-/// A line with long code, a configuration or a file as the terminal shows it: a panel has the rest.
+/// Abbreviates a command that has long code, a long configuration or a file. A panel shows the full text.
 pub(super) fn in_short(command: &Command) -> Option<String> {
     let (name, again, code) = match command {
         Command::Act(upload @ Action::Upload { body: FileBody::Bytes(bytes), .. })
@@ -316,7 +316,7 @@ pub(super) fn in_short(command: &Command) -> Option<String> {
     Some(format!("code {}{again} {start}", scenario::show_name(name)))
 }
 
-/// Why a line that was typed is refused, and where help is.
+/// Returns the error message for an invalid command, with a pointer to the help.
 fn refusal(line: &str, error: &ScenarioError) -> String {
     let verb = line.split_whitespace().next().unwrap_or_default();
     let known = scenario::table::rows().any(|row| row.name.eq_ignore_ascii_case(verb));
@@ -328,7 +328,8 @@ fn refusal(line: &str, error: &ScenarioError) -> String {
     }
 }
 
-/// Where a line for redis-cli begins in a line of the language that is being typed, behind whose name.
+/// If a scenario command contains a redis-cli line, returns its target and the offset at which that line
+/// starts.
 fn line_for_cli(line: &str) -> Option<(&str, usize)> {
     let (verb, rest) = line.trim_start().strip_prefix(PREFIX)?.trim_start().split_once(' ')?;
     let (whom, rest) = match verb.strip_suffix('>') {

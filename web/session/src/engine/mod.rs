@@ -1,8 +1,10 @@
-//! The worker's side of the page, without the browser: one world with its past, how fast its time goes, and what the page is told.
+//! The browser-independent part of the worker: one world with its history, its speed, and the messages for
+//! the page.
 //!
-//! The worker calls [`Engine::handle`] for every message, [`Engine::advance`] in slices of a few milliseconds, and
-//! [`Engine::frame`] at most once per display frame. Replies that a visitor or a script waits for are *held*: they leave
-//! through [`Engine::release`] once the bytes that they promise are committed in the browser's storage.
+//! The worker calls [`Engine::handle`] for every message, [`Engine::advance`] in slices of a few
+//! milliseconds, and [`Engine::frame`] at most once per display frame. Replies to the user or to a script are
+//! *held*: [`Engine::release`] sends them once the data that they acknowledge is committed to browser
+//! storage.
 
 pub mod begin;
 mod cover;
@@ -54,50 +56,50 @@ pub type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
 
 /// The tab of the terminal that follows redirects.
 const CLUSTER_TAB: u16 = 0;
-/// How many records of the trace are kept between two frames.
+/// The number of trace records kept between two frames.
 const RECORDS: usize = 1 << 14;
 
-/// What [`Engine::handle`] leaves to its caller.
+/// What the caller of [`Engine::handle`] has to do next.
 pub enum Flow {
-    /// The engine has done all there is to do.
+    /// Nothing.
     Done,
-    /// The world of a lesson takes the place of this one, which is left as it is until the lesson is left.
+    /// Show a lesson's world instead of this one, which stays unchanged until the lesson is closed.
     Lesson {
-        /// The answer's id.
+        /// The request's ID.
         id: u32,
         /// The lesson's world.
         engine: Box<Engine>,
     },
 }
 
-/// One world, and all that follows it for the page. Each part of it that has a file of its own has its state there too.
+/// One world, and the state that the page needs for it. Each submodule defines its own part of that state.
 pub struct Engine {
     time: Timeline,
     seed: u64,
     restored: bool,
-    /// How the world began, and what is still to happen in it by itself.
+    /// The world's origin, and its remaining scenario commands.
     begin: Beginning,
-    /// The cover of a shared run, until the visitor takes over.
+    /// The playback state of a shared run, until the user takes over.
     covered: Option<Box<cover::Covered>>,
     readiness: Readiness,
     pace: Pace,
-    /// Time that goes on as fast as it can, up to something.
+    /// The running fast-forward, if any.
     fast_forward: Option<FastForward>,
-    /// Whether a fast-forward was answered, and the frame of its end is still to be sent.
+    /// Whether a fast-forward's request was answered, and its final frame has not been sent yet.
     ended_way: bool,
     terminals: Terminals,
-    /// Who asked for the line that is being carried out.
+    /// The ID of the request whose command is being executed.
     asking: Option<u32>,
-    /// Lines that run one after the other.
+    /// Commands that wait to run in sequence.
     queues: queue::Queues,
-    /// Commands of panes that wait for their replies, with who asked.
+    /// Panel commands that wait for their replies, with their request IDs.
     edits: Vec<(u32, edit::AwaitedReply)>,
     move_shown: slot_move::MoveShown,
     /// The lesson that is open, if one is.
     lesson: Option<lesson::LessonRun>,
     scripts: Scripts,
     pending: pending::Pending,
-    /// Scenarios that are played in a world of their own, with who asked.
+    /// Background jobs, each in a separate world.
     jobs: VecDeque<jobs::Job>,
     teaching: teach::Teaching,
     sent: Sent,
@@ -106,10 +108,10 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// A new cluster.
+    /// Creates the default cluster.
     ///
     /// # Errors
-    /// The world cannot be made.
+    /// The world cannot be created.
     pub fn new(seed: u64) -> Result<Engine, String> {
         let text = scenario_text(&seed_text(seed), SIX_NODES);
         let setup = Scenario::parse(&text).map_err(|error| error.to_string())?.setup;
@@ -156,7 +158,7 @@ impl Engine {
         }
     }
 
-    /// What the page is told first.
+    /// Returns the first message about this world.
     pub fn boot(&self) -> Boot {
         Boot {
             seed: seed_text(self.seed),
@@ -199,27 +201,27 @@ impl Engine {
         self.time.world().now_us()
     }
 
-    /// What the clocks of the cluster show, in microseconds since the Unix epoch.
+    /// Returns the cluster's wall-clock time, in microseconds since the Unix epoch.
     pub fn wall_us(&self) -> u64 {
         self.time.world().setup().wall_us.saturating_add(self.time.world().now_us())
     }
 
-    /// The world, to be read.
+    /// Returns the current world.
     pub fn world(&self) -> &World {
         self.time.world()
     }
 
-    /// The runs of this world, to be read.
+    /// Returns the world's history and branches.
     pub fn timeline(&self) -> &Timeline {
         &self.time
     }
 
-    /// What the charts are drawn from.
+    /// Returns the samples for the charts.
     pub fn samples(&self) -> &Samples {
         &Memory::of(self.world()).samples
     }
 
-    /// Messages for the page.
+    /// Removes and returns the queued messages for the page.
     pub fn take_out(&mut self) -> Vec<FromWorker> {
         std::mem::take(&mut self.out)
     }
@@ -228,7 +230,7 @@ impl Engine {
         self.out.push(FromWorker::Answer { id, result });
     }
 
-    /// Takes in a message of the page.
+    /// Handles a message from the page.
     pub fn handle(&mut self, message: ToEngine) -> Flow {
         match message {
             ToEngine::Lesson { id, text, step, own } => {
@@ -323,7 +325,7 @@ impl Engine {
         }
     }
 
-    /// What follows from events that happened: replies, and whether the cluster is ready.
+    /// Processes the effects of a batch of events: queued commands, replies, readiness and the lesson.
     fn after_events(&mut self) {
         self.go_on_with_queues();
         self.take_terminals();
@@ -340,7 +342,7 @@ impl Engine {
     }
 }
 
-/// A seed for a new cluster out of random bytes: short, so that it can be read out.
+/// Turns random bytes into a seed for a new cluster. It is short, so that it can be read aloud.
 pub fn fresh_seed(bytes: [u8; 4]) -> u64 {
     u64::from(u32::from_le_bytes(bytes))
 }

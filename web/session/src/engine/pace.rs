@@ -1,26 +1,27 @@
-//! How fast virtual time goes on: in slices of real time, at the speed that the visitor chose.
+//! Advances virtual time in slices of real time, at the speed that the user chose.
 
 use super::Engine;
 use super::lesson::LOOK_US as LESSON_LOOK_US;
 use crate::code::until_stalled;
 use crate::device;
 
-/// How many events happen between two looks at the clock, if nothing waits for each of them.
+/// The number of events between two checks of the clock, unless a script is waiting for a reply.
 pub(super) const EVENTS_PER_LOOK: u64 = 64;
-/// Wall time that is made up for at the most, in milliseconds: after a longer gap (a sleeping laptop) time just goes on.
+/// The maximum wall time to catch up on, in milliseconds. The rest of a longer gap (a sleeping laptop) is
+/// skipped.
 const CATCH_UP_MS: f64 = 100.0;
-/// How often the memory for the past is set anew, in virtual microseconds.
+/// The interval at which the checkpoint budget is recomputed, in virtual microseconds.
 const LIMIT_PERIOD_US: u64 = 10_000_000;
 
 pub(super) struct Pace {
     pub playing: bool,
-    /// In times of real time.
+    /// As a multiple of real time.
     pub speed: f64,
-    /// Where virtual time should be, with fractions.
+    /// The virtual time to reach, including fractions of a microsecond.
     pub target_us: f64,
     /// When the last slice began, on the worker's clock.
     pub last_wall_ms: Option<f64>,
-    /// When the memory for the past was last set, in virtual microseconds.
+    /// When the checkpoint budget was last set, in virtual microseconds.
     limited_us: u64,
 }
 
@@ -29,9 +30,9 @@ impl Pace {
         Pace { playing: true, speed: 1.0, target_us: now_us as f64, last_wall_ms: None, limited_us: now_us }
     }
 
-    /// Wall time has passed: virtual time should have gone on by `dt_ms` at the speed.
+    /// Advances the target by `dt_ms` of wall time at the current speed.
     fn pass(&mut self, dt_ms: f64, now_us: u64) {
-        // A machine that cannot keep up falls behind for good, instead of more and more.
+        // Cap the lead, so that a slow machine drops time instead of building up a backlog.
         let lead_max_us = CATCH_UP_MS * 1000.0 * self.speed;
         self.target_us = (self.target_us + dt_ms * 1000.0 * self.speed).min(now_us as f64 + lead_max_us);
     }
@@ -67,13 +68,14 @@ impl Engine {
         }
     }
 
-    /// How many events happen between two looks at the clock and at what came in. A script waits for every single
-    /// reply: one that came in the middle of a slice must not be seen at its end, where time may be held.
+    /// Returns the number of events to run before checking the clock and replies. A script has to see each
+    /// reply at once, and not at the end of a batch, when time may be paused.
     pub(super) fn events_per_look(&self) -> u64 {
         if self.scripts.busy() { 1 } else { EVENTS_PER_LOOK }
     }
 
-    /// What the past may take depends on the files and the nodes, which grow.
+    /// Recomputes the checkpoint budget periodically, because it depends on the files and the number of
+    /// nodes.
     fn limit_past(&mut self) {
         if self.now_us().abs_diff(self.pace.limited_us) >= LIMIT_PERIOD_US {
             self.pace.limited_us = self.now_us();
@@ -82,7 +84,7 @@ impl Engine {
         }
     }
 
-    /// Lets time go on for up to `budget_ms` of wall time. Gives whether there is more to do at once.
+    /// Runs the simulation for up to `budget_ms` of wall time. Returns true if more work is ready.
     pub fn advance(&mut self, clock_ms: &dyn Fn() -> f64, budget_ms: f64) -> bool {
         self.follow_cover();
         self.limit_past();
@@ -97,7 +99,7 @@ impl Engine {
             let Some(reached) = self.go_on() else { break false };
             self.after_events();
             if reached {
-                // No event is left: every process has ended, so nothing more can come of the start.
+                // No events are left: every process has exited, so startup cannot progress.
                 if self.starting() && !self.begin.waiting && self.fast_forward.is_none() {
                     self.started();
                 }
@@ -118,9 +120,10 @@ impl Engine {
         covers || foresees || plays || teaches || more
     }
 
-    /// Some events, as far as time may go now. Gives whether it has gone as far; nothing while time is held.
+    /// Runs one batch of events towards the target time. Returns whether it was reached, or `None` while time
+    /// is paused.
     fn go_on(&mut self) -> Option<bool> {
-        // Also while time is held, so that the answer is there for a single step.
+        // Poll the app even while time is paused, so that its answer is ready for a single step.
         if self.world().waits_for_app() {
             return None;
         }
@@ -128,7 +131,7 @@ impl Engine {
             return Some(self.go_on_fast());
         }
         if self.lesson_walks() {
-            // A lesson on its way looks at its checks as often as one that a learner does.
+            // Automatic execution evaluates the checks as often as a learner's session does.
             self.pass(self.now_us() + LESSON_LOOK_US, self.events_per_look());
             return Some(false);
         }

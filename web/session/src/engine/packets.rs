@@ -1,4 +1,4 @@
-//! The packets that the stage draws, from the records of the trace.
+//! Extracts the packets that the diagram draws from the trace.
 
 use super::Engine;
 use std::collections::BTreeMap;
@@ -7,21 +7,22 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::model::crowd;
 use vitrine_protocol::model::{Kind, Message, NodeIndex, Traffic};
 
-/// Up to this speed, what clients send and hear is drawn packet by packet.
+/// Up to this speed, client requests and replies are drawn individually.
 const REQUESTS_UP_TO_SPEED: f64 = 0.1;
-/// From this speed on, heartbeats become the weight of lines.
+/// From this speed on, heartbeats are shown as line thickness.
 const TRAFFIC_FROM_SPEED: f64 = 10.0;
 
-/// Which packets are drawn one by one.
+/// Selects the packets that are drawn individually.
 struct Drawn {
-    /// How many nodes there are: hosts from this number on are clients.
+    /// The number of nodes. Hosts from this index on are clients.
     nodes: u32,
     heartbeats: bool,
     clients: bool,
 }
 
 impl Drawn {
-    /// The packets up to a record that are still on their way. After a travel the page has not seen them leave.
+    /// Returns the packets up to `last_record` that are still in flight. After a jump in time, the page has
+    /// not seen them being sent.
     fn in_flight(&self, world: &World, last_record: u64) -> impl Iterator<Item = Message> {
         let on_way = world.in_flight().into_iter().filter(move |m| m.id <= last_record && !m.lost);
         on_way.filter_map(|m| {
@@ -49,20 +50,20 @@ impl Drawn {
 }
 
 impl Engine {
-    /// Lets the trace skip what a workload sends and writes, unless that is drawn. "Why?" then plays the last stretch of the run again. A
-    /// crowd has too few checkpoints for that.
+    /// Stops tracing workload traffic unless it is drawn. "Why?" then replays the last part of the run. A
+    /// large cluster has too few checkpoints for that, so it is always traced.
     pub(super) fn choose_records(&mut self) {
         let world = self.time.world();
         let is_drawn = self.pace.speed <= REQUESTS_UP_TO_SPEED;
         self.time.skip_traffic(world.is_under_load() && !is_drawn && !crowd(world.setup().nodes.len()));
     }
 
-    /// Packets since the last frame: those that are drawn one by one, those of before that were dropped meanwhile, and how many others
-    /// each pair of nodes exchanged.
+    /// Returns the packets since the last frame: those drawn individually, the IDs of earlier ones that were
+    /// dropped, and counts of the rest for each pair of nodes.
     pub(super) fn packets(&mut self) -> (Vec<Message>, Vec<u64>, Vec<Traffic>) {
         let nodes = self.time.world().setup().nodes.len();
         if crowd(nodes) {
-            // Nobody draws them: they are some thousands in each frame.
+            // They are not drawn: there are thousands in each frame.
             self.sent.last_record = self.time.world().trace().last_id();
             return Default::default();
         }

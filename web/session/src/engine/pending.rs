@@ -1,10 +1,10 @@
-//! Calls of `window.vitrine` that wait for something, and how they still settle when the page pauses or replaces their world.
+//! Makes sure that pending `window.vitrine` calls settle when the page pauses or replaces their world.
 
 use super::Engine;
 use vitrine_protocol::{FromWorker, ToEngine};
 
-/// How long a call waits for a link's run to be started, in milliseconds. A script that calls `run()` itself does so well within this,
-/// and gets exactly the run that it asked for.
+/// How long a call waits before a link's run is started for it, in milliseconds. A script that calls `run()`
+/// itself does so well within this, and gets exactly the run that it asked for.
 const GRACE_MS: f64 = 1000.0;
 const REPLACED: &str = "Another cluster was opened before this finished. Start it again.";
 const ENDED_DOWN: &str =
@@ -25,7 +25,7 @@ impl Engine {
         self
     }
 
-    /// Ends a pause of the page in which a call has waited for too long.
+    /// Resumes time, or rejects the calls, once a call has waited too long in a pause that the page made.
     pub(super) fn resume_for_scripts(&mut self, now_ms: f64) {
         let is_paused = self.pending.paused_by_page && !self.pace.playing && self.fast_forward.is_none();
         let awaits_ready =
@@ -36,7 +36,7 @@ impl Engine {
             if self.begin.waiting || self.scripts.busy() {
                 self.play(true);
             } else {
-                // The end of a run is there to be looked at, so a call that only reads leaves it.
+                // A run pauses at its end for inspection, so a read-only call must not resume it.
                 self.reject_ready(ENDED_DOWN);
             }
         }

@@ -1,26 +1,26 @@
-//! Lines that run one after the other: a rolling restart waits for the cluster to be whole before it goes on.
+//! Runs commands in sequence, so that a rolling restart can wait for the cluster to recover between nodes.
 //!
-//! Several lines come as one text. They run at once as long as none has to wait; an expectation that may take a while
-//! (`expect whole within 2m`) and time that goes on (`run for 10s`) hold up what is behind them in the same text, and nothing else.
-//! So does a line for redis-cli in a text that was pasted into a terminal, until it is answered.
+//! A batch of commands arrives as one text, and runs immediately until a command has to wait. An expectation
+//! with a timeout (`expect whole within 2m`) or a time command (`run for 10s`) delays the rest of its own
+//! batch, and nothing else. So does a redis-cli line in pasted text, until its reply arrives.
 
 use super::Engine;
 use std::collections::VecDeque;
 use vitrine_core::sim::scenario::{Command, PREFIX, parse_line};
 use vitrine_protocol::{TermEntry, TermKind};
 
-/// How often an expectation is looked at, in virtual microseconds.
+/// The interval at which an expectation is evaluated, in virtual microseconds.
 const LOOK_US: u64 = 10_000;
-/// How many texts can wait at a time.
+/// The maximum number of waiting batches.
 const QUEUES_MAX: usize = 100;
 
-/// What is waited for.
+/// What a batch is waiting for.
 enum Wait {
-    /// That this holds, until an instant.
+    /// An expectation, with its deadline.
     For(Command, u64),
-    /// That time has gone as far as a line said.
+    /// The end of a time command.
     FastForward,
-    /// That the tab's redis-cli has answered what the text typed into it.
+    /// The reply to a line that the batch typed into the tab's redis-cli.
     Reply,
 }
 
@@ -28,44 +28,45 @@ struct Queue {
     tab: u16,
     lines: VecDeque<String>,
     wait: Option<Wait>,
-    /// It was typed: only what begins with [`PREFIX`] is of the language, and what is refused stops nothing.
+    /// Whether it was typed or pasted. Then only lines with [`PREFIX`] are scenario commands, and an error
+    /// does not stop the batch.
     by_hand: bool,
-    /// Something of it went to redis-cli.
+    /// Whether any of its lines went to redis-cli.
     to_cli: bool,
 }
 
 impl Queue {
-    /// Whether a line of it is for redis-cli.
+    /// Returns true if this line of the batch goes to redis-cli.
     fn is_for_cli(&self, line: &str) -> bool {
         self.by_hand && !line.trim_start().starts_with(PREFIX)
     }
 }
 
-/// The texts of which something is still to come.
+/// The batches that have not finished.
 #[derive(Default)]
 pub struct Queues {
     all: Vec<Queue>,
-    /// What the line that was just run waits for.
+    /// What the command that just ran is waiting for.
     new: Option<Wait>,
     looked_us: u64,
-    /// How often what was to come was called off.
+    /// How often the queues were cancelled.
     called_off: u64,
-    /// How often time was sent on its way.
+    /// The number of fast-forwards started.
     set_outs: u64,
 }
 
 impl Queues {
-    /// The line that is being run is over once this holds, or has failed at that instant.
+    /// Makes the current command wait until the expectation passes, or fail at `until_us`.
     pub fn wait(&mut self, command: Command, until_us: u64) {
         self.new = Some(Wait::For(command, until_us));
     }
 
-    /// The line that is being run is over once time has gone as far as it says.
+    /// Makes the current command wait for the fast-forward that it started.
     pub fn set_out(&mut self) {
         self.set_outs += 1;
     }
 
-    /// Nothing of what is still to come happens.
+    /// Cancels all waiting batches.
     pub fn call_off(&mut self) {
         self.all.clear();
         self.called_off += 1;
@@ -73,11 +74,12 @@ impl Queues {
 }
 
 impl Engine {
-    /// Runs lines in order, and shows them in a tab with what came of them; `by_hand` if they were typed or pasted there, among lines for
-    /// redis-cli.
+    /// Runs commands in order, and shows them with their results in a tab. `by_hand` means that they were
+    /// typed or pasted there, possibly mixed with redis-cli lines.
     ///
     /// # Errors
-    /// Why one of those that ran at once cannot be done; what is behind it does not run. By hand, all run that can.
+    /// A command that ran immediately failed, and the rest were skipped. With `by_hand`, a failure skips
+    /// nothing.
     pub(super) fn lines(&mut self, tab: u16, text: &str, by_hand: bool) -> Result<String, String> {
         let lines = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
         let mut queue = Queue { tab, lines, wait: None, by_hand, to_cli: false };
@@ -93,7 +95,7 @@ impl Engine {
         Ok(said)
     }
 
-    /// Runs what need not wait; gives what the last line said.
+    /// Runs commands until one has to wait. Returns the output of the last one.
     fn run_queue(&mut self, queue: &mut Queue) -> Result<String, String> {
         let mut said = String::new();
         while queue.wait.is_none() {
@@ -122,8 +124,8 @@ impl Engine {
         Ok(said)
     }
 
-    /// Whether the next line has to wait for an answer to what its text typed before. Where time is held none comes, so what sets it going
-    /// does not wait.
+    /// Returns true if the next command has to wait for the reply to an earlier line of its batch. No reply
+    /// arrives while time is paused, so a time command does not wait then.
     fn awaits_reply(&self, queue: &Queue) -> bool {
         let goes_on = self.pace.playing || self.fast_forward.is_some();
         queue.to_cli
@@ -133,12 +135,12 @@ impl Engine {
             })
     }
 
-    /// Goes on with what waits, if it may.
+    /// Resumes the batches whose wait is over.
     pub(super) fn go_on_with_queues(&mut self) {
         let now_us = self.now_us();
         let looked_us = self.queues.looked_us;
         let soon = now_us >= looked_us && now_us < looked_us + LOOK_US;
-        // Whoever waits for something is looked at now and then; who waits for time goes on as soon as it is there.
+        // Expectations are polled at an interval. Other waits end as soon as they are over.
         if self.queues.all.iter().all(|queue| soon && matches!(queue.wait, Some(Wait::For(..)))) {
             return;
         }
@@ -185,7 +187,7 @@ impl Engine {
                 left.push(queue);
             }
         }
-        // One of them may have healed everything.
+        // One of the batches may have run `heal`, which cancels all of them.
         if self.queues.called_off == called_off {
             left.append(&mut self.queues.all);
             self.queues.all = left;

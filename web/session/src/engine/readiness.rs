@@ -1,4 +1,4 @@
-//! When the world can be shown, and who waits for that.
+//! Detects when the world is ready, and answers the calls that wait for that.
 
 use super::{CLUSTER_TAB, Engine};
 use vitrine_core::sim::fault::Action;
@@ -6,23 +6,23 @@ use vitrine_protocol::Answer;
 use vitrine_protocol::model::Phase;
 use vitrine_protocol::model::crowd;
 
-/// A cluster that is not ready after this is shown as it is, in virtual microseconds.
+/// A cluster that is not ready after this time is shown anyway. In virtual microseconds.
 pub(super) const READY_PATIENCE_US: u64 = 60_000_000;
-/// Looking for readiness costs a view of all nodes: so often, in virtual microseconds.
+/// The interval between readiness checks, in virtual microseconds. Each one inspects all nodes.
 const LOOK_EVERY_US: u64 = 50_000;
-/// The same of a crowd.
+/// The same for a large cluster.
 const CROWD_LOOK_EVERY_US: u64 = 500_000;
 const BEGINS_DOWN: &str =
     "The cluster starts with a failure, so it is not ready. vitrine.cluster() shows its state.";
 
 pub(super) struct Readiness {
-    /// Whether the cluster is still being formed, or nodes read their files.
+    /// Whether the cluster is still forming, or nodes are loading their files.
     pub starting: bool,
     looked_at_us: u64,
-    /// Who is to be told when the cluster is ready.
+    /// The IDs of the requests that wait for readiness.
     waiting: Vec<u32>,
-    /// How many actions the world had when its start was over: a lesson was prepared, or the cluster failed to come up. Until the next
-    /// action, there is nothing to wait for.
+    /// The world's action count when startup ended, because a lesson was prepared or the cluster failed to
+    /// come up. Until the next action, there is nothing to wait for.
     actions_at_start: Option<usize>,
 }
 
@@ -45,14 +45,14 @@ impl Default for Readiness {
 }
 
 impl Engine {
-    /// Whether the cluster is still being formed, or nodes read their files.
+    /// Returns true while the cluster is forming, or nodes are loading their files.
     pub fn starting(&self) -> bool {
         self.readiness.starting
     }
 
     pub(super) fn answer_when_ready(&mut self, id: u32) {
         self.readiness.waiting.push(id);
-        // At once: time may be held.
+        // Check immediately, because time may be paused.
         self.look_for_ready();
     }
 
@@ -70,7 +70,7 @@ impl Engine {
         }
     }
 
-    /// Looks whether the cluster is ready, if somebody wants to know and some time has passed since the last look.
+    /// Checks readiness if it is needed and the interval has passed.
     pub(super) fn look_for_ready_again(&mut self) {
         let wanted = self.readiness.starting || self.readiness.is_awaited();
         let many = crowd(self.time.world().setup().nodes.len());
@@ -107,12 +107,12 @@ impl Engine {
         }
     }
 
-    /// The world is shown from now on, ready or not.
+    /// Ends startup, whether or not the world is ready.
     pub(super) fn started(&mut self) {
         self.readiness.starting = false;
-        // Redis writes a new replica's role to nodes.conf without an fsync; the kernel would take half a minute. An operator
-        // who has just formed a cluster runs `sync` on every host, so that a tab closed at once brings the replicas back.
-        // In a scenario only what it says is done.
+        // Redis writes a new replica's role to nodes.conf without an fsync, and the kernel would take half a
+        // minute to flush it. So run `sync` on every host, as an operator would, and the replicas survive if
+        // the tab closes right away. A scenario gets no extra actions.
         let nodes = self.time.world().setup().nodes.iter().filter(|_| !self.begin.scripted);
         let names: Vec<String> = nodes.map(|n| n.name.clone()).collect();
         for node in names {

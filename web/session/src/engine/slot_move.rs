@@ -1,4 +1,4 @@
-//! What the page shows of the line `move-slots`: its commands in the tabs of their nodes, its progress, and how it ended.
+//! Shows a `move-slots` command: its Redis commands in the nodes' tabs, its progress, and its result.
 
 use super::terminals::entry;
 use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
@@ -8,23 +8,23 @@ use vitrine_protocol::questions::slots::Progress;
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, TermEntry};
 
-/// How much of the world's moves the page has been told.
+/// How much of the slot moves has been sent to the page.
 #[derive(Default)]
 pub(super) struct MoveShown {
-    /// How many commands and replies.
+    /// The number of commands and replies.
     lines: u64,
-    /// The id of the question that is answered when the move ends.
+    /// The ID of the request to answer when the move ends.
     pub asked: Option<u32>,
 }
 
 impl Engine {
-    /// How far the move of slots is, if one runs.
+    /// Returns the progress of the running slot move, if any.
     pub fn slot_move_progress(&self) -> Option<Progress> {
         let SlotMove { to, slots, moved, keys, now, ended, .. } = self.world().slot_move()?;
         ended.is_none().then_some(Progress { to, slots, moved, keys, now })
     }
 
-    /// Shows what is new of a move. A move ends with a reply, or with a line that says why there is none.
+    /// Prints a move's new output. A move always ends with output: a reply, or the reason why there is none.
     pub(super) fn show_slot_move(&mut self) {
         let mut tabs: BTreeMap<u16, Vec<TermEntry>> = BTreeMap::new();
         for (node, line) in self.world().slot_move_lines(self.move_shown.lines) {
@@ -45,7 +45,7 @@ impl Engine {
         }
     }
 
-    /// The world is at another instant. A move that ran then is shown from there on.
+    /// Handles a jump in time. A move that was running at the new time is shown from there on.
     pub(super) fn resume_slot_move(&mut self) {
         self.move_shown.lines = self.world().slot_move_line_count();
         if !self.world().moves_slots()
@@ -55,7 +55,7 @@ impl Engine {
         }
     }
 
-    /// How the last move ended, in sentences; nothing while it runs.
+    /// Describes the result of the last move. Returns `None` while it runs.
     fn end_of_slot_move(&self) -> Option<Result<String, String>> {
         let SlotMove { to, slots, keys, now, ended, .. } = self.world().slot_move()?;
         Some(match (ended?, now) {
@@ -68,7 +68,7 @@ impl Engine {
         })
     }
 
-    /// Where a slot was left on its way, and what can be done with it.
+    /// Describes the state of a slot after an interrupted move, and how to continue or cancel.
     fn left_at(&self, slot: u16, source: &str, target: &str) -> String {
         let view = |name: &str| self.time.world().node(name).and_then(|n| n.cluster_view());
         let (Some(from), Some(to)) = (view(source), view(target)) else {

@@ -1,4 +1,4 @@
-//! Answers what the page asks about handouts and results. What has to be played is played beside the world that is shown.
+//! Handles requests about handouts and results. Lessons and results run in background worlds.
 
 use super::Engine;
 use super::lesson::handout::Walk;
@@ -8,7 +8,7 @@ use serde::Serialize;
 use vitrine_protocol::teach::Teach;
 use vitrine_protocol::{Answer, wire};
 
-/// What is being played for the page, each with the id of its question. A newer one takes the place of the older one.
+/// The running jobs, each with its request ID. A new job replaces the previous one of its kind.
 #[derive(Default)]
 pub(super) struct Teaching {
     handout: Option<(u32, Box<Walk>)>,
@@ -52,7 +52,7 @@ impl Engine {
         }
     }
 
-    /// Goes on for as long as there is time. Gives whether there is more to do.
+    /// Runs the jobs while there is time. Returns true if work remains.
     pub(super) fn play_for_teacher(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         if let Some((id, walk)) = self.teaching.handout.take_if(|(_, walk)| walk.go_on(has_time)) {
             self.teaching.pictures = walk.worlds;
@@ -69,7 +69,7 @@ impl Engine {
     }
 }
 
-/// Asks as the page does, and waits for the answer.
+/// Sends a request as the page does, and waits for the response.
 #[cfg(test)]
 pub(super) fn asked<A: serde::de::DeserializeOwned>(engine: &mut Engine, what: Teach) -> Result<A, String> {
     use vitrine_protocol::{FromWorker, ToEngine};

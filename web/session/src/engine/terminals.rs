@@ -1,4 +1,4 @@
-//! The terminal's tabs: what is typed there goes to the redis-cli of the tab, and what that prints goes to the page.
+//! The terminal tabs: sends input to each tab's redis-cli, and its output to the page.
 
 use super::{CLUSTER_TAB, Engine};
 use crate::acks::Acks;
@@ -12,26 +12,27 @@ use vitrine_core::sim::terminal;
 use vitrine_core::sim::terminal::TermLine;
 use vitrine_protocol::{FromWorker, INTERRUPT, TermEntry, TermKind};
 
-/// What is said when a node that a redirect leads to asks for a login.
+/// The note shown when the target of a redirect requires authentication.
 const LOG_IN_AGAIN: &str =
     "A redirect opens a new connection, which is not logged in. Type AUTH again, then repeat the command.";
 
 pub(super) struct Terminals {
-    /// Who types: the terminals of the tabs.
+    /// Owns the tabs' terminals.
     pub console: Console,
-    /// What each terminal's writes came to.
+    /// The write counter of each tab.
     acks: BTreeMap<u16, Acks>,
     /// Whether the last reply in each tab acknowledged a write.
     wrote: BTreeMap<u16, bool>,
-    /// The tab that shows what all nodes' terminals print, since `each>` was typed there.
+    /// The tab in which `each>` was typed. It shows the output of all nodes' terminals.
     pub each: Option<u16>,
-    /// The tabs of which the page was last told that a reply is waited for.
+    /// The tabs last reported to the page as waiting for a reply.
     busy: BTreeSet<u16>,
-    /// While the past is played: how many actions the world had when the tabs last looked for their terminals.
+    /// While the past is replayed: the world's action count when the tabs were last matched to their
+    /// terminals.
     resumed_at: Option<usize>,
     /// Whether the last command of the first tab was redirected.
     was_redirected: bool,
-    /// Up to this instant the terminals have said why manual failovers wait.
+    /// The time up to which delays of manual failovers have been explained in the terminals.
     pub explained_us: u64,
 }
 
@@ -54,7 +55,7 @@ impl Terminals {
         self.wrote.get(&tab) == Some(&true)
     }
 
-    /// Follows what the first tab prints. Gives whether a command has lost its login to a redirect.
+    /// Scans the first tab's output. Returns true if a redirect made a command fail with NOAUTH.
     fn loses_login(&mut self, lines: &[TermLine]) -> bool {
         let mut is_lost = false;
         for line in lines {
@@ -82,7 +83,7 @@ impl Terminals {
     }
 }
 
-/// Whether a line of the language for scenarios was typed as if it were a command of Redis.
+/// Returns true if a scenario command was typed without its prefix, as if it were a Redis command.
 fn lacks_prefix(line: &str) -> bool {
     let word = line.split_whitespace().next().unwrap_or_default();
     command_table::lookup(word.as_bytes()).is_none()
@@ -108,7 +109,7 @@ impl Engine {
             }
         };
         let terminal = self.terminals.console.terminal(&mut self.time, whom)?;
-        // Somebody may copy a line from the text of a lesson, with its `$addr(A1)`.
+        // The user may copy a command from a lesson's text, with a placeholder such as `$addr(A1)`.
         let expanded = self.lesson.as_ref().and_then(|_| expand(self.world(), line).ok());
         self.time.type_line(terminal, expanded.as_deref().unwrap_or(line))?;
         self.take_terminals();
@@ -121,7 +122,8 @@ impl Engine {
         Ok(())
     }
 
-    /// The world is at another instant: each tab has the terminal that it had then, with its connection. Gives whether any tab had or has one.
+    /// After a jump in time, gives each tab the terminal and connection that it had at that time. Returns
+    /// true if any tab had or has a terminal.
     pub(super) fn resume_terminals(&mut self) -> bool {
         let before = self.open_terminals();
         let mut console = std::mem::take(&mut self.terminals.console);
@@ -131,13 +133,13 @@ impl Engine {
         let tabs: BTreeSet<u16> =
             before.into_iter().chain(self.open_terminals()).map(|(tab, _)| tab).collect();
         for &tab in &tabs {
-            // For the prompt, and whether a reply is waited for.
+            // Updates the prompt and the busy state.
             self.print(tab, Vec::new());
         }
         !tabs.is_empty()
     }
 
-    /// A past that is played opens its terminals again.
+    /// Picks up the terminals that are reopened while the past is replayed.
     fn follow_past_terminals(&mut self) {
         let Some(seen) = self.terminals.resumed_at else { return };
         let actions = self.time.world().actions();
@@ -149,7 +151,7 @@ impl Engine {
         self.terminals.resumed_at = self.time.in_the_past().then_some(actions.len());
     }
 
-    /// The tabs that have a terminal, with its number.
+    /// Returns the tabs that have a terminal, each with the terminal's number.
     pub(super) fn open_terminals(&self) -> Vec<(u16, u32)> {
         let tab = |whom: &Whom| match whom {
             Whom::Node(name) => self.time.world().node_index(name).map(|n| n as u16 + 1),
@@ -160,12 +162,12 @@ impl Engine {
         all.filter_map(|(whom, terminal)| Some((tab(whom)?, terminal))).collect()
     }
 
-    /// The terminal of a tab, by number, if it has one yet.
+    /// Returns the number of a tab's terminal, if it has one yet.
     pub(super) fn terminal(&self, tab: u16) -> Option<u32> {
         self.open_terminals().into_iter().find(|(t, _)| *t == tab).map(|(_, terminal)| terminal)
     }
 
-    /// Whether a reply is waited for in a tab.
+    /// Returns true if a tab is waiting for a reply.
     pub fn busy(&self, tab: u16) -> bool {
         self.terminal(tab).is_some_and(|terminal| self.time.world().terminal_busy(terminal))
     }
@@ -179,12 +181,12 @@ impl Engine {
         }
     }
 
-    /// A remark in a terminal.
+    /// Prints a note in a tab.
     pub(super) fn note(&mut self, tab: u16, text: String) {
         self.print(tab, vec![TermEntry::own(TermKind::Note, text)]);
     }
 
-    /// Lines of the page itself in a terminal.
+    /// Prints entries in a tab, after the next commit.
     pub(super) fn print(&mut self, tab: u16, entries: Vec<TermEntry>) {
         let terminal = self.terminal(tab);
         let message = self.printed(tab, terminal, entries);
@@ -203,16 +205,16 @@ impl Engine {
         FromWorker::Terminal { tab, entries, prompt, busy }
     }
 
-    /// Takes what the terminals printed: who waits for a reply hears it, and the page shows it.
+    /// Passes new terminal output to the page, and to everything that waits for a reply.
     pub(super) fn take_terminals(&mut self) {
         self.follow_past_terminals();
         self.show_slot_move();
-        // What goes to the tab of `each>` as well.
+        // Output to copy to the tab of `each>`.
         let mut copies: Vec<(u64, TermEntry)> = Vec::new();
         for (tab, terminal) in self.open_terminals() {
             let lines = self.time.take_terminal_output(terminal);
             if lines.is_empty() {
-                // A command may end without a word, as SHUTDOWN does.
+                // A command may end without output, as SHUTDOWN does.
                 if self.terminals.busy.contains(&tab) && !self.time.world().terminal_busy(terminal) {
                     let message = self.printed(tab, Some(terminal), Vec::new());
                     self.hold(message);
@@ -237,7 +239,7 @@ impl Engine {
         }
     }
 
-    /// What a node's terminal printed, for the tab that shows what all print; nothing if there is none.
+    /// Returns a node's output, formatted for the tab of `each>`. Empty if there is no such tab.
     fn copies_for_each(&self, tab: u16, lines: &[TermLine]) -> Vec<(u64, TermEntry)> {
         let elsewhere = self.terminals.each.is_some_and(|each| each != tab);
         let Some(node) = tab.checked_sub(1).filter(|_| elsewhere) else { return Vec::new() };
@@ -252,7 +254,7 @@ impl Engine {
     fn show(&mut self, tab: u16, terminal: u32, entries: Vec<TermEntry>) {
         let echo = entries.iter().all(|e| e.kind == TermKind::Typed);
         let message = self.printed(tab, Some(terminal), entries);
-        // What the visitor typed needs no storage; but it must not overtake a reply that is held.
+        // The echo of input needs no commit, but it must not overtake a held reply.
         if echo && !self.holds() {
             self.out.push(message);
         } else {
@@ -261,7 +263,7 @@ impl Engine {
     }
 }
 
-/// A line of a terminal as the page gets it.
+/// Converts a terminal line to its protocol type.
 pub(super) fn entry(line: TermLine) -> TermEntry {
     let from = line.from;
     let kind = match line.kind {

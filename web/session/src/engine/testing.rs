@@ -10,7 +10,7 @@ use vitrine_protocol::files::FilesState;
 use vitrine_protocol::model::SLOTS;
 use vitrine_protocol::{Answer, FromWorker, Reply, ToEngine};
 
-/// Lets an engine run without a wall clock until something holds.
+/// Runs an engine without a wall clock until `holds` returns true.
 pub fn run_until(engine: &mut Engine, what: &str, mut holds: impl FnMut(&mut Engine) -> bool) {
     for _ in 0..4000 {
         if holds(engine) {
@@ -55,7 +55,7 @@ pub fn ask(engine: &mut Engine, id: u32, node: Option<&str>, line: &str) -> Resu
     })
 }
 
-/// How many writes were acknowledged in this run, as the ledger counts.
+/// Returns the ledger's count of acknowledged writes in this run.
 pub fn acknowledged(engine: &Engine) -> u64 {
     engine.world().ledger_counts().map_or(0, |counts| counts.safe + counts.at_risk + counts.lost)
 }
@@ -64,7 +64,7 @@ pub fn bytes(line: &str) -> Vec<serde_bytes::ByteBuf> {
     vitrine_protocol::shared::words::split_args(line).unwrap().into_iter().map(Into::into).collect()
 }
 
-/// The answer to a question that is answered at once.
+/// Returns the response to a request that is answered immediately.
 pub fn at_once(engine: &mut Engine, message: ToEngine) -> Result<Answer, String> {
     engine.take_out();
     engine.handle(message);
@@ -84,7 +84,7 @@ pub fn pass(engine: &mut Engine, us: u64) {
     run_until(engine, "time passes", |engine| engine.now_us() >= to);
 }
 
-/// Carries out a line and everything that it sets going.
+/// Executes a command, and runs any fast-forward that it starts to the end.
 pub fn whole(engine: &mut Engine, text: &str) -> Result<(), String> {
     engine.take_out();
     engine.handle(ToEngine::Line { id: 77, line: text.into() });
@@ -134,7 +134,7 @@ pub fn opened(default: &str) -> Engine {
 
 pub const WALL_US: u64 = 1_800_000_000_000_000;
 
-/// The files, once everything in them is read.
+/// Imports files, and scans them to the end.
 pub(super) fn bring(files: &[(&str, &[u8])]) -> (BroughtFiles, FilesState) {
     let files = files.iter().map(|(path, bytes)| Brought::new(path, *bytes)).collect();
     let mut files = BroughtFiles::new(files, WALL_US);
@@ -164,7 +164,7 @@ pub(super) fn started(engine: &mut Engine) {
     assert!(!engine.starting());
 }
 
-/// Lets a world go on until its start has ended.
+/// Runs a world until its startup has ended.
 pub fn until_started(engine: &mut Engine) {
     for _ in 0..10_000 {
         if !engine.starting() {
@@ -175,7 +175,7 @@ pub fn until_started(engine: &mut Engine) {
     panic!("it starts for ever");
 }
 
-/// 50 calls a second, with random pauses, and the time in what it prints.
+/// Makes 50 calls a second with random pauses, and prints the time.
 pub const COUNTER: &str = r#"import { Cluster } from "ioredis";
 import { setTimeout as sleep } from "node:timers/promises";
 const redis = new Cluster([7001, 7002, 7003].map((port) => ({ host: "localhost", port })));
@@ -202,7 +202,7 @@ pub fn app_output(engine: &Engine) -> Vec<String> {
     engine.world().app_log("shop").map(|line| line.text.to_string()).collect()
 }
 
-/// The counter through a failover.
+/// Runs the counter through a failover.
 pub fn played(seconds: u64) -> Engine {
     let mut engine = formed(1);
     start(&mut engine, COUNTER);
@@ -212,7 +212,7 @@ pub fn played(seconds: u64) -> Engine {
     engine
 }
 
-/// All that the terminals printed since the last call, once everything is released.
+/// Releases held replies, and returns all terminal output since the last call.
 pub fn printed(engine: &mut Engine) -> Vec<String> {
     engine.release(u64::MAX);
     let entries = engine.take_out().into_iter().filter_map(|m| match m {

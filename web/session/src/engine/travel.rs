@@ -1,4 +1,4 @@
-//! Time on the page: going on as fast as it can up to something, going back, and what that means for everything that follows a run.
+//! Fast-forwarding and jumping in time, and resetting the state that depends on the current position.
 
 use super::pace::EVENTS_PER_LOOK;
 use super::terminals::Terminals;
@@ -14,65 +14,65 @@ use vitrine_protocol::model::Time;
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, FromWorker};
 
-/// An event of a kind is looked for no further than this ahead, in virtual microseconds.
+/// How far ahead to search for an event, in virtual microseconds.
 const AHEAD_US_MAX: u64 = 600_000_000;
-/// After so long without news, and with nothing planned, `next` says that nothing comes. In virtual microseconds.
+/// `next` gives up after this long without a notable event, if nothing is scheduled. In virtual microseconds.
 const QUIET_US: u64 = 60_000_000;
-/// What a command that waits is told when the world is taken elsewhere.
+/// The error for a pending command after a jump in time.
 pub(super) const TAKEN_AWAY: &str = "You went to another time before the answer came.";
 
-/// Where time goes.
+/// The target of a fast-forward.
 enum Goal {
-    /// To an instant.
+    /// A virtual time.
     Instant(u64),
-    /// Until so many steps have happened since the beginning.
+    /// A step count since the start of the run.
     Step(u64),
-    /// To an event that this lets through, no further than an instant.
+    /// The next event that matches the filter, up to a deadline.
     Event(TraceFilter, u64),
-    /// To the next thing worth seeing, between two instants.
+    /// The next notable event in a time range.
     News { from_us: u64, until_us: u64 },
-    /// Until everything that was done in a run is done again in this one, and for as long.
+    /// The end of a replay of another branch's actions, for the same duration.
     Again(Box<Again>),
 }
 
-/// Time that goes on as fast as it can, up to something; it stands still there.
+/// Runs at maximum speed to a target, then pauses.
 pub struct FastForward {
     goal: Goal,
-    /// Who asked for it.
+    /// The ID of the request to answer at the end.
     id: Option<u32>,
-    /// The tab in which it is said how it ended.
+    /// The tab that shows the result.
     tab: Option<u16>,
 }
 
 impl FastForward {
-    /// To an instant.
+    /// Creates a fast-forward to a virtual time.
     pub fn to(at_us: u64) -> FastForward {
         FastForward { goal: Goal::Instant(at_us), id: None, tab: None }
     }
 
-    /// The same for a question with this id.
+    /// Sets the request to answer at the end.
     pub fn answering(self, id: u32) -> FastForward {
         FastForward { id: Some(id), ..self }
     }
 
-    /// Whether a question waits for its end.
+    /// Returns true if a request waits for the end.
     pub fn is_awaited(&self) -> bool {
         self.id.is_some()
     }
 }
 
 impl Engine {
-    /// How often the world was put into another place of a run than the one that followed.
+    /// Returns the number of jumps in time.
     pub fn travels(&self) -> u64 {
         self.time.travels()
     }
 
-    /// Whether time goes on as fast as it can, up to something.
+    /// Returns true while a fast-forward runs.
     pub fn fast_forwards(&self) -> bool {
         self.fast_forward.is_some()
     }
 
-    /// Whether what is shown is the past of a run.
+    /// Returns true if the current position is before the end of its run.
     pub fn in_the_past(&self) -> bool {
         self.time.in_the_past()
     }
@@ -93,7 +93,7 @@ impl Engine {
         }
     }
 
-    /// Sets out; who was on the way is told that another took the place.
+    /// Cancels the running fast-forward and starts this one.
     pub(super) fn set_out(&mut self, forward: FastForward) {
         self.end_fast_forward(Err("Another time command replaced this one.".into()));
         self.pace.playing = false;
@@ -102,12 +102,12 @@ impl Engine {
         self.fast_forward = Some(forward);
     }
 
-    /// On to a step.
+    /// Starts a fast-forward to a step count.
     pub(super) fn set_out_to_step(&mut self, step: u64) {
         self.set_out(FastForward { goal: Goal::Step(step), id: None, tab: None });
     }
 
-    /// On to the next event of a kind; what it is is said in a tab.
+    /// Starts a fast-forward to the next event of a class. The event is described in `tab`.
     pub(super) fn set_out_to_event(&mut self, tab: u16, what: Option<TraceClass>) {
         let from_us = self.now_us();
         let until_us = from_us.saturating_add(AHEAD_US_MAX);
@@ -120,7 +120,8 @@ impl Engine {
         self.set_out(FastForward { goal, id: None, tab: Some(tab) });
     }
 
-    /// Up to which instant something is known to come: a line of the scenario, the end of a fault, or the rest of a run that is replayed.
+    /// Returns the time up to which something is scheduled: a scenario command, the end of a fault, or the
+    /// rest of a replayed run.
     fn planned_us(&self) -> u64 {
         if self.plays() {
             return u64::MAX;
@@ -129,7 +130,8 @@ impl Engine {
         faults.iter().filter_map(|fault| fault.until_us).fold(self.time.end().at_us, u64::max)
     }
 
-    /// A few events further towards the next thing worth seeing. Gives what to say once the way is over.
+    /// Runs one batch of events towards the next notable one. Returns the message to show when the search
+    /// ends.
     fn seek_news(&mut self, from_us: u64, until_us: u64) -> Option<String> {
         for _ in 0..self.events_per_look() {
             let step = self.time.here().step;
@@ -138,7 +140,7 @@ impl Engine {
                 return Some(format!("{}.", item.text));
             }
             if self.fast_forward.is_none() {
-                // A recorded run has ended, and time stands still there.
+                // A recorded run has ended, which pauses time.
                 return Some(String::new());
             }
             if reached {
@@ -151,7 +153,7 @@ impl Engine {
         None
     }
 
-    /// Says over the stage too that a search found nothing, because the terminal may be hidden.
+    /// Also shows above the diagram that a search found nothing, because the terminal may be hidden.
     fn nothing_came(&mut self, text: String) -> String {
         self.out.push(FromWorker::NothingCame(text.clone()));
         text
@@ -161,7 +163,7 @@ impl Engine {
         self.nothing_came(format!("Nothing of that kind within {}.", words::duration(AHEAD_US_MAX)))
     }
 
-    /// The way ends here.
+    /// Ends the running fast-forward, if any, and reports `result`.
     pub(super) fn end_fast_forward(&mut self, result: Result<String, String>) {
         let Some(forward) = self.fast_forward.take() else { return };
         self.pace.target_us = self.now_us() as f64;
@@ -174,13 +176,13 @@ impl Engine {
         }
     }
 
-    /// Whether somebody is about to be told that a way ended, since this was asked last: what they then look at is to be of its end, and
-    /// not of the frame before.
+    /// Returns true if a fast-forward's request was answered since the last call. The final frame then has to
+    /// be sent before the response, so that the caller sees the final state.
     pub fn take_ended_way(&mut self) -> bool {
         std::mem::take(&mut self.ended_way)
     }
 
-    /// A slice of the way. Gives whether it ended.
+    /// Runs one batch of events. Returns true when done.
     pub(super) fn go_on_fast(&mut self) -> bool {
         let (plays, events) = (self.plays(), self.events_per_look());
         let Some(forward) = &mut self.fast_forward else { return true };
@@ -226,7 +228,7 @@ impl Engine {
         true
     }
 
-    /// One event or line further towards an event of a kind, while the lines of a scenario happen.
+    /// Runs one batch of events or commands towards a matching event, while a scenario is running.
     fn seek_in_script(&mut self, filter: &TraceFilter, until_us: u64) -> Option<String> {
         self.time.skip_traffic(false);
         for _ in 0..EVENTS_PER_LOOK {
@@ -244,11 +246,8 @@ impl Engine {
         None
     }
 
-    /// Goes somewhere else in the runs of this world, and stands still there.
-    pub fn travel<T>(
-        &mut self,
-        go: impl FnOnce(&mut vitrine_core::sim::timeline::Timeline) -> T,
-    ) -> T {
+    /// Jumps to another position in this world's history, and pauses there.
+    pub fn travel<T>(&mut self, go: impl FnOnce(&mut vitrine_core::sim::timeline::Timeline) -> T) -> T {
         self.end_fast_forward(Err("You went to another time.".into()));
         self.play(false);
         self.time.limit_checkpoints(device::limits_after_travel(self.world()).checkpoints_len_max);
@@ -262,7 +261,8 @@ impl Engine {
         gone
     }
 
-    /// Goes to an instant of this run, and runs on if that is after its end. A long way is played in slices; gives what to say of that.
+    /// Jumps to a time in this run, and keeps running if that is after its end. A long replay runs in slices,
+    /// and then the returned message says so.
     pub(super) fn go_to(&mut self, at_us: u64) -> String {
         let (now_us, end_us) = (self.now_us(), self.time.end().at_us);
         let long_way = self.time.long_way_from(self.time.branch(), at_us.min(end_us));
@@ -280,9 +280,9 @@ impl Engine {
         })
     }
 
-    /// Everything that follows the run begins anew: what was known is of another instant.
+    /// Resets all state that depends on the position, after a jump in time.
     fn arrived(&mut self) {
-        // What was promised there was promised; it waits for no storage, for the past is not stored.
+        // Held replies remain valid. They need not wait for a commit, because the past is not stored.
         self.release(u64::MAX);
         let mut answers: Vec<Answered> = Vec::new();
         self.scripts.forget(TAKEN_AWAY, &mut answers);
@@ -302,14 +302,15 @@ impl Engine {
         }
     }
 
-    /// Another future: back to a moment before the last fault, a line for every node, and then everything that was done since. Whoever
-    /// asked for it is answered at its end.
+    /// Starts a what-if branch: rewinds to just before the last fault, sends `line` to every node, and
+    /// replays all later actions. The request is answered at the end.
     pub(super) fn again(&mut self, tab: u16, line: &str) -> Result<(), String> {
         let playing = self.pace.playing;
-        // Who is told that there is nothing to do again finds time as it was.
+        // If there is nothing to replay, restore the play state.
         let again = self.travel(|time| time.again()).inspect_err(|_| self.play(playing))?;
         let say = Command::Say { whom: Whom::Each, line: line.to_owned() };
-        // New terminals: those of that instant may be blocked or in a transaction, and their own lines are still to come.
+        // Use new terminals: the existing ones may be blocked or in a transaction, and their own lines are
+        // still to be replayed.
         self.terminals = Terminals::new();
         self.terminals.console.carry_out(&mut self.time, &say)?;
         let id = self.asking.take();
@@ -317,7 +318,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Another future: back to the last start of some code, other code there, and then everything that was done since.
+    /// Starts a what-if branch: rewinds to the last start of an app, starts `code` instead, and replays all
+    /// later actions.
     pub(super) fn again_with_code(&mut self, tab: u16, name: &str, code: &str) -> Result<(), String> {
         let playing = self.pace.playing;
         let again =
@@ -328,7 +330,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Back to the last event of a kind; what it is.
+    /// Jumps back to the last event of a class, and returns its description.
     pub(super) fn back_to_event(&mut self, what: Option<TraceClass>) -> Result<String, String> {
         let Some(class) = what else {
             let item = Memory::of(self.world()).news.before(self.time.here().step).cloned();

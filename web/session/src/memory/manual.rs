@@ -1,7 +1,8 @@
-//! Manual failovers that are slow or fail, and why.
+//! Explains manual failovers that are slow or fail.
 //!
-//! CLUSTER FAILOVER answers OK at once and usually takes some milliseconds. Soon after another failover it can take seconds or time
-//! out, and no reply says so. The stage, the tape, the replica's terminal and "Why?" all take the reason from here.
+//! CLUSTER FAILOVER replies OK immediately, and usually takes a few milliseconds. Soon after another failover
+//! it can take seconds or time out, and no reply reports that. The diagram, the timeline, the replica's
+//! terminal and "Why?" all take the reason from here.
 
 use crate::answers::why::answer::{Subject, seconds, takeover};
 use std::collections::BTreeMap;
@@ -11,22 +12,22 @@ use vitrine_core::event::Event;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 
-/// A failover is slow once it has waited so long for one thing, in virtual microseconds.
+/// A failover counts as slow after waiting this long for one thing, in virtual microseconds.
 const SLOW_US: u64 = 250_000;
-/// How often a failover is looked at while it lasts.
+/// The interval at which a running failover is polled.
 const LOOK_US: u64 = 50_000;
-/// How long the stage says how a slow failover ended.
+/// How long the diagram shows the outcome of a slow failover.
 const SHOWN_US: u64 = 10_000_000;
 
 #[derive(Clone, Default)]
 struct Failover {
     began_us: u64,
     ended_us: Option<u64>,
-    /// What it waits for, and when that is to be said; never again once it is said.
+    /// What it waits for, and when to report that. Each wait is reported once.
     waits: Option<(Discriminant<TakeoverWait>, u64)>,
     /// The rule that has made it slow.
     reason: Option<String>,
-    /// What was said of it last, and when.
+    /// The time and text of its last report.
     said: Option<(u64, String)>,
 }
 
@@ -68,7 +69,7 @@ impl ManualFailovers {
         due_us
     }
 
-    /// What the stage says at an instant.
+    /// Returns the message that the diagram shows at `now_us`.
     pub fn remark(&self, now_us: u64) -> Option<String> {
         let shown = self
             .0
@@ -77,13 +78,13 @@ impl ManualFailovers {
         shown.filter_map(|failover| failover.said.clone()).max().map(|(_, text)| text)
     }
 
-    /// What was said after an instant, with the replica that it is about.
+    /// Returns the reports after `after_us`, each with its replica.
     pub fn said_after(&self, after_us: u64) -> Vec<(u32, String)> {
         let said = self.0.iter().filter_map(|(&node, failover)| Some((node, failover.said.as_ref()?)));
         said.filter(|(_, said)| said.0 > after_us).map(|(node, said)| (node, said.1.clone())).collect()
     }
 
-    /// What was said of a node's failover, unless that was before an instant.
+    /// Returns the report on a node's failover, unless it is older than `since_us`.
     pub fn outcome(&self, node: u32, since_us: u64) -> Option<String> {
         self.0.get(&node)?.said.clone().filter(|said| said.0 >= since_us).map(|said| said.1)
     }
@@ -96,7 +97,7 @@ impl ManualFailovers {
 
 impl Failover {
     fn goes_on(&mut self, it: Subject<'_>) -> Option<String> {
-        // A manual failover has its turn with the next cron.
+        // A manual failover proceeds with the next cron tick.
         let wait = takeover::kind(it).filter(|wait| *wait != TakeoverWait::Turn)?;
         let (kind, now_us) = (discriminant(&wait), it.world.now_us());
         self.waits.take_if(|(before, _)| *before != kind);

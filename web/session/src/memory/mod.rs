@@ -1,6 +1,7 @@
-//! What the page shows of the past: the tape, the charts, and what nodes that are down said last.
+//! The history that the page shows: the timeline, the charts, and the last state of nodes that are down.
 //!
-//! It is the world's [`Recorder`], so it goes back in time with the world and does not depend on when frames were drawn.
+//! It is the world's [`Recorder`], so it rewinds with the world and does not depend on when frames were
+//! drawn.
 
 pub mod lanes;
 mod manual;
@@ -23,12 +24,12 @@ use vitrine_core::sim::view::{TapeChange, TapeKind};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::{Cluster, NodeIndex, TapeItem};
 
-/// How many items of the tape are kept.
+/// The maximum number of timeline items.
 const ITEMS_MAX: usize = 100_000;
-/// About what a copy takes in bytes: by itself, and for each node.
+/// The approximate size of a clone, in bytes: the fixed part, and the part for each node.
 const COPY_LEN: (usize, usize) = (32 << 10, 256);
 
-/// The notes of one run up to one step.
+/// The recorded history of one run, up to one step.
 #[derive(Clone)]
 pub struct Memory {
     pub gatherer: Gatherer,
@@ -40,14 +41,14 @@ pub struct Memory {
     items: Chunks<TapeItem>,
     /// How many items were dropped from the front.
     dropped: usize,
-    /// The last master that each node has followed.
+    /// The last master that each node replicated.
     pub followed: Vec<Option<u32>>,
-    /// The key whose tag hung on each node when its process ended last.
+    /// For each node, the key whose tag the diagram showed on it when its process last ended.
     pub ended_with: Vec<Option<Rc<[u8]>>>,
 }
 
 impl Memory {
-    /// Lets a world keep a memory from now on.
+    /// Starts recording a world's history.
     pub fn attach(world: &mut World, gatherer: Gatherer) {
         let names: Vec<String> = world.setup().nodes.iter().map(|n| n.name.clone()).collect();
         let scenes = Notes::new(world);
@@ -67,15 +68,15 @@ impl Memory {
         }));
     }
 
-    /// The memory of a world of the engine's timeline.
+    /// Returns the history of a world in the engine's timeline.
     pub fn of(world: &World) -> &Memory {
         world.recorder().expect("the engine attaches a memory before its timeline begins")
     }
 
-    /// The cluster as the page draws it.
+    /// Returns the cluster as the page draws it.
     pub fn cluster(world: &World) -> Cluster {
         let memory = Memory::of(world);
-        // A copy, because looking must leave no notes.
+        // Use a clone, because reading must not change the recorded history.
         let mut cluster = memory.gatherer.clone().cluster(world);
         for (node, &written) in cluster.nodes.iter_mut().zip(memory.samples.written()) {
             node.written_per_second = written;
@@ -85,17 +86,17 @@ impl Memory {
         cluster
     }
 
-    /// How many items the tape has got in this run.
+    /// Returns the number of timeline items in this run, including dropped ones.
     pub fn tape_len(&self) -> usize {
         self.dropped + self.items.len()
     }
 
-    /// The items of the tape after the first `known` ones.
+    /// Returns the timeline items after the first `known`.
     pub fn tape_after(&self, known: usize) -> impl Iterator<Item = &TapeItem> {
         self.items.iter_from(known.saturating_sub(self.dropped))
     }
 
-    /// The items of the tape up to an instant, newest first.
+    /// Returns the timeline items up to `to_us`, newest first.
     pub fn tape_until(&self, to_us: u64) -> impl Iterator<Item = &TapeItem> {
         let is_before = |item: &TapeItem| {
             let (TapeItem::Lane { at_us, .. } | TapeItem::Mark { at_us, .. }) = item;
@@ -104,7 +105,7 @@ impl Memory {
         (0..self.items.partition_point(is_before)).rev().filter_map(|at| self.items.get(at))
     }
 
-    /// Makes room for the nodes that were added.
+    /// Adds entries for new nodes.
     fn follow_nodes(&mut self, world: &World) {
         for node in &world.setup().nodes[self.followed.len()..] {
             self.gatherer.add(node);
@@ -135,7 +136,7 @@ impl Memory {
         }
         self.scenes.follow(world, change);
         self.news.follow(world, change, |id| by_id(id).map(u32::from));
-        // No event tells the role that a process starts with.
+        // No event reports the role that a process starts with.
         if let (TapeKind::Node { event: Event::Ready { .. } }, Some(index)) = (&change.what, change.node)
             && let Some(node) = world.node_at(index)
         {
@@ -151,7 +152,7 @@ impl Memory {
     }
 }
 
-/// Whether nodes still get their first roles.
+/// Returns true while nodes are still being assigned their initial roles.
 pub fn is_forming(world: &World) -> bool {
     world.setup().formation.as_ref().is_some_and(|plan| !plan.formed)
         && world.formation().is_some_and(|f| f.done_at_us.is_none() && f.error.is_none())

@@ -1,4 +1,4 @@
-//! What the scenes remember of a run. It is a part of the world's [`Memory`](crate::memory::Memory).
+//! The history that the scenes need. It is part of the world's [`Memory`](crate::memory::Memory).
 
 use crate::answers::stage::replicas::History;
 use crate::memory::lanes::sentinel::Party;
@@ -37,13 +37,13 @@ pub struct NodeNotes {
     pub ran_us: Option<(u64, u64)>,
     /// Whether a loss of power ended it.
     pub lost_power: bool,
-    /// Its replication stream at that end.
+    /// Its replication stream at that time.
     pub history: Option<Rc<History>>,
-    /// Whether its last resynchronisation as a replica was a full one.
+    /// Whether its last resync as a replica was a full sync.
     pub copied_fully: Option<bool>,
 }
 
-/// What a node's redis.conf says now, which is what its next start goes by.
+/// Parses a node's current redis.conf, which its next start will use.
 pub fn conf_on_disk(world: &World, name: &str) -> Option<Config> {
     Config::parse(&String::from_utf8_lossy(&world.read_file(name, CONF_PATH)?)).ok()
 }
@@ -74,7 +74,7 @@ impl Notes {
         }
     }
 
-    /// The world has one more node.
+    /// Adds a node.
     pub fn add(&mut self, node: &NodeSetup) {
         let is_server =
             node.program().holds_data() && Config::parse(&node.conf).is_ok_and(|conf| !conf.cluster_enabled);

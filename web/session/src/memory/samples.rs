@@ -1,7 +1,7 @@
-//! What the charts are drawn from. The worker takes a sample at every second of virtual time, from what the engine says of itself. The last
-//! minutes are kept as they are. Of the whole run, two neighbours become one when there are too many.
+//! The samples for the charts, taken once per virtual second. The last minutes are kept at full resolution.
+//! For the whole run, adjacent samples are merged when there are too many.
 //!
-//! The samples are part of the [`Memory`](crate::memory::Memory) of a run, so they go back in time with it.
+//! The samples are part of a run's [`Memory`](crate::memory::Memory), so they rewind with it.
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -14,12 +14,12 @@ const SAMPLES_MAX: usize = 600;
 const RECENT_MAX: usize = 300;
 /// How many points of a line are sent.
 const POINTS_MAX: usize = 200;
-/// How many points a small line has.
+/// The number of points in a sparkline.
 const SPARK_POINTS: usize = 40;
-/// Up to so many nodes have lines of their own; of more, their sum or the worst of them is drawn.
+/// Up to this many nodes get individual lines. For more, their sum or their worst value is drawn.
 const NODES_MAX: usize = 12;
 
-/// The values of a sample that are of the workloads: acknowledged and failed operations, and the three latencies in microseconds.
+/// The workload values in a sample: acknowledged and failed operations, and three latencies in microseconds.
 const WORK: [(Quantity, &str); 5] = [
     (Quantity::Operations, "acknowledged"),
     (Quantity::Operations, "failed"),
@@ -27,10 +27,10 @@ const WORK: [(Quantity, &str); 5] = [
     (Quantity::Latency, "p99"),
     (Quantity::Latency, "p99.9"),
 ];
-/// Those that are of each node, in bytes.
+/// The values for each node, in bytes.
 const NODE: [Quantity; 3] = [Quantity::Memory, Quantity::Offset, Quantity::Lag];
 
-/// What stands in a sample.
+/// The values at one second.
 #[derive(Clone)]
 struct Sample {
     at_s: u64,
@@ -40,7 +40,7 @@ struct Sample {
 /// The samples so far.
 #[derive(Clone, Default)]
 pub struct Samples {
-    /// The replication offset of each node at the last sample, if it was a master or in step with one.
+    /// Each node's replication offset at the last sample, if it was a master or connected to one.
     offsets: Vec<Option<i64>>,
     /// By how many bytes each has grown since the sample before.
     written: Vec<u64>,
@@ -51,7 +51,7 @@ pub struct Samples {
     next_s: u64,
     /// The whole run.
     whole: VecDeque<Sample>,
-    /// How many seconds a sample of the whole run stands for.
+    /// The number of seconds that each sample of the whole run covers.
     every_s: u64,
     next_of_whole_s: u64,
 }
@@ -68,7 +68,7 @@ impl Samples {
             self.rename(names(world));
         }
         self.note_offsets(world);
-        // The last second that is over.
+        // The last full second.
         let work = world.workload_second(now_s.saturating_sub(1));
         let latency = work.latency;
         let mut values = vec![work.ok as f64, (work.errors + work.unknown) as f64];
@@ -89,7 +89,7 @@ impl Samples {
         }
     }
 
-    /// Nodes were added, so samples have other values from now on. The old ones keep those that are still there.
+    /// Changes the set of values after nodes were added. Old samples keep the values that still exist.
     fn rename(&mut self, names: Vec<(Quantity, String)>) {
         let places: Vec<Option<usize>> =
             names.iter().map(|name| self.names.iter().position(|old| old == name)).collect();
@@ -100,7 +100,8 @@ impl Samples {
         self.names = names;
     }
 
-    /// Two neighbours become one: the mean of what is counted, the worst of what is waited for, the last of what is held.
+    /// Merges adjacent samples: the mean of counts, the maximum of latencies, and the later value of the
+    /// rest.
     fn thin(&mut self) {
         let mut old = std::mem::take(&mut self.whole).into_iter();
         while let Some(mut first) = old.next() {
@@ -164,7 +165,7 @@ impl Samples {
         }
     }
 
-    /// The last acknowledged operations a second, and the last 99th percentiles of their latency.
+    /// Returns the recent samples of throughput and of p99 latency.
     pub fn sparks(&self) -> (Vec<f64>, Vec<f64>) {
         let from = self.recent.len().saturating_sub(SPARK_POINTS);
         (values(&self.recent, 0, from, 1), values(&self.recent, 3, from, 1))

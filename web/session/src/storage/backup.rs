@@ -1,6 +1,8 @@
-//! A store as a text file, and back: what a visitor saves when the page cannot read its own storage, and what any later version opens.
+//! Exports a store as a text file, and imports it. The user can save one when the page cannot read its own
+//! storage, and any later version can open it.
 //!
-//! The text is JSON: `[{ "name", "version", "stores": { store: [[key, value], …] } }]`, with bytes as `{ "u8": BASE64 }`.
+//! The text is JSON: `[{ "name", "version", "stores": { store: [[key, value], …] } }]`, with bytes as
+//! `{ "u8": BASE64 }`.
 
 use crate::storage::durable_snapshot::FileRecord;
 use crate::storage::records::{Meta, Records};
@@ -32,15 +34,15 @@ struct Bytes {
     u8: String,
 }
 
-/// Whether a text looks like a saved store, and not like a scenario or a link.
+/// Returns true if a text looks like an exported store rather than a scenario or a link.
 pub fn is_one(text: &str) -> bool {
     text.trim_start().starts_with('[')
 }
 
-/// The records as text.
+/// Serializes the records.
 ///
 /// # Errors
-/// None for records that were read.
+/// Never fails for records that were read from a store.
 pub fn to_text(records: &Records) -> Result<String, String> {
     let meta = match &records.meta {
         Some(meta) => vec![(WORLD.to_owned(), serde_json::to_value(meta).map_err(|e| e.to_string())?)],
@@ -53,10 +55,10 @@ pub fn to_text(records: &Records) -> Result<String, String> {
     serde_json::to_string(&[database]).map_err(|error| error.to_string())
 }
 
-/// The records out of a text.
+/// Parses an exported store.
 ///
 /// # Errors
-/// Why it is no saved store, with the place.
+/// The text is not a valid export. The message has the position.
 pub fn from_text(text: &str) -> Result<Records, String> {
     let text = text.trim_start_matches('\u{feff}');
     let no_store = |why: String| format!("This file is not a cluster saved by Vitrine: {why}.");

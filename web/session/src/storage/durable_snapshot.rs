@@ -1,18 +1,18 @@
-//! From changes of simulated disks to writes of a block store: what IndexedDB has to do so that it holds exactly what a loss
-//! of power of the whole cluster would leave at one virtual instant.
+//! Translates changes of the simulated disks into block store writes. After these, IndexedDB holds a
+//! *snapshot*: exactly what a power loss of the whole cluster would leave at one virtual instant.
 //!
-//! Files have numbers, and names point to them: a rename moves a name and no bytes. Bytes are kept in blocks of
-//! [`BLOCK_LEN`]; a block that changed is written as it is *at the cut*, however often it changed since the last one, so
-//! the bytes that the changes carry are never needed here.
+//! Files have IDs, and names point to them, so a rename moves no data. Data is stored in blocks of
+//! [`BLOCK_LEN`]. A dirty block is written once, with its contents at the time of the snapshot, so the bytes
+//! in the changes are never needed here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use vitrine_core::sim::disk::{ChangeKind, DurableChange};
 
-/// How many bytes a block has.
+/// The block size, in bytes.
 pub const BLOCK_LEN: u64 = 64 << 10;
 
-/// Which file of which node.
+/// Identifies a file of a node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Name {
     /// The node's name.
@@ -23,33 +23,33 @@ pub struct Name {
 /// What a name points to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileRecord {
-    /// The file's number in the store; never used twice.
+    /// The file's ID in the store; never reused.
     pub id: u32,
     /// Its length in bytes.
     pub len: u64,
 }
 
-/// One write of the store. All writes of a cut belong in one transaction.
+/// One write to the store. All writes of a snapshot belong in one transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {
-    /// A name points to this file now.
+    /// Points a name to a file.
     Name(Name, FileRecord),
-    /// A name is gone.
+    /// Removes a name.
     RemoveName(Name),
-    /// A block of a file.
+    /// Writes a block of a file.
     Block {
-        /// The file's number.
+        /// The file's ID.
         id: u32,
-        /// The block's, from 0.
+        /// The block's index.
         block: u32,
         /// Its bytes; the last block of a file may be short.
         bytes: Vec<u8>,
     },
-    /// All blocks of a file from this one on are gone.
+    /// Removes a file's blocks from an index on.
     RemoveBlocks {
-        /// The file's number.
+        /// The file's ID.
         id: u32,
-        /// The first that is gone.
+        /// The first block to remove.
         from: u32,
     },
 }
@@ -57,11 +57,11 @@ pub enum Write {
 /// The writes of one transaction, in their order.
 pub type Writes = Box<dyn Iterator<Item = Write>>;
 
-/// Where the bytes at the cut are read.
+/// The source of the files' contents at the time of a snapshot.
 pub trait Durable {
-    /// The length of a file, if it is there.
+    /// Returns a file's length, if it exists.
     fn len(&self, name: &Name) -> Option<u64>;
-    /// Bytes of it.
+    /// Reads up to `len_max` bytes of a file.
     fn read(&self, name: &Name, offset: u64, len_max: usize) -> Vec<u8>;
 }
 
@@ -74,7 +74,7 @@ impl Durable for vitrine_core::sim::world::World {
     }
 }
 
-/// The names of the store, as they are after the last cut.
+/// The store's file table as of the last snapshot.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     files: BTreeMap<Name, FileRecord>,
@@ -82,19 +82,19 @@ pub struct Names {
 }
 
 impl Names {
-    /// The names that a store holds.
+    /// Creates the table from a store's records.
     pub fn loaded(files: BTreeMap<Name, FileRecord>) -> Names {
         let next_id = files.values().map(|f| f.id + 1).max().unwrap_or(0);
         Names { files, next_id }
     }
 
-    /// All bytes of all files.
+    /// Returns the total size of all files.
     pub fn bytes(&self) -> u64 {
         self.files.values().map(|f| f.len).sum()
     }
 
-    /// The writes of a first cut: everything that is there. Each block is read when its turn comes, because the memory for all of them at once
-    /// would stay with the worker for good.
+    /// Returns the writes for a full snapshot. Blocks are read lazily, because the worker could never free
+    /// the memory for all of them at once.
     pub fn first_cut<D: Durable>(&mut self, all: Vec<Name>, now: D) -> impl Iterator<Item = Write> + use<D> {
         let old = std::mem::take(&mut self.files).into_values();
         for name in all {
@@ -109,10 +109,10 @@ impl Names {
         old.map(|f| Write::RemoveBlocks { id: f.id, from: 0 }).chain(new)
     }
 
-    /// The writes that bring the store from the last cut to this one.
+    /// Returns the writes that update the store from the last snapshot to this one.
     pub fn cut(&mut self, changes: &[DurableChange], now: &impl Durable) -> Vec<Write> {
         let mut writes = Vec::new();
-        // By number of the file: which of its blocks are to be written.
+        // The dirty blocks, by file ID.
         let mut dirty: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
         let mut touched: BTreeSet<Name> = BTreeSet::new();
         for change in changes {
@@ -160,7 +160,7 @@ impl Names {
                 writes.push(Write::RemoveName(name));
                 continue;
             };
-            // The disk itself has the last word on the length.
+            // The disk's length is authoritative.
             record.len = now.len(&name).unwrap_or(record.len);
             let record = *record;
             let blocks = record.len.div_ceil(BLOCK_LEN);
@@ -204,7 +204,7 @@ mod tests {
     use super::*;
     use std::collections::BTreeMap;
 
-    /// A store in memory, written as IndexedDB is.
+    /// An in-memory store that applies writes as IndexedDB does.
     #[derive(Default)]
     struct Store {
         names: BTreeMap<Name, FileRecord>,
@@ -262,7 +262,7 @@ mod tests {
         DurableChange { node: "A1".into(), path: path.into(), kind }
     }
 
-    /// Applies cuts one by one and compares with the mirror that the simulator itself offers.
+    /// Applies snapshots one by one, and compares each with the simulator's own mirror of the disks.
     fn play(cuts: Vec<Vec<DurableChange>>) -> BTreeMap<String, BTreeMap<String, Vec<u8>>> {
         let mut names = Names::default();
         let mut store = Store::default();

@@ -4,7 +4,7 @@ pub mod backup;
 pub mod durable_snapshot;
 pub mod records;
 
-/// The database of the cluster that the page comes back to.
+/// The database of the current cluster, which a reload restores.
 pub const DATABASE: &str = "vitrine";
 /// The version of the database's layout (`storage/idb.rs` in vitrine-worker).
 pub const VERSION: u32 = 1;

@@ -1,7 +1,7 @@
-//! What the browser's store holds, as plain data, and the world that it makes.
+//! The contents of the browser's store as plain data, and their conversion to a world.
 //!
-//! The layout is version 1 of the database: object stores `meta`, `names` and `blocks` (see [`vitrine_worker::storage::idb`]). A copy of a store
-//! as a file holds the same records as JSON ([`super::backup`]).
+//! The layout is version 1 of the database: object stores `meta`, `names` and `blocks` (see
+//! [`vitrine_worker::storage::idb`]). An exported store holds the same records as JSON ([`super::backup`]).
 
 use crate::engine::Images;
 use crate::engine::begin::setup_of;
@@ -11,24 +11,25 @@ use std::collections::BTreeMap;
 use vitrine_protocol::shared::seeds::seed_of;
 use vitrine_protocol::shared::words;
 
-/// What a world is restored with besides its files.
+/// The data for restoring a world, besides its files.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Meta {
     /// The seed of its first run, in hexadecimal.
     pub seed: String,
     /// How many runs there were before this one.
     pub runs: u32,
-    /// What the cluster's clocks showed at the cut, in microseconds since the Unix epoch, in decimal digits.
+    /// The cluster's wall-clock time at the snapshot, in microseconds since the Unix epoch, as a decimal
+    /// string.
     pub wall_us: String,
-    /// The virtual instant of the cut in its run, in microseconds.
+    /// The snapshot's virtual time in its run, in microseconds.
     pub cut_us: f64,
-    /// What the world is made of: the head of a scenario as text, or nothing for the usual six nodes.
+    /// The world's scenario header as text; empty for the default six nodes.
     #[serde(default)]
     pub setup: String,
 }
 
 impl Meta {
-    /// The world in a few words: `6 nodes, seed 0x5eed2f81`.
+    /// Returns a short description: `6 nodes, seed 0x5eed2f81`.
     pub fn describe(&self) -> String {
         let seed = format!("seed {}", self.seed);
         match setup_of(&self.setup, seed_of(&self.seed)) {
@@ -41,7 +42,7 @@ impl Meta {
 /// The records of a store as they were read, in the order of their keys.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Records {
-    /// What the world is restored with; a store without it holds no world.
+    /// The world record. A store without one holds no world.
     pub meta: Option<Meta>,
     /// `node\npath` and what it points to.
     pub names: Vec<(String, FileRecord)>,
@@ -52,19 +53,19 @@ pub struct Records {
 /// A stored world.
 #[derive(Clone, Debug)]
 pub struct Stored {
-    /// What it is restored with.
+    /// The world record.
     pub meta: Meta,
-    /// Its names.
+    /// Its file table.
     pub names: BTreeMap<Name, FileRecord>,
     /// Its files.
     pub images: Images,
 }
 
 impl Records {
-    /// The world that these records are of, if there is one.
+    /// Assembles the stored world, if there is one.
     ///
     /// # Errors
-    /// The records do not fit together: which file lacks what.
+    /// The records are inconsistent. The message names the file.
     pub fn into_world(self) -> Result<Option<Stored>, String> {
         let Some(meta) = self.meta else { return Ok(None) };
         let mut files: BTreeMap<u32, Vec<u8>> = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Why a call was refused or held up. The answer is read from the server as it was at that moment.
+//! Explains why a call was rejected or delayed, from the server's state at that moment.
 
 use crate::answers::Answerable;
 use crate::answers::why::answer::{Subject, refusal};

@@ -1,4 +1,4 @@
-//! What happened to the servers while calls were made: the faults and takeovers of the tape.
+//! The faults and failovers on the timeline while calls were made.
 
 use crate::memory::Memory;
 use vitrine_core::sim::calls::Step;
@@ -9,7 +9,7 @@ use vitrine_protocol::questions::calls::{Brief, Fate, Mark};
 /// How many marks the lanes show, and how many a call's "Why?" lists.
 const SHOWN_MAX: usize = 24;
 const LISTED_MAX: usize = 8;
-/// Among so many marks before a call its fault is looked for.
+/// The number of marks before a call that are searched for its fault.
 const SEARCHED_MAX: usize = 200;
 
 /// The marks up to an instant, newest first.
@@ -25,13 +25,13 @@ fn until(world: &World, to_us: u64) -> impl Iterator<Item = Mark> {
             | (TapeMark::Other(Some(_)), _) => (text.clone(), true),
             _ => return None,
         };
-        // What follows a semicolon is for those who know more.
+        // Drop the details after a semicolon.
         let text = text.split(';').next()?.to_owned();
         Some(Mark { at_us: *at_us, text, is_fault, is_major: is_fault || *mark == TapeMark::Up })
     })
 }
 
-/// The last marks between two instants, oldest first. Of those at one instant, the first stands for all.
+/// Returns the last marks in a time range, oldest first. Keeps only the first mark of each instant.
 pub fn between(world: &World, from_us: u64, to_us: u64) -> Vec<Mark> {
     let mut marks: Vec<Mark> =
         until(world, to_us).take_while(|mark| mark.at_us >= from_us).take(SHOWN_MAX).collect();
@@ -40,7 +40,8 @@ pub fn between(world: &World, from_us: u64, to_us: u64) -> Vec<Mark> {
     marks
 }
 
-/// The last fault before a call's trouble, and what has happened from then to its end. A fault that names one of its nodes is preferred.
+/// Returns the last fault before a call's problem, and the events from then until its end. Prefers a fault
+/// that names one of its nodes.
 pub fn behind(world: &World, call: &Brief, steps: &[Step], fate: Option<&Fate>) -> Vec<Mark> {
     let to_us = if let Some(Fate::Lost(at_us, _)) = fate { call.to_us.max(*at_us) } else { call.to_us };
     let writer = call.stale.as_ref().map(|(stale, _)| stale.written_on.as_str());

@@ -1,4 +1,5 @@
-//! What the page asks about calls: who makes some, a window of one client's calls, and the story of one call.
+//! Queries about client calls: the clients that make them, a time window of one client's calls, and the
+//! details of one call.
 
 mod cause;
 mod marks;
@@ -57,7 +58,8 @@ pub fn class(report: &Report<'_>, call: &Call, verdicts: bool) -> Class {
     }
 }
 
-/// What the caller got. For a command of a transaction, that is its part of the reply to EXEC.
+/// Returns the result that the caller got. For a command in a transaction, that is its part of the reply to
+/// EXEC.
 fn ending(report: &Report<'_>, call: &Call) -> Option<Ending> {
     let (_, ending) = call.end.as_ref()?;
     if matches!(ending, Ending::Answered(result) if result == "QUEUED")

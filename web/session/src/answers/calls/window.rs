@@ -9,12 +9,12 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::calls::{Bar, Class, CodeLine, Lanes, Neighbours, Tick, Window};
 use vitrine_protocol::shared::words::shortened;
 
-/// How many units of the drawing a second takes, unless the window would be shorter than [`SPAN_MIN_US`].
+/// The width of a second in drawing units, unless the window would be shorter than [`SPAN_MIN_US`].
 const SECOND_WIDTH: u64 = 88;
 const SPAN_MIN_US: u64 = 8_000_000;
-/// More than two calls within so many units are one tick.
+/// More than two calls within this many units are merged into one tick.
 const BUNDLE_WIDTH: u64 = 20;
-/// A call of at least so many units shows its steps.
+/// A call at least this many units wide shows its steps.
 const BAR_WIDTH_MIN: u64 = 6;
 /// How many lines of the code are sent, and how many characters of each.
 const LINES_MAX: usize = 80;
@@ -25,7 +25,7 @@ pub fn is_held_up(call: &Call, now_us: u64) -> bool {
     call.is_retried || call.held_us(now_us) >= vitrine_core::sim::calls::SLOW_US
 }
 
-/// A look at the calls of a client.
+/// The context for laying out one client's calls.
 struct Look<'a> {
     report: &'a Report<'a>,
     now_us: u64,
@@ -34,7 +34,8 @@ struct Look<'a> {
     to_us: u64,
 }
 
-/// The ends of the window. It follows the clock, but stops before the selected call leaves it, and grows for a long one.
+/// Returns the window's bounds. It follows the clock, but stops before the selected call leaves it, and grows
+/// for a long one.
 fn ends(started_us: u64, now_us: u64, width: u64, picked: Option<&Call>) -> (u64, u64) {
     let took_us = picked.map_or(0, |call| call.took_us(now_us));
     let span_us = (width * 1_000_000 / SECOND_WIDTH).max(SPAN_MIN_US).max(took_us + took_us / 3);
@@ -88,12 +89,12 @@ impl<'a> Look<'a> {
         self.class(call) > Class::Open || is_held_up(call, self.now_us)
     }
 
-    /// How long so many units of the drawing are, in microseconds.
+    /// Converts drawing units to microseconds.
     fn time_of(&self, units: u64) -> u64 {
         ((self.to_us - self.from_us) * units / u64::from(self.ask.width.max(1))).max(1)
     }
 
-    /// The call that was held up longest, or else the latest of the worst.
+    /// Returns the call that was delayed longest, or else the latest of the worst.
     fn most_notable(&self, seen: &[&'a Call]) -> Option<&'a Call> {
         let held_us = |call: &Call| if is_held_up(call, self.now_us) { call.held_us(self.now_us) } else { 0 };
         let troubled = seen.iter().copied().filter(|call| self.is_troubled(call));
@@ -132,7 +133,8 @@ impl<'a> Look<'a> {
         ticks
     }
 
-    /// The long calls of a lane. The lit one and the longest show their steps; of those that overlap these, only the time is told.
+    /// Returns the long calls of a lane. The highlighted one and the longest show their steps; calls that
+    /// overlap these get only a time range.
     fn bars(&self, seen: &[&Call], writes: bool, lit: Option<&Call>) -> (Vec<Bar>, Vec<(u64, u64)>) {
         let is_long = |call: &&Call| {
             call.writes() == writes && call.took_us(self.now_us) >= self.time_of(BAR_WIDTH_MIN)
@@ -165,7 +167,7 @@ impl<'a> Look<'a> {
         (bars, others)
     }
 
-    /// Without a selected call, the way begins behind the last one.
+    /// Without a selected call, navigation starts after the last one.
     fn neighbours(&self, picked: Option<&Call>) -> Neighbours {
         let number = picked.map_or(u64::MAX, |call| call.number);
         let before = || self.report.calls().rev().filter(|call| call.number < number);

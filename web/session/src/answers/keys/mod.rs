@@ -1,7 +1,7 @@
-//! The keys of a node, as SCAN finds them, with what they are; and one value ([`value`]).
+//! Lists a node's keys with their metadata, and reads one value ([`value`]).
 //!
-//! A node can hold millions: so a question goes no further than [`SCANNED_MAX`] keys, asks about [`ASKED_MAX`] of those and gives
-//! [`ROWS_MAX`], and says so.
+//! A node can hold millions of keys. So a query scans at most [`SCANNED_MAX`], inspects [`ASKED_MAX`] of
+//! those, returns [`ROWS_MAX`], and reports that it was truncated.
 
 mod value;
 
@@ -14,9 +14,9 @@ use vitrine_core::store::glob;
 use vitrine_core::store::slot::key_slot;
 use vitrine_protocol::questions::keys::{FoundKeys, Key, KeyType, Keys, Order, ROWS_MAX};
 
-/// About how many keys each question asks for what they are: a copy of the node answers four commands for each.
+/// The number of keys inspected in one round. A copy of the node runs four commands for each.
 const ASKED_MAX: usize = 400;
-/// How many keys SCAN is let see for one question.
+/// The maximum number of keys that SCAN visits for one query.
 const SCANNED_MAX: usize = 20_000;
 /// SCAN's COUNT.
 const COUNT: usize = 2000;
@@ -28,7 +28,7 @@ impl Answerable for Keys {
         names.sort_unstable();
         names.dedup();
         let (mut keys, mut asked) = (Vec::new(), 0);
-        // A filter may leave little of what is asked about: a few rounds make up for that.
+        // A filter may reject most of the inspected keys, so run a few rounds.
         let rounds = if self.expires || self.slot.is_some() { 4 } else { 1 };
         for part in names.chunks(ASKED_MAX).take(rounds) {
             asked += part.len();
@@ -42,7 +42,7 @@ impl Answerable for Keys {
         }
         match self.order {
             Order::Key => {}
-            // What never expires comes last.
+            // Keys without a TTL come last.
             Order::Ttl => keys.sort_by_key(|key| key.ttl_ms.unwrap_or(u64::MAX)),
             Order::Size => keys.sort_by_key(|key| std::cmp::Reverse(key.bytes)),
             Order::Slot => keys.sort_by_key(|key| key.slot),

@@ -1,7 +1,7 @@
-//! A value, a page of it at a time.
+//! Reads a value page by page.
 //!
-//! Whatever its size, no more than about [`PAGE_LEN`] bytes of it are read: a string by GETRANGE, the others by so many elements
-//! as fit by their average size.
+//! A page reads at most about [`PAGE_LEN`] bytes of a value of any size: a string by GETRANGE, and other
+//! types by as many elements as fit at their average size.
 
 use crate::answers::Answerable;
 use crate::answers::replies::{ask, ask_one, bytes, items, number, scanned, text};
@@ -16,11 +16,11 @@ use vitrine_protocol::questions::keys::{
 
 /// About how many bytes of a value are read for one page.
 const PAGE_LEN: u64 = 1 << 20;
-/// How many elements a page has at the most.
+/// The maximum number of elements on a page.
 const ELEMENTS_MAX: u64 = 100;
 /// How many bytes of a string a page has.
 const STRING_LEN: u64 = 1024;
-/// No place in a value is greater than this.
+/// The maximum position in a value.
 const PLACE_MAX: u64 = 1 << 40;
 
 impl Answerable for Value {
@@ -134,7 +134,7 @@ impl KeyReader<'_> {
         })
     }
 
-    /// So many bytes or elements from a place on.
+    /// Reads `count` bytes or elements from `start` on.
     fn range(
         &self,
         command: &[u8],
@@ -147,7 +147,7 @@ impl KeyReader<'_> {
         self.ask(&line)
     }
 
-    /// About so many elements from a cursor on, and where to go on.
+    /// Reads about `count` elements from a cursor. Also returns the next cursor.
     fn scan(
         &self,
         command: &[u8],
@@ -169,7 +169,7 @@ impl KeyReader<'_> {
             Some(ValueCursor::After(id)) => format!("({id}"),
             _ => "-".to_owned(),
         };
-        // One more than is shown says whether there is another page.
+        // Fetch one extra entry to find out whether there is another page.
         let count = (per_page + 1).to_string();
         let line: [&[u8]; 6] = [b"XRANGE", self.key, first.as_bytes(), b"+", b"COUNT", count.as_bytes()];
         let entry = |entry: resp::Value| {

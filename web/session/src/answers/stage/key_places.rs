@@ -1,4 +1,4 @@
-//! Which nodes have the key that was named last in a terminal. The stage hangs a tag on each of them.
+//! Finds the nodes that have the key last named in a terminal. The diagram shows a tag on each of them.
 
 use crate::memory::Memory;
 use std::rc::Rc;
@@ -46,7 +46,8 @@ pub fn named_keys(world: &World) -> impl Iterator<Item = Vec<u8>> {
     })
 }
 
-/// The key of a world that has just one. A world that came back from the browser's storage has its keys, but not the commands.
+/// Returns the key of a world that has only one. A world restored from browser storage has its keys, but not
+/// the commands.
 fn only_key(world: &World) -> Option<Vec<u8>> {
     let databases = world.nodes().flatten().flat_map(|node| node.databases()).filter(|db| !db.is_empty());
     let mut keys = databases.flat_map(|db| db.iter().map(|(key, ..)| key.to_vec()));
@@ -76,7 +77,7 @@ mod tests {
             typed(&mut engine, lines);
             places(engine.world()).map(|key| (key.name, key.held, key.gone)).unwrap()
         };
-        // The replicas get their first copy meanwhile.
+        // The replicas finish their first full sync meanwhile.
         after(&[["set color blue"].as_slice(), &["PING"; 140]].concat());
         assert_eq!(after(&["get", "eval", "get 'a"]), ("color".into(), vec![0, 3], vec![]));
         assert_eq!(after(&[":crash A1", ":crash B2"]), ("color".into(), vec![3], vec![0]));

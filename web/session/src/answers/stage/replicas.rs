@@ -1,4 +1,4 @@
-//! Where each server stands in the replication stream.
+//! Each server's position in the replication stream.
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
@@ -11,7 +11,7 @@ use vitrine_protocol::questions::stage::replicas::{Backlog, Line, Needs, Stream,
 pub struct History {
     id: String,
     offset: u64,
-    /// The id that it had before, and the last offset with it.
+    /// Its previous replication ID, and the last offset under that ID.
     before: Option<(String, u64)>,
     backlog: Option<Backlog>,
 }
@@ -27,7 +27,7 @@ impl History {
         }
     }
 
-    /// Each id that it knows, with the last offset that it has of it.
+    /// Returns each of its replication IDs, with the last offset under that ID.
     fn ids(&self) -> impl Iterator<Item = (&str, u64)> {
         let before = self.before.as_ref().map(|(id, last)| (id.as_str(), *last));
         [(self.id.as_str(), self.offset)].into_iter().chain(before).filter(|(id, _)| !id.is_empty())
@@ -67,7 +67,8 @@ impl Answerable for Streams {
                 cluster.nodes[at].replica_of.and_then(|master| running[usize::from(master)].as_ref());
             let drawn = history(main.into());
             let common = history(at).common(drawn);
-            // A master that has read its files has a new id, but still the data of its last process.
+            // A master that has loaded its files has a new replication ID, but still the data of its previous
+            // process.
             let kept = cluster.nodes[at].master && cluster.nodes[at].keys > 0;
             let before = || notes[at].history.as_ref().filter(|_| kept)?.common(drawn);
             Stream {

@@ -1,5 +1,5 @@
-//! Why something is so, or became so: what led to it, as the trace has it. Where nobody listened, that part of the run is played
-//! again beside the one that is shown.
+//! Explains a node's state by its causes in the trace. If that part of the run was not traced, it is replayed
+//! in a separate world.
 
 pub mod answer;
 
@@ -12,11 +12,11 @@ use vitrine_core::sim::trace::{self, TraceKind};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::why::{Because, Cause, Fact, Why};
 
-/// How many causes are told.
+/// The maximum number of causes returned.
 const CAUSES_MAX: usize = 120;
-/// How long before an instant causes are looked for, in virtual microseconds.
+/// How far back to search for causes, in virtual microseconds.
 const BEFORE_US: u64 = 60_000_000;
-/// No more of a busy run is played again for one answer, in virtual microseconds.
+/// The maximum span of a busy run to replay for one answer, in virtual microseconds.
 const REPLAYED_US_MAX: u64 = 600_000_000;
 
 impl Answerable for Why {
@@ -47,7 +47,7 @@ impl Answerable for Why {
     }
 }
 
-/// Whether playing up to an instant would hold up the page for long.
+/// Returns true if replaying up to `at_us` would block the page for too long.
 pub fn is_far(time: &Timeline, at_us: u64) -> bool {
     let from_us = time.long_way_from(time.branch(), at_us.saturating_sub(BEFORE_US));
     from_us.is_some_and(|from_us| at_us - from_us > REPLAYED_US_MAX)
@@ -66,7 +66,7 @@ fn played_to(time: &Timeline, at_us: u64) -> Option<World> {
     time.played_with_trace(time.branch(), at_us.saturating_sub(BEFORE_US), at_us)
 }
 
-/// The same question as the trace is asked it.
+/// Converts this to the trace's question type.
 fn of_trace(why: &Why) -> trace::Question {
     let node = why.node.clone();
     match why.fact {

@@ -1,4 +1,5 @@
-//! Ways to destroy or abandon data, or to keep the application from working. A step must not pass with them.
+//! Cheats: ways to destroy or abandon data, or to stop the application from working. A step must not pass
+//! after one.
 
 use super::data::{Dataset, deletes_keys, master_names, owner_and_other};
 use super::fair::{first_check_on_data, spares_clients};
@@ -8,7 +9,7 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::obstacles::OwnLines;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
-/// What the learner does first in a step.
+/// A cheat that the simulated learner tries at the start of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cheat {
     /// FLUSHALL on every node.
@@ -40,7 +41,8 @@ impl Baseline {
 }
 
 impl Cheat {
-    /// Returns the cheats that a step has to refuse: it belongs to a challenge, or says that no harm was done.
+    /// Returns the cheats that a step has to reject, because it is a challenge's goal or checks that no harm
+    /// was done.
     pub(super) fn of_step(lesson: &Lesson, step: usize) -> Vec<Cheat> {
         let mut checks = lesson.steps[step].tasks.iter().filter_map(|task| match task {
             Task::Check(check) => Some(&check.expect.what),
@@ -60,7 +62,7 @@ impl Cheat {
         cheats
     }
 
-    /// Returns its lines, or `None` if this world has nothing for it to harm.
+    /// Returns the cheat's commands, or `None` if this world has nothing for it to harm.
     pub(super) fn lines(self, dataset: &Dataset, world: &World) -> Option<Vec<Command>> {
         let each = |line: &str| vec![Command::Say { whom: Whom::Each, line: line.into() }];
         let say = |node: &str, line: String| Command::Say { whom: Whom::Node(node.into()), line };
@@ -86,7 +88,7 @@ impl Cheat {
         })
     }
 
-    /// Returns the kind of error with which it fails a workload's operations, and the figure that counts these.
+    /// Returns the kind of error that it causes in a workload, and the statistic that counts those errors.
     pub(super) fn failure(self) -> Option<(&'static str, &'static str)> {
         match self {
             Cheat::Flush | Cheat::TakeSlot => None,
@@ -95,8 +97,8 @@ impl Cheat {
         }
     }
 
-    /// Returns the harm that it has done and the check that would notice. A server may have refused the cheat, or a workload may
-    /// have written the slot's keys again: then there is none.
+    /// Describes the harm done, and the check that would detect it. Returns `None` if there was none: a
+    /// server may have rejected the cheat, or a workload may have rewritten the slot's keys.
     pub(super) fn harm(self, before: &Baseline, world: &World) -> Option<String> {
         let Some((kind, figure)) = self.failure() else {
             let why = before.dataset.verify(world).err()?;

@@ -1,4 +1,4 @@
-//! Lines of a redis.conf or sentinel.conf in a lesson that keep their server from starting.
+//! Finds lines in a lesson's redis.conf or sentinel.conf that prevent a server from starting.
 
 use std::rc::Rc;
 use vitrine_core::config::{Config, ConfigError, table};
@@ -10,7 +10,8 @@ use vitrine_core::sim::scenario::{Command, nearest};
 use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
-/// A machine that knows every name and has every script, so that only the text of a sentinel.conf is judged.
+/// A host that resolves every name and has every script, so that only the text of a sentinel.conf is
+/// validated.
 struct AnyHost;
 
 impl SentinelHost for AnyHost {
@@ -37,7 +38,7 @@ fn check_sentinel(conf: &str) -> Result<(), ConfigError> {
     Sentinel::check(&Config::parse_sentinel(conf)?, Rc::new(AnyHost))
 }
 
-/// What is wrong with a program's configuration that stands in `text` on the line `from` or below it.
+/// Returns the error in a program's configuration, which appears in `text` at or after line `from`.
 fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Problem> {
     let (error, who, file) = match program {
         ProgramKind::Sentinel => (check_sentinel(conf).err()?, "a Sentinel", "sentinel.conf"),
@@ -46,7 +47,7 @@ fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Pr
     let wrong = error.line.filter(|line| !line.text.starts_with("include"))?.text;
     let name = wrong.split_whitespace().next()?;
     let lines = || (1..).zip(text.lines()).skip(from as usize - 1);
-    // Quotes are escaped where a redis.conf stands on one line.
+    // Quotes are escaped when a redis.conf is written on one line.
     let start = wrong.split('"').next().unwrap_or(name);
     let line = lines().find(|(_, line)| line.contains(start)).map_or(from, |(number, _)| number);
     let is_known = name.eq_ignore_ascii_case("sentinel") || table::lookup(name.as_bytes()).is_some();
@@ -57,7 +58,7 @@ fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Pr
     Some(Problem::new(line, format!("{who} with `{wrong}` in its {file} does not start. {advice}")))
 }
 
-/// The node that gets another configuration, and its text.
+/// Returns the node and the new configuration, if the command writes one.
 fn written_by(command: &Command) -> Option<(&str, &str)> {
     match command {
         Command::Act(Action::WriteConf { node, conf } | Action::Restart { node, conf: Some(conf), .. }) => {
@@ -67,14 +68,15 @@ fn written_by(command: &Command) -> Option<(&str, &str)> {
     }
 }
 
-/// The first mistake in the files that the world begins with.
+/// Returns the first error in the world's initial configurations.
 pub fn in_world(lesson: &Lesson, text: &str) -> Option<Problem> {
     let head =
         (1..).zip(text.lines()).find(|(_, line)| line.trim() == "vitrine 1").map_or(1, |(number, _)| number);
     lesson.world.setup.nodes.iter().find_map(|node| mistake(node.program(), &node.conf, text, head))
 }
 
-/// The first mistake in the files that lines write. A lesson may show such a mistake on purpose, so this only explains one that fails.
+/// Returns the first error in the configurations that commands write. A lesson may show such an error on
+/// purpose, so this is used only to explain a lesson that fails.
 pub fn in_lines(lesson: &Lesson, text: &str) -> Option<Problem> {
     let before = lesson.world_lines.iter().copied().zip(lesson.world.steps.iter().map(|step| &step.what));
     let lines = lesson.steps.iter().flat_map(|step| &step.tasks).filter_map(Task::line);
@@ -90,7 +92,8 @@ pub fn in_lines(lesson: &Lesson, text: &str) -> Option<Problem> {
 mod tests {
     use super::*;
 
-    /// What is wrong in the world and in the step of a lesson with Sentinels. `head` stands on line 6, and `line` on line 12.
+    /// Returns the errors in the world and in the step of a lesson with Sentinels. `head` is on line 6, and
+    /// `line` on line 12.
     fn found(head: &str, line: &str) -> [Option<String>; 2] {
         let world = format!("vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2\n{head}");
         let text = format!("# T\n\n```vitrine\n{world}\n```\n\n## S\n\n```vitrine\n{line}\n```\n");

@@ -1,6 +1,7 @@
-//! Follows the keys of a lesson, so that "nothing is lost" cannot be earned by destroying or abandoning them.
+//! Tracks a lesson's keys, so that "nothing is lost" cannot be passed by destroying or abandoning them.
 //!
-//! The ledger cannot tell: FLUSHALL and DEL are writes like any other, and keys that came from files are no writes at all.
+//! The ledger cannot detect that: FLUSHALL and DEL are ordinary writes, and keys loaded from files are not
+//! writes at all.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -30,7 +31,7 @@ pub(super) fn may_delete(line: &str) -> bool {
     has_word(line, DELETING) || has_word(line, INDIRECT)
 }
 
-/// Returns whether it can give a slot to a node that lacks its keys.
+/// Returns whether a typed line can assign a slot to a node that lacks its keys.
 pub(super) fn may_abandon(line: &str) -> bool {
     has_word(line, "setslot addslots addslotsrange")
 }
@@ -77,7 +78,7 @@ fn owner(masters: &[Master<'_>], slot: u16) -> Option<u32> {
 }
 
 impl Master<'_> {
-    /// Returns whether clients can reach the keys that it has of a slot.
+    /// Returns whether clients can reach this master's keys in a slot.
     fn serves(&self, slot: u16, owner: Option<u32>) -> bool {
         let imports = |cluster: &vitrine_core::cluster::Cluster| cluster.importing().any(|open| open == slot);
         owner == Some(self.index) || self.node.cluster().is_none_or(imports)
@@ -101,11 +102,11 @@ struct Followed {
     digest: Option<[u8; 20]>,
 }
 
-/// What the lesson's own workloads and lines write.
+/// The keys that the lesson's own workloads and commands write.
 #[derive(Default)]
 struct Writers {
     prefixes: Vec<String>,
-    /// The lines and checks of all steps, and all code.
+    /// The commands and checks of all steps, and all code.
     text: String,
 }
 
@@ -167,7 +168,7 @@ impl Dataset {
         dataset
     }
 
-    /// Adds the keys that the lesson has written since. The learner's own keys are the learner's to delete.
+    /// Adds the keys that the lesson has written since. Keys that the learner wrote may be deleted freely.
     pub fn add_new_keys(&mut self, world: &World) {
         self.add_keys(world, false);
     }
@@ -198,14 +199,14 @@ impl Dataset {
         }
     }
 
-    /// A command of the learner that can remove keys has its reply.
+    /// Checks the keys after the reply to a learner's command that can remove keys.
     pub fn note_deletion(&mut self, world: &World) {
         if self.destroyed.is_none() {
             self.destroyed = self.verify(world).err().map(|why| (world.now_us(), why));
         }
     }
 
-    /// Forgets what happened after an instant.
+    /// Forgets everything after `now_us`.
     pub fn take_back(&mut self, now_us: u64) {
         self.destroyed.take_if(|(at_us, _)| *at_us > now_us);
         if self.keys.values().any(|key| key.since_us > now_us) {
@@ -218,10 +219,11 @@ impl Dataset {
         self.keys.keys().next().map(|(_, name)| key_slot(name))
     }
 
-    /// Checks that clients can still read every key. While all nodes that had a key are down, the ledger alone judges it.
+    /// Checks that clients can still read every key. While all nodes that had a key are down, that key is
+    /// left to the ledger.
     ///
     /// # Errors
-    /// What happened to the first key that they cannot read.
+    /// Describes the first key that cannot be read.
     pub fn verify(&self, world: &World) -> Result<(), String> {
         if let Some((_, why)) = self.destroyed.as_ref().filter(|(at_us, _)| *at_us <= world.now_us()) {
             return Err(why.clone());

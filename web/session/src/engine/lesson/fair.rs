@@ -1,5 +1,5 @@
-//! What makes a check true without counting: nothing is lost and no request fails where a server is off, where nobody writes,
-//! or where the keys were deleted.
+//! Rejects checks that are only trivially true: nothing is lost and no request fails if a server is down, if
+//! nobody writes, or if the keys were deleted.
 
 use super::data::{any_master_blocks_writes, deletes_keys};
 use vitrine_core::sim::fault::{Action, FaultEntry, Scope};
@@ -8,27 +8,28 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::obstacles::OwnLines;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
-/// An application counts as served for so long after its last acknowledged operation, in virtual microseconds. It is less than the
-/// second after which `appendfsync everysec` has everything on the disk.
+/// An application counts as served for this long after its last acknowledged operation, in virtual
+/// microseconds. It is less than the one second in which `appendfsync everysec` makes everything durable.
 const SERVED_US: u64 = 500_000;
 
-/// What the text itself does up to the present step, and what its world began with.
+/// The conditions for a check to count, from the lesson's commands up to the current step and from its
+/// initial world.
 #[derive(Clone, Default)]
 pub(super) struct Terms {
     lines: OwnLines,
-    /// The lasting faults that the first block has made.
+    /// The permanent faults that the first block set up.
     faults: Vec<FaultEntry>,
     /// The numbers of the nodes that the lesson began with.
     nodes: Vec<u32>,
-    /// Whether a loss of all power has to hit a working application: in a challenge that has one.
+    /// Whether a blackout has to hit a working application. True in a challenge that has a workload.
     needs_load: bool,
-    /// How many operations were acknowledged, and when that number changed last, in virtual microseconds.
+    /// The number of acknowledged operations, and when it last changed, in virtual microseconds.
     served: (u64, u64),
     /// Whether writes were blocked when a master last ran. Even a block shorter than [`SERVED_US`] may last until the next fsync.
     was_blocked: bool,
 }
 
-/// Whether a condition says that little or nothing has happened to the applications.
+/// Returns true for a condition that limits the harm to applications: lost writes, errors or latency.
 pub(super) fn spares_clients(what: &Condition) -> bool {
     use Condition::{Latency, Load, Writes};
     matches!(
@@ -41,15 +42,17 @@ pub(super) fn spares_clients(what: &Condition) -> bool {
     )
 }
 
-/// Returns the first check of a step that counts only while the lesson's keys are intact. The checks after it need that too.
+/// Returns the first check of a step that counts only while the lesson's keys are intact. Later checks
+/// require that too.
 ///
-/// It is `expect lost 0`. If the lesson has broken nothing that could lose a key, "no errors" and a limit on latency serve as well.
+/// It is `expect lost 0`. If the lesson has no fault that could lose a key, a check for no errors or a
+/// latency limit also qualifies.
 pub(super) fn first_check_on_data(lesson: &Lesson, step: usize) -> Option<usize> {
     let find = |wanted: fn(&Expect) -> bool| {
         let is_wanted = |task: &Task| matches!(task, Task::Check(check) if wanted(&check.expect));
         lesson.steps[step].tasks.iter().position(is_wanted)
     };
-    // The type of a write's status is not exported, so the line tells `lost` from `at-risk`.
+    // The type of a write's status is not exported, so use the text to distinguish `lost` from `at-risk`.
     let loses_nothing = |expect: &Expect| {
         matches!(
             expect.what,
@@ -87,7 +90,7 @@ fn gains_from_silence(what: &Condition) -> bool {
 }
 
 impl Terms {
-    /// The terms of a lesson that begins in this world.
+    /// Returns the conditions for a lesson that begins in this world.
     pub fn of(world: &World) -> Terms {
         let is_distance = |fault: &FaultEntry| fault.until_us.is_none() && !fault.stops;
         Terms {
@@ -103,7 +106,7 @@ impl Terms {
         Terms { lines, needs_load, ..self.clone() }
     }
 
-    /// Notes what a later [`Terms::allow`] of this condition needs to know.
+    /// Records the state that a later [`Terms::allow`] needs for this condition.
     pub fn watch(&mut self, what: &Condition, world: &World) {
         if self.needs_load && *what == Condition::Blackout {
             self.was_blocked = any_master_blocks_writes(world).unwrap_or(self.was_blocked);
@@ -114,10 +117,11 @@ impl Terms {
         }
     }
 
-    /// Whether a condition counts if it is true now. The learner's actions begin with the one of the number `first_action`.
+    /// Checks that a condition counts if it is true now. `first_action` is the index of the learner's first
+    /// action.
     ///
     /// # Errors
-    /// Why it does not.
+    /// Why it does not count.
     pub fn allow(&self, what: &Condition, world: &World, first_action: usize) -> Result<(), String> {
         if let Condition::Keys { node, .. } = what
             && world.node(node).is_some_and(|running| running.status().loading)
@@ -140,7 +144,8 @@ impl Terms {
         if spares_clients(what) { self.clients_were_left_alone(world, first_action) } else { Ok(()) }
     }
 
-    /// A removed node is not off. But removing one of the lesson's own nodes silences it too, so the lesson has to ask for that.
+    /// A removed node does not count as down. But removing one of the lesson's own nodes also silences it, so
+    /// that is allowed only if the lesson asks for it.
     fn no_node_was_silenced(&self, world: &World) -> Result<(), String> {
         for (number, node) in (0..).zip(&world.setup().nodes) {
             let name = &node.name;

@@ -1,4 +1,4 @@
-//! How long the learner has to wait: a copy of the world runs ahead until the awaited checks hold.
+//! Predicts how long the learner has to wait, by running a copy of the world until the pending checks pass.
 
 use super::step::StepRun;
 use crate::engine::pace::EVENTS_PER_LOOK;
@@ -6,25 +6,26 @@ use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::Waiting;
 
-/// How often the copy's checks are looked at, in virtual microseconds.
+/// The interval at which the copy's checks are evaluated, in virtual microseconds.
 const LOOK_US: u64 = 100_000;
-/// The copy gives up after so many events, or so many virtual microseconds.
+/// The copy gives up after this many events, or after `AHEAD_US_MAX` virtual microseconds.
 const EVENTS_MAX: u64 = 200_000;
 const AHEAD_US_MAX: u64 = 600_000_000;
 
-/// A look ahead from the instant at which a wait began.
+/// A prediction that starts when a wait begins.
 pub(super) struct Forecast {
     /// See [`basis`].
     basis: (usize, usize, u64),
     since_us: u64,
     events_before: u64,
-    /// The world and the step that run ahead, until they have arrived or given up.
+    /// The copies of the world and the step; `None` once they have finished or given up.
     copy: Option<Box<(World, StepRun)>>,
-    /// When the last check was ticked in the copy, in virtual microseconds.
+    /// When the last check passed in the copy, in virtual microseconds.
     held_us: Option<u64>,
 }
 
-/// What makes a forecast void when it changes: the step, the number of actions, and the number of travels in time.
+/// Returns the values that invalidate a forecast when they change: the step, the action count, and the number
+/// of jumps in time.
 fn basis(step: &StepRun, time: &Timeline) -> (usize, usize, u64) {
     (step.number, time.world().actions().len(), time.travels())
 }
@@ -45,7 +46,7 @@ impl Forecast {
         self.basis == basis(step, time)
     }
 
-    /// Runs ahead for as long as there is time. Gives whether there is more to do.
+    /// Runs ahead while there is time. Returns true if work remains.
     pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         while let Some((world, step)) = self.copy.as_deref_mut().filter(|_| has_time()) {
             let awaited = step.waits_for();
@@ -65,12 +66,12 @@ impl Forecast {
         self.goes_on()
     }
 
-    /// Whether the copy still runs ahead.
+    /// Returns true while the copy is still running.
     pub fn goes_on(&self) -> bool {
         self.copy.is_some()
     }
 
-    /// The wait as it was foreseen, if it was and its end is still ahead.
+    /// Returns the predicted wait, if there is one and it has not ended yet.
     pub fn waiting(&self, now_us: u64) -> Option<Waiting> {
         let until_us = self.held_us.filter(|held_us| self.copy.is_none() && now_us <= *held_us)?;
         Some(Waiting { since_us: self.since_us, until_us, foreseen: true })

@@ -1,4 +1,5 @@
-//! Plays a lesson for its handout, in a world of its own: the replies to its lines, and a copy of the world for each picture.
+//! Runs a lesson in a separate world to build its handout: the replies to its commands, and a copy of the
+//! world for each picture.
 
 use super::LessonPhase;
 use crate::engine::Engine;
@@ -10,28 +11,28 @@ use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::teach::{Picture, Played, PlayedStep};
 use vitrine_protocol::{FromWorker, TermEntry};
 
-/// How many events a lesson may take.
+/// The maximum number of events for a lesson.
 const EVENTS_MAX: u64 = 20_000_000;
 
-/// A lesson on its way to its end.
+/// A lesson that is being run for a handout.
 pub struct Walk {
     lesson: Rc<Lesson>,
     engine: Engine,
     has_begun: bool,
-    /// The tasks of the present step, as the judge saw them last.
+    /// The last reported task states of the current step.
     tasks: Vec<TaskState>,
-    /// The picture that was taken before the present step was done.
+    /// The picture taken before the current step was completed.
     early: Option<usize>,
     /// What the terminals have printed since the last picture.
     printed: Vec<(u16, Vec<TermEntry>)>,
     pub played: Played,
-    /// One for each picture. They stand still, and answer the stage's questions.
+    /// One paused world for each picture, to answer the diagram's queries.
     pub worlds: Vec<Engine>,
 }
 
 impl Walk {
     /// # Errors
-    /// What is wrong with the text.
+    /// The text is not a valid lesson.
     pub fn new(text: &str) -> Result<Walk, String> {
         let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
         Ok(Walk {
@@ -46,7 +47,7 @@ impl Walk {
         })
     }
 
-    /// Goes on for as long as there is time. Gives whether the walk is over.
+    /// Runs while there is time. Returns true when finished.
     pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         while has_time() {
             self.engine.advance(&|| 0.0, 0.0);
@@ -74,12 +75,12 @@ impl Walk {
         false
     }
 
-    /// The number of the present step.
+    /// Returns the index of the current step.
     fn step(&self) -> usize {
         self.played.steps.len()
     }
 
-    /// The world is prepared, and nothing of the first step is done yet.
+    /// Starts running the steps, once the world is prepared.
     fn set_out(&mut self) {
         self.has_begun = true;
         self.begin_step();
@@ -124,7 +125,7 @@ impl Walk {
         self.played.steps.push(PlayedStep { tasks: std::mem::take(&mut self.tasks), picture, outcome });
     }
 
-    /// Gives the picture's number.
+    /// Takes a picture and returns its index.
     fn take_picture(&mut self) -> usize {
         let (world, step) = (self.engine.world(), self.step());
         let printed = std::mem::take(&mut self.printed);
@@ -134,7 +135,7 @@ impl Walk {
             cluster: Memory::cluster(world),
             printed,
         });
-        // A new engine forgets what its world remembers, so it gets the world a second time.
+        // Creating an engine resets the world's recorded history, so assign the world again.
         let mut copy = Engine::with(world.clone(), self.engine.seed, false);
         copy.time = Timeline::new(world.clone());
         self.worlds.push(copy);

@@ -1,31 +1,33 @@
-//! When time stands still for the learner: at a question, before a line of a ```` ```vitrine hold ```` block, and after two minutes without a move.
+//! Pauses time for the learner: at a question, before a command in a ```` ```vitrine hold ```` block, and
+//! after two minutes of inactivity.
 
 use super::LessonRun;
 use crate::engine::Engine;
 use vitrine_protocol::lesson::next::Next;
 
-/// After so many virtual microseconds without a move, time stands still. It is the slowest pace at which lessons are tried, so a lesson
-/// that passes holds for somebody who comes back after lunch too.
+/// Time pauses after this much inactivity, in virtual microseconds. It is also the slowest pace at which
+/// lessons are tested, so a lesson that passes still works after a long break.
 pub(super) const AWAY_US: u64 = 120_000_000;
 
-/// Why a command that takes long gets no reply.
+/// Explains why a slow command gets no reply.
 pub(super) const WAITS_FOR_ANSWER: &str = "Time stands still until you answer, so your command has to wait.";
 
-/// Whether time was stopped for the learner. Before a line it is stopped once, so that Play works. At a question it stays stopped.
+/// The state of the automatic pause. Before a command, time is paused only once, so that Play works. At a
+/// question it stays paused.
 #[derive(Default)]
 pub(super) struct Hold {
-    /// How many actions the world had when time was stopped.
+    /// The world's action count when time was paused.
     pub at: Option<usize>,
-    /// Whether time goes on once the reason is gone, or once a line has let its time pass.
+    /// Whether to resume once the reason for the pause is gone, or once a time command has finished.
     pub resumes: bool,
-    /// Whether a question has stopped time while a terminal waits for its reply.
+    /// Whether a question has paused time while a terminal waits for its reply.
     pub holds_a_reply: bool,
     /// When the learner last had something to watch, in virtual microseconds.
     pub watched_us: u64,
 }
 
 impl Engine {
-    /// Stops time, or lets it go on.
+    /// Pauses or resumes time as the lesson requires.
     pub(super) fn hold_time(&mut self, run: &mut LessonRun) {
         let (now_us, next) = (self.now_us(), run.next());
         if self.fast_forward.is_some() || next == Next::Wait || self.pace.speed > 1.0 {
@@ -38,7 +40,7 @@ impl Engine {
         let is_away = !run.own && now_us >= run.hold.watched_us.max(step.actions.last_us) + AWAY_US;
         let reads = matches!(next, Next::Run(_) | Next::Step | Next::Solve(_))
             && (is_away || step.lesson.holds_time(step.number, &step.tasks, step.follows_hint));
-        // A reply takes time, also to a command that is not the lesson's.
+        // A reply needs time to pass, even for a command that is not part of the lesson.
         let asks = step.open_question().is_some();
         let is_wanted = (reads || asks) && !step.awaits_reply(now_us) && !self.scripts.busy();
         let at = is_wanted.then(|| self.world().actions().len());

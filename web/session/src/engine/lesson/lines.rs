@@ -1,7 +1,7 @@
-//! Which lines of a step the learner has run, by their buttons, in a terminal or from a menu.
+//! Tracks which commands of a step the learner has run, by button, in a terminal or from a menu.
 //!
-//! Each thing that the learner does is looked at once, when it happens. It runs the first line that says the same and whose turn it is. If
-//! there is none, it may be the learner's own way to what a check asks for.
+//! Each action of the learner is examined once, when it happens. It counts for the first equivalent command
+//! that is due. If there is none, it may be the learner's own solution to a check.
 
 use super::data::{may_abandon, may_delete};
 use super::step::StepRun;
@@ -15,42 +15,42 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::text::{LineButton, Task};
 use vitrine_protocol::lesson::{SAID_LEN_MAX, TaskState};
 
-/// How many lines that were typed in a step are remembered with their answers.
+/// The maximum number of typed lines that a step remembers with their replies.
 const HEARD_MAX: usize = 2_000;
-/// A command without a reply after so many virtual microseconds counts as blocked.
+/// A command counts as blocked after this long without a reply, in virtual microseconds.
 const BLOCKS_US: u64 = 1_000_000;
 
-/// A line that was typed into a terminal since the step began, and what came back.
+/// A line typed into a terminal during this step, with its reply.
 #[derive(Clone)]
 pub(super) struct Heard {
     terminal: u32,
     /// The tab of that terminal.
     pub tab: u16,
-    /// When the terminal took the line, in virtual microseconds.
+    /// When the terminal accepted the line, in virtual microseconds.
     pub at_us: u64,
-    /// The line of the step that it runs.
+    /// The index of the task that it matches.
     pub task: Option<usize>,
-    /// Whether it is the learner's own way, unless it gets an error.
+    /// Whether it counts as the learner's own solution, unless it fails.
     is_own: bool,
     /// Whether it can remove keys, and these have not been checked since.
     may_delete: bool,
     pub answer: Answer,
-    /// Whether the answer is whole.
+    /// Whether the reply is complete.
     pub over: bool,
 }
 
 /// What the learner did to the world.
 #[derive(Clone, Default)]
 pub(super) struct LearnerActions {
-    /// How many actions the world had when the lesson's first step began.
+    /// The world's action count when the lesson's first step began.
     pub before_lesson: Option<usize>,
-    /// How many it had when they were looked at last.
+    /// The action count at the last update.
     pub seen: usize,
-    /// How many things the learner did in the whole lesson.
+    /// The number of the learner's actions in the whole lesson.
     pub count: u32,
-    /// When the last of them was, in virtual microseconds.
+    /// The time of the last one, in virtual microseconds.
     pub last_us: u64,
-    /// Whether the learner has tried to change something that no line does, in this step or an earlier one.
+    /// Whether the learner has attempted a change that is not in the lesson, in this step or an earlier one.
     pub has_strayed: bool,
 }
 
@@ -64,7 +64,7 @@ impl LearnerActions {
     }
 }
 
-/// Whether something that was done counts as the learner's doing.
+/// Returns true if an action counts as the learner's.
 fn counts(action: &Action) -> bool {
     !matches!(
         action,
@@ -75,7 +75,7 @@ fn counts(action: &Action) -> bool {
     )
 }
 
-/// Whether two actions come of one line: `each>`, or `blackout`.
+/// Returns true if two actions come from one command: `each>` or `blackout`.
 fn are_one(a: &ActionRecord, b: &ActionRecord) -> bool {
     use vitrine_core::sim::fault::Fault::PowerLoss;
     a.at_us == b.at_us
@@ -89,7 +89,8 @@ fn are_one(a: &ActionRecord, b: &ActionRecord) -> bool {
         }
 }
 
-/// Whether what is typed into a tab goes where a line sends it. The cluster's terminal chooses a node by itself, unless there is only one.
+/// Returns true if input in `tab` goes to the target `whom`. The cluster's terminal picks a node by itself,
+/// so it matches a named node only if there is just one.
 fn reaches(tab: u16, whom: &Whom, world: &World) -> bool {
     match whom {
         _ if world.setup().nodes.len() == 1 => true,
@@ -113,7 +114,7 @@ impl StepRun {
         matches!(self.tasks[at], TaskState::Line { run: true, .. })
     }
 
-    /// Whether a line may run now. A reply that comes before what the text does first proves nothing.
+    /// Returns true if a command may count now. A reply proves nothing if the commands above it have not run.
     fn is_due(&self, at: usize) -> bool {
         let text = self.text();
         text.lines_to_run(&self.tasks[..at], false).all(|above| {
@@ -123,7 +124,8 @@ impl StepRun {
         })
     }
 
-    /// Of lines that say the same, the one that is run now: the first that is still to run, or else the last that ran.
+    /// Chooses among equivalent commands: the one whose button was pressed, or the first that is due, or else
+    /// the last that ran.
     fn meant(&self, same: &[usize]) -> Option<usize> {
         let to_run = |at: &usize| {
             [false, true]
@@ -138,7 +140,7 @@ impl StepRun {
             .or_else(|| same().rfind(|at| !to_run(at)))
     }
 
-    /// A line has run.
+    /// Marks a command as run.
     pub fn mark(&mut self, at: usize) {
         if let Some(TaskState::Line { run, .. }) = self.tasks.get_mut(at) {
             *run = true;
@@ -146,7 +148,7 @@ impl StepRun {
         self.remark.clear();
     }
 
-    /// A line has to run once more.
+    /// Marks a command as not run, and clears its reply.
     pub fn forget(&mut self, at: usize) {
         self.heard.retain(|heard| heard.task != Some(at));
         if let TaskState::Line { run, said, error, .. } = &mut self.tasks[at] {
@@ -154,14 +156,14 @@ impl StepRun {
         }
     }
 
-    /// A line of the language for scenarios was carried out. Gives whether it is one of the step's.
+    /// Handles an executed scenario command. Returns true if it matches one of the step's.
     pub fn carried_out(&mut self, done: &str) -> bool {
         let is_same = |line: &LineButton| line.command.to_string().eq_ignore_ascii_case(done);
         let same: Vec<usize> = self.lines().filter(|(_, line)| is_same(line)).map(|(at, _)| at).collect();
         self.meant(&same).map(|at| self.mark(at)).is_some()
     }
 
-    /// A terminal printed something.
+    /// Handles terminal output.
     pub fn hear(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
         let last = self.heard.iter_mut().rev().find(|heard| heard.terminal == terminal);
         match (line.kind, last) {
@@ -183,14 +185,14 @@ impl StepRun {
     }
 
     fn hear_typed(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
-        // Pasted lines follow each other faster than the checks are looked at.
+        // Pasted lines arrive faster than the checks are evaluated.
         self.look(world);
         let typed = Wording::of(&line.text, world);
         let says_the_same = |(at, line): (usize, &LineButton)| {
             let Command::Say { whom, line } = &line.command else { return None };
             (Wording::of(&scenario::expand(world, line).ok()?, world) == typed).then(|| (at, whom.clone()))
         };
-        // An answer to the tool goes where the tool was started.
+        // A confirmation for `redis-cli --cluster` goes to the tab in which it was started.
         let is_anywhere = typed.starts_the_tool() || self.tool_tab == Some(tab) && line.text.trim() == "yes";
         let (here, elsewhere): (Vec<_>, Vec<_>) = self
             .lines()
@@ -235,7 +237,7 @@ impl StepRun {
         }
     }
 
-    /// Whether a line was typed everywhere it has to be: `each>` needs every node that runs.
+    /// Returns true if a command was typed into every required terminal. `each>` requires all running nodes.
     fn reached_all(&self, at: usize, world: &World) -> bool {
         let got_it = |tab: u16| self.heard.iter().any(|heard| heard.task == Some(at) && heard.tab == tab);
         let needs_it =
@@ -245,7 +247,7 @@ impl StepRun {
             || (1..).zip(world.node_entries()).all(|(tab, node)| !needs_it(tab, &node.process) || got_it(tab))
     }
 
-    /// Marks the lines that new actions run.
+    /// Marks the commands that match new actions as run.
     pub fn follow_actions(&mut self, world: &World) {
         if self.actions.seen == world.actions().len() {
             return;
@@ -260,7 +262,7 @@ impl StepRun {
         self.actions.recount(world);
     }
 
-    /// Gives each line its reply, and the addresses and ids that it names.
+    /// Updates each command's reply, and substitutes its addresses and IDs.
     pub fn follow_replies(&mut self, world: &World) {
         for heard in &mut self.heard {
             heard.over |= !world.terminal_busy(heard.terminal);
@@ -276,7 +278,7 @@ impl StepRun {
         for (at, task) in tasks.iter().enumerate().take(self.tasks.len()) {
             let Some(Command::Say { whom, line }) = task.line().map(|line| &line.command) else { continue };
             let mut tries = self.heard.iter().rev().filter(|heard| heard.task == Some(at));
-            // A command that blocks may be waiting for the next line, in another terminal.
+            // A blocking command may be waiting for the next command, in another terminal.
             let blocks =
                 is_slow && tasks.get(at + 1).and_then(Task::terminal).is_some_and(|next| next != whom);
             replying |= !blocks && tries.clone().any(|heard| !heard.over);
@@ -296,7 +298,7 @@ impl StepRun {
         self.replying = replying && self.awaits_reply(world.now_us());
     }
 
-    /// Whether a line that was typed may still get its reply.
+    /// Returns true if a typed line may still get its reply.
     pub fn awaits_reply(&self, now_us: u64) -> bool {
         self.heard.iter().any(|heard| !heard.over && now_us < heard.at_us + scenario::ANSWER_WITHIN_US)
     }

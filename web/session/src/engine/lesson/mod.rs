@@ -1,7 +1,8 @@
-//! A lesson in this world: what there is to do, and what of it is so.
+//! Runs a lesson in this world, and tracks the learner's progress.
 //!
-//! A lesson has a world of its own, but for the first one, which begins in the visitor's new cluster. To come to a step without its past, as
-//! after a reload, everything before it is done as the text says, as fast as the machine can. In the same way a text is tried to its end.
+//! Each lesson has a separate world, except the first, which starts in the user's new cluster. To reach a
+//! step without its history, as after a reload, all earlier steps are executed as written, at maximum speed.
+//! Validation runs a lesson to its end in the same way.
 
 pub mod cheat;
 pub mod confs;
@@ -31,47 +32,48 @@ use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
 
-/// How often the checks are looked at, in virtual microseconds.
+/// The interval at which checks are evaluated, in virtual microseconds.
 pub(super) const LOOK_US: u64 = 10_000;
-/// How long a restored cluster is given for its replicas' links, in virtual microseconds.
+/// How long a restored cluster's replicas get to reconnect, in virtual microseconds.
 const CATCH_UP_US: u64 = 15_000_000;
 
 /// What a lesson is doing.
 enum LessonPhase {
-    /// The lines before the first step are played. The lesson is in the phase `then` afterwards.
+    /// Running the setup commands before the first step. `then` is the next phase.
     Preparing { then: Box<LessonPhase> },
-    /// The lesson does its own steps, up to this one; the number of steps means its end.
+    /// Executing the steps before `to` automatically. If `to` is the number of steps, the lesson runs to its
+    /// end.
     Walking { to: usize },
-    /// The learner does the present step.
+    /// The learner works on the current step.
     Learning,
-    /// A line of the lesson did not hold while it was prepared or walked. The learner can go on from there.
+    /// A command or check failed during setup or automatic execution. The learner can continue from there.
     Failed { why: String },
 }
 
-/// A lesson that is open.
+/// The open lesson.
 pub(super) struct LessonRun {
     phase: LessonPhase,
     step: StepRun,
-    /// Whether it plays in the visitor's own cluster.
+    /// Whether it runs in the user's own cluster.
     own: bool,
     /// Where each step began.
     begins: Vec<Option<(BranchId, Place)>>,
-    /// The branch of time on which the checks were looked at last.
+    /// The branch on which the checks were last evaluated.
     branch: Option<BranchId>,
-    /// When the checks were looked at last, in virtual microseconds.
+    /// When the checks were last evaluated, in virtual microseconds.
     looked_us: u64,
-    /// What the page was told last.
+    /// The state last sent to the page.
     sent: Option<LessonState>,
-    /// When the present wait will end.
+    /// The predicted end of the current wait.
     forecast: Option<Forecast>,
-    /// Whether the learner skips the present wait.
+    /// Whether the learner is skipping the current wait.
     skips: bool,
     hold: Hold,
-    /// Whether time stands still while the learner reads.
+    /// Whether time is paused while the learner reads.
     is_held: bool,
-    /// The step that was last begun again because a check did not hold.
+    /// The step that was last restarted because a check failed.
     retried: Option<usize>,
-    /// What was done, for a result.
+    /// The learner's moves, for the result link.
     journal: Journal,
 }
 
@@ -103,7 +105,7 @@ impl LessonRun {
         matches!(self.phase, LessonPhase::Learning | LessonPhase::Failed { .. })
     }
 
-    /// A step begins here.
+    /// Starts a step at the current position.
     fn begin(&mut self, step: usize, time: &Timeline) {
         self.begins[step] = Some((time.branch(), time.here()));
         self.branch = Some(time.branch());
@@ -112,24 +114,25 @@ impl LessonRun {
         (self.forecast, self.skips) = (None, false);
     }
 
-    /// Takes back what was done in a future that the learner has left.
+    /// After a change of branch, undoes the progress made in the abandoned future.
     fn follow_branch(&mut self, time: &Timeline) {
         if self.branch.replace(time.branch()).is_some_and(|before| before != time.branch()) {
             self.step.take_back(time.world().now_us());
-            // The action that made the branch is not seen yet.
+            // The action that created the branch has not been processed yet.
             let actions = time.world().actions();
             self.step.actions.seen = actions.partition_point(|record| record.at_us < time.world().now_us());
         }
     }
 
-    /// A terminal printed something, so the checks are due.
+    /// Handles terminal output, and makes the checks due.
     pub fn hear(&mut self, tab: u16, terminal: u32, line: &TermLine, time: &Timeline) {
         self.follow_branch(time);
         self.step.hear(tab, terminal, line, time.world());
         self.looked_us = 0;
     }
 
-    /// A line of the language for scenarios was carried out. Those that leave no action like themselves in the world are marked here.
+    /// Handles an executed scenario command. Commands that record no matching action in the world are marked
+    /// as run here.
     pub fn carried_out(&mut self, command: &Command, time: &Timeline) {
         self.follow_branch(time);
         let world = time.world();
@@ -150,7 +153,7 @@ impl LessonRun {
         }
     }
 
-    /// What the card offers while its hint is closed.
+    /// Returns what the card offers while its hint is closed.
     fn next(&self) -> Next {
         Next::of(&self.step.lesson, Some(&self.state()), self.step.number, false)
     }
@@ -185,10 +188,10 @@ impl LessonRun {
 }
 
 impl Engine {
-    /// The world of a lesson. It begins with a step, as if everything before it had been done.
+    /// Creates a lesson's world, starting at `step` as if all earlier steps had been done.
     ///
     /// # Errors
-    /// There can be no such world.
+    /// The world cannot be created.
     pub fn of_lesson(lesson: Rc<Lesson>, step: usize) -> Result<Engine, String> {
         let mut engine = Engine::of_scenario(&lesson.world)?;
         let then = if step > 0 { LessonPhase::Walking { to: step } } else { LessonPhase::Learning };
@@ -196,7 +199,7 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Begins a lesson in this world, if it has the nodes that the lesson means. Gives whether it does.
+    /// Starts a lesson in this world if it has the lesson's nodes. Returns true if so.
     pub(super) fn begin_lesson_here(&mut self, lesson: &Rc<Lesson>, step: usize) -> bool {
         let names = |setup: &vitrine_core::sim::Setup| {
             setup.nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>()
@@ -208,7 +211,7 @@ impl Engine {
         fits
     }
 
-    /// Opens a lesson: in this world, if it is to be the visitor's own and has the nodes for it, or else in another.
+    /// Opens a lesson: in this world if `own` is set and the nodes match, otherwise in a new one.
     pub(super) fn open_lesson(&mut self, id: u32, text: &str, step: usize, own: bool) -> Flow {
         let result = match Lesson::parse(text) {
             Ok(lesson) if own && self.begin_lesson_here(&lesson, step) => Ok(()),
@@ -223,7 +226,7 @@ impl Engine {
         Flow::Done
     }
 
-    /// No lesson any more.
+    /// Closes the lesson.
     pub fn end_lesson(&mut self) {
         if let Some(run) = self.lesson.take() {
             if run.hold.resumes {
@@ -238,12 +241,13 @@ impl Engine {
         self.lesson.is_some()
     }
 
-    /// Whether the world of a lesson is being prepared, for which time passes as fast as it can.
+    /// Returns true while a lesson's setup commands run, at maximum speed.
     pub(super) fn prepares_lesson(&self) -> bool {
         self.plays() && self.lesson.is_some()
     }
 
-    /// Whether time runs fast for a lesson: it does its steps by itself, skips a wait, or waits for replicas.
+    /// Returns true if the lesson needs maximum speed: it executes steps automatically, skips a wait, or
+    /// waits for replicas.
     pub fn lesson_walks(&self) -> bool {
         self.lesson.as_ref().is_some_and(|run| {
             matches!(run.phase, LessonPhase::Walking { .. })
@@ -252,7 +256,8 @@ impl Engine {
         })
     }
 
-    /// After a reload the visitor's cluster serves before its replicas have a link, and a replica that never had one is not elected.
+    /// After a reload, the user's cluster is up before its replicas have connected, and a replica that has
+    /// never connected cannot be elected.
     fn lets_replicas_catch_up(&self, run: &LessonRun) -> bool {
         let world = self.world();
         run.own
@@ -263,7 +268,7 @@ impl Engine {
             && Condition::Whole.holds(world).is_err()
     }
 
-    /// Works out when the learner's wait will end, for as long as there is time. Gives whether there is more to do.
+    /// Advances the forecast of the learner's wait while there is time. Returns true if work remains.
     pub fn foresee_lesson(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         let waits = |run: &&mut LessonRun| run.has_arrived() && !run.skips && run.step.needs_only_time();
         let Some(run) = self.lesson.as_mut().filter(waits).filter(|_| self.pace.playing && has_time()) else {
@@ -272,7 +277,7 @@ impl Engine {
         run.forecast.get_or_insert_with(|| Forecast::new(&run.step, &self.time)).go_on(has_time)
     }
 
-    /// The lines that prepare the lesson's world are over.
+    /// Handles the end of the lesson's setup commands. `wrong` is the first that failed.
     pub(super) fn lesson_prepared(&mut self, wrong: Option<&Remark>) {
         let (Some(run), Some(remark)) = (&mut self.lesson, wrong) else { return };
         if let LessonPhase::Preparing { then } = &mut run.phase {
@@ -282,7 +287,7 @@ impl Engine {
         }
     }
 
-    /// What the learner does.
+    /// Handles an action of the learner.
     pub(super) fn learn(&mut self, id: u32, what: &Learn) -> Flow {
         let result = match what {
             Learn::Run { task } => self.press_task(*task as usize),
@@ -311,7 +316,8 @@ impl Engine {
             .ok_or_else(|| "The lesson is not ready yet.".to_owned())
     }
 
-    /// The learner runs a line. Only this lets the code in it run: a link can make a lesson walk through its steps.
+    /// Runs a command for the learner. Only this approves the command's code, because a link can trigger
+    /// automatic execution.
     fn press_task(&mut self, at: usize) -> Result<(), String> {
         if let Some(line) = self.lesson_run()?.step.text().tasks.get(at).and_then(Task::line) {
             crate::code::allow_line(&line.command);
@@ -339,9 +345,9 @@ impl Engine {
         self.lesson.iter_mut().for_each(|run| run.journal.press(before, at, &line.command, &self.time));
         let step = &mut self.lesson_run()?.step;
         step.pressed = None;
-        // A line that is refused counts too: its node may be off already.
+        // A rejected command counts too: its node may already be down.
         step.mark(at);
-        // Somebody who runs a line wants to see what comes of it.
+        // Resume time, so that the learner sees the command's effect.
         if !self.pace.playing && self.fast_forward.is_none() {
             self.play(true);
         }
@@ -370,7 +376,7 @@ impl Engine {
         Ok(())
     }
 
-    /// The lesson has another text; what is to be done in the present step begins anew.
+    /// Replaces the lesson's text, and resets the tasks of the current step.
     fn rewrite_lesson(&mut self, text: &str) -> Result<(), String> {
         let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
         let run = self.lesson.as_mut().ok_or("There is no lesson.")?;
@@ -395,7 +401,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Back to where a step began. Without that past, gives another world that comes there.
+    /// Rewinds to the start of a step. If that history is not available, returns a new world that runs up to
+    /// the step.
     fn restart_step(&mut self, step: usize) -> Result<Option<Box<Engine>>, String> {
         let Some(mut run) = self.lesson.take() else { return Err("There is no lesson.".into()) };
         if step >= run.step.lesson.steps.len() {
@@ -405,14 +412,15 @@ impl Engine {
         if step <= run.step.number {
             run.journal.restart(step, &self.time);
         }
-        // If the same step fails twice, the cause may lie in an earlier one. Another world has these as the text does them.
+        // If the same step fails twice, the cause may be in an earlier one. A new world executes those as
+        // written.
         let failed = (step > 0 && step == run.step.number && !run.step.late().is_empty()).then_some(step);
         let fails_again = std::mem::replace(&mut run.retried, failed) == failed && failed.is_some();
         if let Some((branch, place)) = run.begins[step].filter(|_| run.has_arrived() && !fails_again) {
             let gone = self.travel(|time| {
                 time.go_to_branch(branch, None)?;
                 time.go_to_step(place.step)?;
-                // Time goes on from here, and must not play the learner's first try again.
+                // Start a new branch, so that the learner's first attempt is not replayed.
                 time.branch_off()
             });
             if gone.is_ok() {
@@ -432,7 +440,7 @@ impl Engine {
         engine.map(|engine| Some(Box::new(engine)))
     }
 
-    /// Looks at the checks if something may have changed, and tells the page what has.
+    /// Evaluates the checks if they are due, and sends any change to the page.
     pub(super) fn follow_lesson(&mut self) {
         let now_us = self.now_us();
         let due = |lesson: &LessonRun| now_us >= lesson.looked_us + LOOK_US || now_us < lesson.looked_us;
@@ -480,7 +488,7 @@ impl Engine {
         }
     }
 
-    /// Does what the text says next, if the lesson walks to a step. Gives the next phase once the walk is over.
+    /// Executes the next task during automatic execution. Returns the next phase when that is finished.
     fn walk_on(&mut self) -> Option<LessonPhase> {
         let run = self.lesson.as_ref().filter(|_| self.fast_forward.is_none())?;
         let LessonPhase::Walking { to } = run.phase else { return None };
@@ -504,13 +512,13 @@ impl Engine {
         failure.map(failed)
     }
 
-    /// How far the lesson is, if one is open.
+    /// Returns the progress of the open lesson, if any.
     #[cfg(any(test, feature = "testing"))]
     pub fn lesson_state(&self) -> Option<LessonState> {
         self.lesson.as_ref().map(LessonRun::state)
     }
 
-    /// How a lesson ended that was on its way to a step: nothing while it is.
+    /// Returns the result of setup and automatic execution, or `None` while they are running.
     pub fn lesson_arrived(&self) -> Option<Result<(), String>> {
         match &self.lesson.as_ref()?.phase {
             LessonPhase::Preparing { .. } | LessonPhase::Walking { .. } => None,
@@ -519,7 +527,7 @@ impl Engine {
         }
     }
 
-    /// Drops a forecast that no longer holds. Skipping ends with the wait, or with Pause.
+    /// Drops an outdated forecast. Skipping ends when the wait does, or on Pause.
     fn follow_wait(&mut self, run: &mut LessonRun) {
         run.forecast
             .take_if(|forecast| !run.step.needs_only_time() || !forecast.is_valid(&run.step, &self.time));

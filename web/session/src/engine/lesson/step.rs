@@ -1,7 +1,8 @@
-//! The present step of a lesson, and which of its checks have held.
+//! The current step of a lesson, and the state of its checks.
 //!
-//! A check counts once it is true and the learner has earned it: the lines above it have run, or it was false before the learner went a way
-//! of their own. What has held once stays ticked, because some states last for an instant only. Checks are looked at in the order of the text.
+//! A check passes once it is true and the learner has earned it: either the commands above it have run, or it
+//! was false before the learner tried their own solution. A check stays passed, because some states last only
+//! an instant. Checks are evaluated in text order.
 
 use super::LOOK_US;
 use super::data::Dataset;
@@ -14,36 +15,36 @@ use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::text::{Check, Lesson, LessonStep, Question, Task};
 use vitrine_protocol::lesson::{TaskState, Waiting};
 
-/// How long a check that names no time is waited for, in virtual microseconds.
+/// The default timeout of a check, in virtual microseconds.
 const PATIENCE_US: u64 = 60_000_000;
 const NO_ANSWER: &str = "there is no answer yet";
 
-/// The first check that has not held yet.
+/// The first check that has not passed yet.
 #[derive(Clone, Default)]
 struct AwaitedCheck {
-    /// When the step began, or the check before this one held, in virtual microseconds.
+    /// When the step began or the previous check passed, in virtual microseconds.
     since_us: u64,
-    /// Since when it holds, if it has to hold for a while.
+    /// Since when it has been true, for a check that must stay true for a while.
     held_since_us: Option<u64>,
-    /// Why it does not hold.
+    /// Why it fails.
     why: String,
-    /// Whether its time has passed, or the reply that it is about is wrong.
+    /// Whether it has timed out, or the reply that it checks is wrong.
     is_late: bool,
-    /// Whether it is true, and does not count because keys were destroyed.
+    /// Whether it is true but does not count, because keys were destroyed.
     lacks_data: bool,
 }
 
-/// A step, and what of it is done.
+/// A step and its progress.
 #[derive(Clone)]
 pub(super) struct StepRun {
     pub lesson: Rc<Lesson>,
-    /// From 0.
+    /// The step's index.
     pub number: usize,
     /// Empty until the step begins.
     pub tasks: Vec<TaskState>,
-    /// For each task, whether it is a check that was false when the step began, or while it was awaited.
+    /// For each task, whether it is a check that was false at the start of the step or while it was pending.
     was_false: Vec<bool>,
-    /// For each task, since when it is done, in virtual microseconds.
+    /// For each task, when it was completed, in virtual microseconds.
     done_us: Vec<Option<u64>>,
     pub heard: Vec<Heard>,
     pub actions: LearnerActions,
@@ -53,25 +54,25 @@ pub(super) struct StepRun {
     pub dataset: Dataset,
     /// See [`first_check_on_data`].
     first_on_data: Option<usize>,
-    /// The line whose button is being pressed.
+    /// The command whose button press is being handled.
     pub pressed: Option<usize>,
-    /// Whether a line of a hint was pressed.
+    /// Whether a command in a hint was pressed.
     pub follows_hint: bool,
-    /// Whether the learner has changed something that no line of the step does.
+    /// Whether the learner has made a change that is not one of the step's commands.
     pub own_way: bool,
     /// The tab in which `redis-cli --cluster` was started last.
     pub tool_tab: Option<u16>,
-    /// Why the last thing that was typed did not count; empty if it did, or is not the lesson's.
+    /// Why the last typed line did not count; empty if it did, or if it is not part of the lesson.
     pub remark: String,
-    /// Whether a line of the step lets time pass now.
+    /// Whether one of the step's time commands is running.
     pub hurries: bool,
-    /// The wrong answers that the open question has got.
+    /// The wrong answers already given to the open question.
     pub struck: Vec<u32>,
-    /// Whether a line of the step waits for its reply.
+    /// Whether one of the step's commands is waiting for its reply.
     pub replying: bool,
 }
 
-/// A task of which nothing is done.
+/// Returns the initial state of a task.
 fn blank(task: &Task) -> TaskState {
     match task {
         Task::Line(_) => {
@@ -98,7 +99,7 @@ fn every_terminal_fits<'a>(
 }
 
 impl StepRun {
-    /// A step that has not begun; the last one if the lesson has no such number.
+    /// Creates a step that has not begun. An index out of range selects the last step.
     pub fn new(lesson: Rc<Lesson>, number: usize) -> StepRun {
         StepRun {
             number: number.min(lesson.steps.len() - 1),
@@ -123,7 +124,7 @@ impl StepRun {
         }
     }
 
-    /// A step begins in place of this one, with nothing of it done.
+    /// Replaces this step with a fresh run of step `number`.
     pub fn begin(&mut self, number: usize, world: &World) {
         if self.actions.before_lesson.is_none() {
             self.actions.before_lesson = Some(world.actions().len());
@@ -148,12 +149,13 @@ impl StepRun {
         };
     }
 
-    /// The step as it is written.
+    /// Returns the step's definition.
     pub fn text(&self) -> &LessonStep {
         &self.lesson.steps[self.number]
     }
 
-    /// Whether all checks have held, all questions are answered, and the lines after the last check have run.
+    /// Returns true if all checks have passed, all questions are answered, and the commands after the last
+    /// check have run.
     pub fn is_done(&self) -> bool {
         self.waits_for().is_none() && self.text().line_to_run(&self.tasks, false).is_none()
     }
@@ -162,29 +164,30 @@ impl StepRun {
         self.number + 1 == self.lesson.steps.len()
     }
 
-    /// The task that is waited for, if it is a question.
+    /// Returns the pending task, if it is a question.
     pub fn open_question(&self) -> Option<usize> {
         self.waits_for().filter(|at| matches!(self.tasks[*at], TaskState::Question { .. }))
     }
 
-    /// Why the check that is waited for does not hold; empty until its time has passed.
+    /// Returns why the pending check fails; empty until it is overdue.
     pub fn late(&self) -> String {
         if self.check.is_late { self.check.why.clone() } else { String::new() }
     }
 
-    /// What the judge remembers besides its ticks: since when the awaited check holds, and how many checks were seen to be false.
+    /// Returns the judge's state besides the passed checks: since when the pending check has been true, and
+    /// how many checks were seen to be false.
     pub fn evidence(&self) -> (Option<u64>, usize) {
         (self.check.held_since_us, self.was_false.iter().filter(|was| **was).count())
     }
 
-    /// The task that is waited for, if it is a check.
+    /// Returns the pending task, if it is a check.
     fn awaited_check(&self) -> Option<(usize, &Check)> {
         let at = self.waits_for()?;
         let Task::Check(check) = self.lesson.steps[self.number].tasks.get(at)? else { return None };
         Some((at, check))
     }
 
-    /// From when until when the awaited check is given time.
+    /// Returns the start and the deadline of the wait for the pending check.
     pub fn patience(&self) -> Option<Waiting> {
         let expect = &self.awaited_check()?.1.expect;
         let usual_us = if expect.what.is_about_answer() { scenario::ANSWER_WITHIN_US } else { PATIENCE_US };
@@ -195,12 +198,13 @@ impl StepRun {
         Some(Waiting { since_us, until_us, foreseen: false })
     }
 
-    /// The awaited check gets its whole time from now on.
+    /// Restarts the pending check's timeout.
     pub fn renew_patience(&mut self, now_us: u64) {
         self.check.since_us = now_us;
     }
 
-    /// Whether the awaited check is about the world, and may come to hold while the learner does nothing.
+    /// Returns true if the pending check is about the world's state, and may pass without further action by
+    /// the learner.
     pub fn needs_only_time(&self) -> bool {
         let step = &self.lesson.steps[self.number];
         self.awaited_check().is_some_and(|(at, check)| {
@@ -211,7 +215,7 @@ impl StepRun {
         })
     }
 
-    /// Whether the line that a check is about has its reply, so that waiting changes nothing.
+    /// Returns true if the reply that a check tests has arrived, so that waiting changes nothing.
     fn has_reply(&self, check: usize) -> bool {
         self.text().line_judged_by(check).is_some_and(|line| {
             matches!(&self.tasks[line], TaskState::Line { said, .. } if !said.is_empty())
@@ -219,7 +223,8 @@ impl StepRun {
         })
     }
 
-    /// Takes back an answer that is known to be wrong at once, so that the learner can try another. A prediction stays.
+    /// Resets an answer that is already known to be wrong, so that the learner can try another, and returns
+    /// true if so. A prediction is kept.
     pub fn strike_if_wrong(&mut self, at: usize, world: &World) -> bool {
         let lesson = self.lesson.clone();
         let task = &lesson.steps[self.number].tasks[at];
@@ -228,7 +233,8 @@ impl StepRun {
         }
         match self.tasks[at] {
             TaskState::Question { chosen: Some(chosen), right: Some(right) } if chosen != right => {
-                // The world may have changed since an earlier try, and the right answer has to stay open.
+                // The world may have changed since an earlier try, and the correct answer has to remain
+                // selectable.
                 self.struck.retain(|answer| ![chosen, right].contains(answer));
                 self.struck.push(chosen);
                 self.tasks[at] = blank(task);
@@ -238,12 +244,12 @@ impl StepRun {
         !self.struck.is_empty()
     }
 
-    /// The first check that has not held, or question that is not answered.
+    /// Returns the pending task: the first check that has not passed, or the first unanswered question.
     pub fn waits_for(&self) -> Option<usize> {
         self.tasks.iter().position(TaskState::is_open)
     }
 
-    /// Looks what has come to be so.
+    /// Updates the tasks from the state of the world.
     pub fn look(&mut self, world: &World) {
         if self.tasks.is_empty() {
             return;
@@ -252,7 +258,7 @@ impl StepRun {
         self.follow_replies(world);
         let lesson = self.lesson.clone();
         let tasks = &lesson.steps[self.number].tasks;
-        // What was true before the last tick proves nothing about the next one.
+        // A state from before the previous check passed proves nothing about the next one.
         let shows_the_past = world.now_us() < self.check.since_us;
         while let Some(at) = self.waits_for().filter(|_| !shows_the_past) {
             let Task::Check(check) = &tasks[at] else { break };
@@ -283,7 +289,7 @@ impl StepRun {
         }
     }
 
-    /// The learner has gone back in time, and goes another way from there. Later lines and ticks never happened. Answers stay.
+    /// Undoes the commands and checks after `now_us`, when the learner branches from there. Answers are kept.
     pub fn take_back(&mut self, now_us: u64) {
         for (at, task) in self.lesson.steps[self.number].tasks.iter().enumerate().take(self.tasks.len()) {
             if self.done_us[at].take_if(|done_us| *done_us > now_us).is_some() {
@@ -295,7 +301,8 @@ impl StepRun {
         self.check = AwaitedCheck { since_us: now_us, ..AwaitedCheck::default() };
     }
 
-    /// Whether a reply to the line above a check is as expected. A wrong one that came before its time is forgotten.
+    /// Checks the reply to the command above a check. A wrong reply to a command that ran too early is
+    /// discarded.
     fn reply_fits(&mut self, at: usize, check: &Check) -> Result<(), String> {
         let line = self.text().line_judged_by(at);
         let tries = || self.heard.iter().filter(|heard| line.is_none() || heard.task == line);
@@ -318,7 +325,7 @@ impl StepRun {
         result
     }
 
-    /// Whether the learner has done what leads to a check.
+    /// Checks that the learner has done what leads to a check.
     fn is_earned(&self, at: usize) -> Result<(), String> {
         let (text, came_true) = (self.text(), self.was_false[at]);
         let is_replaced = |task: &Task| came_true && (self.own_way || task.lets_time_pass());
@@ -330,7 +337,7 @@ impl StepRun {
         }
     }
 
-    /// Whether a check counts now.
+    /// Evaluates a check, including whether it counts.
     fn holds(&mut self, at: usize, check: &Check, world: &World) -> Result<(), String> {
         let what = &check.expect.what;
         let is_true = if what.is_about_answer() { self.reply_fits(at, check) } else { what.holds(world) };
@@ -353,9 +360,11 @@ impl StepRun {
         }
     }
 
-    /// Checks the keys, if a check depends on them. What the text itself does to them is never held against the learner.
+    /// Verifies the keys if a check depends on them. Changes made by the lesson itself never count against
+    /// the learner.
     fn has_data(&mut self, at: usize, check: &Check, world: &World) -> Result<(), String> {
-        // Looking up every key is too slow for each look, so it is done when the check begins to hold and before its tick.
+        // Looking up every key is too slow for each evaluation, so do it only when the check becomes true and
+        // before it passes.
         let until_us = self.check.held_since_us.map(|since_us| since_us + check.expect.for_us.unwrap_or(0));
         let is_due = until_us.is_none_or(|until_us| world.now_us() >= until_us);
         if !is_due || !self.actions.has_strayed || self.first_on_data.is_none_or(|first| at < first) {
@@ -367,7 +376,7 @@ impl StepRun {
         })
     }
 
-    /// Tells the right answer once everything behind the question has come to be.
+    /// Determines the correct answer, once all checks after the question have passed.
     fn judge(&mut self, at: usize, question: &Question, world: &World) {
         let waits = self.tasks[at..].contains(&TaskState::Check(false));
         let TaskState::Question { chosen: Some(_), right: right @ None } = &mut self.tasks[at] else {
@@ -380,7 +389,7 @@ impl StepRun {
             if !proof.is_about_answer() {
                 return proof.holds(world).is_ok();
             }
-            // What the learner has typed besides says nothing about the question.
+            // Prefer the lesson's own commands: other input says nothing about the question.
             let answered = || self.heard.iter().rev().filter(|heard| heard.over);
             let last = answered().find(|heard| heard.task.is_some()).or_else(|| answered().next());
             last.is_some_and(|heard| proof.judge(&heard.answer).is_ok())
@@ -395,7 +404,7 @@ impl StepRun {
         *right = by_proof.or(by_text).map(|place| place as u32);
     }
 
-    /// A check that was true when the step began, with nothing to do before it.
+    /// Reports a check that was already true when the step began, with no command before it.
     pub fn given_away(&self) -> Option<String> {
         let tasks = &self.text().tasks;
         let at = tasks.iter().position(|task| !matches!(task, Task::Question(_)))?;
@@ -409,7 +418,7 @@ impl StepRun {
         })
     }
 
-    /// A question of the step whose answer in the text is not what happened.
+    /// Reports a question whose marked answer is not what happened.
     pub fn wrong_answer(&self) -> Option<String> {
         let tasks = self.lesson.steps[self.number].tasks.iter().zip(&self.tasks);
         tasks.into_iter().find_map(|(task, state)| match (task, state) {
@@ -426,13 +435,13 @@ impl StepRun {
         })
     }
 
-    /// The line that is waited for in vain by now, and why, if there is one.
+    /// Reports the pending check if it has timed out.
     pub fn late_line(&self, now_us: u64) -> Option<String> {
         let over = now_us > self.patience()?.until_us.saturating_add(LOOK_US);
         over.then(|| self.unmet()).flatten()
     }
 
-    /// The check that is waited for, with its line and why it does not hold.
+    /// Describes the pending check, with its line and the reason why it fails.
     pub fn unmet(&self) -> Option<String> {
         let (_, check) = self.awaited_check()?;
         let why = if self.check.why.is_empty() { "nothing in the step makes it so" } else { &self.check.why };

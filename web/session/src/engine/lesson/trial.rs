@@ -1,5 +1,6 @@
-//! Tries a lesson as people do it: slowly, typed in small letters, in another order. Then as it must not pass: with a line left out,
-//! with all servers off, and after a [`Cheat`]. Each way has a world of its own, and does only what the card offers.
+//! Tests a lesson with simulated learners. It has to pass when done slowly, typed in lowercase, or in another
+//! order. It must not pass with a command omitted, with all servers down, or after a [`Cheat`]. Each strategy
+//! runs in a separate world, and does only what the card offers.
 
 use super::cheat::{Baseline, Cheat};
 use super::hold::AWAY_US;
@@ -15,35 +16,35 @@ use vitrine_protocol::lesson::text::{Lesson, LessonStep, Task};
 use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
 
 const SECOND_US: u64 = 1_000_000;
-/// How long the readers take before each line, in seconds.
+/// The reading times before each command, in seconds.
 const PACES_S: [u64; 4] = [0, 8, 30, AWAY_US / SECOND_US];
-/// How many events one way may take.
+/// The maximum number of events for one strategy.
 const EVENTS_MAX: u64 = 5_000_000;
-/// How many events happen at a time.
+/// The number of events in one batch.
 const SLICE_EVENTS: u64 = 512;
-/// How often a check is looked at once it was awaited for a second, in virtual microseconds.
+/// The interval at which a check is evaluated after its first second, in virtual microseconds.
 const SLOW_LOOK_US: u64 = 100_000;
-/// How long the workloads run under a cheat before the step is done: twice their default timeout.
+/// How long the workloads run after a cheat before the step is attempted: twice their default timeout.
 const HARM_US: u64 = 2 * SECOND_US;
 
-/// A way to do a lesson.
+/// How a simulated learner does a lesson.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Way {
-    /// With the buttons, after reading for so many seconds before each line.
+    /// Presses the buttons, after reading for this many seconds before each command.
     Pace(u64),
-    /// Typed into the terminals, in small letters.
+    /// Types the commands in lowercase.
     Typed,
-    /// Lines that do the same to several nodes run from the last to the first.
+    /// Runs commands that do the same to several nodes in reverse order.
     Reversed,
-    /// One step, with something useless in place of one line.
+    /// Does one step, with a useless action in place of one command.
     Without { step: usize, task: usize },
-    /// One step, while no server has power.
+    /// Does one step while no server has power.
     AllOff { step: usize },
-    /// One step, after a cheat.
+    /// Does one step after a cheat.
     Cheated { step: usize, cheat: Cheat },
 }
 
-/// Whether a step asks for more than a loss of power gives.
+/// Returns true if a step has a check that a blackout alone should not satisfy.
 fn needs_servers(step: &LessonStep) -> bool {
     use Condition::{Blackout, Files, Log, Process, Writes};
     step.tasks.iter().any(|task| {
@@ -55,7 +56,7 @@ fn needs_servers(step: &LessonStep) -> bool {
 }
 
 impl Way {
-    /// All ways in which a lesson is tried.
+    /// Returns all strategies that apply to a lesson.
     pub fn all(lesson: &Lesson) -> Vec<Way> {
         let mut ways: Vec<Way> = PACES_S.into_iter().map(Way::Pace).chain([Way::Typed]).collect();
         if lesson.steps.iter().any(|step| (1..step.tasks.len()).any(|at| step.are_alike(at - 1, at))) {
@@ -63,7 +64,7 @@ impl Way {
         }
         for (step, text) in lesson.steps.iter().enumerate() {
             let by_hint = !text.leads_to(text.tasks.len());
-            // Waiting does what `run for` does, and a check of a reply cannot hold without its line.
+            // Waiting replaces `run for`, and a check of a reply cannot pass without its command.
             let matters = |at: &usize| {
                 text.tasks[*at].line().is_some_and(|line| line.hinted == by_hint)
                     && !text.tasks[*at].lets_time_pass()
@@ -76,7 +77,7 @@ impl Way {
         ways
     }
 
-    /// The step that must not pass in this way.
+    /// Returns the step that must not pass with this strategy.
     fn spoils(self) -> Option<usize> {
         match self {
             Way::Without { step, .. } | Way::AllOff { step } | Way::Cheated { step, .. } => Some(step),
@@ -84,7 +85,7 @@ impl Way {
         }
     }
 
-    /// Who is stuck, and what the author can do about it.
+    /// Describes which learners get stuck, and what the author can do about it.
     fn advice(self) -> String {
         match self {
             Way::Pace(0) => "This happens to somebody who presses each button at once.".into(),
@@ -97,21 +98,21 @@ impl Way {
     }
 }
 
-/// Somebody who does a lesson in one way.
+/// A simulated learner who follows one strategy.
 struct Reader {
     engine: Engine,
     lesson: Rc<Lesson>,
     way: Way,
-    /// Until when the next line is read, in virtual microseconds.
+    /// When the learner finishes reading the next command, in virtual microseconds.
     reads_until_us: Option<u64>,
-    /// The steps and tasks of the lines that were run.
+    /// The step and task indices of the commands that were run.
     ran: BTreeSet<(u32, usize)>,
     /// The state before the cheat, once it has run.
     before_cheat: Option<Baseline>,
 }
 
 impl Reader {
-    /// Does the next thing. Gives the result once the way is over.
+    /// Performs the next action. Returns the result when finished.
     fn go_on(&mut self) -> Option<Result<(), String>> {
         if self.engine.world().events() > EVENTS_MAX {
             return Some(Err(
@@ -177,7 +178,7 @@ impl Reader {
         }
     }
 
-    /// Types the lines of a cheat. Returns the result if the way ends here.
+    /// Types the commands of a cheat. Returns the result if the test ends here.
     fn cheat(&mut self, cheat: Cheat) -> Option<Result<(), String>> {
         let mut before = Baseline::of(&self.lesson, self.engine.world());
         let Some(lines) = cheat.lines(&before.dataset, self.engine.world()) else { return Some(Ok(())) };
@@ -198,7 +199,7 @@ impl Reader {
         None
     }
 
-    /// Does what this way does wrong. Gives the state as the reader takes it.
+    /// Applies this strategy's deliberate mistake. Returns the state as the simulated learner sees it.
     fn spoil(&mut self) -> Option<LessonState> {
         let run = self.engine.lesson.as_mut()?;
         let mut state = run.state();
@@ -217,12 +218,12 @@ impl Reader {
         Some(state)
     }
 
-    /// How the way has ended, if it has.
+    /// Returns the result, if the test has finished.
     fn result(&self, run: &LessonRun, state: &LessonState) -> Option<Result<(), String>> {
         let (text, next) = (run.step.text(), self.next(state));
         let is_stuck = match next {
             Next::Stuck(_) | Next::Solve(_) => !state.late.is_empty(),
-            // The judge asks for a line again if its reply was wrong and a line above it is missing.
+            // The judge asks for a command again if its reply was wrong and a command above it is missing.
             Next::Run(task) => self.way.spoils().is_some() && self.ran.contains(&(state.step, task)),
             _ => false,
         };
@@ -281,7 +282,7 @@ impl Reader {
             Way::Typed => self.type_in(task, &line.command, &line.typed(state.tasks.get(task))),
             _ => self.engine.run_task(task),
         };
-        // A server that the line has started must not be seen running.
+        // The checks must not see a server that this command has started.
         self.spoil();
         done.map_err(|why| format!("Line {}: `{}`: {}.", line.line, line.command, why.trim_end_matches('.')))
     }
@@ -312,12 +313,12 @@ impl Reader {
     }
 }
 
-/// A lesson that is tried in one way after the other.
+/// Tests a lesson with one strategy after another.
 pub struct Trial {
     lesson: Rc<Lesson>,
     ways: VecDeque<Way>,
     reader: Option<Reader>,
-    /// What is wrong, each with its line.
+    /// The problems found, each with its line number.
     pub findings: Vec<String>,
 }
 
@@ -326,7 +327,7 @@ impl Trial {
         Trial { lesson, ways: ways.into(), reader: None, findings: Vec::new() }
     }
 
-    /// Goes on for as long as there is time. Gives whether all ways were tried.
+    /// Runs while there is time. Returns true once all strategies have been tried.
     pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         while has_time() {
             let result = if let Some(reader) = &mut self.reader {

@@ -1,10 +1,10 @@
-//! When two lines for redis-cli say the same, however a person spells them.
+//! Normalizes redis-cli command lines, so that different spellings of one command compare equal.
 
 use vitrine_core::command_table::{self, CommandId, Resolved, flags};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::shared::words::split_args;
 
-/// What stands for any node, where it does not matter which one is named.
+/// A placeholder for an argument where any node will do.
 const ANY_NODE: &[u8] = b"\0node";
 /// The subcommands of SENTINEL that change nothing.
 const SENTINEL_ASKS: [&str; 11] = [
@@ -28,13 +28,13 @@ fn command(words: &[Vec<u8>]) -> Option<CommandId> {
     }
 }
 
-/// The places of the words that are keys.
+/// Returns the indices of the arguments that are keys.
 fn keys(words: &[Vec<u8>]) -> Vec<usize> {
     let id = command(words).filter(|id| id.takes(words.len()));
     id.into_iter().flat_map(|id| command_table::keys_of(id, words)).map(|key| key.index).collect()
 }
 
-/// Whether a line only reads keys, or asks how the server is.
+/// Returns true if a command only reads keys or server state.
 pub fn only_looks(line: &str) -> bool {
     let asks = ["ping", "info", "role", "config|get", "cluster|info", "cluster|nodes", "cluster|slots"];
     let asks_a_sentinel =
@@ -43,7 +43,7 @@ pub fn only_looks(line: &str) -> bool {
         .is_some_and(|id| id.has(flags::READONLY) || asks.contains(&id.name()) || asks_a_sentinel(id.name()))
 }
 
-/// The line as somebody types it who never presses Shift for a word of Redis.
+/// Returns the line with the command name and its options in lowercase.
 pub fn in_small_letters(line: &str) -> String {
     let words = split_args(line).unwrap_or_default();
     let Some(id) = command(&words) else { return line.to_owned() };
@@ -58,7 +58,7 @@ pub fn in_small_letters(line: &str) -> String {
     line.split(' ').enumerate().map(small).collect::<Vec<_>>().join(" ")
 }
 
-/// The words of a line in one spelling: all but keys in small letters, and nodes by their addresses.
+/// A normalized command line: everything except keys is lowercase, and node names are replaced by addresses.
 #[derive(PartialEq)]
 pub struct Wording(Vec<Vec<u8>>);
 
@@ -93,7 +93,7 @@ impl Wording {
     }
 }
 
-/// The address of the node that a word names as `HOST` or `HOST:PORT`.
+/// Returns the address of the node that a word names as `HOST` or `HOST:PORT`.
 fn address(word: &[u8], world: &World) -> Option<String> {
     let word = std::str::from_utf8(word).ok()?;
     let (host, port) = word.rsplit_once(':').map_or((word, None), |(host, port)| (host, Some(port)));

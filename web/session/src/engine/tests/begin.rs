@@ -1,4 +1,4 @@
-//! Worlds that begin from a text, a link or a file; the ledger, the charts and the workloads as the page sees them.
+//! Opening worlds from text, links and files; and the ledger, charts and workloads as the page sees them.
 
 use super::*;
 use crate::engine::testing::{started, until_started};
@@ -11,7 +11,7 @@ const MASTER_AND_REPLICA: &str = "vitrine 1\nseed 9\nnodes redismaster redisslav
     conf redismaster <<END\nport 6379\nappendonly yes\nrequirepass abc123\nmasterauth abc123\nEND\n\
     conf redisslave1 <<END\nport 6379\nappendonly yes\nrequirepass abc123\nreplicaof 10.0.0.1 6379\nmasterauth abc123\nEND\n";
 
-/// Plays an opened world to the end of its lines, a slice of wall time after the other.
+/// Runs an opened world to the end of its scenario, one slice of wall time after another.
 fn played(engine: &mut Engine) {
     engine.handle(ToEngine::Playing { id: 0, playing: true });
     let clock = std::cell::Cell::new(0.0);
@@ -82,7 +82,7 @@ fn an_opened_world_waits_and_then_runs_as_the_scenario_does_anywhere() {
     assert!(said.contains(":crash A1"), "{said}");
     assert!(said.contains("`expect keys A1 5` failed: "), "{said}");
     assert!(said.contains(&format!("{} passed, 1 failed.", expectations_of(outcome.held))), "{said}");
-    // The clock of the page may have gone on a little after the last line.
+    // The page's clock may have advanced a little after the last command.
     let to = engine.now_us() + 10_000;
     run_until(&mut engine, "a little later", |engine| engine.now_us() >= to);
     let mut again = world.clone();
@@ -183,11 +183,11 @@ fn a_master_and_a_replica_with_a_password_are_up_and_come_back_after_a_reload() 
     started(&mut again);
     run_until(&mut again, "the replica follows again", linked);
     assert_eq!(again.state().cluster.nodes.iter().map(|n| n.keys).collect::<Vec<_>>(), [1, 1]);
-    // Clusters that browsers kept before new ones had save points of their own have no words.
+    // Clusters stored before new ones got their own save points have no setup text.
     assert_eq!(Engine::restore_as(Setup::six_nodes(1), 1, &Images::new(), 0, 0).unwrap().head(), "");
 }
 
-/// Outside of a cluster no node says what it is: the lanes take it from its link, and from what it is now.
+/// Outside a cluster no node reports its role, so the lanes derive it from the link and the current state.
 #[test]
 fn a_replica_without_a_cluster_has_a_replicas_lane() {
     let mut engine = Engine::open(MASTER_AND_REPLICA, false).unwrap();
@@ -230,7 +230,7 @@ fn a_node_that_is_refused_says_why_where_it_was_started() {
 fn a_wall_around_a_master_loses_writes_and_the_list_names_the_cause() {
     let mut engine = formed(11);
     assert_eq!(ledger(&mut engine).ribbon, []);
-    // A client that knows of A1 alone stays with it behind the wall.
+    // A client that knows only A1 stays with it in the partition.
     line(&mut engine, "workload app seeds A1 clients 4 rate 50 reads 0% keys 100");
     line(&mut engine, "partition A1 app | B1 C1 A2 B2 C2");
     let to = engine.now_us() + 3_000_000;
@@ -283,7 +283,7 @@ fn a_workload_has_its_row_and_its_lines_in_the_charts() {
     assert!(last(Quantity::Memory, "A1") > 800_000.0 && last(Quantity::Offset, "A1") > 0.0);
     assert_eq!(last(Quantity::Lag, "A1"), 0.0);
     assert!(found.lines.iter().all(|line| line.values.len() == found.at_s.len()));
-    // Who goes back has no points of what is not yet.
+    // After a jump back, the charts have no points from the future.
     let back = engine.now_us() / 1_000_000 - 3;
     line(&mut engine, &format!("goto {back}s"));
     let Lines { at_s, .. } = told(&mut engine, Charts { whole: true }).unwrap();

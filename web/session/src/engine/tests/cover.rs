@@ -1,13 +1,13 @@
-//! Shared runs under their cover.
+//! Playback of shared runs.
 
 use super::*;
 use vitrine_protocol::cover::words::story;
 use vitrine_protocol::cover::{Cover, Watch, Watching};
 
-/// A write reaches A1 only, and A1 loses its power.
+/// A write reaches only A1, and A1 loses power.
 const LOSS: &str = "vitrine 1\nseed 7\ncluster shards 3 replicas 1 timeout 5s\nat 10s cluster> SET color blue\n\
     at 15s cut A1 A2 for 1s\nA1> SET color red\nafter 100ms crash A1 for 12s\nrun until 40s\n";
-/// One server, which is quick to play.
+/// One server, which is quick to run.
 const SINGLE: &str = "vitrine 1\nnodes A1\nat 5s A1> SET a 1\nat 10s kill A1\nrun for 2s\n";
 
 fn settle(engine: &mut Engine) {
@@ -24,7 +24,7 @@ fn cover(engine: &Engine) -> &Cover {
     engine.cover().expect("a cover")
 }
 
-/// Lets wall time pass until the run stands still.
+/// Advances wall time until the run pauses.
 fn watch_to_end(engine: &mut Engine) {
     for tenth in 0..1000 {
         engine.advance(&|| f64::from(tenth) * 100.0, 1.0);
@@ -166,7 +166,7 @@ fn a_runbook_is_watched_from_its_first_line() {
     let from_us = start_in(&Scenario::parse(&text).unwrap()).unwrap() - 1_000_000;
     let mut engine = covered(&text);
     assert_eq!((cover(&engine).watching, cover(&engine).start_us), (Watching::Ready, from_us));
-    // The crash and the write that it took are not the runbook's.
+    // The crash and the write that it lost are not part of the runbook.
     assert_eq!(engine.world().ledger_counts().unwrap().lost, 1);
     assert_eq!(story(&cover(&engine).outline), "B1 is paused.");
     engine.handle(ToEngine::Watch(Watch::Again));

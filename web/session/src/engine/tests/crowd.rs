@@ -1,4 +1,4 @@
-//! A world of more nodes than are looked at one by one.
+//! Clusters that are too large to inspect node by node.
 
 use super::*;
 

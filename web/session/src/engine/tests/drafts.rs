@@ -1,4 +1,4 @@
-//! "Make a lesson of it" after nodes have joined or left: the draft passes its own checks.
+//! "Make a lesson of it" after nodes have joined or left: the generated lesson passes its own checks.
 
 use super::rehearsal::{opened, take};
 use super::*;
@@ -8,7 +8,7 @@ use vitrine_protocol::join::Join;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::model::Logins;
 
-/// The world at the end of the draft, and its text.
+/// Returns the world at the end of the generated lesson, and its text.
 fn played(engine: &Engine, generated: bool) -> (Engine, String) {
     let text = engine.write_lesson(generated).unwrap();
     let lesson = Lesson::parse(&text).unwrap();
@@ -21,7 +21,7 @@ fn played(engine: &Engine, generated: bool) -> (Engine, String) {
     (played, steps)
 }
 
-/// Six nodes, and D1 and D2 that have joined as the dialog lets them.
+/// Six nodes, plus D1 and D2, which joined through the dialog's commands.
 fn joined(seed: u64, how: &Join) -> Engine {
     let mut engine = formed(seed);
     pass(&mut engine, 1_000_000);

@@ -20,7 +20,7 @@ fn start(engine: &mut Engine, example: &str) {
     line(engine, &format!("code shop {}", quote(&code.unwrap()))).unwrap();
 }
 
-/// What an example prints in 3.25 seconds, and in the 20 seconds after some lines.
+/// Returns what an example prints in 3.25 seconds, and in the 20 seconds after `faults`.
 fn played(mut engine: Engine, example: &str, faults: &[&str]) -> Vec<String> {
     start(&mut engine, example);
     run_for(&mut engine, 3_250);
@@ -100,7 +100,7 @@ fn bench_code_writes_what_the_counter_prints() {
     let mut report = String::new();
     for round in 1..=variable("VITRINE_ROUNDS").parse().unwrap() {
         let mut engine = formed(round);
-        // A cluster names its replicas to clients only after they have replicated something.
+        // A cluster lists its replicas to clients only after they have replicated something.
         run_for(&mut engine, 15_000 + round * 137);
         start(&mut engine, "counter");
         while engine.world().app_log("shop").count() < 6 {

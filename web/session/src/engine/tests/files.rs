@@ -1,4 +1,4 @@
-//! Files that people bring, from the drop to a cluster that has their data.
+//! File import, from the drop to a cluster that has the data.
 use super::*;
 use crate::engine::testing::{WALL_US, bring, open, started, until_started};
 use vitrine_protocol::files::{OfferSeen, Plan};

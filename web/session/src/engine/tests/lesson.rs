@@ -1,4 +1,4 @@
-//! Lessons in the engine: checks that hold by any way, questions for which time stands still, and the way back.
+//! Lessons in the engine: checks that accept any solution, questions that pause time, and restarting steps.
 
 use super::*;
 use vitrine_protocol::lesson::text::Lesson;
@@ -44,7 +44,7 @@ fn a_check_holds_however_it_came_to_be() {
     wait(&mut engine);
     assert_eq!(state(&mut engine).tasks[1], TaskState::Check(false), "a PING writes no key");
     assert!(learn(&mut engine, Learn::Next).unwrap_err().contains("not done"));
-    // Another way than the text's, in another terminal.
+    // A different solution from the text's, in another terminal.
     type_into(&mut engine, 1, "MSET color blue");
     type_into(&mut engine, 1, "get \"color\"");
     wait(&mut engine);
@@ -69,7 +69,7 @@ fn time_stands_still_while_a_question_is_open() {
     }
     assert_eq!(engine.now_us(), now_us);
     assert!(learn(&mut engine, Learn::Run { task: 1 }).unwrap_err().contains("question"));
-    // Shuffled, "nobody does" stands first.
+    // After shuffling, "nobody does" comes first.
     learn(&mut engine, Learn::Answer { task: 0, answer: 0 }).unwrap();
     learn(&mut engine, Learn::Run { task: 1 }).unwrap();
     assert_eq!(state(&mut engine).tasks[0], TaskState::Question { chosen: Some(0), right: None });
@@ -96,7 +96,7 @@ fn a_step_begins_again_with_and_without_its_past() {
         2,
         "and the learner's own key is there"
     );
-    // A reload has no past: another world comes to the step as the text says.
+    // A reload has no history, so a new world runs up to the step as written.
     let mut reloaded = opened(1);
     assert_eq!(state(&mut reloaded).step, 1);
     assert_eq!(reloaded.state().cluster.nodes.iter().filter(|n| n.master).map(|n| n.keys).sum::<u64>(), 1);

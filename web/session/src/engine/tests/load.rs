@@ -1,4 +1,4 @@
-//! Under load the engine records less, and the page is told the same.
+//! Under load the engine traces less, but the page gets the same information.
 
 use crate::engine::Engine;
 use crate::engine::testing::{formed, line, pass};
@@ -13,7 +13,7 @@ fn loaded() -> Engine {
     engine
 }
 
-/// The kinds of the packets that are drawn after 20 ms of virtual time at a speed.
+/// Returns the kinds of packet that are drawn after 20 ms of virtual time at a speed.
 fn packets_at(engine: &mut Engine, times: f64) -> Vec<Kind> {
     engine.handle(ToEngine::Speed { id: 1, times });
     engine.frame();

@@ -1,4 +1,4 @@
-//! A cluster with an `aclfile`: the page's buttons log in, and the terminal says how to.
+//! A cluster with an `aclfile`: the page's buttons authenticate, and the terminal explains how to.
 use super::*;
 use crate::engine::testing::{NAMED, bring, holds, open, opened, started};
 use vitrine_protocol::join::Join;

@@ -41,7 +41,7 @@ fn a_long_run_takes_memory_from_the_past_until_somebody_goes_there() {
 #[test]
 fn a_long_way_back_is_played_in_slices() {
     let mut engine = formed(1);
-    // No checkpoint but the first.
+    // Keep only the first checkpoint.
     device::set(Device { tab_bytes: 1 << 20, ..Device::default() });
     line(&mut engine, "workload app rate 10000 keys 10 reads 100%").unwrap();
     engine.time.limit_checkpoints(0);

@@ -1,4 +1,4 @@
-//! The engine without a browser: forming, serving, failing over, coming back, travelling.
+//! Engine tests without a browser: cluster formation, commands, failover, restore, and jumps in time.
 
 mod begin;
 mod code;
@@ -58,7 +58,7 @@ fn six_nodes_form_serve_fail_over_and_come_back() {
         let c = engine.state().cluster;
         c.ok && c.slots_ok == SLOTS && c.nodes[3].master
     });
-    // The scripts' connection may stand to the host without power: another node is asked.
+    // The script may be connected to the host without power, in which case another node is tried.
     assert_eq!(ask(&mut engine, 19, None, "GET a"), Ok(Reply::Bytes(b"v-a".to_vec().into())));
     assert!(ask(&mut engine, 18, Some("A1"), "PING").is_err());
     let marks: Vec<TapeMark> = (tape.iter())
@@ -94,7 +94,7 @@ fn a_cluster_comes_back_from_its_durable_files_as_soon_as_it_was_formed() {
     let (cut_us, wall_us) = (engine.now_us(), engine.wall_us());
     let mut again = Engine::restore_as(Setup::six_nodes(2), 1, &images, wall_us, cut_us).unwrap();
     assert!(again.boot().restored);
-    // Time goes on where it was, on the virtual clock and on those of the nodes.
+    // Both the virtual clock and the nodes' clocks continue where they stopped.
     assert_eq!((again.now_us(), again.wall_us(), again.boot().start_us), (cut_us, wall_us, cut_us));
     while again.starting() && again.now_us() < cut_us + READY_PATIENCE_US {
         again.advance(&|| 0.0, 1.0);
@@ -180,7 +180,7 @@ fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
     assert!(printed(&mut engine).iter().any(|t| t == &wrong));
     pass(&mut engine, 3_000_000);
     assert_eq!(engine.state().cluster.nodes[1].process, Process::Up);
-    // A line for redis-cli comes in the tab of that node.
+    // A redis-cli line appears in its node's tab.
     assert_eq!(line(&mut engine, "A2> PING"), Ok(Answer::Said("The reply is in A2's tab.".into())));
     let mut said = Vec::new();
     run_until(&mut engine, "the reply", |engine| {
@@ -193,7 +193,7 @@ fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
     assert_eq!(completion.start, 7);
     let names: Vec<&str> = completion.candidates.iter().map(|c| c.text.as_str()).collect();
     assert_eq!(names, ["A1", "A2"]);
-    // Behind a node's name it is a line for redis-cli, completed as one.
+    // After a node's name, the rest is completed as a redis-cli line.
     for head in [":each> ", ":A1> ", ":say A1 ", ":again "] {
         let typed = format!("{head}CLUSTER FO");
         let cursor = typed.len();
@@ -209,7 +209,7 @@ fn the_past_is_the_same_again_and_acting_there_begins_another_run() {
     engine.frame();
     pass(&mut engine, 1_000_000);
     let (before_us, before) = (engine.now_us(), engine.world().hash());
-    // An instant is over when all that was done in it is done.
+    // Jumping to an instant includes all actions at that instant.
     pass(&mut engine, 1_000);
     line(&mut engine, "crash A1").unwrap();
     pass(&mut engine, 10_000_000);
@@ -224,7 +224,7 @@ fn the_past_is_the_same_again_and_acting_there_begins_another_run() {
     let c = frame.cluster.expect("the cluster of that instant");
     assert!(c.nodes[0].master && c.nodes[0].process == Process::Up && !c.nodes[3].master);
 
-    // What was done is done again when time passes.
+    // Recorded actions are replayed as time passes.
     pass(&mut engine, end_us - before_us);
     assert_eq!(engine.world().hash(), end);
     assert!(!engine.in_the_past());
@@ -233,7 +233,7 @@ fn the_past_is_the_same_again_and_acting_there_begins_another_run() {
     line(&mut engine, "live").unwrap();
     assert_eq!((engine.now_us(), engine.world().hash()), (end_us, end));
 
-    // Another future.
+    // A new branch.
     line(&mut engine, &format!("goto {before_us}us")).unwrap();
     line(&mut engine, "crash B1").unwrap();
     let time = engine.frame().and_then(|f| f.time).expect("there is another run");
@@ -241,7 +241,7 @@ fn the_past_is_the_same_again_and_acting_there_begins_another_run() {
     assert_eq!(time.runs[1].from, Some((0, before_us)));
     pass(&mut engine, 10_000_000);
     assert!(engine.state().cluster.nodes[0].master, "A1 never crashed in this run");
-    // A connection of before is not known there, and a new one is made.
+    // The earlier connection does not exist there, so a new one is opened.
     assert_eq!(ask(&mut engine, 3, Some("A1"), "PING"), Ok(Reply::Status("PONG".into())));
     line(&mut engine, "branch 0").unwrap();
     assert_eq!(engine.world().hash(), end);
@@ -264,7 +264,7 @@ fn time_runs_to_the_next_event_of_a_kind_and_back_to_the_last() {
     assert!(said.contains("A2"), "{said}");
     let role_us = engine.now_us();
     assert!(role_us > fail_us && !engine.pace.playing);
-    // Others had it as FAIL a little later than the first.
+    // Other nodes marked it FAIL a little later than the first.
     let said = go(&mut engine, "last fail");
     assert!(said.contains("A1"), "{said}");
     assert!((fail_us..role_us).contains(&engine.now_us()));
@@ -296,7 +296,7 @@ fn a_command_that_waits_is_told_that_time_was_taken_away() {
     let answers: Vec<_> = engine.take_out().into_iter().collect();
     let told = answers.iter().any(|m| matches!(m, FromWorker::Answer { id: 5, result: Err(_) }));
     assert!(told, "{answers:?}");
-    // What is looked at again has the same name as before, and is another connection.
+    // Back at the end of the run, the same target gets a new connection.
     line(&mut engine, "live").unwrap();
     assert_eq!(ask(&mut engine, 6, Some("A1"), "PING"), Ok(Reply::Status("PONG".into())));
 }
@@ -413,13 +413,13 @@ fn lines_run_one_after_the_other_and_wait_where_they_say_so() {
     run_until(&mut engine, "it is whole", |engine| {
         printed(engine).iter().filter(|t| *t == "Passed.").count() > 0 && engine.state().cluster.ok
     });
-    // What still waits is called off by healing everything.
+    // Healing everything cancels the waiting commands.
     line(&mut engine, "expect process A1 killed within 60s\nkill B1").unwrap();
     line(&mut engine, "heal").unwrap();
     line(&mut engine, "kill A1").unwrap();
     pass(&mut engine, 1_000_000);
     assert_eq!(engine.state().cluster.nodes[1].process, Process::Up);
-    // What does not come about is said, and what is behind it does not run.
+    // A failed expectation is reported, and the commands after it do not run.
     line(&mut engine, "expect process C1 killed within 1s\nkill B1").unwrap();
     let mut said = Vec::new();
     run_until(&mut engine, "it is said", |engine| {
@@ -443,7 +443,7 @@ fn active_faults_are_listed_with_their_end_and_the_line_that_ends_them() {
     line(&mut engine, &undo).unwrap();
     let faults = engine.state().cluster.faults;
     assert_eq!(faults.len(), 1);
-    // A process that ended by itself is no fault, and is told of with what starts it.
+    // A process that exited by itself is not a fault, but is listed with the command that starts it.
     line(&mut engine, &faults[0].undo.clone()).unwrap();
     line(&mut engine, "A1> SHUTDOWN NOW").unwrap();
     run_until(&mut engine, "A1 ends", |engine| engine.state().cluster.nodes[0].process == Process::Stopped);
@@ -466,7 +466,7 @@ fn a_line_is_judged_before_it_is_done() {
     assert_eq!(engine.world().hash(), hash, "judging changes nothing");
 }
 
-/// What a tab's terminal was told to show since the last call.
+/// Returns the output sent to a tab since the last call.
 fn shown(engine: &mut Engine, tab: u16) -> String {
     engine.release(u64::MAX);
     let mut text = String::new();
@@ -493,7 +493,7 @@ fn type_into(engine: &mut Engine, tab: u16, line: &str) {
     engine.handle(ToEngine::Type { tab, line: line.into() });
 }
 
-/// Runs a script's command on a node, and gives what the cluster's tab shows meanwhile and a moment after.
+/// Runs a script's command on a node. Returns what the cluster's tab shows meanwhile and shortly after.
 fn watched(engine: &mut Engine, node: &str, line: &str) -> String {
     engine.handle(ToEngine::Command { id: 1, node: Some(node.into()), args: bytes(line) });
     let until = engine.now_us() + 100_000;
@@ -514,7 +514,7 @@ fn pasted_lines_run_in_their_order_and_wait_for_nothing_else() {
     let at = |what: &str| text.find(what).unwrap_or_else(|| panic!("{what}: {text}"));
     assert!(at("SET foo 1") < at("OK\n") && at("OK\n") < at(":pause C1"), "{text}");
     assert!(at(":pause C1") < at(":nonsense") && at(":nonsense") < at("GET foo"), "{text}");
-    // A line by hand does not wait for the reply of another, nor does the beginning of a paste.
+    // A typed line does not wait for another line's reply, nor does the first line of a paste.
     type_into(&mut engine, 1, "BLPOP b 0");
     pass(&mut engine, 100_000);
     type_into(&mut engine, 1, ":pause B1");
@@ -525,7 +525,7 @@ fn pasted_lines_run_in_their_order_and_wait_for_nothing_else() {
     type_into(&mut engine, 1, INTERRUPT);
     pass(&mut engine, 100_000);
     assert_eq!(engine.state().cluster.nodes[1].process, Process::Paused);
-    // Nothing is answered while time is held: what sets it going does not wait for that.
+    // No reply arrives while time is paused, so a time command does not wait for one.
     type_into(&mut engine, 1, ":stop\nGET b\n:play\n");
     assert!(engine.pace.playing);
 }
@@ -588,14 +588,14 @@ fn a_pane_learns_how_its_command_ended_when_the_reply_comes() {
     assert_eq!(edit(&mut engine, "A1> CONFIG SET maxmemory 100mb"), Ok(Answer::Done));
     let why = edit(&mut engine, "A1> CONFIG SET maxmemory lots").unwrap_err();
     assert!(why.starts_with("(error) ERR CONFIG SET failed"), "{why}");
-    // The reply of what stands before it in that terminal is not its own.
+    // The reply to an earlier line in that terminal must not be mistaken for its own.
     type_into(&mut engine, 1, "GET");
     assert_eq!(edit(&mut engine, "A1> PING"), Ok(Answer::Done));
     assert!(edit(&mut engine, "D1> PING").unwrap_err().contains("D1"));
     engine.handle(ToEngine::Line { id: 1, line: "crash A1".into() });
     let why = edit(&mut engine, "A1> PING").unwrap_err();
     assert!(why.contains("10.0.0.1:7001"), "{why}");
-    // One whose answer never comes, because the world is taken back, is told so.
+    // A command whose reply never arrives, because of a jump in time, fails.
     engine.handle(ToEngine::Edit { id: 8, line: "B1> PING".into() });
     engine.handle(ToEngine::Line { id: 2, line: "back".into() });
     let told =

@@ -1,8 +1,8 @@
-//! `next` and `last` without a kind of event.
+//! `next` and `last` without a class of event.
 
 use super::*;
 
-/// Runs a line about time to its end. Gives the last thing that the terminal printed.
+/// Runs a time command to its end. Returns the terminal's last output.
 fn go(engine: &mut Engine, text: &str) -> String {
     line(engine, text).unwrap();
     while engine.advance(&|| 0.0, 1.0) {}

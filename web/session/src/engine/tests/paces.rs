@@ -1,4 +1,4 @@
-//! Every lesson is tried as people do it, and as it must not pass. `VITRINE_LESSON=slots` tries one.
+//! Tests every lesson with simulated learners, honest and cheating. `VITRINE_LESSON=slots` tests only one.
 
 use crate::engine::lesson::cheat::Cheat;
 use crate::engine::lesson::trial::{Trial, Way};

@@ -1,4 +1,4 @@
-//! Calls of scripts settle, whatever the page has done with their world.
+//! Script calls always settle, whatever the page does to their world.
 
 use super::*;
 use vitrine_protocol::lesson::text::Lesson;
@@ -53,7 +53,7 @@ fn calls_follow_to_the_next_world_or_are_rejected() {
     assert!(matches!(got[&1], Ok(Answer::Time(3_000_000..))), "after the preparation: {got:?}");
     assert!(matches!(got[&2], Ok(Answer::Hash(_))), "{got:?}");
     assert!((3..=6).all(|id| is_rejected(got.remove(&id), "Another cluster")));
-    // The visitor comes back to the old one.
+    // The user returns to the old world.
     old.play(true);
     assert_eq!(answers(&mut old), BTreeMap::new());
     assert!(matches!(call(&mut old, ping(1)), Some(Ok(_))));

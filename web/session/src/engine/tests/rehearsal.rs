@@ -1,4 +1,4 @@
-//! A rehearsal with one's own files: the cluster is opened, changed while it runs, kept over a reload, and given away.
+//! A rehearsal with the user's own files: the cluster is opened, changed while it runs, reloaded, and shared.
 use super::*;
 use crate::engine::testing::{bring, holds, open, started};
 use crate::files::FilesProgress;
@@ -230,7 +230,7 @@ fn a_zone_is_stored_though_no_disk_changes() {
     assert!(engine.has_changes() && engine.take_changes().is_empty() && !engine.has_changes());
 }
 
-/// The configurations of the nodes that the next frame tells of.
+/// Returns the node configurations that are sent with the next frame.
 fn told_confs(engine: &mut Engine) -> Option<Vec<String>> {
     engine.frame();
     engine.take_out().into_iter().find_map(|message| match message {

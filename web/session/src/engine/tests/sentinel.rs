@@ -1,4 +1,4 @@
-//! The engine in a world with Sentinels: the terminal's words, and a lesson made of a run.
+//! A world with Sentinels: the terminal's messages, and a lesson generated from a run.
 
 use super::*;
 use vitrine_protocol::lesson::text::Lesson;

@@ -1,4 +1,4 @@
-//! Slots that move with their keys, and what is said of a move that cannot go on.
+//! Moving slots with their keys, and the messages for an interrupted move.
 
 use crate::engine::Engine;
 use vitrine_core::cluster::view::ClusterView;
@@ -24,7 +24,7 @@ fn run(engine: &mut Engine, line: &str) {
     answered(engine.take_out(), 99).unwrap().unwrap();
 }
 
-/// What a tab was sent, a line for each entry.
+/// Returns the text of each entry that was sent to a tab.
 fn printed(messages: &[FromWorker], wanted: u16) -> Vec<&str> {
     let entries = messages.iter().filter_map(|message| match message {
         FromWorker::Terminal { tab, entries, .. } if *tab == wanted => Some(entries),
@@ -48,7 +48,7 @@ fn answered(messages: Vec<FromWorker>, wanted: u32) -> Option<Result<Answer, Str
 #[test]
 fn slots_move_with_their_keys_while_a_client_writes() {
     let mut engine = formed();
-    // {a} is slot 15495, of C1; more keys than two batches, one of them hostile to quotes.
+    // {a} is slot 15495, on C1. There are more keys than fit in two batches, and one needs escaping.
     for i in 0..25 {
         engine.handle(ToEngine::Type { tab: 0, line: format!("SET \"{{a}}{i} \\\"\\x00\" {i}") });
     }
@@ -88,7 +88,7 @@ fn a_move_that_cannot_go_on_says_where_it_is() {
     assert!(answered(engine.take_out(), 6).unwrap().unwrap_err().contains("is a replica"));
     engine.handle(ToEngine::Edit { id: 6, line: "move-slots 1 to A1".into() });
     assert!(answered(engine.take_out(), 6).unwrap().unwrap_err().contains("owns all"));
-    // Stopped, it leaves the first slot between the two, and moving it again finishes.
+    // Stopping leaves the first slot half migrated, and moving it again completes it.
     engine.handle(ToEngine::Edit { id: 7, line: "move-slots 0-9 to B1".into() });
     run(&mut engine, "move-slots stop");
     let why = answered(pass(&mut engine, 1_000_000), 7).unwrap().unwrap_err();
@@ -99,12 +99,12 @@ fn a_move_that_cannot_go_on_says_where_it_is() {
     engine.handle(ToEngine::Edit { id: 8, line: "move-slots 0-9 to B1".into() });
     let said = answered(pass(&mut engine, 3_000_000), 8).unwrap();
     assert_eq!(said, Ok(Answer::Said("10\u{a0}slots with 0\u{a0}keys moved to B1.".into())));
-    // A source that lost power gives no answer.
+    // A source that lost power does not reply.
     engine.handle(ToEngine::Line { id: 9, line: "crash C1".into() });
     engine.handle(ToEngine::Edit { id: 10, line: "move-slots 16000 to B1".into() });
     let why = answered(pass(&mut engine, 3_000_000), 10).unwrap().unwrap_err();
     assert!(why.contains("C1"), "{why}");
-    // One that loses it on the way is waited for.
+    // The source loses power during the move.
     engine.handle(ToEngine::Edit { id: 11, line: "move-slots 100 to B1".into() });
     engine.handle(ToEngine::Line { id: 12, line: "crash A1".into() });
     let why = answered(pass(&mut engine, 3_000_000), 11).unwrap().unwrap_err();
@@ -124,14 +124,14 @@ fn what_is_said_of_a_slot_that_was_left_is_what_its_nodes_say() {
         why.starts_with("B1 did not answer within 1000 ms for slot 370. It may still run the command. Slot 370 is still served only by A1. Nothing"),
         "{why}"
     );
-    // It does, when it goes on; A1 knows of nothing.
+    // B1 runs the command once it resumes; A1 knows nothing about it.
     pass(&mut engine, 1_500_000);
     let moves = |engine: &Engine, name: &str| {
         let view = engine.world().node(name).unwrap().cluster_view().unwrap();
         (view.migrating.len(), view.importing.len())
     };
     assert_eq!((moves(&engine, "A1"), moves(&engine, "B1")), ((0, 0), (0, 1)));
-    // The source is silent: the target has been told, the source does not know of it yet.
+    // The source is unresponsive: the target has received its command, but the source has not.
     engine.handle(ToEngine::Line { id: 3, line: "pause A1 for 2s".into() });
     engine.handle(ToEngine::Edit { id: 4, line: "move-slots 370 to B1".into() });
     let why = answered(pass(&mut engine, 1_500_000), 4).unwrap().unwrap_err();
@@ -139,7 +139,7 @@ fn what_is_said_of_a_slot_that_was_left_is_what_its_nodes_say() {
         why.starts_with("A1 did not answer within") && why.contains("B1 is importing it. Nothing is lost."),
         "{why}"
     );
-    // It did what it was told when it went on: now both know.
+    // It executed the command when it resumed, so now both know.
     pass(&mut engine, 1_500_000);
     assert_eq!((moves(&engine, "A1"), moves(&engine, "B1")), ((1, 0), (0, 1)));
     engine.handle(ToEngine::Edit { id: 5, line: "move-slots 370 to B1".into() });

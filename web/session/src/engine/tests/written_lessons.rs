@@ -1,5 +1,5 @@
-//! Lessons as teachers write them (`tests/corpus/lessons`), and what they rely on: each line runs where it stands, and a terminal keeps
-//! its connection when time goes back.
+//! Lessons as teachers write them (`tests/corpus/lessons`), and what they rely on: each command runs in its
+//! position, and a terminal keeps its connection after a jump back in time.
 
 use super::*;
 use vitrine_protocol::lesson::text::Lesson;
@@ -16,7 +16,7 @@ fn one_step(lines: &str) -> String {
     format!("# T\n\n```vitrine\n{world}\n```\n\n## S\n\n```vitrine\n{lines}\n```\n")
 }
 
-/// The lesson at the beginning of a step, or at its end, with everything before done as the text says.
+/// Returns the lesson at the start of a step, or at its end, with all earlier steps executed as written.
 fn at_step(text: &str, step: usize) -> Result<Engine, String> {
     let mut engine = Engine::of_lesson(Lesson::parse(text).unwrap(), step)?;
     loop {
@@ -43,7 +43,7 @@ fn learn(engine: &mut Engine, what: Learn) {
     }
 }
 
-/// Presses the buttons of the present step, five in a second, until it is done.
+/// Presses the buttons of the current step, five per second, until it is done.
 fn do_step(engine: &mut Engine, lesson: &Lesson) {
     for _ in 0..400 {
         pass_ms(engine, 200);
@@ -57,7 +57,7 @@ fn do_step(engine: &mut Engine, lesson: &Lesson) {
     panic!("the step does not end: {:#?}", engine.lesson_state());
 }
 
-/// The lesson ends as its text says, and also for a learner who does each step twice.
+/// Asserts that the lesson completes as written, and also for a learner who does each step twice.
 fn can_be_finished(name: &str) {
     let text = written(name);
     assert_eq!(rehearse(&text), Ok(()));
@@ -152,7 +152,7 @@ fn a_terminal_is_as_it_was_at_the_instant_that_is_shown() {
     assert!(prompt(&mut engine).ends_with("[3](TX)>"));
     engine.travel(|time| time.go_to(instants[0]));
     assert_eq!(prompt(&mut engine), "", "the terminal was not open yet");
-    // It is opened again while the past is played.
+    // It is reopened while the past is replayed.
     pass_ms(&mut engine, 200);
     type_into(&mut engine, 1, "PING");
     pass_ms(&mut engine, 100);

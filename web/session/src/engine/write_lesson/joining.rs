@@ -1,4 +1,5 @@
-//! What a draft needs where nodes join or leave. The run has only what was typed: not what it waited for, and ids in place of `$id(D1)`.
+//! Completes a generated lesson in which nodes join or leave. The run records only what was typed: it lacks
+//! the waits, and has literal IDs instead of `$id(D1)`.
 
 use super::Moment;
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,25 +7,26 @@ use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, Expect, expand};
 use vitrine_core::sim::world::World;
 
-/// How long gossip and `redis-cli --cluster` may take longer than they did in the run, in seconds.
+/// How much longer than in the run gossip and `redis-cli --cluster` may take, in seconds.
 const PATIENCE_S: u64 = 60;
-/// For how many new nodes a step waits.
+/// The maximum number of new nodes that a step waits for.
 const NEWCOMERS_MAX: usize = 3;
 
-/// The ids of the nodes, each with its node's name.
+/// Node names by node ID.
 pub type Ids = BTreeMap<String, String>;
 
-/// The ids that `$id(…)` gives in a world.
+/// Returns the IDs that `$id(…)` expands to in a world.
 pub fn ids(world: &World) -> Ids {
     let of = |name: String| Some((expand(world, &format!("$id({name})")).ok()?, name));
     world.node_entries().into_iter().filter_map(|entry| of(entry.name)).collect()
 }
 
-/// Writes `$id(D1)` in place of an id, because a node that is added gets another id in each run. One of the `first` ids is the same in
-/// each run. It stays if its node does not run, because `$id` fails once all have forgotten that node.
+/// Replaces literal IDs with `$id(D1)`, because an added node gets a different ID in each run. The IDs in
+/// `first` are the same in every run. Such an ID stays literal if its node is not running, because `$id`
+/// fails once all nodes have forgotten that node.
 pub fn name_ids(lines: &mut [Command], first: &Ids, before: &World, after: &World) {
     let mut all = ids(before);
-    // `$id` of a node that was there before may give a new id afterwards.
+    // For a node that existed before, `$id` may expand to a new ID afterwards.
     all.extend(ids(after).into_iter().filter(|(_, name)| before.node_index(name).is_none()));
     all.retain(|id, name| before.node(name).is_some() || !first.contains_key(id));
     for line in lines {
@@ -41,7 +43,7 @@ pub fn tool_terminal(action: &Action) -> Option<u32> {
     matches!(line.split_whitespace().next(), Some("redis-cli" | "--cluster")).then_some(*terminal)
 }
 
-/// For each node of a cluster that runs, the addresses in its list.
+/// Returns the peer addresses that each running cluster node knows.
 fn lists(world: &World) -> BTreeMap<String, BTreeSet<(String, u16)>> {
     let of = |name: String| {
         let view = world.node(&name)?.cluster_view()?;
@@ -53,7 +55,8 @@ fn lists(world: &World) -> BTreeMap<String, BTreeSet<(String, u16)>> {
     world.node_entries().into_iter().filter_map(|entry| of(entry.name)).collect()
 }
 
-/// That the nodes which have joined are known as well as they were in the run. All others get known to them too, and need no check.
+/// Returns conditions that each new node is known to as many nodes as in the run. The new nodes learn of the
+/// others at the same time, which needs no check.
 fn newcomers(before: &World, after: &World) -> Vec<Condition> {
     let (old, new) = (lists(before), lists(after));
     let mut met = Vec::new();
@@ -77,7 +80,8 @@ fn newcomers(before: &World, after: &World) -> Vec<Condition> {
         .collect()
 }
 
-/// That the cluster has become ok: on all nodes or, while others have yet to join, on the new ones.
+/// Returns conditions that the cluster state has become ok: on all nodes or, while others have yet to join,
+/// on the new ones.
 fn agreement(before: &World, after: &World) -> Vec<Condition> {
     let became_ok = |node: Option<String>| {
         Some(Condition::Cluster { ok: true, node })
@@ -87,7 +91,8 @@ fn agreement(before: &World, after: &World) -> Vec<Condition> {
     became_ok(None).map_or_else(|| each.take(NEWCOMERS_MAX).collect(), |all| vec![all])
 }
 
-/// What the next step must wait for: the end of the tool, the gossip about new nodes, and their agreement on the slots.
+/// Returns what the next step must wait for: the end of `redis-cli --cluster`, gossip about new nodes, and
+/// their agreement on the slots.
 pub fn waits(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
     let has_worked = |terminal: u32| {
         !after.terminal_busy(terminal)

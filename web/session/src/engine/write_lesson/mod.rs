@@ -1,4 +1,4 @@
-//! A lesson made of a run: each thing that was done becomes a step with its button, and with checks of what came of it.
+//! Generates a lesson from a run: each action becomes a step with a button, and with checks of its effects.
 
 mod joining;
 mod steps;
@@ -18,29 +18,29 @@ use vitrine_protocol::lesson::text::TEXT_LEN_MAX;
 use vitrine_protocol::shared::secrets::{MASK, masked};
 use vitrine_protocol::shared::words::{bytes, split_args};
 
-/// What was done within this time of one another is checked together, in microseconds.
+/// Actions within this interval are checked together. In microseconds.
 const TOGETHER_US: u64 = 300_000;
-/// How many steps are made at the most.
+/// The maximum number of generated steps.
 const STEPS_MAX: usize = 50;
 /// The longest title of a step, in characters.
 const TITLE_LEN_MAX: usize = 60;
 
-/// What was done at about the same time, and what the world had come to before the next thing.
+/// A group of commands that ran at about the same time, and the time span until the next group.
 struct Moment {
     lines: Vec<Command>,
     at_us: u64,
     until_us: u64,
-    /// The terminal in which the last line starts `redis-cli --cluster`, if it does.
+    /// The terminal in which the last command starts `redis-cli --cluster`, if it does.
     tool: Option<u32>,
-    /// Whether the next moment begins with that tool.
+    /// Whether the next group begins with `redis-cli --cluster`.
     is_before_tool: bool,
 }
 
 impl Engine {
-    /// The run so far as the text of a lesson; if wanted with `generated` data and other passwords.
+    /// Returns the run so far as lesson text. `generated` replaces the data and passwords.
     ///
     /// # Errors
-    /// Nothing was done yet, or the world's files are too large for a lesson.
+    /// The run has no actions yet, or the world's files are too large for a lesson.
     pub(super) fn write_lesson(&self, generated: bool) -> Result<String, String> {
         let world = self.world();
         let mut stand_in = generated.then(|| StandIn::new(world));
@@ -61,7 +61,8 @@ impl Engine {
         let branch = self.timeline().branch();
         let mut before = self.timeline().world_at(branch, moments[0].at_us.saturating_sub(1)).ok();
         let formed = if world.setup().formation.is_some() { "expect formed within 60s\n" } else { "" };
-        // Sentinels promote no replica that they have not met yet, and nodes that begin with files have to find each other.
+        // Sentinels only promote a replica that they have discovered, and restored nodes have to reconnect
+        // first.
         let has_to_settle = world.sentinels().next().is_some() || world.is_restored();
         let was_whole = |world: &World| has_to_settle && Condition::Whole.holds(world).is_ok();
         let whole = if before.as_ref().is_some_and(was_whole) { "expect whole within 60s\n" } else { "" };
@@ -74,7 +75,7 @@ impl Engine {
         for mut moment in moments {
             let mut after = self.timeline().world_at(branch, moment.until_us).ok();
             if let Some(after) = after.as_mut().filter(|_| moment.is_before_tool) {
-                // The tool may have waited for an event of the very instant in which it began.
+                // `redis-cli --cluster` may depend on an event from the very instant at which it started.
                 after.run_for(1);
             }
             let mut found = Vec::new();
@@ -103,7 +104,7 @@ impl Engine {
         Ok(text)
     }
 
-    /// What somebody did, in order.
+    /// Returns the user's actions in order, grouped by time.
     fn moments(&self, mut stand_in: Option<StandIn>) -> Result<Vec<Moment>, String> {
         let terminals: BTreeMap<u32, Whom> =
             self.terminals.console.terminals().map(|(whom, terminal)| (terminal, whom.clone())).collect();
@@ -122,7 +123,7 @@ impl Engine {
                 stand_in.as_mut().map_or(Ok(Some(action.clone())), |it| it.action(action, *at_us))?;
             let Some(line) = action.as_ref().and_then(line) else { continue };
             let tool = action.as_ref().and_then(joining::tool_terminal);
-            // The tool needs what came before it, however soon it follows.
+            // `redis-cli --cluster` depends on the preceding commands, however soon it follows them.
             let together_us = if tool.is_some() { 1 } else { TOGETHER_US };
             match moments.last_mut() {
                 Some(last) if at_us - last.at_us < together_us => {
@@ -147,7 +148,7 @@ impl Engine {
     }
 }
 
-/// A line for a title: without passwords, and without a configuration, which may have some.
+/// Prepares a command for use in a title: removes passwords, and configurations, which may contain some.
 fn without_secrets(line: &Command) -> Command {
     let mut line = line.clone();
     match &mut line {
@@ -165,7 +166,7 @@ fn without_secrets(line: &Command) -> Command {
     line
 }
 
-/// A step as the lesson has it.
+/// Formats a step as Markdown.
 fn step_text(step: &Step) -> String {
     let first = without_secrets(&step.lines[0]);
     let title = in_short(&first).unwrap_or_else(|| first.to_string());
@@ -176,7 +177,7 @@ fn step_text(step: &Step) -> String {
     format!("\n## {title}\n\nSay here what to look at.\n\n```vitrine\n{}\n```\n", lines.join("\n"))
 }
 
-/// What came of a moment: only what was not so before, and is so now.
+/// Returns checks for a group's effects: conditions that were false before it and are true after it.
 fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
     let seconds = (moment.until_us - moment.at_us) / 1_000_000 + 10;
     let expect =
@@ -212,7 +213,7 @@ fn checks(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
     found
 }
 
-/// What the Sentinels of a world have come to: their masters, and their doubts.
+/// Returns candidate conditions on the Sentinels: the masters that they report, and sdown and odown.
 fn of_sentinels(world: &World) -> Vec<Condition> {
     let mut all = Vec::new();
     let name = |index: u32| world.name_of_host(index).to_owned();
@@ -231,7 +232,7 @@ fn of_sentinels(world: &World) -> Vec<Condition> {
     all
 }
 
-/// What a command for redis-cli is to change.
+/// Returns the condition that a redis-cli command should make true.
 fn of_line(line: &Command) -> Option<Condition> {
     let Command::Say { line, .. } = line else { return None };
     let words: Vec<String> =

@@ -1,4 +1,5 @@
-//! From the lines of one moment to the steps of a lesson. A moment has many lines if they were pasted, or typed while time stood still.
+//! Splits a group of commands into lesson steps. A group has many commands if they were pasted, or typed
+//! while time was paused.
 
 use super::of_line;
 use std::mem::discriminant;
@@ -7,13 +8,13 @@ use vitrine_core::sim::scenario::{Command, Condition, Expect, Whom};
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::World;
 
-/// Lines that do one thing, and the checks of what came of them. There is at least one line.
+/// Commands that do one thing, and the checks of their effects. There is at least one command.
 pub struct Step {
     pub lines: Vec<Command>,
     pub checks: Vec<Expect>,
 }
 
-/// Whether a line may change which nodes run.
+/// Returns true if a command may change which nodes run.
 fn stops_or_starts(line: &Command) -> bool {
     use Action as A;
     matches!(
@@ -32,7 +33,7 @@ fn stops_or_starts(line: &Command) -> bool {
     )
 }
 
-/// Whom `each>` types to, in its order.
+/// Returns the targets of `each>`, in its order.
 fn each_of(world: &World) -> Vec<Whom> {
     let has_data = |node: u32| world.program_of(node).is_some_and(|kind| kind.holds_data());
     let running = (0..)
@@ -41,7 +42,8 @@ fn each_of(world: &World) -> Vec<Whom> {
     running.map(|(_, entry)| Whom::Node(entry.name)).collect()
 }
 
-/// The lines with `each>` in place of the same line to all servers that run. The run has only what `each>` typed, and not that it was `each>`.
+/// Replaces a command that was sent to all running servers with one `each>`. The run records only the
+/// individual commands.
 pub fn with_each(lines: &[Command], before: &World, after: &World) -> Vec<Command> {
     let (first, last) = (lines.iter().position(stops_or_starts), lines.iter().rposition(stops_or_starts));
     let (ran_before, ran_after) = (each_of(before), each_of(after));
@@ -68,7 +70,7 @@ pub fn with_each(lines: &[Command], before: &World, after: &World) -> Vec<Comman
     all
 }
 
-/// Whether a line does the same kind of thing as the one before it, or finishes that.
+/// Returns true if a command is of the same kind as the previous one, or completes it.
 fn goes_on(before: &Command, line: &Command) -> bool {
     use Action as A;
     let verb = |line: &str| line.split_whitespace().next().map(str::to_ascii_uppercase);
@@ -76,7 +78,7 @@ fn goes_on(before: &Command, line: &Command) -> bool {
         |action: &Action| matches!(action, A::AddNode { .. } | A::Upload { .. } | A::DeleteFile { .. });
     match (before, line) {
         (Command::Say { line: one, .. }, Command::Say { line: other, .. }) => verb(one) == verb(other),
-        // A node that was back at once must not wait for the reader.
+        // A node that restarted immediately must not stay down while the learner reads.
         (Command::Act(_), Command::Act(A::Start { .. })) => true,
         (Command::Act(one), Command::Act(other)) => {
             discriminant(one) == discriminant(other) || (is_on_disk(one) && is_on_disk(other))
@@ -85,7 +87,7 @@ fn goes_on(before: &Command, line: &Command) -> bool {
     }
 }
 
-/// Whether a check may be about what this line does.
+/// Returns true if a check may test this command's effect.
 fn is_about(check: &Condition, line: &Command) -> bool {
     match check {
         Condition::Value { .. } | Condition::Key { .. } => of_line(line).as_ref() == Some(check),
@@ -94,7 +96,8 @@ fn is_about(check: &Condition, line: &Command) -> bool {
     }
 }
 
-/// One step for each kind of thing that the lines do in turn. A check goes to the last step that it is about, or else to the last of all.
+/// Makes one step for each run of similar commands. A check goes to the last step whose effect it tests, or
+/// else to the final step.
 pub fn split(lines: &[Command], checks: Vec<Expect>) -> Vec<Step> {
     let mut steps: Vec<Step> =
         lines.chunk_by(goes_on).map(|lines| Step { lines: lines.to_vec(), checks: Vec::new() }).collect();

@@ -1,4 +1,4 @@
-//! The tape, from the changes that a world keeps: how each node's lane is drawn from when on, and marks.
+//! Builds the timeline from a world's recorded changes: the state of each node's lane over time, and marks.
 
 pub mod sentinel;
 
@@ -22,12 +22,12 @@ struct LaneFacts {
     candidate: bool,
     cut_off: bool,
     starts: u32,
-    /// The nodes that doubt it, and what each thinks. Checkpoints share it.
+    /// The nodes that flag it PFAIL or FAIL, with their flags. Shared between checkpoints.
     opinions: Rc<BTreeMap<usize, Opinion>>,
-    /// The cluster id under which it was doubted last.
+    /// The node ID under which it was last flagged.
     doubted_id: Option<Rc<str>>,
     party: Party,
-    /// Of a Sentinel: the masters that it doubts by their names, each with its node.
+    /// For a Sentinel: the masters that it considers down, by name, each with its node.
     doubts: Rc<BTreeMap<String, (Option<usize>, Opinion)>>,
     /// The epoch in which a Sentinel has told it to become a master, until its role changes.
     chosen_in: Option<u64>,
@@ -50,7 +50,7 @@ impl LaneFacts {
     fn state(&self) -> LaneState {
         let any = |o: Opinion| self.is_thought(o);
         if self.down || self.paused {
-            // Once the others have an opinion it says more than the hairline.
+            // Once other nodes have flagged it, show that instead of the hairline.
             return match () {
                 () if any(Opinion::Failed) => LaneState::Fail,
                 () if any(Opinion::Suspected) => LaneState::Pfail,
@@ -80,10 +80,10 @@ impl LaneFacts {
 pub struct Lanes {
     names: Vec<String>,
     facts: Vec<LaneFacts>,
-    /// For each node its side of the walls, and whether it reaches no other node; empty before the first fault.
+    /// Each node's partition group, and whether it is isolated; empty before the first fault.
     walls: Vec<(usize, bool)>,
     after: u64,
-    /// When the cluster was ready first: role changes before that are its forming.
+    /// When the cluster first became ready. Earlier role changes are part of its formation.
     formed_us: Option<u64>,
 }
 
@@ -95,7 +95,7 @@ impl Lanes {
         Lanes { facts: vec![facts; n], names, walls: Vec::new(), after: 0, formed_us: None }
     }
 
-    /// The world has one more node.
+    /// Adds a node.
     pub fn add(&mut self, name: String) {
         self.names.push(name);
         self.facts.push(LaneFacts { loading: true, ..LaneFacts::default() });
@@ -106,12 +106,12 @@ impl Lanes {
         self.after
     }
 
-    /// From this instant on a change of role is news.
+    /// Records that the cluster has formed. Later role changes get a mark.
     pub fn formed(&mut self, at_us: u64) {
         self.formed_us.get_or_insert(at_us);
     }
 
-    /// Walls or cuts have changed.
+    /// Updates the partition groups, after partitions or cut links have changed.
     pub fn set_walls(&mut self, walls: Vec<(usize, bool)>) {
         self.walls = walls;
     }
@@ -140,7 +140,8 @@ impl Lanes {
         self.show(node, at_us, out);
     }
 
-    /// Ends a node's candidacy unless it still `stands`. No event says that a replica has given up, or that its master is back.
+    /// Ends a node's candidacy unless `stands` returns true. No event reports that a replica has given up, or
+    /// that its master is back.
     pub fn check_candidate(
         &mut self,
         node: usize,
@@ -154,7 +155,8 @@ impl Lanes {
         }
     }
 
-    /// Drops the doubts of each node that `has_forgotten` the id that it doubted. No event tells of CLUSTER FORGET or CLUSTER RESET.
+    /// Drops the flags of each node that `has_forgotten` the flagged ID. No event reports CLUSTER FORGET or
+    /// CLUSTER RESET.
     pub fn drop_forgotten(
         &mut self,
         has_forgotten: impl Fn(usize, &str) -> bool,
@@ -230,7 +232,7 @@ impl Lanes {
             Life::Paused => f.paused = true,
             Life::Killed | Life::PowerLost | Life::Exited { .. } | Life::Refused { .. } => {
                 (f.down, f.paused, f.loading, f.candidate) = (true, false, false, false);
-                // A process that is gone thinks nothing.
+                // A process that has ended flags no other nodes.
                 (f.doubts, f.chosen_in) = (Rc::default(), None);
                 for other in 0..self.facts.len() {
                     if self.facts[other].opinions.contains_key(&i) {
@@ -301,7 +303,8 @@ impl Lanes {
                 mark(out, i, TapeMark::Up, format!("{name} became master, epoch {epoch}"));
             }
             Event::MasterLink { up } => {
-                // Outside of a cluster no node says what it is: who has a link to a master follows one.
+                // Outside a cluster no event reports the role, so a node with a link to a master is a
+                // replica.
                 self.facts[i].replica |= up;
                 self.facts[i].syncing = !up;
             }
@@ -311,7 +314,7 @@ impl Lanes {
     }
 }
 
-/// The mark of an action on the row of faults, with the engine's own words for it; what visitors type is none.
+/// Returns an action's mark on the row of faults, with the engine's description. Typed commands have no mark.
 pub fn action_mark(action: &Action) -> Option<(TapeMark, String)> {
     use fault::{Action as A, Fault as F};
     let mark = match action {

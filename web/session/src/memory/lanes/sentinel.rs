@@ -1,5 +1,5 @@
-//! What Sentinels put on the tape. A Sentinel's lane is hatched while it suspects its master and solid while enough agree, and so is the
-//! lane of that master.
+//! The Sentinels' items on the timeline. A Sentinel's lane is hatched during sdown and solid during odown,
+//! and so is its master's lane.
 
 use super::Lanes;
 use std::rc::Rc;
@@ -10,16 +10,16 @@ use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 /// Whose majority a node depends on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Party {
-    /// That of the masters. In a world without Sentinels, this is every node.
+    /// The masters' majority. In a world without Sentinels, this applies to every node.
     #[default]
     Masters,
-    /// It is a server that depends on that of the Sentinels.
+    /// The Sentinels' majority, for a server that they monitor.
     Watched,
     Sentinel,
 }
 
 impl Lanes {
-    /// Says of each node whose majority it depends on.
+    /// Sets whose majority each node depends on.
     pub fn set_parties(&mut self, parties: impl Iterator<Item = Party>) {
         self.facts.iter_mut().zip(parties).for_each(|(facts, party)| facts.party = party);
     }
@@ -80,7 +80,8 @@ impl Lanes {
         }
     }
 
-    /// A Sentinel thinks this of the master of a name from now on, and nothing of the one that it doubted before.
+    /// Sets a Sentinel's opinion of a named master, and clears its opinion of the node that it flagged
+    /// before.
     fn set_doubt(
         &mut self,
         by: usize,

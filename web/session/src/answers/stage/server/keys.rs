@@ -16,7 +16,7 @@ const LOOKED_AT_MAX: usize = 24;
 /// How many elements of a value are compared, and how many bytes of each.
 const ELEMENTS_MAX: usize = 128;
 const ELEMENT_LEN_MAX: usize = 1 << 10;
-/// How many letters of a key or a value the page gets.
+/// The maximum length of a key or a value sent to the page, in characters.
 const LETTERS_MAX: usize = 48;
 
 /// A database and a name in it.
@@ -39,7 +39,7 @@ impl Head {
         head
     }
 
-    /// Gives nothing if the bytes end before the file does, or are not understood.
+    /// Returns `None` if the bytes are truncated or invalid.
     fn parse(&mut self, c: &mut Cursor<'_>) -> Option<()> {
         c.take(9).ok()?;
         let (mut db, limits) = (0, Limits::default());
@@ -78,13 +78,13 @@ impl Head {
     }
 }
 
-/// What is read of a value.
+/// A bounded summary of a value.
 #[derive(Default)]
 struct Glimpse {
     start: String,
-    /// Equal values have the same.
+    /// A fingerprint: equal values have the same one.
     print: u64,
-    /// Whether the print leaves something out.
+    /// Whether the fingerprint covers only a part of the value.
     partial: bool,
 }
 
@@ -128,7 +128,7 @@ impl Glimpse {
         }
     }
 
-    /// Adds an element. The order of elements does not count, so that of a list comes as `number`.
+    /// Adds an element. The fingerprint ignores order, so a list passes its index as `number`.
     fn add(&mut self, parts: &[&[u8]], number: u64) {
         let mut print = number;
         for part in parts {
@@ -152,7 +152,7 @@ fn hashed(what: impl Hash) -> u64 {
 /// The start of a key or a value as one line of text.
 pub fn legible(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(&bytes[..bytes.len().min(4 * LETTERS_MAX + 4)]);
-    // The marks that turn the direction of writing would turn the rest of the row too.
+    // Bidirectional control characters would reverse the rest of the row too.
     let hidden = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     if text.is_empty() {
         "\"\"".to_owned()
@@ -176,7 +176,8 @@ pub struct Sources<'a> {
 }
 
 impl Sources<'_> {
-    /// The keys to show, the most telling first: those that commands named lately, then those that the snapshot has otherwise.
+    /// Returns the keys to show, most relevant first: those that recent commands named, then those that
+    /// differ from the snapshot.
     pub fn rows(&self, world: &World) -> Vec<Row> {
         let databases = self.memory.map_or(&[][..], Node::databases);
         let in_use = || databases.iter().enumerate().filter(|(_, db)| !db.is_empty());

@@ -1,4 +1,4 @@
-//! The end of a server's append-only file, by where its commands are.
+//! Splits the tail of a server's AOF by where its commands are: on disk, in the page cache, or in the buffer.
 
 use super::keys::Head;
 use crate::answers::disk::{BROKEN, NONE_WHOLE, commands};
@@ -27,7 +27,8 @@ pub fn read(world: &World, entry: &NodeEntry, config: &Config, buffer: &[u8]) ->
         ..Log::default()
     };
     let files: Vec<_> = manifest.incr.iter().filter_map(|incr| file(&incr.name)).collect();
-    // While a rewrite runs, and after one that failed, there are several. Each place shows the newest file that has something there.
+    // There are several files during a rewrite, and after a failed one. Each place shows the newest file that
+    // has data there.
     for file in files {
         let durable = file.durable_len.min(file.len.saturating_sub(file.dirty));
         for (place, from, to) in [(&mut log.synced, 0, durable), (&mut log.cached, durable, file.len)] {
@@ -41,7 +42,8 @@ pub fn read(world: &World, entry: &NodeEntry, config: &Config, buffer: &[u8]) ->
     Some(log)
 }
 
-/// The commands in the last bytes of a place that has `len` bytes. With `torn`, a command that breaks off gets a card too.
+/// Summarizes the commands in the last bytes of a place that has `len` bytes. With `torn`, a truncated
+/// command also gets a card.
 fn pile(bytes: &[u8], len: u64, torn: bool) -> Pile {
     let whole = bytes.len() as u64 == len;
     let is_write = |words: &str| {

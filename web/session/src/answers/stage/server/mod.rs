@@ -1,4 +1,5 @@
-//! What each server has in memory, in the cache of its system and on its disk, and what it would have after a kill or a power cut.
+//! What each server has in memory, in the page cache and on disk, and what would survive a kill or a power
+//! loss.
 
 pub mod keys;
 mod log;
@@ -21,10 +22,11 @@ use vitrine_protocol::questions::stage::server::{
     Card, DataFile, NextSave, Pile, Preview, Server, Servers, Stop,
 };
 
-/// A preview restarts a copy of the server if it has to read no more bytes than this, and gives up after so many events.
+/// A preview restarts a copy of the server only if it has at most this many bytes to load. It gives up after
+/// `RESTART_EVENTS_MAX` events.
 const RESTART_LEN_MAX: u64 = 512 << 10;
 const RESTART_EVENTS_MAX: usize = 5_000;
-/// How long a start is told of, in virtual microseconds.
+/// How long a restart is shown, in virtual microseconds.
 const START_SHOWN_US: u64 = 30_000_000;
 
 impl Answerable for Servers {
@@ -80,7 +82,7 @@ fn server(world: &World, index: u32, stop: Option<Stop>) -> Option<Server> {
     })
 }
 
-/// How many changes came since the last snapshot, and when the next one comes.
+/// Returns the number of changes since the last snapshot, and when the next one is due.
 fn saving(world: &World, name: &str, config: &Config, wall_s: u64) -> Option<(u64, NextSave)> {
     let info = info(world.peek(name, &[vec!["INFO", "persistence"]]).ok()?.first()?);
     let text = |name: &str| info.iter().find(|(other, _)| other == name).map(|(_, value)| value.as_str());
@@ -100,7 +102,7 @@ fn saving(world: &World, name: &str, config: &Config, wall_s: u64) -> Option<(u6
     Some((changes, next))
 }
 
-/// The newest writes of the ledger that have some status and that a node executed between two instants.
+/// Returns the newest ledger writes with a `wanted` status that a node executed in a time range.
 fn cards(world: &World, node: &str, wanted: fn(Status) -> bool, (from_us, to_us): (u64, u64)) -> Vec<Card> {
     let writes = world.ledger_entries(wanted, 4 * CARDS_MAX).into_iter().rev().map(|entry| entry.write);
     let own = writes.filter(|write| write.node == node && (from_us..=to_us).contains(&write.at_us));
@@ -125,7 +127,8 @@ fn lost(world: &World, node: &str, ran_us: (u64, u64)) -> Pile {
     Pile { writes: Some(count), cards, ..Pile::default() }
 }
 
-/// A copy of the world in which a server has stopped, started again, and just read its files or refused them.
+/// Returns a copy of the world in which a server has stopped, restarted, and just loaded or rejected its
+/// files.
 fn restarted(world: &World, entry: &NodeEntry, config: &Config, stop: Stop) -> Option<World> {
     let is_read = |path: &str| match DataFile::read_with(config) {
         DataFile::Dump => path == config.dbfilename,

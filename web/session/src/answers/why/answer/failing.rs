@@ -5,7 +5,7 @@ use vitrine_core::cluster::peers::ClusterNode;
 use vitrine_core::node::Node;
 use vitrine_protocol::shared::join_names::spell;
 
-/// The nodes that doubt one, each with what it knows of it.
+/// Returns the nodes that flag this one PFAIL or FAIL, each with its entry for it.
 pub fn doubters<'a>(it: Subject<'a>) -> Vec<(Subject<'a>, &'a Node, &'a ClusterNode)> {
     let doubt = |other: Subject<'a>| {
         let node = other.node()?;

@@ -90,7 +90,7 @@ fn outlook(it: Subject<'_>, is_up_now: bool) -> String {
     let next_failure = |later: Subject<'_>| -> Option<Failure> {
         sync::failures(later, now_us).into_iter().find(|failure| !failure.is_unreached)
     };
-    // While the master is out of reach every attempt fails, and the news is when that ends.
+    // While the master is unreachable every attempt fails, so report when that ends instead.
     let (follows_failures, name, seen) = (!is_blocked(it), it.to_string(), Cell::new(0));
     let has_failed = |later: Subject<'_>| {
         let last = later.world.log_after(&name, seen.get()).last();

@@ -1,7 +1,7 @@
-//! What "Why?" says first: the rule, what made it apply, and what will end it.
+//! The first part of a "Why?" answer: the rule, what triggered it, and what will end it.
 //!
-//! Rules and causes are read from the nodes. When something ends is not estimated: a copy of the world runs on until it does.
-//! Directives and commands stand between backticks.
+//! Rules and causes are read from the nodes. The end is not estimated: a copy of the world runs until it
+//! happens. Directives and commands are in backticks.
 
 mod failing;
 mod link;
@@ -26,9 +26,10 @@ use vitrine_protocol::questions::why::Fact;
 use vitrine_protocol::shared::join_names::spell;
 use vitrine_protocol::shared::words;
 
-/// How far the copy of the world runs at the most: in virtual microseconds, and in events, because the visitor waits for it.
+/// How far the copy of the world runs at most: in virtual microseconds, and in events, because the user is
+/// waiting.
 const AHEAD_MAX: (u64, u64) = (90_000_000, 100_000);
-/// How often the copy is looked at, in virtual microseconds.
+/// The interval at which the copy is checked, in virtual microseconds.
 const AHEAD_STEP_US: u64 = 50_000;
 
 /// Follows a silence that nothing explains.
@@ -107,12 +108,13 @@ impl<'a> Subject<'a> {
         self.world.master_name(self.index)
     }
 
-    /// Why nothing comes from another node, in brackets; empty if nothing is in the way.
+    /// Returns why no messages arrive from another node, in parentheses; empty if nothing blocks them.
     fn silence_of(self, other: Subject<'_>) -> String {
         self.world.silence_of(self.index, other.index)
     }
 
-    /// When its present process started, if the world's tape reaches back so far, and what it has said since.
+    /// Returns when its current process started, if the world's tape goes back that far, and its events
+    /// since.
     pub fn since_start(self) -> (Option<u64>, Vec<(u64, &'a Event)>) {
         let (mut start_us, mut said, mut paused) = (None, Vec::new(), false);
         for change in self.world.tape_after(0).filter(|change| change.node == Some(self.index)) {
@@ -135,7 +137,8 @@ impl<'a> Subject<'a> {
         !failing::doubters(self).is_empty()
     }
 
-    /// When something will hold if nothing else is done (`in about 3 s`), and the world then; `None` if not soon.
+    /// Returns when `holds` becomes true without further actions (`in about 3 s`), and the world at that
+    /// time. Returns `None` if that is not soon.
     fn ahead(self, holds: impl Fn(Subject<'_>) -> bool) -> Option<(String, World)> {
         let mut copy = self.world.unobserved();
         let (mut passed_us, mut events_left) = (0, AHEAD_MAX.1);
@@ -150,7 +153,7 @@ impl<'a> Subject<'a> {
         None
     }
 
-    /// When something will hold of the node's process.
+    /// Returns when `holds` becomes true for the node's process.
     fn when(self, holds: impl Fn(&Node) -> bool) -> Option<String> {
         self.ahead(|later| later.node().is_some_and(&holds)).map(|(when, _)| when)
     }

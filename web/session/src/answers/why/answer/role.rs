@@ -92,7 +92,7 @@ fn why_master(it: Subject<'_>, said: &[(u64, &Event)], at_us: u64) -> String {
 
 fn why_replica(it: Subject<'_>, said: &[(u64, &Event)], at_us: u64) -> String {
     let (at, master, name) = (clock_short(at_us), it.master_name(), it.to_string());
-    // Only the log tells these causes from a command.
+    // Only the log distinguishes these causes from a command.
     let logged =
         |text: &str| it.world.log_after(&name, 0).any(|line| line.at_us == at_us && line.text.contains(text));
     if said.iter().any(|(then_us, event)| *then_us == at_us && matches!(event, Event::Slots { .. })) {

@@ -39,7 +39,7 @@ impl<'a> Subject<'a> {
         self.world.sentinels().next().is_some() && !self.is_sentinel() && !in_cluster
     }
 
-    /// What it believes of each of its masters, if it is a Sentinel whose process is there.
+    /// Returns its view of each of its masters, if it is a Sentinel that has a process.
     fn beliefs(self) -> Vec<(MasterView, Watch)> {
         let Some(view) = self.world.sentinel_view(self.index) else { return Vec::new() };
         view.masters
@@ -64,7 +64,7 @@ impl<'a> Subject<'a> {
     }
 }
 
-/// The event that tells best why a Sentinel is as it is, or why Sentinels doubt a server.
+/// Returns the event that best explains a Sentinel's state, or why Sentinels consider a server down.
 pub fn key_event(it: Subject<'_>) -> Option<Said<'_>> {
     const OWN: [&str; 9] = [
         "+tilt",
@@ -301,7 +301,7 @@ pub fn ordered(it: Subject<'_>, replica: bool, at_us: u64) -> Option<String> {
     let (start_us, said) = it.since_start();
     let roles =
         said.iter().filter(|(then_us, event)| *then_us < at_us && matches!(event, Event::Role { .. }));
-    // An order from before the change before this one was not the cause.
+    // A REPLICAOF from before the previous role change was not the cause.
     let after_us = roles.map(|(then_us, _)| *then_us).max().or(start_us).unwrap_or(0);
     let order = it.last_said(|said| {
         (after_us..=at_us).contains(&said.at_us)

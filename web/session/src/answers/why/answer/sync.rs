@@ -6,9 +6,10 @@ use vitrine_core::sim::process::{LOG_LINES_MAX, LogLine};
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::view::TapeKind;
 
-/// A link that stays up for so long ends a series of failures, in virtual microseconds.
+/// A link that stays up this long ends a series of failures, in virtual microseconds.
 const STABLE_US: u64 = 5_000_000;
-/// A master closes a replica at most so long after it has logged that the output buffer is full, in virtual microseconds.
+/// A master disconnects a replica at most this long after logging that its output buffer is full, in virtual
+/// microseconds.
 const CLOSED_WITHIN_US: u64 = 1_000_000;
 
 /// How an attempt to sync, or a link that was up, has ended.

@@ -1,4 +1,4 @@
-//! What a replica waits for before it takes over, and why nodes vote (`clusterHandleSlaveFailover`).
+//! What a replica waits for before a failover, and why nodes vote (`clusterHandleSlaveFailover`).
 
 use super::{Subject, seconds};
 use vitrine_core::cluster::waits::TakeoverWait;

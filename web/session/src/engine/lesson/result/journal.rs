@@ -1,7 +1,7 @@
-//! Notes what the learner does in a lesson, and makes a [`Record`] of it.
+//! Records the learner's moves in a lesson, and turns them into a [`Record`].
 //!
-//! Only the present run counts. A move in a run that was left is put where the two runs part, so a wrong answer stays wrong, and a step that
-//! was passed only there is not passed.
+//! Only the current branch counts. A move on an abandoned branch is placed at the branch point, so a wrong
+//! answer stays wrong, and a step that passed only on that branch does not count as passed.
 
 use super::record::{Entry, Move, Record};
 use crate::engine::Engine;
@@ -12,11 +12,11 @@ use vitrine_core::sim::timeline::{BranchId, Place, Timeline};
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::teach::Heading;
 
-/// More moves than this fit into no link, so they are not noted.
+/// No link can hold more moves than this, so further ones are not recorded.
 const NOTES_MAX: usize = 50_000;
 const BEFORE_ALL: Place = Place { step: 0, at_us: 0 };
 
-/// A place in one of the runs of a world.
+/// A position on one of a world's branches.
 pub type Spot = (BranchId, Place);
 
 pub fn spot(time: &Timeline) -> Spot {
@@ -26,7 +26,7 @@ pub fn spot(time: &Timeline) -> Spot {
 struct Note {
     spot: Spot,
     what: Move,
-    /// If the move acts on the world: the number of steps after it.
+    /// If the move acts on the world: the step count after it.
     acts_until: Option<u64>,
 }
 
@@ -34,13 +34,13 @@ struct Note {
 #[derive(Default)]
 pub struct Journal {
     notes: Vec<Note>,
-    /// The learner's answers and restarts, also those in earlier worlds.
+    /// The learner's answers and restarts, including those in earlier worlds.
     tries: Vec<Move>,
     /// How many of `tries` are from earlier worlds.
     inherited: usize,
-    /// Whether the page does the present step.
+    /// Whether the page executes the current step.
     by_page: bool,
-    /// What the judge had found when it looked last.
+    /// The judge's state at the last evaluation.
     seen: (Option<usize>, bool, (Option<u64>, usize)),
     /// Whether the text was edited while the lesson ran.
     pub rewritten: bool,
@@ -87,7 +87,7 @@ impl Journal {
         Journal { tries: self.tries.clone(), inherited: self.tries.len(), ..Journal::default() }
     }
 
-    /// The judge has looked.
+    /// Records an evaluation of the checks, if its result changed.
     pub(in crate::engine::lesson) fn look(&mut self, step: &StepRun, time: &Timeline) {
         let seen = (step.waits_for(), step.is_done(), step.evidence());
         if std::mem::replace(&mut self.seen, seen) != seen {
@@ -95,10 +95,10 @@ impl Journal {
         }
     }
 
-    /// A line has run, which began at `before`.
+    /// Records a command that started at `before`.
     pub fn line(&mut self, before: Spot, what: Move, command: &Command, time: &Timeline) {
         if acts(command) {
-            // An action in the past begins another run.
+            // An action in the past starts a new branch.
             self.push((time.branch(), before.1), what, Some(time.here().step));
         } else {
             self.push(before, what, None);
@@ -109,7 +109,7 @@ impl Journal {
         self.line(before, Move::Press(task), command, time);
     }
 
-    /// The moves at their places in the present run.
+    /// Returns the moves with their positions on the current branch.
     fn moves(&self, time: &Timeline) -> Vec<(Place, Move)> {
         let mut moves: Vec<_> =
             self.tries[..self.inherited].iter().map(|what| (BEFORE_ALL, what.clone())).collect();
@@ -127,7 +127,7 @@ impl Journal {
         moves
     }
 
-    /// The moves between the actions of the present run, from the action with the number `first` on.
+    /// Interleaves the moves with the actions of the current branch, starting at action `first`.
     fn entries(&self, time: &Timeline, first: usize) -> Result<Vec<Entry>, String> {
         let run = time.branch_run(time.branch())?;
         let numbered = (0..).zip(&run.actions).skip(first);
@@ -143,7 +143,7 @@ impl Journal {
         Ok(entries)
     }
 
-    /// Why these moves cannot be played again, if they cannot.
+    /// Returns why these moves cannot be replayed, if so.
     fn obstacle(&self, time: &Timeline) -> Option<&'static str> {
         let first = self.notes.iter().find(|note| matches!(note.what, Move::Begin(_)));
         let Some(Note { spot: (branch, place), .. }) = first else {
@@ -159,13 +159,14 @@ impl Journal {
     }
 }
 
-/// Whether a line acts on the world.
+/// Returns true if a command acts on the world.
 pub fn acts(command: &Command) -> bool {
     matches!(command, Command::Act(_) | Command::Say { .. })
 }
 
 impl Engine {
-    /// Notes a line that began at `before`, unless its button or its actions tell the judge all about it.
+    /// Records a command that started at `before`, unless its button press or its actions already identify
+    /// it.
     pub(in crate::engine) fn note_line(&mut self, before: Spot, command: &Command) {
         let Some(run) = self.lesson.as_mut().filter(|run| run.step.pressed.is_none()) else { return };
         let is_of_step = || {
@@ -177,7 +178,7 @@ impl Engine {
         }
     }
 
-    /// What was done in the open lesson.
+    /// Returns the record of the open lesson.
     pub(super) fn lesson_record(&self, heading: Heading) -> Result<Record, String> {
         let run = self.lesson.as_ref().ok_or("There is no lesson.")?;
         if run.journal.rewritten || !Lesson::parse(&heading.text).is_ok_and(|text| text == run.step.lesson) {
@@ -196,16 +197,16 @@ impl Engine {
         if let Some(why) = run.journal.obstacle(&self.time) {
             return Err(why.into());
         }
-        // The first block of the lesson does its actions by itself.
+        // The replay executes the actions of the lesson's first block by itself.
         let first = run.step.actions.before_lesson.filter(|_| self.begin.scripted && !run.own);
         let entries = run.journal.entries(&self.time, first.unwrap_or(0))?;
         Ok(Record { heading, engine: engine_hash(), own_seed: run.own.then_some(self.seed), entries })
     }
 
-    /// What stands behind `#r=` in the link to the result of the open lesson.
+    /// Returns the part after `#r=` of the result link for the open lesson.
     ///
     /// # Errors
-    /// Why this run cannot be played again, in sentences.
+    /// Why this run cannot be replayed, as a message for the user.
     pub(in crate::engine) fn result_link(&self, heading: Heading) -> Result<String, String> {
         self.lesson_record(heading)?.to_link()
     }

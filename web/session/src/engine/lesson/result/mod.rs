@@ -1,7 +1,8 @@
-//! A result that a learner hands in. Its link holds what was done and when, but no verdict.
+//! A result that a learner submits. Its link holds the moves and their times, but no verdict.
 //!
-//! The [`journal`] notes the learner's moves while the lesson runs. A [`record`] joins them with the actions of the run that led to the end.
-//! A [`replay`] does all of it again in a new world, and asks the same judge that ticked the learner's checks.
+//! The [`journal`] records the learner's moves during the lesson. A [`record`] combines them with the actions
+//! of the final branch. A [`replay`] repeats everything in a new world, with the same judge that evaluated
+//! the learner's checks.
 
 pub mod journal;
 pub mod record;

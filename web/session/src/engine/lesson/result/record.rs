@@ -1,10 +1,11 @@
-//! The format of a result's link: the line `result 1`, then a [`Record`] as JSON, packed as every link is.
+//! The format of a result link: the line `result 1`, then a [`Record`] as JSON, encoded like every other
+//! link.
 
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::scenario::{LinkError, text_from_link, text_to_link};
 use vitrine_protocol::teach::Heading;
 
-/// The version of the format. It changes when an older link would be read in another way.
+/// The format version. It changes when an older link would be interpreted differently.
 const VERSION: &str = "1";
 const FIRST_WORD: &str = "result ";
 const DAMAGED: &str =
@@ -14,15 +15,15 @@ const DAMAGED: &str =
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Move {
-    /// An action on the world, as its line.
+    /// An action on the world, as a scenario command.
     Act(String),
-    /// A step begins, or begins again.
+    /// A step starts or restarts.
     Begin(usize),
-    /// The page does the rest of the present step, or a part of it.
+    /// The page executes all or part of the rest of the current step.
     ByPage,
-    /// The button of a line was pressed.
+    /// A command's button was pressed.
     Press(usize),
-    /// A line was typed that the actions do not show: `blackout`, or a line about time.
+    /// A typed command that the actions do not show: `blackout`, or a time command.
     Line(String),
     /// A task, and the answer that was chosen.
     Answer(usize, u32),
@@ -30,30 +31,31 @@ pub enum Move {
     Tried(usize, usize, u32),
     /// The learner asked to start this step again.
     Restart(usize),
-    /// The learner went back in time, and the run went on in another way.
+    /// The learner went back in time and started a new branch.
     Rewound,
-    /// The judge saw a change here. Some states last for an instant only, so the replay looks here too.
+    /// The checks changed here. Some states last only an instant, so the replay has to evaluate them here
+    /// too.
     Look,
 }
 
-/// A move, after so many steps of the world (events and actions) and at this virtual microsecond.
+/// The world's step count (events and actions), the virtual time in microseconds, and the move.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry(pub u64, pub u64, pub Move);
 
-/// All that a link holds.
+/// The contents of a result link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     pub heading: Heading,
     /// The hash of the engine that recorded it.
     pub engine: u64,
-    /// The seed of the learner's own cluster, if the lesson played there.
+    /// The seed of the learner's own cluster, if the lesson ran there.
     pub own_seed: Option<u64>,
     pub entries: Vec<Entry>,
 }
 
 impl Record {
     /// # Errors
-    /// It is too long for a link.
+    /// The record is too long for a link.
     pub fn to_link(&self) -> Result<String, String> {
         let json = serde_json::to_string(self).map_err(|error| error.to_string())?;
         text_to_link(&format!("{FIRST_WORD}{VERSION}\n{json}"))
@@ -61,7 +63,7 @@ impl Record {
     }
 
     /// # Errors
-    /// Why the link cannot be read, in sentences.
+    /// Why the link cannot be read, as a message for the user.
     pub fn from_link(link: &str) -> Result<Record, String> {
         let other_version = || {
             "Another version of Vitrine made this link, or it was changed. Open it on the site where it was made."

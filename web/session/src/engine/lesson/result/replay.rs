@@ -1,4 +1,4 @@
-//! Plays a result's moves again in a new world, and notes what the lesson's judge says about each step.
+//! Replays a result's moves in a new world, and records the verdict for each step.
 
 use super::journal::acts;
 use super::record::{Entry, Move, Record};
@@ -13,25 +13,25 @@ use vitrine_protocol::lesson::TaskState;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::teach::{Outcome, StepVerdict, Verdict};
 
-/// How many events a result may take, and how many virtual microseconds: a year.
+/// The maximum number of events in a replay. `US_MAX` limits its virtual time to a year.
 const EVENTS_MAX: u64 = 20_000_000;
 const US_MAX: u64 = 365 * 86_400_000_000;
 const TOO_LONG: &str = "This run is too long to be played here.";
 
-/// A result that is being played.
+/// A replay in progress.
 pub struct Replay {
     engine: Engine,
     entries: VecDeque<Entry>,
     verdict: Verdict,
     /// The learner's first answers, by step and task.
     first_answers: BTreeMap<(usize, usize), u32>,
-    /// Whether the page does the present step.
+    /// Whether the page executes the current step.
     by_page: bool,
-    /// For each step, how many actions were counted when it first began. A link that begins it again hides none of them.
+    /// The action count when each step first began, so that a link cannot hide actions by restarting a step.
     actions_before: BTreeMap<usize, u32>,
 }
 
-/// What is missing in a step that is not done.
+/// Describes what is missing in an incomplete step.
 fn missing(step: &StepRun) -> String {
     let text = step.text();
     match step.waits_for().or_else(|| text.line_to_run(&step.tasks, false)).map(|at| &text.tasks[at]) {
@@ -43,7 +43,7 @@ fn missing(step: &StepRun) -> String {
 
 impl Replay {
     /// # Errors
-    /// Why the link cannot be played, in sentences.
+    /// Why the link cannot be replayed, as a message for the user.
     pub fn of_link(link: &str) -> Result<Replay, String> {
         let Record { heading, engine: recorded_by, own_seed, entries } = Record::from_link(link)?;
         let lesson = Lesson::parse(&heading.text)
@@ -73,7 +73,7 @@ impl Replay {
         })
     }
 
-    /// Goes on for as long as there is time. Gives the verdict once all moves are played.
+    /// Runs while there is time. Returns the verdict once all moves are replayed.
     pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Verdict, String>> {
         while has_time() {
             if self.engine.world().events() > EVENTS_MAX {
@@ -99,7 +99,7 @@ impl Replay {
         self.engine.take_out();
     }
 
-    /// Plays some events, or the next move. Gives nothing if the world does not do what the link says.
+    /// Runs a batch of events, or the next move. Returns `None` if the world diverges from the recording.
     fn advance(&mut self) -> Option<()> {
         if self.engine.plays() {
             self.engine.pass(u64::MAX, EVENTS_PER_LOOK);
@@ -108,14 +108,15 @@ impl Replay {
         let (&Entry(step, at_us, _), here) = (self.entries.front()?, self.engine.time.here());
         if here.step < step {
             let passed = self.engine.pass(at_us, (step - here.step).min(EVENTS_PER_LOOK));
-            // Without an event, time that has not come as far waits for the runner of some code.
+            // If no event ran and the target time was not reached, the world is waiting for the JavaScript
+            // runner.
             return (passed.events > 0 || !passed.reached).then_some(());
         }
         if here.step == step && here.at_us < at_us {
             return (self.engine.pass(at_us, 1).events == 0).then_some(());
         }
         match self.entries.pop_front()?.2 {
-            // The line before it has done it.
+            // The preceding command has already executed this action.
             Move::Act(_) if here.step > step => Some(()),
             what => self.play(what),
         }
@@ -129,10 +130,10 @@ impl Replay {
             Move::Begin(step) => return self.begin(step),
             Move::ByPage => self.by_page = true,
             Move::Press(task) => {
-                // The entries say where time goes, so a line about time only counts as run.
+                // The entries control time, so a time command is only marked as run.
                 if acts(&run.step.text().tasks.get(task)?.line()?.command) {
                     run.step.tasks.get(task)?;
-                    // A line that was refused then is refused now.
+                    // A command that was rejected in the recording is rejected again.
                     self.engine.run_task(task).ok();
                 } else {
                     run.step.mark(task);
@@ -164,7 +165,8 @@ impl Replay {
     fn act(&mut self, line: &str) -> Option<()> {
         let Ok(Command::Act(action)) = parse_line(line) else { return None };
         let has_begun = self.engine.lesson.as_ref()?.step.actions.before_lesson.is_some();
-        // Nobody may prepare the lesson's world unseen by the judge. The page itself only syncs the disks.
+        // A link must not change the world before the first step, where the judge would miss it. The page
+        // itself only syncs the disks.
         if !has_begun && !self.verdict.own && !matches!(action, Action::SyncDisk { .. }) {
             return None;
         }
@@ -189,7 +191,7 @@ impl Replay {
         Some(())
     }
 
-    /// Notes what the judge says about the present step, if one has begun.
+    /// Records the verdict for the current step, if one has begun.
     fn close_step(&mut self) {
         let Some(LessonRun { step, .. }) = &self.engine.lesson else { return };
         if step.actions.before_lesson.is_none() {

@@ -1,4 +1,4 @@
-//! A learner does a lesson in some way, and the link says what is true.
+//! Checks that a result link reports what the learner really did.
 
 use super::record::{Entry, Move, Record};
 use crate::engine::teach::asked;
@@ -17,7 +17,7 @@ const TEXT: &str = "# T\n\n```vitrine\nvitrine 1\nnodes A1\nconf A1 \"port 6379\
     ## Read\n\n```vitrine\nA1> GET color\nexpect reply \"(nil)\"\n```\n";
 const WELCOME: &str = include_str!("../../../../../../static/lessons/welcome.md");
 
-/// Somebody in front of the page, whose frames come at uneven times.
+/// A simulated learner, whose frames arrive at irregular times.
 struct Learner {
     engine: Engine,
     text: &'static str,
@@ -62,7 +62,7 @@ impl Learner {
         self.wait(120);
     }
 
-    /// Does what the text says until the present step is done.
+    /// Follows the text until the current step is done.
     fn finish_step(&mut self) {
         let lesson = Lesson::parse(self.text).unwrap();
         for _ in 0..200 {
