@@ -1,4 +1,4 @@
-//! The message port that leads from the worker to the runner's frame. static/engine.js makes it.
+//! The message port from the worker to the runner's iframe. static/engine.js creates it.
 
 use wasm_bindgen::prelude::*;
 use web_sys::{MessageEvent, MessagePort};
@@ -14,7 +14,7 @@ pub fn send(request: &str) {
     }
 }
 
-/// Takes in the runner's replies from now on, and calls `go_on` after each.
+/// Starts receiving the runner's replies, and calls `go_on` after each.
 pub fn listen(go_on: impl Fn() + 'static) {
     let Some(port) = port() else { return };
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {

@@ -1,4 +1,4 @@
-//! A file that was dropped on the page, as the worker reads it: piece by piece, whenever it wants to.
+//! Reads a dropped file synchronously and in pieces.
 
 use js_sys::Uint8Array;
 use std::io;
@@ -6,14 +6,14 @@ use vitrine_files::incoming::ReadAt;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{File, FileReaderSync};
 
-/// A file of the browser that can be read at any offset.
+/// A browser `File` that can be read at any offset.
 pub struct DroppedFile {
     file: File,
     reader: FileReaderSync,
 }
 
 impl DroppedFile {
-    /// A file that came with a message of the page.
+    /// Wraps a file that was attached to a message from the page.
     ///
     /// # Errors
     /// This browser cannot read files in a worker.

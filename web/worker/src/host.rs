@@ -1,4 +1,4 @@
-//! An engine with the browser around it: its slices, its frames, what it is told of the storage, and what is opened in its place.
+//! Connects an engine to the browser: time slices, frames, storage, and switching between worlds.
 
 use crate::dropped_file::DroppedFile;
 use crate::storage::keeper::{Keeper, StoreContent, Tab};
@@ -19,69 +19,73 @@ use vitrine_session::storage::records::Records;
 use wasm_bindgen_futures::spawn_local;
 use web_sys::File;
 
-/// The least time between two frames, in milliseconds: every frame of a usual display, every second one of a fast one.
+/// The minimum time between frames, in milliseconds: every refresh of a typical display, every second one of
+/// a fast display.
 const FRAME_MS: f64 = 10.0;
-/// The same while the page has not said that it drew the last one: nobody sees it, or it has more to do than it can.
+/// The same while the page has not acknowledged the last frame, because it is hidden or overloaded.
 const FRAME_UNDRAWN_MS: f64 = 500.0;
-/// How long the slice takes at the most that a frame is waiting for, in milliseconds.
+/// The maximum length of a slice that a frame is waiting for, in milliseconds.
 const FRAME_SLICE_MS: f64 = 4.0;
-/// While the cluster is being formed, frames are fewer: drawing them would delay the cluster, which is there after about as long.
+/// The minimum time between frames during startup. Drawing more would delay the cluster, which is ready after
+/// about this long.
 const FRAME_STARTING_MS: f64 = 250.0;
-/// The least time between two frames of a fast-forward, in milliseconds. Drawing all of them takes processor time from the engine.
+/// The minimum time between frames of a fast-forward, in milliseconds. Drawing every frame would take CPU
+/// time from the engine.
 const FRAME_FAST_FORWARD_MS: f64 = 100.0;
-/// How often the page is told how the storage fares, in milliseconds.
+/// The interval between storage status updates, in milliseconds.
 const STORAGE_MS: f64 = 500.0;
 
-/// What the page says first.
+/// The options in the page's first message.
 pub struct Start {
-    /// The seed of a new world, if it is to have a certain one.
+    /// The seed for a new world, if a specific one is wanted.
     pub seed: Option<String>,
-    /// Begin a new world, whatever is stored.
+    /// Create a new world even if one is stored.
     pub fresh: bool,
-    /// A link to a scenario, which is opened and waits.
+    /// A link to a scenario, which opens paused.
     pub open: Option<String>,
-    /// Whether that link gets a cover.
+    /// Whether that link gets a cover page.
     pub covered: bool,
     /// The page's tab.
     pub tab: Tab,
 }
 
-/// A world that reads its files beside the one on the page, which it takes the place of if it can.
+/// A world that loads its files in the background, and replaces the displayed one if it succeeds.
 struct LoadingWorld {
     id: u32,
     engine: Box<Engine>,
 }
 
-/// The records of a world that is brought back, once they are read.
+/// The records of the previous cluster, once they have been read.
 type PendingRecords = Rc<RefCell<Option<Result<Records, String>>>>;
 
 /// Owns the engine that is shown, and connects it to the display, the storage and files.
 pub struct Host {
     engine: Engine,
-    /// The visitor's own cluster while a lesson or a shared run is in its place. It stands still, and is the only one that is stored.
+    /// The user's own cluster, while a lesson or a shared run is shown instead. It is paused, and is the only
+    /// world that is stored.
     own: Option<Box<Engine>>,
-    /// Whether the world that is shown is a shared run that was not taken over yet.
+    /// Whether the displayed world is a shared run that has not been taken over.
     watches: bool,
     keeper: Keeper,
     candidate: Option<LoadingWorld>,
-    /// Files that were brought, until something is made of them.
+    /// The import in progress.
     files: Option<BroughtFiles>,
-    /// Who asked for the world before this one, and where it will be.
+    /// A pending request to restore the previous cluster: its ID, and the slot for the records.
     before: Option<(u32, PendingRecords)>,
-    /// Whether the page has drawn the last frame. It sets the beat: a frame at the worker's own would come twice between two
-    /// refreshes of the display and then not at all, and who cannot draw as fast would be sent more and more.
+    /// Whether the page has drawn the last frame. The display sets the pace: with the worker's own timer,
+    /// some refreshes would get two frames and others none, and a slow page would build up a backlog.
     drawn: bool,
-    /// The code that the page was asked about.
+    /// The code that the user was asked to approve.
     waiting_code: Option<WaitingCode>,
     frame_ms: f64,
     storage_ms: f64,
 }
 
 impl Host {
-    /// Brings the world back from storage, or makes a new one.
+    /// Restores the world from storage, or creates a new one.
     ///
     /// # Errors
-    /// No world could be made at all.
+    /// No world could be created.
     pub async fn start(start: Start) -> Result<Host, String> {
         post(&FromWorker::Waiting("Reading stored data".into()));
         let (mut keeper, found) = Keeper::open(start.tab).await;
@@ -128,7 +132,7 @@ impl Host {
         })
     }
 
-    /// Takes in a message of the page, with the files that came with it.
+    /// Handles a message from the page, with its attached files.
     pub fn handle(&mut self, message: ToHost, files: Vec<File>) {
         match message {
             ToHost::Bring { paths, wall_us } => self.bring(&paths, files, wall_us.max(0.0) as u64),
@@ -184,7 +188,7 @@ impl Host {
         self.flush();
     }
 
-    /// Hands a message to the engine of the world that is shown.
+    /// Forwards a message to the engine of the displayed world.
     pub fn pass_on(&mut self, message: ToEngine) {
         let flow = self.engine.handle(message);
         self.follow(flow);
@@ -200,7 +204,7 @@ impl Host {
 
     fn flush(&mut self) {
         if self.watches && self.engine.cover().is_none() {
-            // The shared run was taken over: it is the visitor's own cluster now.
+            // The shared run was taken over: it is the user's own cluster now.
             (self.watches, self.own) = (false, None);
             self.keeper.replace();
         }
@@ -212,7 +216,7 @@ impl Host {
         }
     }
 
-    /// Answers the page with what the storage gives.
+    /// Runs an asynchronous query on the store, and responds with its result.
     fn ask_store<F: Future<Output = Result<String, String>> + 'static>(
         &self,
         id: u32,
@@ -229,7 +233,7 @@ impl Host {
         });
     }
 
-    /// Reads the world that was stored before this one, to put it in the place of this one.
+    /// Starts reading the previous cluster, which then replaces this one.
     fn bring_back(&mut self, id: u32) {
         let read = PendingRecords::default();
         match self.keeper.store() {
@@ -255,7 +259,7 @@ impl Host {
         self.replace_or_refuse(id, world.and_then(|world| Engine::of_stored(&world)));
     }
 
-    /// Another world in place of this one, if it could be made.
+    /// Replaces the world, or responds with the error.
     fn replace_or_refuse(&mut self, id: u32, made: Result<Engine, String>) {
         match made {
             Ok(engine) => self.replace(id, engine),
@@ -263,7 +267,7 @@ impl Host {
         }
     }
 
-    /// The world of a lesson or a shared run in place of this one, which is kept as it is.
+    /// Shows a lesson or a shared run. The user's own cluster is kept unchanged.
     fn show_instead(&mut self, id: u32, mut engine: Box<Engine>) {
         self.engine.hand_over(&mut engine);
         let before = std::mem::replace(&mut self.engine, *engine);
@@ -273,7 +277,7 @@ impl Host {
         self.begun(id);
     }
 
-    /// Back to the visitor's own cluster.
+    /// Returns to the user's own cluster.
     fn leave_lesson(&mut self, id: u32) {
         match self.own.take() {
             Some(mut own) => {
@@ -290,7 +294,7 @@ impl Host {
         }
     }
 
-    /// Tells the page of another world.
+    /// Announces the newly displayed world to the page, and responds to `id`.
     fn begun(&mut self, id: u32) {
         self.watches = self.engine.cover().is_some();
         self.engine.show_all();
@@ -298,7 +302,8 @@ impl Host {
         post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
     }
 
-    /// Another world in place of this one. What is stored gives way to its first cut, unless it is a shared run under its cover.
+    /// Replaces the world. Its first snapshot replaces the stored one, unless it is a shared run with a cover
+    /// page.
     fn replace(&mut self, id: u32, mut engine: Engine) {
         if (self.own.is_some() && !self.watches) || self.engine.has_lesson() {
             post(&FromWorker::Lesson(None));
@@ -311,12 +316,13 @@ impl Host {
         self.engine = engine;
         self.keeper.replace();
         post(&FromWorker::Boot(Box::new(self.engine.boot())));
-        // The answer closes the dialog. What is pressed next must not be about the nodes of the world before.
+        // The response closes the dialog. Send a frame first, so that the next click cannot target a node of
+        // the old world.
         self.show();
         post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
     }
 
-    /// Looks at files that were brought.
+    /// Starts an import.
     fn bring(&mut self, paths: &[String], files: Vec<File>, wall_us: u64) {
         self.put_files_away();
         let brought = paths.iter().zip(files).map(|(path, file)| {
@@ -347,7 +353,7 @@ impl Host {
         }
     }
 
-    /// Says in their dialog, and to who asked, why nothing comes of the files.
+    /// Reports a failed import in its dialog, and responds to `id` with the error.
     fn refuse_files(&mut self, id: u32, why: String) {
         if let Some(files) = &mut self.files {
             files.refuse(why.clone());
@@ -362,7 +368,7 @@ impl Host {
         }
     }
 
-    /// Reads on in files that were brought. Gives whether there is more to do.
+    /// Advances the import. Returns true if work remains.
     fn read_files(&mut self, budget_ms: f64) -> bool {
         let Some(files) = &mut self.files else { return false };
         let until_ms = wall_ms() + budget_ms;
@@ -395,7 +401,7 @@ impl Host {
         more
     }
 
-    /// Lets a world that was opened read its files; it takes its place if they are good. Gives whether there is more to do.
+    /// Lets an imported world load its files, and shows it if that succeeds. Returns true if work remains.
     fn read_candidate(&mut self, budget_ms: f64) -> bool {
         let Some(candidate) = &mut self.candidate else { return false };
         candidate.engine.advance(&wall_ms, budget_ms);
@@ -412,14 +418,14 @@ impl Host {
         false
     }
 
-    /// A slice of work. Gives whether there is more to do at once.
+    /// Runs one slice of work. Returns true if more work is ready.
     pub fn slice(&mut self, budget_ms: f64) -> bool {
         self.take_before();
         let reads = self.read_candidate(budget_ms) | self.read_files(budget_ms);
         let was_starting = self.engine.starting();
         let more = self.engine.advance(&wall_ms, budget_ms) || reads;
         if was_starting && !self.engine.starting() {
-            // At once, whatever the page still draws, and before anything is stored.
+            // Send a frame now, even if the page is still drawing, and before the first commit.
             self.show();
         }
         let waiting = code::take_waiting();
@@ -430,7 +436,7 @@ impl Host {
         match &mut self.own {
             Some(own) => {
                 self.keeper.keep(own);
-                // What a lesson's nodes promise is promised by this tab alone.
+                // A lesson's world is not stored, so its replies wait for no commit.
                 self.engine.go_without_storage();
             }
             None => self.keeper.keep(&mut self.engine),
@@ -453,7 +459,7 @@ impl Host {
         more
     }
 
-    /// Sends what has changed since the last frame, if anything did.
+    /// Sends a frame, if anything has changed.
     fn show(&mut self) {
         self.frame_ms = wall_ms();
         if let Some(frame) = self.engine.frame() {
@@ -463,7 +469,7 @@ impl Host {
     }
 }
 
-/// What the browser keeps as a text, as far as it can be read.
+/// Exports all readable records of the store as text.
 async fn save(store: &Store) -> Result<String, String> {
     store.reconnect();
     let (records, _) = store.db().await?.salvage().await?;

@@ -1,7 +1,8 @@
-//! The worker: the engine's home in the browser. It turns messages of the page into calls of [`Engine`], gives the engine
-//! time in slices so short that no message waits longer than a display frame, and keeps the cluster's disks in IndexedDB.
+//! The Web Worker. It turns the page's messages into calls of [`Engine`], and stores the cluster's disks in
+//! IndexedDB. The engine runs in slices so short that no message waits longer than a display frame.
 //!
-//! It speaks first (`Hello`), then waits for `Start`. A panic is posted to the page before it becomes a trap.
+//! The worker sends `Hello` first, then waits for `Start`. A panic is posted to the page before it becomes a
+//! trap.
 
 #![allow(missing_docs)]
 #![warn(clippy::too_many_lines)]
@@ -22,13 +23,13 @@ use vitrine_session::engine::Engine;
 use wasm_bindgen::prelude::*;
 use web_sys::{DedicatedWorkerGlobalScope, File, MessageChannel, MessageEvent, MessagePort};
 
-/// How long a slice of the engine's work takes at the most, in milliseconds.
+/// The maximum length of a slice, in milliseconds.
 const SLICE_MS: f64 = 8.0;
-/// How long the worker rests when nothing is due, in milliseconds.
+/// How long the worker sleeps when it is idle, in milliseconds.
 const REST_MS: i32 = 8;
 
 thread_local! {
-    /// The channel by which a busy worker comes back at once, after the messages that wait.
+    /// The port that schedules the next slice without delay, after any queued messages.
     static AGAIN: RefCell<Option<MessagePort>> = const { RefCell::new(None) };
 }
 
@@ -58,7 +59,7 @@ fn received(data: &JsValue) -> Result<ToWorker, String> {
     wire::from_bytes(&Uint8Array::new(buffer).to_vec())
 }
 
-/// Random bytes: the one place where chance comes in.
+/// Returns a random seed. This is the worker's only source of randomness.
 pub(crate) fn chance() -> u64 {
     let mut bytes = [0; 4];
     match getrandom::fill(&mut bytes) {
@@ -67,7 +68,7 @@ pub(crate) fn chance() -> u64 {
     }
 }
 
-/// The worker's one state: what waits until the world is there, then a host.
+/// The worker's state: the messages queued until there is a world, then the host.
 enum WorkerState {
     Early(Vec<(ToWorker, Vec<File>)>),
     Running(Box<Host>),
@@ -75,7 +76,7 @@ enum WorkerState {
 
 type SharedState = Rc<RefCell<WorkerState>>;
 
-/// Serves the page, for as long as it is open.
+/// Runs the worker until the page closes.
 pub fn run() {
     std::panic::set_hook(Box::new(|info| post(&FromWorker::Fatal { cause: info.to_string() })));
     vitrine_session::code::connect(code_port::send);
@@ -99,7 +100,7 @@ pub fn run() {
     post(&FromWorker::Hello);
 }
 
-/// Hands a message to its receiver, or keeps it until that is there.
+/// Passes a message to its receiver, or queues it until that exists.
 fn deliver(shared: &SharedState, message: ToWorker, files: Vec<File>) {
     match (message, &mut *shared.borrow_mut()) {
         (ToWorker::Start { seed, fresh, open, covered, tab, left, device }, _) => {
@@ -113,7 +114,7 @@ fn deliver(shared: &SharedState, message: ToWorker, files: Vec<File>) {
     }
 }
 
-/// Makes the world and starts the clockwork.
+/// Creates the world and starts the main loop.
 fn begin(shared: SharedState, start: Start) {
     wasm_bindgen_futures::spawn_local(async move {
         match Host::start(start).await {
@@ -130,7 +131,7 @@ fn begin(shared: SharedState, start: Start) {
     });
 }
 
-/// Runs slices for ever: at once again while there is work, after a rest otherwise.
+/// Runs slices forever: back to back while there is work, otherwise after a short sleep.
 fn clockwork(shared: SharedState) {
     let Ok(channel) = MessageChannel::new() else {
         post(&FromWorker::Fatal { cause: "This browser has no MessageChannel.".into() });
@@ -140,7 +141,7 @@ fn clockwork(shared: SharedState) {
         WorkerState::Running(host) => host.slice(SLICE_MS),
         WorkerState::Early(_) => false,
     };
-    // Time stands still until the runner has answered, so it goes on at once then.
+    // Time is stalled until the runner replies, so run a slice as soon as it does.
     let after_reply = slice.clone();
     crate::code_port::listen(move || _ = after_reply());
     let tick = Closure::<dyn FnMut()>::new(move || schedule(slice()));
@@ -172,7 +173,7 @@ fn schedule(at_once: bool) {
     }
 }
 
-/// The engine of a new cluster.
+/// Creates the engine for a new cluster.
 pub(crate) fn new_engine(seed: Option<&str>) -> Result<Engine, String> {
     Engine::new(seed.map_or_else(chance, vitrine_protocol::shared::seeds::seed_of))
 }

@@ -1,13 +1,13 @@
-//! The database in which the browser keeps a cluster: IndexedDB, three object stores.
+//! The IndexedDB database that stores a cluster. It has three object stores:
 //!
-//! - `meta`: the record `world`, what a world is restored with besides its files ([`Meta`]), and the record `owner`, the tab that
-//!   writes here ([`super::owner`]).
+//! - `meta`: the record `world`, with the data for restoring a world besides its files ([`Meta`]), and the record
+//!   `owner`, with the tab that may write ([`super::owner`]).
 //! - `names`: `node\npath` → `[id, length]` ([`FileRecord`]).
 //! - `blocks`: `[id, block]` → `Uint8Array` of at most [`vitrine_session::storage::durable_snapshot::BLOCK_LEN`] bytes.
 //!
-//! A cut is one readwrite transaction with strict durability: it is there whole or not at all, whenever the tab or the machine dies.
-//! The first requests of each read who owns the store and what world is in it; if that is another's, everything is rolled back.
-//! All requests of a transaction are made at once, and nothing foreign is awaited inside one.
+//! A snapshot is one readwrite transaction with strict durability, so it is atomic even if the tab or the
+//! machine dies. Each transaction first reads the owner and the stored world, and rolls back if either is
+//! another tab's. All its requests are issued at once, and nothing else is awaited inside it.
 use super::owner::Owner;
 use js_sys::{Array, Function, Object, Promise, Reflect, Uint8Array};
 use std::cell::RefCell;
@@ -22,7 +22,7 @@ use web_sys::{
     IdbTransaction,
 };
 
-/// The database of the cluster that was there before it.
+/// The database of the previous cluster.
 pub const DATABASE_BEFORE: &str = "vitrine-before";
 
 const META: &str = "meta";
@@ -30,14 +30,14 @@ const NAMES: &str = "names";
 const BLOCKS: &str = "blocks";
 const OWNER: &str = "owner";
 
-/// Why the browser did not write.
+/// Why a write failed.
 #[derive(Clone, Debug, PartialEq)]
 pub enum WriteError {
-    /// Another tab owns the store: nothing of this one is written any more.
+    /// Another tab owns the store, so this tab may no longer write.
     TakenOver,
-    /// There is no room.
+    /// The storage quota is exceeded.
     Full,
-    /// Something else, in the browser's words. It may pass.
+    /// Any other error, with the browser's message. It may be transient.
     Browser(String),
 }
 
@@ -63,10 +63,10 @@ impl std::fmt::Display for WriteError {
 /// What a write expects to find in the store.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Expected {
-    /// The visitor said that it may be replaced, whatever it is.
+    /// Whatever is stored may be overwritten.
     Anything,
-    /// The record of the world that this tab read or wrote last, or no world. Tabs of the first release know no owner; this tells that
-    /// one of them wrote.
+    /// The world record that this tab last read or wrote, or no world. Tabs of the first release ignore the
+    /// owner record, and this detects their writes.
     World(Option<Meta>),
 }
 
@@ -74,7 +74,7 @@ pub enum Expected {
 #[derive(Clone)]
 pub struct Db(IdbDatabase);
 
-/// An error of the browser in words.
+/// Returns the message of a browser error.
 pub fn text(error: &JsValue) -> String {
     if let Some(error) = error.dyn_ref::<DomException>() {
         return format!("{}: {}", error.name(), error.message().trim_end_matches('.'));
@@ -85,15 +85,16 @@ pub fn text(error: &JsValue) -> String {
     }
 }
 
-/// A Promise that may fail without anybody waiting for it, as happens after an earlier error. Any other would stop the engine.
+/// Creates a Promise whose rejection may go unobserved, as happens after an earlier error. An unhandled
+/// rejection would stop the engine.
 fn may_be_left(mut begin: impl FnMut(Function, Function)) -> Promise {
     let promise = Promise::new(&mut begin);
     let _ = Promise::all_settled(&Array::of1(&promise));
     promise
 }
 
-/// A Promise that an event settles. `listen` sets one handler for success and failure: a handler that is never called is never freed, and
-/// would keep its transaction or result for ever.
+/// Returns a Promise that an event settles. `listen` sets one handler for both success and failure: a handler
+/// that is never called is never freed, and would leak its transaction or result.
 fn settled_by(
     listen: impl Fn(&Function),
     outcome: impl Fn(&str) -> Result<JsValue, JsValue> + Clone + 'static,
@@ -123,7 +124,7 @@ fn result_of(request: &IdbRequest) -> Promise {
     })
 }
 
-/// A Promise that a transaction is committed; it fails with the error that aborted it.
+/// Returns a Promise that resolves when a transaction commits, or rejects with the error that aborted it.
 fn completion_of(tx: &IdbTransaction) -> Promise {
     let listen = |handler: &Function| {
         tx.set_oncomplete(Some(handler));
@@ -155,7 +156,7 @@ fn block_record(key: &JsValue, value: &JsValue) -> Option<((u32, u32), Vec<u8>)>
     Some(((id as u32, block as u32), value.dyn_ref::<Uint8Array>()?.to_vec()))
 }
 
-/// The record of a world, if this is one.
+/// Parses the world record. Returns `None` if there is none.
 fn meta_record(value: &JsValue) -> Result<Option<Meta>, String> {
     if value.is_undefined() {
         return Ok(None);
@@ -166,10 +167,10 @@ fn meta_record(value: &JsValue) -> Result<Option<Meta>, String> {
 }
 
 impl Db {
-    /// Opens a database, making it if it is not there.
+    /// Opens a database, and creates it if it does not exist.
     ///
     /// # Errors
-    /// In words, what the browser says: it has no IndexedDB (a private window of some), or refuses it.
+    /// The browser has no IndexedDB (as in some private windows), or denies access.
     pub async fn open(factory: &IdbFactory, name: &str) -> Result<Db, String> {
         let request: IdbOpenDbRequest = factory.open_with_u32(name, VERSION).map_err(|e| text(&e))?;
         let on_upgrade = {
@@ -187,7 +188,7 @@ impl Db {
         request.set_onupgradeneeded(Some(on_upgrade.unchecked_ref()));
         let db = JsFuture::from(result_of(&request)).await.map_err(|e| text(&e))?;
         let db: IdbDatabase = db.dyn_into().map_err(|_| "IndexedDB gave no database".to_owned())?;
-        // Another tab that wants to delete the database is not kept waiting.
+        // Do not block another tab that wants to delete the database.
         let closing = db.clone();
         let on_change = Closure::once_into_js(move || closing.close());
         db.set_onversionchange(Some(on_change.unchecked_ref()));
@@ -196,17 +197,18 @@ impl Db {
 
     fn transaction(&self, stores: &[&str], mode: &str, durability: &str) -> Result<IdbTransaction, JsValue> {
         let stores: Array = stores.iter().map(|&store| JsValue::from(store)).collect();
-        // By name: web-sys has no stable binding for the third argument. Browsers that do not know it ignore it.
+        // Called through reflection, because web-sys has no stable binding for the third argument. Browsers
+        // that do not support it ignore it.
         let options = Object::new();
         Reflect::set(&options, &"durability".into(), &durability.into())?;
         let transaction: Function = Reflect::get(&self.0, &"transaction".into())?.dyn_into()?;
         transaction.call3(&self.0, &stores, &mode.into(), &options)?.dyn_into()
     }
 
-    /// Everything that is stored.
+    /// Reads all records.
     ///
     /// # Errors
-    /// What the browser says, or which record is damaged.
+    /// The browser reports an error, or a record is damaged.
     pub async fn read(&self) -> Result<Records, String> {
         let asked = || -> Result<Vec<Promise>, JsValue> {
             let tx = self.transaction(&[META, NAMES, BLOCKS], "readonly", "default")?;
@@ -237,7 +239,7 @@ impl Db {
         Ok(records)
     }
 
-    /// Reads record by record, and passes over what cannot be read. Gives how many those are.
+    /// Reads record by record, and skips unreadable ones. Also returns the number skipped.
     ///
     /// # Errors
     /// Not even the keys can be read.
@@ -282,26 +284,26 @@ impl Db {
         Ok(keys.dyn_into::<Array>().map(|keys| keys.to_vec()).unwrap_or_default())
     }
 
-    /// The record of the stored world alone.
+    /// Reads only the world record.
     ///
     /// # Errors
-    /// What the browser says, or that the record is damaged.
+    /// The browser reports an error, or the record is damaged.
     pub async fn read_meta(&self) -> Result<Option<Meta>, String> {
         meta_record(&self.get(META, &WORLD.into()).await?)
     }
 
-    /// Who owns the store.
+    /// Reads the owner record.
     ///
     /// # Errors
-    /// What the browser says.
+    /// The browser reports an error.
     pub async fn read_owner(&self) -> Result<Option<Owner>, String> {
         Ok(Owner::read(&self.get(META, &OWNER.into()).await?))
     }
 
-    /// Writes the owner's record, if the one that is there is what `may_replace` allows. Gives whether it did.
+    /// Writes the owner record if `may_replace` accepts the existing one. Returns true if it was written.
     ///
     /// # Errors
-    /// What the browser says.
+    /// The browser reports an error.
     pub async fn write_owner(
         &self,
         owner: &Owner,
@@ -328,10 +330,11 @@ impl Db {
         Ok(*written.borrow())
     }
 
-    /// Writes one cut for the tab `owner`. The future is ready when it is committed; after an error nothing of the cut is stored.
+    /// Writes one snapshot for the tab `owner`, and resolves when it is committed. After an error, none of it
+    /// is stored.
     ///
     /// # Errors
-    /// Another tab owns the store, or what the browser says.
+    /// Another tab owns the store, or the browser reports an error.
     pub async fn commit(
         &self,
         writes: Writes,
@@ -361,10 +364,10 @@ impl Db {
         }
     }
 
-    /// Puts a whole store in the place of what is here.
+    /// Replaces the store's contents with `records`.
     ///
     /// # Errors
-    /// What the browser says; the old content stays then.
+    /// The browser reports an error. The old contents are then kept.
     pub async fn replace(&self, records: Records) -> Result<(), WriteError> {
         let Some(meta) = records.meta else { return Ok(()) };
         let mut writes = Vec::new();
@@ -391,12 +394,12 @@ impl Db {
 struct Guard {
     me: String,
     expected: Expected,
-    /// Whether the transaction writes everything anew.
+    /// Whether the transaction writes a full snapshot.
     whole: bool,
 }
 
 impl Guard {
-    /// Makes the first requests of the transaction.
+    /// Issues the transaction's first requests, which check the store.
     fn stand(self, tx: &IdbTransaction, refused: Rc<RefCell<Option<WriteError>>>) -> Result<(), JsValue> {
         let store = tx.object_store(META)?;
         let (owner, world) = (store.get(&OWNER.into())?, store.get(&WORLD.into())?);
@@ -425,7 +428,8 @@ impl Guard {
     }
 }
 
-/// Gives the memory of an array back at once, where the browser can. The worker makes so few objects that its garbage collector hardly ever runs.
+/// Frees an array's memory immediately, if the browser supports that. The worker creates so few objects that
+/// its garbage collector rarely runs.
 fn free(array: &Uint8Array) {
     let buffer = array.buffer();
     if let Ok(transfer) = Reflect::get(&buffer, &"transfer".into()).and_then(JsCast::dyn_into::<Function>) {

@@ -1,12 +1,14 @@
-//! Keeps the cluster of an engine in the browser's storage.
+//! Persists an engine's cluster in browser storage.
 //!
-//! Storage holds exactly one consistent cut at any time: what a loss of power of all nodes at one virtual instant would leave.
-//! A cut is taken between two events of the world, committed in one transaction, and only then do the replies leave that came
-//! about before it. While a commit is under way the world goes on; the next cut takes what has come together meanwhile.
-//! The past of a run is never stored: a reload comes back to the end of the run that was last acted in.
+//! Storage always holds exactly one consistent snapshot: what a power loss of all nodes at one virtual
+//! instant would leave. A snapshot is taken between two events and committed in one transaction. Only then
+//! are the replies from before it released. The world keeps running during a commit, and the next snapshot
+//! includes the changes made meanwhile. History is never stored: a reload restores the end of the run that
+//! was last acted in.
 //!
-//! What is stored is never lost to a failure. One tab writes ([`super::owner`]). A store that cannot be read stays as it is until the
-//! visitor decides. The first cut of another world puts the stored one aside, from where it can be brought back once.
+//! A failure never loses stored data. Only one tab writes ([`super::owner`]). An unreadable store is left
+//! untouched until the user decides. The first snapshot of a new world saves the stored one as the previous
+//! cluster, which can be restored.
 
 use crate::storage::idb::{Expected, WriteError};
 use crate::storage::lock::{self, Lock};
@@ -22,41 +24,42 @@ use vitrine_session::engine::Engine;
 use vitrine_session::storage::durable_snapshot::{Name, Names, Writes};
 use vitrine_session::storage::records::{Meta, Stored};
 
-/// Commits that nobody waits for come no faster than this, in milliseconds.
+/// The minimum interval between commits that no reply waits for, in milliseconds.
 const COMMIT_MS: f64 = 100.0;
 /// The same during a fast-forward. Each commit writes the last block of every growing file again.
 const COMMIT_FAST_FORWARD_MS: f64 = 1000.0;
-/// How long the browser may take to open or read its storage, in milliseconds.
+/// The timeout for opening or reading the store, in milliseconds.
 const OPEN_PATIENCE_MS: i32 = 10_000;
-/// How long it may take for a commit, in milliseconds of a worker that runs: a laptop that sleeps does not count.
+/// The timeout for a commit, in milliseconds of worker run time. Time in which a laptop sleeps does not
+/// count.
 const COMMIT_PATIENCE_MS: f64 = 15_000.0;
-/// No more than this counts of the time between two looks at a commit, in milliseconds.
+/// The maximum time between two polls of a commit that counts towards its timeout, in milliseconds.
 const LOOK_MS_MAX: f64 = 100.0;
-/// How often something that failed is tried before the visitor is told. Browsers have errors that pass.
+/// The number of attempts before a failure is reported to the user. Some browser errors are transient.
 const TRIES: u32 = 3;
-/// How long to wait before the next try, in milliseconds; twice as long before the one after it.
+/// The delay before the first retry, in milliseconds. It doubles for the next.
 const TRY_AGAIN_MS: i32 = 250;
 
-/// Where the outcome of something the browser does will be.
+/// A slot for the result of an asynchronous operation.
 type PendingResult<E> = Rc<RefCell<Option<Result<(), E>>>>;
 
-/// What the page knows of its tab when it starts the worker.
+/// The tab's identity, which the page passes to the worker.
 pub struct Tab {
-    /// A random number in hexadecimal that names the tab.
+    /// The tab's ID: a random number in hexadecimal.
     pub id: String,
-    /// The tab whose page was closed last.
+    /// The ID of the tab whose page was closed last.
     pub left: Option<String>,
 }
 
-/// A commit on its way.
+/// A commit in progress.
 struct Commit {
-    /// The cut's virtual instant.
+    /// The snapshot's virtual time.
     at_us: u64,
     meta: Meta,
-    /// Whether another world was stored until then.
+    /// Whether it replaces another world.
     replaced: bool,
     ended: PendingResult<CutError>,
-    /// For how long it has been waited for, and when that was last counted, in milliseconds.
+    /// The time waited so far, in milliseconds. `looked_ms` is the time of the last poll.
     waited_ms: f64,
     looked_ms: f64,
 }
@@ -68,25 +71,25 @@ struct OwnedStore {
     commit: Option<Commit>,
     last_ms: f64,
     commits: u64,
-    /// The virtual instant up to which everything durable is committed.
+    /// The virtual time up to which all durable data is committed.
     committed_us: u64,
-    /// Whether what is stored is of this world. If not, the next cut is a whole one.
+    /// Whether the store holds this world. If not, the next snapshot is a full one.
     begun: bool,
-    /// The number of travels at the last whole cut: after another one the changes since are of no use.
+    /// The number of jumps in time at the last full snapshot. Another jump invalidates the recorded changes.
     travels: u64,
     expected: Expected,
     /// Set while the stored world is another one.
     keep_before: Rc<Cell<bool>>,
-    /// Commits that failed one after the other.
+    /// The number of consecutive failed commits.
     failed: u32,
-    /// The sign of life that is on its way, where there is no Web Lock.
+    /// The heartbeat write in progress. Only used without Web Locks.
     beat: Option<PendingResult<WriteError>>,
-    /// When the last one began, in milliseconds.
+    /// When the last heartbeat began, in milliseconds.
     beat_ms: f64,
 }
 
 impl OwnedStore {
-    /// A store whose next cut is a whole one.
+    /// Creates the state of a store whose next snapshot is a full one.
     fn anew(expected: Expected, keep_before: bool) -> OwnedStore {
         OwnedStore {
             names: Names::default(),
@@ -106,11 +109,11 @@ impl OwnedStore {
     }
 }
 
-/// Commits an engine's disks, and tells the page how the storage fares.
+/// Commits an engine's disks, and reports the storage status to the page.
 pub struct Keeper {
     /// The browser's storage, if this tab may write there.
     store: Option<Store>,
-    /// Nothing while the cluster is in memory alone.
+    /// `None` while the cluster runs only in memory.
     disk: Option<OwnedStore>,
     lock: Lock,
     told: Option<Storage>,
@@ -120,7 +123,7 @@ pub struct Keeper {
 pub enum StoreContent {
     /// A world, or none.
     World(Option<Box<Stored>>),
-    /// Something that could not be read, or that this tab may not touch. The page was told.
+    /// The store is unreadable, or this tab may not use it. The page has been notified.
     Closed,
 }
 
@@ -135,7 +138,7 @@ async fn patiently<T: 'static>(
 }
 
 impl Keeper {
-    /// Makes this tab the owner of the browser's storage, and reads what is there.
+    /// Makes this tab the owner of browser storage, and reads its contents.
     pub async fn open(tab: Tab) -> (Keeper, StoreContent) {
         let mut keeper = Keeper { store: None, disk: None, lock: Lock::Missing, told: None };
         let storage = match keeper.find(tab).await {
@@ -178,7 +181,7 @@ impl Keeper {
         Ok(world)
     }
 
-    /// Does something with the store, a few times if it fails.
+    /// Runs an operation on the store, with retries.
     async fn try_again<T: 'static, F: Future<Output = Result<T, String>> + 'static>(
         &self,
         store: &Store,
@@ -197,7 +200,7 @@ impl Keeper {
         }
     }
 
-    /// The engine's world came from the store: the next cuts are changes.
+    /// Records that the engine's world was restored from the store, so the next snapshots are incremental.
     pub fn restored(&mut self, world: Stored) {
         if let Some(disk) = &mut self.disk {
             (disk.names, disk.runs, disk.begun) = (Names::loaded(world.names), world.meta.runs + 1, true);
@@ -205,16 +208,16 @@ impl Keeper {
         }
     }
 
-    /// What is stored stays as it is, and the cluster in memory, until the visitor decides otherwise.
+    /// Leaves the stored data untouched, and runs in memory until the user decides otherwise.
     pub fn spare(&mut self, why: String) {
         self.disk = None;
         self.tell(Storage::Spared { why });
     }
 
-    /// The visitor wants this cluster in the place of what could not be read.
+    /// Lets this cluster overwrite the unreadable stored data, at the user's request.
     ///
     /// # Errors
-    /// This tab may not write there.
+    /// This tab may not write to the store.
     pub fn take_place(&mut self) -> Result<(), String> {
         let Some(store) = &self.store else { return Err("This tab has no storage to write to.".into()) };
         store.reconnect();
@@ -222,18 +225,20 @@ impl Keeper {
         Ok(())
     }
 
-    /// Another world begins. The stored one gives way to its first cut, and is kept beside.
+    /// Switches to a new world. Its first snapshot replaces the stored one, which is kept as the previous
+    /// cluster.
     pub fn replace(&mut self) {
         if let Some(disk) = &mut self.disk {
             let stored = disk.begun || disk.keep_before.get();
-            // A commit on its way is of the world that ends; it is waited for, so that the next one finds what it expects.
+            // A commit in progress belongs to the old world. Still wait for it, so that the next one finds
+            // the expected record.
             let (commit, expected) = (disk.commit.take(), disk.expected.clone());
             *disk = OwnedStore { commit, beat: disk.beat.take(), ..OwnedStore::anew(expected, stored) };
         }
         self.told = None;
     }
 
-    /// The storage, for what is done with it besides.
+    /// Returns the store, for other operations on it.
     pub fn store(&self) -> Option<Store> {
         self.store.clone()
     }
@@ -245,16 +250,17 @@ impl Keeper {
         }
     }
 
-    /// Tells the page how far everything is kept.
+    /// Reports the latest commit to the page.
     pub fn report(&mut self) {
         let Some(disk) = self.disk.as_ref().filter(|disk| disk.commits > 0) else { return };
         let (cut_us, bytes, commits) = (disk.committed_us, disk.names.bytes(), disk.commits);
         self.tell(Storage::Kept { cut_us, bytes, commits });
     }
 
-    /// Lets replies go whose bytes are committed, and begins the next commit if it is time.
+    /// Releases the replies whose data is committed, and starts the next commit if one is due.
     pub fn keep(&mut self, engine: &mut Engine) {
-        // One transaction at a time. If a worker ends while one waits behind another, WebKit never ends that one, and the store stays blocked.
+        // One transaction at a time. If a worker exits while a transaction is queued behind another, WebKit
+        // never ends the queued one, and the store stays blocked.
         if !self.hear_commit(engine) || !self.show_life() {
             return;
         }
@@ -263,12 +269,13 @@ impl Keeper {
             return;
         };
         if engine.in_the_past() {
-            // The past is looked at. What is stored stays the end of a run, until somebody acts here and begins another.
+            // The user is viewing the past. The store keeps the end of the run until an action here starts a
+            // new branch.
             engine.go_without_storage();
             return;
         }
         if !disk.begun || disk.travels != engine.travels() {
-            // Until the cluster is formed there is nothing worth coming back to.
+            // Until the cluster has formed, there is nothing worth restoring.
             if !engine.starting()
                 && wall_ms() - disk.last_ms >= f64::from(TRY_AGAIN_MS) * f64::from(disk.failed)
             {
@@ -278,7 +285,7 @@ impl Keeper {
         }
         let waited_for = engine.holds();
         if !engine.has_changes() {
-            // Nothing is on its way: all that was promised is there already.
+            // Nothing is pending: all acknowledged data is already stored.
             let now = engine.now_us();
             if disk.commits > 0 {
                 disk.committed_us = now;
@@ -294,7 +301,7 @@ impl Keeper {
         }
     }
 
-    /// Looks how the commit on its way ended. Gives whether there is none any more.
+    /// Handles the result of the running commit. Returns true if no commit is running any more.
     fn hear_commit(&mut self, engine: &mut Engine) -> bool {
         let Some(disk) = &mut self.disk else { return true };
         let Some(commit) = &mut disk.commit else { return true };
@@ -314,7 +321,7 @@ impl Keeper {
                     post(&FromWorker::KeptBefore(before.describe()));
                 }
                 disk.failed = 0;
-                // A commit of the world before this one says nothing of this one.
+                // A commit of the previous world says nothing about this one.
                 if disk.begun {
                     disk.commits += 1;
                     disk.committed_us = commit.at_us;
@@ -327,7 +334,7 @@ impl Keeper {
         true
     }
 
-    /// A cut was not written.
+    /// Handles a failed commit.
     fn fail(&mut self, why: CutError) {
         let Some(disk) = &mut self.disk else { return };
         disk.failed += 1;
@@ -340,7 +347,8 @@ impl Keeper {
             CutError::Cut(WriteError::Browser(_)) | CutError::Before(WriteError::Browser(_))
                 if tries_left =>
             {
-                // The changes went with the cut, so the next one takes everything. It may be that the browser has written this one all the same.
+                // The changes were lost with this commit, so the next snapshot is a full one. The browser may
+                // have written this one despite the error.
                 (disk.begun, disk.expected) = (false, Expected::Anything);
                 if let Some(store) = &self.store {
                     store.reconnect();
@@ -354,20 +362,21 @@ impl Keeper {
         }
     }
 
-    /// The cluster goes on in memory.
+    /// Stops storing. The cluster continues in memory.
     fn give_up(&mut self, storage: Storage) {
         self.disk = None;
         self.tell(storage);
     }
 
-    /// Where there is no Web Lock, other tabs see by the record that this one lives. Gives whether the store is free for a commit.
+    /// Without Web Locks, writes a heartbeat so that other tabs see that this one is alive. Returns true if
+    /// the store is free for a commit.
     fn show_life(&mut self) -> bool {
         let (Some(disk), Some(store), Lock::Missing) = (&mut self.disk, &self.store, self.lock) else {
             return true;
         };
         let now = wall_ms();
         if let Some(beat) = &disk.beat {
-            // If the browser does not answer, the next commit finds that out and says so.
+            // If the browser does not respond, the next commit detects and reports that.
             let Some(ended) = beat.take() else { return now - disk.beat_ms > COMMIT_PATIENCE_MS };
             disk.beat = None;
             if ended == Err(WriteError::TakenOver) {
@@ -401,7 +410,7 @@ async fn beat(store: &Store) -> Result<(), WriteError> {
 }
 
 impl OwnedStore {
-    /// Begins a cut of everything that is there.
+    /// Starts committing a full snapshot.
     fn write_all(&mut self, store: &Store, engine: &mut Engine) {
         engine.record();
         let all =

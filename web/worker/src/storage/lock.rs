@@ -1,4 +1,4 @@
-//! The Web Lock that the tab which owns the storage holds as long as its worker lives. Every release knows it.
+//! The Web Lock that the storage's owner holds for the lifetime of its worker. Every release uses it.
 
 use js_sys::{Function, Object, Promise, Reflect};
 use wasm_bindgen::prelude::*;
@@ -9,30 +9,30 @@ const NAME: &str = "vitrine.storage";
 /// How long to wait for a tab that is just closing, in milliseconds.
 const PATIENCE_MS: u32 = 1500;
 
-/// What came of asking for the lock.
+/// The result of requesting the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lock {
     /// This tab has it now.
     Held,
     /// Another tab has it.
     Taken,
-    /// There are no Web Locks here: the page came over plain http, or the browser forbids them.
+    /// Web Locks are unavailable: the page was loaded over plain HTTP, or the browser forbids them.
     Missing,
 }
 
-/// Asks for the lock.
+/// Requests the lock.
 pub async fn request() -> Lock {
     let Some(locks) = locks() else { return Lock::Missing };
     let promise = Promise::new(&mut |resolve, _| {
         let granted = resolve.clone();
-        // The lock is held until the Promise that the callback gives is settled: never.
+        // The lock is held until the callback's Promise settles, and this one never does.
         let callback = Closure::once_into_js(move |_lock: JsValue| -> JsValue {
             let _ = granted.call1(&JsValue::NULL, &true.into());
             Promise::new(&mut |_, _| {}).into()
         });
         let unasked = resolve.clone();
         let refused = Closure::once_into_js(move |why: JsValue| {
-            // Chrome and Edge 103 to 123 call the end of the time limit an `AbortError`.
+            // Chrome and Edge 103 to 123 report the timeout as an `AbortError`.
             let name = why.dyn_ref::<web_sys::DomException>().map(web_sys::DomException::name);
             let waited = matches!(name.as_deref(), Some("TimeoutError" | "AbortError"));
             let answer = if waited { JsValue::FALSE } else { JsValue::NULL };

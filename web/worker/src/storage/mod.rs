@@ -1,6 +1,7 @@
-//! What the browser keeps of a cluster, and who may write it.
+//! Stores a cluster in the browser, and decides which tab may write it.
 //!
-//! [`keeper`] is what the worker uses. It stores cuts ([`vitrine_session::storage::durable_snapshot`]) in a database ([`idb`]) that one tab owns ([`owner`]).
+//! The worker uses [`keeper`], which commits snapshots ([`vitrine_session::storage::durable_snapshot`]) to a
+//! database ([`idb`]) that one tab owns ([`owner`]).
 pub mod idb;
 pub mod keeper;
 pub mod lock;

@@ -1,9 +1,10 @@
-//! One tab owns the store: the record `owner` in the store itself says which.
+//! One tab owns the store. The record `owner` in the store itself identifies it.
 //!
-//! Every write checks the record in its own transaction ([`super::idb`]), so a tab that lost the store, such as one that the browser
-//! had frozen, can overwrite nothing when it wakes. What remains is to find out whether the owner of the record still lives. Where there are
-//! Web Locks ([`super::lock`]), who holds the lock may replace the record at once. Over plain http there are none: there the owner
-//! writes a new time into the record every second, says good-bye when its page closes, and is taken for dead when the record stands still.
+//! Every write checks that record in its own transaction ([`super::idb`]), so a tab that lost the store, for
+//! example while the browser had frozen it, cannot overwrite anything when it wakes. The remaining problem is
+//! to tell whether the recorded owner is still alive. With Web Locks ([`super::lock`]), the lock's holder may
+//! replace the record immediately. Over plain HTTP there are none. Then the owner writes a heartbeat into the
+//! record every second, and announces when its page closes. It is presumed dead if the record stops changing.
 
 use crate::storage::idb::{Db, WriteError};
 use crate::storage::lock::Lock;
@@ -11,54 +12,55 @@ use crate::storage::wait::{sleep, wall_ms};
 use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;
 
-/// How often the owner says that it lives where there is no Web Lock, in milliseconds.
+/// The heartbeat interval without Web Locks, in milliseconds.
 pub const BEAT_MS: f64 = 1000.0;
 /// An owner whose record does not change for this long is dead, or frozen.
 const SILENCE_MS: f64 = 4000.0;
-/// How often a tab that wants the store looks at the record.
+/// The interval at which a tab that wants the store polls the record.
 const LOOK_MS: i32 = 200;
 
-/// Says which tab may write the store.
+/// Identifies the tab that may write the store.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Owner {
-    /// The tab, as a random number in hexadecimal.
+    /// The tab's ID: a random number in hexadecimal.
     pub id: String,
-    /// When it said so, in milliseconds since the Unix epoch.
+    /// The time of its last heartbeat, in milliseconds since the Unix epoch.
     pub beat_ms: f64,
 }
 
 impl Owner {
-    /// The record of a tab, as of now.
+    /// Creates a tab's record with the current time.
     pub fn now(id: &str) -> Owner {
         Owner { id: id.to_owned(), beat_ms: js_sys::Date::now() }
     }
 
-    /// The record in the store; nothing if there is none that can be read.
+    /// Parses a stored record. Returns `None` if it is missing or unreadable.
     pub fn read(value: &JsValue) -> Option<Owner> {
         serde_wasm_bindgen::from_value(value.clone()).ok()
     }
 
-    /// The record as the browser stores it.
+    /// Converts the record to the value that the browser stores.
     ///
     /// # Errors
-    /// None for this type.
+    /// Never fails for this type.
     pub fn to_js(&self) -> Result<JsValue, JsValue> {
         serde_wasm_bindgen::to_value(self).map_err(JsValue::from)
     }
 
-    /// Whether the record is so old that its tab no longer writes it. A clock that was set back makes a record of the future; that
-    /// says nothing, so it is watched.
+    /// Returns true if the heartbeat has expired. If the clock was set back, the record is in the future.
+    /// That proves nothing, so the caller polls it.
     fn is_stale(&self, now_ms: f64) -> bool {
         now_ms - self.beat_ms > SILENCE_MS
     }
 }
 
-/// Takes the store for the tab `me`. Gives the name under which it writes, or nothing if another tab that lives is the owner.
+/// Claims the store for the tab `me`. Returns the ID under which it writes, or `None` if another live tab is
+/// the owner.
 ///
-/// `left` is the tab whose page said good-bye last.
+/// `left` is the tab whose page was closed last.
 ///
 /// # Errors
-/// What the browser says.
+/// The browser reports an error.
 pub async fn take_store(
     db: &Db,
     lock: Lock,
@@ -67,8 +69,9 @@ pub async fn take_store(
 ) -> Result<Option<String>, WriteError> {
     match claim(db, lock, &me, left).await {
         Ok(owns) => Ok(owns.then_some(me)),
-        // The owner is gone, but there is no room to say so. A full store must still open, so this tab goes on under that name. Should
-        // the old owner wake after all, the record of the world tells whichever of the two writes second.
+        // The owner is gone, but there is no room to update the record. A full store must still open, so this
+        // tab adopts the old ID. If the old owner wakes after all, the check of the world record stops
+        // whichever tab writes second.
         Err(WriteError::Full) => {
             let gone = db.read_owner().await.map_err(WriteError::Browser)?;
             Ok(Some(gone.map_or(me, |owner| owner.id)))
@@ -77,7 +80,7 @@ pub async fn take_store(
     }
 }
 
-/// Writes `me` into the record. Gives whether it did; if not, another tab that lives is the owner.
+/// Writes `me` into the record. Returns false if another live tab is the owner.
 async fn claim(db: &Db, lock: Lock, me: &str, left: Option<&str>) -> Result<bool, WriteError> {
     match lock {
         Lock::Taken => return Ok(false),
@@ -94,7 +97,7 @@ async fn claim(db: &Db, lock: Lock, me: &str, left: Option<&str>) -> Result<bool
                 || wall_ms() - since_ms > SILENCE_MS
         });
         if free {
-            // Only what was looked at is replaced: another tab may have been faster.
+            // Replace only the record that was read, because another tab may have been faster.
             let expected = seen.clone();
             if db.write_owner(&Owner::now(me), move |found| found == expected).await? {
                 return Ok(true);
@@ -104,7 +107,7 @@ async fn claim(db: &Db, lock: Lock, me: &str, left: Option<&str>) -> Result<bool
         let found = db.read_owner().await.map_err(WriteError::Browser)?;
         if found != seen {
             if found.as_ref().is_some_and(|now| seen.as_ref().is_some_and(|before| before.id == now.id)) {
-                // It says that it lives.
+                // The owner wrote a heartbeat, so it is alive.
                 return Ok(false);
             }
             (seen, since_ms) = (found, wall_ms());

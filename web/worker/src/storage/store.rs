@@ -1,5 +1,5 @@
-//! The connection of this tab to the browser's storage. A connection that failed is opened anew: some browsers lose it while a tab is in
-//! the background.
+//! This tab's connection to browser storage. It is reopened after a failure, because some browsers drop it
+//! while a tab is in the background.
 
 use crate::storage::idb::{DATABASE_BEFORE, Db, Expected, WriteError};
 use std::cell::{Cell, RefCell};
@@ -13,7 +13,7 @@ use web_sys::IdbFactory;
 #[derive(Clone)]
 pub struct Store {
     factory: IdbFactory,
-    /// This tab, as [`super::owner`] knows it.
+    /// This tab's ID in the [`super::owner`] record.
     pub tab: String,
     db: Rc<RefCell<Option<Db>>>,
 }
@@ -24,33 +24,33 @@ pub struct Cut {
     pub writes: Writes,
     /// The record of the world.
     pub meta: Meta,
-    /// Whether `writes` are all files and not changes.
+    /// Whether `writes` is a full snapshot rather than an incremental one.
     pub whole: bool,
     /// What the store must hold now.
     pub expected: Expected,
-    /// Set while another world is stored, which is to be kept beside first.
+    /// Set while the store holds another world, which first has to be saved as the previous cluster.
     pub keep_before: Rc<Cell<bool>>,
 }
 
-/// Why a cut was not written.
+/// Why a snapshot was not written.
 #[derive(Clone, Debug, PartialEq)]
 pub enum CutError {
-    /// The world that is stored could not be kept beside, so it stays where it is.
+    /// The stored world could not be saved as the previous cluster, so it was left in place.
     Before(WriteError),
-    /// The cut itself.
+    /// Writing the snapshot itself failed.
     Cut(WriteError),
 }
 
 impl Store {
-    /// The storage that a factory gives; nothing is opened yet.
+    /// Creates a handle. The database is opened on first use.
     pub fn new(factory: IdbFactory, tab: String) -> Store {
         Store { factory, tab, db: Rc::default() }
     }
 
-    /// The open database of the cluster.
+    /// Returns the cluster's database, and opens it if necessary.
     ///
     /// # Errors
-    /// What the browser says.
+    /// The browser reports an error.
     pub async fn db(&self) -> Result<Db, String> {
         if let Some(db) = &*self.db.borrow() {
             return Ok(db.clone());
@@ -60,15 +60,15 @@ impl Store {
         Ok(db)
     }
 
-    /// The next use opens the database anew.
+    /// Drops the connection, so that the next use reopens the database.
     pub fn reconnect(&self) {
         *self.db.borrow_mut() = None;
     }
 
-    /// Writes a cut.
+    /// Writes a snapshot.
     ///
     /// # Errors
-    /// What failed. Nothing of the cut is stored then, and what was stored is still there.
+    /// The write failed. None of the snapshot is stored, and the old data is intact.
     pub async fn write(self, cut: Cut) -> Result<(), CutError> {
         let db = self.db().await.map_err(|why| CutError::Cut(WriteError::Browser(why)))?;
         if cut.keep_before.get() {
@@ -78,7 +78,7 @@ impl Store {
         db.commit(cut.writes, &cut.meta, cut.whole, &self.tab, &cut.expected).await.map_err(CutError::Cut)
     }
 
-    /// Copies the stored world to where the last one is kept.
+    /// Copies the stored world to the previous cluster's database.
     async fn keep_before(&self, db: &Db) -> Result<(), WriteError> {
         let records = db.read().await.map_err(WriteError::Browser)?;
         self.before().await.map_err(WriteError::Browser)?.replace(records).await
@@ -88,18 +88,18 @@ impl Store {
         Db::open(&self.factory, DATABASE_BEFORE).await
     }
 
-    /// What is known of the world that was stored before this one.
+    /// Reads the previous cluster's world record.
     ///
     /// # Errors
-    /// What the browser says.
+    /// The browser reports an error.
     pub async fn meta_before(&self) -> Result<Option<Meta>, String> {
         self.before().await?.read_meta().await
     }
 
-    /// The world that was stored before this one.
+    /// Reads all records of the previous cluster.
     ///
     /// # Errors
-    /// What the browser says.
+    /// The browser reports an error.
     pub async fn read_before(&self) -> Result<Records, String> {
         self.before().await?.read().await
     }

@@ -1,4 +1,4 @@
-//! Waiting in a worker: for a while, and for a browser that may never answer.
+//! The worker's clock, sleeping, and timeouts for browser calls that may never return.
 
 use crate::scope;
 use js_sys::Promise;
@@ -12,7 +12,7 @@ pub fn wall_ms() -> f64 {
     scope().performance().map_or(0.0, |p| p.now())
 }
 
-/// Ready after so many milliseconds.
+/// Resolves after `ms` milliseconds.
 pub async fn sleep(ms: i32) {
     let waited = Promise::new(&mut |resolve, _| {
         let _ = scope().set_timeout_with_callback_and_timeout_and_arguments_0(&resolve, ms);
@@ -20,7 +20,7 @@ pub async fn sleep(ms: i32) {
     let _ = JsFuture::from(waited).await;
 }
 
-/// What a future gives, or nothing if that takes longer than so many milliseconds.
+/// Returns a future's output, or `None` if it takes longer than `ms` milliseconds.
 pub async fn within<T: 'static>(ms: i32, asked: impl Future<Output = T> + 'static) -> Option<T> {
     let got = Rc::new(RefCell::new(None));
     let slot = got.clone();

@@ -1,11 +1,12 @@
-//! The engine for JavaScript: the program of the page's Web Worker, and the servers that the npm package gives to tests.
+//! The engine for JavaScript: the program of the page's Web Worker, and of the npm package's test servers.
 //!
-//! One program serves both, because the package holds the page too and would be half as large again with two.
+//! One program serves both, because the package also contains the page, and two programs would make it 50%
+//! larger.
 
 mod testbed;
 
 fn main() {
-    // static/engine.js says so. For anybody else the program only waits to be called.
+    // static/engine.js sets this global. Without it, the program only exposes its exports.
     if js_sys::Reflect::has(&js_sys::global(), &"vitrineEngine".into()).unwrap_or(false) {
         vitrine_worker::run();
     }

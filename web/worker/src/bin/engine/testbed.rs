@@ -1,4 +1,4 @@
-//! [`vitrine_core::sim::testbed`] for JavaScript. web/package has the interface that people see.
+//! [`vitrine_core::sim::testbed`] for JavaScript. The public interface is in web/package.
 
 use serde::{Deserialize, Serialize};
 use vitrine_core::resp::Value;
@@ -27,15 +27,15 @@ struct JsAddress {
     name: String,
     host: String,
     port: u16,
-    /// Whether somebody listens on the port.
+    /// Whether the server is listening on the port.
     up: bool,
 }
 
-/// Servers, with a clock that only the caller moves.
+/// Servers with a clock that only the caller advances.
 #[wasm_bindgen(js_name = Testbed)]
 pub struct JsTestbed {
     testbed: Testbed,
-    /// The line that is being carried out.
+    /// The running scenario command.
     task: Option<Task>,
 }
 
@@ -79,13 +79,13 @@ impl JsTestbed {
         self.testbed.now_us() as f64 / 1000.0
     }
 
-    /// Lets so many virtual milliseconds pass.
+    /// Advances virtual time by `ms` milliseconds.
     #[wasm_bindgen(js_name = runFor)]
     pub fn run_for(&mut self, ms: f64) {
         self.testbed.run_for((ms * 1000.0) as u64);
     }
 
-    /// Lets time pass until all that was sent has its replies, for so many virtual milliseconds at the most.
+    /// Advances time until every sent command has its reply, for at most `ms_max` virtual milliseconds.
     pub fn answer(&mut self, ms_max: f64) {
         self.testbed.answer((ms_max * 1000.0) as u64);
     }
@@ -106,7 +106,7 @@ impl JsTestbed {
         Ok(serde_wasm_bindgen::to_value(&self.testbed.losses())?)
     }
 
-    /// What is wrong now, in sentences.
+    /// Describes the current problems, in sentences.
     pub fn findings(&self) -> Vec<String> {
         self.testbed.findings()
     }
@@ -136,18 +136,18 @@ impl JsTestbed {
         self.testbed.has_news(Socket::of_number(socket))
     }
 
-    /// Whether the connection stands.
+    /// Whether the connection is established.
     #[wasm_bindgen(js_name = isConnected)]
     pub fn is_connected(&self, socket: u32) -> bool {
         self.testbed.is_connected(Socket::of_number(socket))
     }
 
-    /// What has arrived.
+    /// Returns the bytes that have arrived.
     pub fn receive(&mut self, socket: u32) -> Vec<u8> {
         self.testbed.receive(Socket::of_number(socket))
     }
 
-    /// The code of the error by which the connection has ended; an empty one if the server closed it.
+    /// Returns the error code that ended the connection, or an empty string if the server closed it.
     pub fn ended(&self, socket: u32) -> Option<String> {
         use vitrine_core::host::NetError;
         let code = match self.testbed.ended(Socket::of_number(socket))? {
@@ -176,14 +176,15 @@ impl JsTestbed {
         reply_to_js(reply)
     }
 
-    /// Begins a line of the language for scenarios, or with `until` to wait for a condition.
+    /// Starts a scenario command or, with `until`, a wait for a condition.
     pub fn begin(&mut self, line: &str, until: bool) -> Result<(), JsError> {
         let task = if until { Task::until(line) } else { Task::of_line(line) };
         self.task = Some(task.map_err(error)?);
         Ok(())
     }
 
-    /// Goes on with the line for so many virtual milliseconds, or until a socket has news. Gives what it printed once it is over.
+    /// Runs the command for up to `ms_max` virtual milliseconds, or until a socket has data or closes.
+    /// Returns its output once it has finished.
     #[wasm_bindgen(js_name = goOn)]
     pub fn go_on(&mut self, ms_max: f64) -> Result<Option<String>, JsError> {
         let Some(task) = &mut self.task else { return Ok(Some(String::new())) };
@@ -199,26 +200,26 @@ impl JsTestbed {
         self.testbed.scenario().map(|scenario| scenario.to_text()).map_err(error)
     }
 
-    /// The run so far as the part of the page's address that opens it.
+    /// Returns the URL fragment that opens the run so far in the page.
     pub fn link(&self) -> Result<String, JsError> {
         self.testbed.link().map_err(error)
     }
 }
 
-/// The end of an address of the page that opens a scenario: `#s=…`. Nothing if it is too long for a link.
+/// Returns the URL fragment that opens a scenario: `#s=…`. Returns `None` if it is too long for a link.
 #[wasm_bindgen(js_name = linkOf)]
 pub fn link_of(scenario: &str) -> Result<Option<String>, JsError> {
     let scenario = Scenario::parse(scenario).map_err(|why| error(why.to_string()))?;
     Ok(scenario.to_link().ok().map(|link| format!("#s={link}")))
 }
 
-/// A reply as JavaScript has it: strings where the bytes are text. An error reply is thrown.
+/// Converts a reply to JavaScript. Valid UTF-8 becomes a string, and an error reply is thrown.
 fn reply_to_js(reply: Value) -> Result<JsValue, JsError> {
     let text = |bytes: Vec<u8>| match String::from_utf8(bytes) {
         Ok(text) => JsValue::from(text),
         Err(bytes) => js_sys::Uint8Array::from(bytes.as_bytes()).into(),
     };
-    // An error within a list is a value there, as the reply of EXEC has it.
+    // An error inside an array is a value, as in the reply to EXEC.
     let inner = |value: Value| match value {
         Value::Error(why) => Ok(js_sys::Error::new(&String::from_utf8_lossy(&why)).into()),
         value => reply_to_js(value),
