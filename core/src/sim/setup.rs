@@ -36,7 +36,7 @@ impl NodeSetup {
 
     /// `None` if its program refuses the configuration.
     fn port(&self) -> Option<u16> {
-        (self.program().executable().ports)(&self.conf).map(|ports| ports.client)
+        self.program().ports(&self.conf).map(|ports| ports.client)
     }
 }
 

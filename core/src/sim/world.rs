@@ -475,12 +475,11 @@ impl World {
         process.pid = self.next_pid;
         process.clear_work();
         process.since_us = now;
-        let executable = process.kind.executable();
-        let ports = (executable.ports)(&conf_text);
+        let ports = process.kind.ports(&conf_text);
         let was_connected = standing.is_some();
         let (now, pid, costs) = (process.clock.now(now), process.pid, &self.setup.cpu);
         let life =
-            match (executable.start)(Launch { now, conf_text, seed, pid, costs, standing, net: &self.net }) {
+            match process.kind.start(Launch { now, conf_text, seed, pid, costs, standing, net: &self.net }) {
                 Ok(program) => {
                     process.program = Some(program);
                     Life::Running

@@ -316,7 +316,7 @@ fn config_of(conf: &str) -> Result<Config, String> {
 
 /// The port for clients that a configuration gives, or why no program starts with it.
 fn port_of(conf: &str) -> Result<u16, String> {
-    match (ProgramKind::of_conf(conf).executable().ports)(conf) {
+    match ProgramKind::of_conf(conf).ports(conf) {
         Some(ports) => Ok(ports.client),
         None => config_of(conf).map(|config| config.port),
     }

@@ -40,12 +40,32 @@ impl ProgramKind {
         ProgramKind::Ping,
     ];
 
-    pub(crate) fn executable(self) -> &'static Executable {
+    fn executable(self) -> &'static Executable {
         match self {
             ProgramKind::Redis => &redis::EXECUTABLE,
             ProgramKind::Sentinel => &sentinel::EXECUTABLE,
             #[cfg(feature = "ping-program")]
             ProgramKind::Ping => &ping::EXECUTABLE,
+        }
+    }
+
+    /// Returns where it listens with this configuration, or `None` if it refuses the text.
+    pub(crate) fn ports(self, conf: &str) -> Option<Ports> {
+        match self {
+            ProgramKind::Redis => redis::ports(conf),
+            ProgramKind::Sentinel => sentinel::ports(conf),
+            #[cfg(feature = "ping-program")]
+            ProgramKind::Ping => ping::ports(conf),
+        }
+    }
+
+    /// Starts it. The error is what the process prints before it exits.
+    pub(crate) fn start(self, launch: Launch<'_>) -> Result<Running, String> {
+        match self {
+            ProgramKind::Redis => redis::start(launch),
+            ProgramKind::Sentinel => sentinel::start(launch),
+            #[cfg(feature = "ping-program")]
+            ProgramKind::Ping => ping::start(launch),
         }
     }
 
@@ -76,14 +96,11 @@ impl ProgramKind {
     }
 }
 
-/// What is known of a kind of program before it runs.
-pub(crate) struct Executable {
-    pub name: &'static str,
-    pub holds_data: bool,
-    /// Where it listens with this configuration; `None` if it refuses the text.
-    pub ports: fn(&str) -> Option<Ports>,
-    /// The error is what the process prints before it exits.
-    pub start: fn(Launch<'_>) -> Result<Running, String>,
+/// What is known of a kind of program before it runs. It has no function pointers: they would link the whole engine into the page, which only
+/// asks for names.
+struct Executable {
+    name: &'static str,
+    holds_data: bool,
 }
 
 /// Where a program listens; 0 is nowhere.

@@ -8,7 +8,7 @@ use crate::resp::{Decoder, Value};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
-pub(super) static EXECUTABLE: Executable = Executable { name: "ping", holds_data: false, ports, start };
+pub(super) static EXECUTABLE: Executable = Executable { name: "ping", holds_data: false };
 
 const LOG_PERIOD_US: u64 = 1_000_000;
 
@@ -21,12 +21,12 @@ pub(crate) struct Ping {
     outputs: VecDeque<Output>,
 }
 
-fn ports(conf: &str) -> Option<Ports> {
+pub(super) fn ports(conf: &str) -> Option<Ports> {
     let client = conf.lines().find_map(|line| line.strip_prefix("port ")?.parse().ok())?;
     Some(Ports { client, bus: 0 })
 }
 
-fn start(launch: Launch<'_>) -> Result<Running, String> {
+pub(super) fn start(launch: Launch<'_>) -> Result<Running, String> {
     ports(&launch.conf_text).ok_or("ping needs a port")?;
     Ok(Running::Ping(Rc::new(Ping { log_at_us: launch.now.mono_us + LOG_PERIOD_US, ..Ping::default() })))
 }

@@ -8,16 +8,17 @@ use crate::node::{Node, NodeOptions};
 use crate::sim::setup::CONF_PATH;
 use std::rc::Rc;
 
-pub(super) static EXECUTABLE: Executable =
-    Executable { name: "redis-server", holds_data: true, ports, start };
+pub(super) static EXECUTABLE: Executable = Executable { name: "redis-server", holds_data: true };
 
-fn ports(conf: &str) -> Option<Ports> {
+pub(super) fn ports(conf: &str) -> Option<Ports> {
     let config = Config::parse(conf).ok()?;
     let bus = if config.cluster_enabled { u16::try_from(config.bus_port()).unwrap_or(0) } else { 0 };
     Some(Ports { client: config.port, bus })
 }
 
-fn start(Launch { now, conf_text, seed, pid, costs, standing, .. }: Launch<'_>) -> Result<Running, String> {
+pub(super) fn start(
+    Launch { now, conf_text, seed, pid, costs, standing, .. }: Launch<'_>,
+) -> Result<Running, String> {
     // Every client here is on another host, so protected mode applies only where a redis.conf speaks of it.
     let guarded = conf_text.lines().any(|line| {
         let mut words = line.split_ascii_whitespace();

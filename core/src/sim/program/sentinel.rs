@@ -11,14 +11,15 @@ use crate::sim::world::World;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-pub(super) static EXECUTABLE: Executable =
-    Executable { name: "redis-sentinel", holds_data: false, ports, start };
+pub(super) static EXECUTABLE: Executable = Executable { name: "redis-sentinel", holds_data: false };
 
-fn ports(conf: &str) -> Option<Ports> {
+pub(super) fn ports(conf: &str) -> Option<Ports> {
     Some(Ports { client: Config::parse_sentinel(conf).ok()?.port, bus: 0 })
 }
 
-fn start(Launch { now, conf_text, seed, pid, costs, net, .. }: Launch<'_>) -> Result<Running, String> {
+pub(super) fn start(
+    Launch { now, conf_text, seed, pid, costs, net, .. }: Launch<'_>,
+) -> Result<Running, String> {
     let options = NodeOptions {
         conf_text,
         conf_path: Some(CONF_PATH.to_string()),
