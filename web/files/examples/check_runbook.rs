@@ -96,7 +96,7 @@ fn check(mut args: impl Iterator<Item = String>) -> Result<Report, String> {
     let world = servers.map_or_else(usual_nodes, |path| open(Path::new(&path)))?;
     let mut check = Check::new(&world, &text, inputs)?;
     loop {
-        if let Some(report) = check.go_on() {
+        if let Some(report) = check.poll() {
             return Ok(report);
         }
     }

@@ -13,7 +13,7 @@
 //! scenario.
 //!
 //! The shell uses `async` because a script waits inside loops and functions while the page must stay
-//! responsive. There is no runtime: [`Check::go_on`] polls a single future, which yields every few events.
+//! responsive. There is no runtime: [`Check::poll`] polls a single future, which yields every few events.
 
 mod coverage;
 mod example;
@@ -100,7 +100,7 @@ impl Check {
     }
 
     /// Advances the check by a few events. Returns the report once, when the check finishes.
-    pub fn go_on(&mut self) -> Option<Report> {
+    pub fn poll(&mut self) -> Option<Report> {
         let polled = self.run.as_mut()?.as_mut().poll(&mut Context::from_waker(Waker::noop()));
         let Poll::Ready(report) = polled else { return None };
         self.run = None;
@@ -119,7 +119,7 @@ impl Check {
 }
 
 /// If a check produced this scenario, returns the virtual time of the runbook's first line, in microseconds.
-pub fn start_in(scenario: &Scenario) -> Option<u64> {
+pub fn start_time_us(scenario: &Scenario) -> Option<u64> {
     let mut steps = scenario.steps.iter().filter(|_| scenario.title == TITLE);
     steps.find_map(|step| match step.what {
         Command::Time(TimeCommand::RunUntil { us, event: None }) => Some(us),

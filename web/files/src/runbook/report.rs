@@ -263,7 +263,7 @@ pub struct Clients {
 
 impl Clients {
     /// Returns whether an application would have noticed anything.
-    pub fn noticed(&self) -> bool {
+    pub fn were_affected(&self) -> bool {
         self.errors > 0 || self.lost > 0 || self.longest_wait_us >= super::judge::LONG_WAIT_US
     }
 }

@@ -63,7 +63,7 @@ impl Job {
                 player.is_over().then(|| begin::hash_of(player.outcome()).map(Answer::Hash))
             }
             JobKind::Runbook(check, _) => loop {
-                let report = check.go_on();
+                let report = check.poll();
                 if report.is_some() || !has_time() {
                     return report.map(|report| Ok(Answer::Runbook(Box::new(report))));
                 }

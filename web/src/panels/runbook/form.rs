@@ -109,7 +109,7 @@ mod tests {
         let (world, _) = Scenario::parse("vitrine 1\nnodes A1\n").unwrap().run(u64::MAX).unwrap();
         let inputs = Inputs { runs: 1, ..form.inputs(Pace::Script).unwrap() };
         let mut check = Check::new(&world, text, inputs).unwrap();
-        let report = std::iter::repeat_with(|| check.go_on()).flatten().next().unwrap();
+        let report = std::iter::repeat_with(|| check.poll()).flatten().next().unwrap();
         form.follow(&report);
         report
     }

@@ -38,7 +38,7 @@ fn line(line: &Line, findings: &[Finding]) -> Html {
                 if line.line > 0 { <pre>{ &line.text }</pre> } else { <p>{ "Afterwards" }</p> }
                 { for line.replies.iter().map(|reply| html! { <samp>{ reply }</samp> }) }
                 if !line.changes.is_empty() { <p>{ line.changes.join(" ") }</p> }
-                if clients.noticed() {
+                if clients.were_affected() {
                     <p class="al">{ format!("Clients: {clients}") }</p>
                 } else if clients.operations >= 10 {
                     <p class="dim">{ format!("Clients: no errors, longest wait {}", words::latency(clients.longest_wait_us)) }</p>

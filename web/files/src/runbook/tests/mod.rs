@@ -37,7 +37,7 @@ fn world(lines: &str) -> World {
 }
 
 fn finish(mut check: Check) -> Report {
-    let report = std::iter::repeat_with(|| check.go_on()).flatten().next().unwrap();
+    let report = std::iter::repeat_with(|| check.poll()).flatten().next().unwrap();
     println!("{report}");
     report
 }
@@ -139,7 +139,7 @@ fn a_check_leaves_the_world_unchanged_and_replays_as_a_scenario() {
         finish(Check::new(&own, "redis-cli -h A2 cluster failover\n:kill B2", Pace::Person).unwrap());
     assert_eq!((own.run_for(SECOND_US), own.hash()), (untouched.run_for(SECOND_US), untouched.hash()));
     let scenario = Scenario::parse(&report.scenario).unwrap();
-    assert!(start_in(&scenario).is_some_and(|start_us| start_us > 5 * SECOND_US));
+    assert!(start_time_us(&scenario).is_some_and(|start_us| start_us > 5 * SECOND_US));
     let (played, outcome) = scenario.run(u64::MAX).unwrap();
     assert!(outcome.is_ok() && outcome.held == 1, "{outcome:?}");
     assert!(played.node("A1").unwrap().status().master.is_some() && played.node("B2").is_none());
@@ -150,11 +150,11 @@ fn a_check_reports_progress_and_can_be_stopped() {
     let mut check =
         Check::new(&world(ONE), "redis-cli -p 7001 PING\nsleep 3000\necho never", Pace::Script).unwrap();
     while check.progress().seconds < 2 {
-        assert!(check.go_on().is_none());
+        assert!(check.poll().is_none());
     }
     assert_eq!(check.progress().line, 2);
     check.stop();
-    let report = check.go_on().unwrap();
+    let report = check.poll().unwrap();
     assert_finding(&report, 2, Topic::Unchecked, "You stopped");
     assert_eq!((report.verdict, line(&report, 3).state), (Verdict::Incomplete, LineState::NotReached));
 }

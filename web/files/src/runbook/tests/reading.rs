@@ -85,7 +85,7 @@ fn no_text_makes_the_check_panic() {
             })
             .collect();
         if let Ok(mut check) = Check::new(&one, &text, Pace::Script) {
-            finished += usize::from((0..10_000).any(|_| check.go_on().is_some()));
+            finished += usize::from((0..10_000).any(|_| check.poll().is_some()));
         }
     }
     assert!(finished > 1000, "{finished}");

@@ -44,7 +44,7 @@ fn clients_that_the_runbook_stops_get_no_peak() {
 fn a_check_that_is_stopped_in_a_later_run_is_incomplete() {
     let mut check = Check::new(&world(ONE), "redis-cli -h A1 set a 1", Pace::Script).unwrap();
     while check.progress().run == 0 {
-        assert!(check.go_on().is_none());
+        assert!(check.poll().is_none());
     }
     check.stop();
     assert_eq!(finish(check).verdict, Verdict::Incomplete);
