@@ -12,6 +12,8 @@
 //! - [`page`] builds and serves the page, [`test`] checks everything, [`bench`] measures.
 
 mod bench;
+#[cfg(test)]
+mod crate_graph;
 mod os;
 mod other_systems;
 mod package;

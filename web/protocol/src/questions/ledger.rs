@@ -1,8 +1,8 @@
 //! The status of every acknowledged write: counts, the ribbon and the main warning ([`Ledger`]), and the
 //! writes of one class ([`Writes`]).
 //!
-//! The ledger is queried on every refresh, so it uses only bounded calls ([`World::ledger_counts`],
-//! [`World::ledger_ribbon`]). Only an open list reads individual writes, and at most [`LIST_MAX`] of them.
+//! The ledger is queried on every refresh, so it uses only bounded calls (`World::ledger_counts`,
+//! `World::ledger_ribbon`). Only an open list reads individual writes, and at most [`LIST_MAX`] of them.
 
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};

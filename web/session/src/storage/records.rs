@@ -1,7 +1,7 @@
 //! The contents of the browser's store as plain data, and their conversion to a world.
 //!
 //! The layout is version 1 of the database: object stores `meta`, `names` and `blocks` (see
-//! [`vitrine_worker::storage::idb`]). An exported store holds the same records as JSON ([`super::backup`]).
+//! `vitrine_worker::storage::idb`). An exported store holds the same records as JSON ([`super::backup`]).
 
 use crate::engine::Images;
 use crate::engine::begin::setup_of;

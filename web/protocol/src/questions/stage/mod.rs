@@ -15,7 +15,7 @@ pub struct Around;
 /// The keys, moving slots and clients at one instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Surroundings {
-    /// How many keys each of [`DENSITY_PARTS`] equal parts of the slots has.
+    /// How many keys each of [`crate::model::DENSITY_PARTS`] equal parts of the slots has.
     pub keys: Vec<usize>,
     /// The slots that are being migrated.
     pub moving: Vec<MovingRange>,

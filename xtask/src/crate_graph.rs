@@ -1,0 +1,72 @@
+//! Checks that the crates depend on each other as ARCHITECTURE.md describes, so that each program compiles only its own code.
+
+use crate::paths;
+
+const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
+
+/// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
+type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
+
+const RULES: [Rule; 8] = [
+    ("core/node", &[], BROWSER),
+    ("core/server", &["node"], BROWSER),
+    ("core", &["node"], BROWSER),
+    ("web/files", &["node", "core"], BROWSER),
+    ("web/protocol", &["core", "files"], BROWSER),
+    ("web/session", &["core", "files", "protocol"], BROWSER),
+    ("web/worker", &["core", "files", "protocol", "session"], &["yew"]),
+    ("web", &["core", "files", "protocol"], &[]),
+];
+
+/// Returns a manifest's dependencies on all targets. Tests may use anything, so dev-dependencies are left out.
+fn dependencies(manifest: &str) -> Vec<&str> {
+    let (mut names, mut in_list) = (Vec::new(), false);
+    for line in manifest.lines() {
+        if let Some(header) = line.strip_prefix('[') {
+            let table = header.trim_end_matches(']').split_once("dependencies");
+            let rest = table.filter(|(before, _)| !before.ends_with("dev-")).map(|(_, rest)| rest);
+            in_list = rest == Some("");
+            names.extend(rest.and_then(|rest| rest.strip_prefix('.')));
+        } else if in_list && line.starts_with(char::is_alphabetic) {
+            names.extend(line.split(['.', ' ', '=']).next());
+        }
+    }
+    names
+}
+
+fn forbidden(manifest: &str, (_, allowed, libraries): Rule) -> Vec<&str> {
+    let is_forbidden = |name: &&str| match name.strip_prefix("vitrine-") {
+        Some(member) => !allowed.contains(&member),
+        None => libraries.iter().any(|library| name.starts_with(library)),
+    };
+    dependencies(manifest).into_iter().filter(is_forbidden).collect()
+}
+
+#[test]
+fn each_crate_uses_only_the_crates_below_it() {
+    for rule @ (folder, ..) in RULES {
+        let manifest = std::fs::read_to_string(paths::root().join(folder).join("Cargo.toml")).unwrap();
+        assert!(!dependencies(&manifest).is_empty(), "found no dependencies in {folder}/Cargo.toml");
+        let found = forbidden(&manifest, rule);
+        assert!(found.is_empty(), "{folder} must not depend on {found:?}: move the code that needs it");
+    }
+}
+
+#[test]
+fn a_forbidden_dependency_is_found_in_any_table_but_those_of_tests() {
+    let manifest = r#"[package]
+name = "vitrine-session"
+[dependencies]
+vitrine-core.workspace = true
+# yew = "0.23"
+vitrine-worker = { path = "../worker" }
+[dependencies.web-sys]
+version = "0.3"
+[target.'cfg(target_arch = "wasm32")'.dependencies]
+wasm-bindgen-futures = "0.4"
+[dev-dependencies]
+yew = "0.23"
+"#;
+    let found = forbidden(manifest, ("web/session", &["core"], BROWSER));
+    assert_eq!(found, ["vitrine-worker", "web-sys", "wasm-bindgen-futures"]);
+}
