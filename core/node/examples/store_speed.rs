@@ -1,4 +1,4 @@
-//! Times the hot paths of the store: `cargo run --release -p vitrine-node --example store_speed [keys]`.
+//! Times the hot paths of the store: `cargo run --profile dist -p vitrine-node --example store_speed [keys]`.
 //! For a first look at a change only; `redis-benchmark` against the native host is what counts.
 
 use std::hint::black_box;

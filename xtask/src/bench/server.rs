@@ -28,14 +28,14 @@ impl Programs {
     }
 }
 
-/// Builds the native host as it is used.
+/// Builds the native host as it is published.
 fn build_host() -> Result<PathBuf> {
     progress::note("building the native host …");
     let mut cargo = process::command("cargo");
-    cargo.args(["build", "--release", "--package", "vitrine-server"]).current_dir(paths::root());
+    cargo.args(["build", "--profile", "dist", "--package", "vitrine-server"]).current_dir(paths::root());
     let by_hand = "What cargo printed says why.";
     Step { name: "build vitrine-server", limit: Duration::from_secs(30 * 60), by_hand }.quietly(cargo)?;
-    let folder = paths::target_dir().join("release");
+    let folder = paths::target_dir().join("dist");
     process::program_in(&folder, "vitrine-server")
         .with_context(|| format!("cargo built no vitrine-server in {}", folder.display()))
 }

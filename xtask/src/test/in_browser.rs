@@ -71,7 +71,7 @@ impl InBrowser {
         let mut cargo = tools.wasm_command("cargo");
         cargo.args(["test", "--target", "wasm32-unknown-unknown", "--test", "sim"]);
         if self.release {
-            cargo.arg("--release");
+            cargo.args(["--profile", "dist"]);
         }
         cargo.args(["--", "--include-ignored", "--nocapture", self.test]);
         cargo.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner");
