@@ -8,10 +8,30 @@
 /// Whether `text` matches `pattern` entirely. `?` is any one byte, `*` any run of bytes, `[abc]`, `[a-z]`, `[^a]` one byte of (or
 /// not of) a class, `\` takes the next byte literally. `nocase` folds ASCII letters.
 pub fn matches(pattern: &[u8], text: &[u8], nocase: bool) -> bool {
-    let (mut p, mut t) = (0, 0);
+    run::<false>(pattern, text, nocase)
+}
+
+/// Like [`matches()`] with `nocase`, for the names of directives and files. Case is ignored everywhere, even after `\` in a class and
+/// when the ends of a range are ordered; bytes are unsigned; `*` matches the empty text. Returns false after [`NAME_STEPS_MAX`] steps.
+pub(crate) fn matches_name(pattern: &[u8], name: &[u8]) -> bool {
+    run::<true>(pattern, name, true)
+}
+
+/// The step limit of [`matches_name`]. An imported file chooses both the pattern and the name.
+const NAME_STEPS_MAX: u32 = 1_000_000;
+
+/// `NAME` selects the rules of [`matches_name`].
+fn run<const NAME: bool>(pattern: &[u8], text: &[u8], nocase: bool) -> bool {
+    let (mut p, mut t, mut steps) = (0, 0, 0);
     // Where to resume when a byte does not fit: after the latest `*`, one byte further in the text.
     let mut retry: Option<(usize, usize)> = None;
     while t < text.len() {
+        if NAME {
+            steps += 1;
+            if steps > NAME_STEPS_MAX {
+                return false;
+            }
+        }
         let step = match pattern.get(p) {
             None => None,
             Some(b'*') => {
@@ -25,7 +45,7 @@ pub fn matches(pattern: &[u8], text: &[u8], nocase: bool) -> bool {
                 continue;
             }
             Some(b'?') => Some(p + 1),
-            Some(b'[') => class(pattern, p, text[t], nocase),
+            Some(b'[') => class::<NAME>(pattern, p, text[t], nocase),
             Some(b'\\') if p + 1 < pattern.len() => same(pattern[p + 1], text[t], nocase).then_some(p + 2),
             Some(&byte) => same(byte, text[t], nocase).then_some(p + 1),
         };
@@ -42,7 +62,7 @@ pub fn matches(pattern: &[u8], text: &[u8], nocase: bool) -> bool {
             (None, None) => return false,
         }
     }
-    if !text.is_empty() {
+    if NAME || !text.is_empty() {
         while pattern.get(p) == Some(&b'*') {
             p += 1;
         }
@@ -61,8 +81,8 @@ fn same(a: u8, b: u8, nocase: bool) -> bool {
     fold(a, nocase) == fold(b, nocase)
 }
 
-/// Matches one byte against the class that begins at `open`. Gives the place after the class if it fits.
-fn class(pattern: &[u8], open: usize, byte: u8, nocase: bool) -> Option<usize> {
+/// Matches one byte against the class that begins at `open`. Returns the place after the class if it fits.
+fn class<const NAME: bool>(pattern: &[u8], open: usize, byte: u8, nocase: bool) -> Option<usize> {
     let mut p = open + 1;
     let negated = pattern.get(p) == Some(&b'^');
     if negated {
@@ -79,16 +99,21 @@ fn class(pattern: &[u8], open: usize, byte: u8, nocase: bool) -> Option<usize> {
             }
             Some(b'\\') if left >= 2 => {
                 p += 1;
-                // Case is not folded here, even with `nocase`: that is what Redis does.
-                found |= pattern[p] == byte;
+                // Case is not folded here, even with `nocase`: that is what Redis does. Only names ignore it.
+                found |= same(pattern[p], byte, NAME);
             }
             Some(b']') => break,
             Some(&start) if left >= 3 && pattern[p + 1] == b'-' => {
                 let end = pattern[p + 2];
-                // C's `char` is signed on the machines that Redis mostly runs on; ranges are swapped before case is folded.
-                let (low, high) = if start as i8 > end as i8 { (end, start) } else { (start, end) };
-                let (low, high, byte) = (fold(low, nocase), fold(high, nocase), fold(byte, nocase));
-                found |= (low as i8..=high as i8).contains(&(byte as i8));
+                found |= if NAME {
+                    let (start, end) = (fold(start, true), fold(end, true));
+                    (start.min(end)..=start.max(end)).contains(&fold(byte, true))
+                } else {
+                    // C's `char` is signed on the machines that Redis mostly runs on; ranges are swapped before case is folded.
+                    let (low, high) = if start as i8 > end as i8 { (end, start) } else { (start, end) };
+                    let (low, high, byte) = (fold(low, nocase), fold(high, nocase), fold(byte, nocase));
+                    (low as i8..=high as i8).contains(&(byte as i8))
+                };
                 p += 2;
             }
             Some(&one) => found |= same(one, byte, nocase),
@@ -126,6 +151,23 @@ mod tests {
         assert!(m("\\", "\\") && m("a\\", "a\\"));
         assert!(m("", "") && !m("", "a") && !m("a", ""));
         assert!(!m("*", ""));
+    }
+
+    #[test]
+    fn names_have_their_own_rules() {
+        let cases: [(&[u8], &[u8]); 4] =
+            [(b"*", b""), (b"[\\A]", b"a"), (b"[Z-a]", b"m"), (b"[a-\xff]", b"z")];
+        for (pattern, name) in cases {
+            assert!(matches_name(pattern, name) && !matches(pattern, name, true), "{pattern:?}");
+        }
+    }
+
+    #[test]
+    fn only_names_have_a_step_limit() {
+        let pattern = [b"*".to_vec(), b"a".repeat(1_000), b"b".to_vec()].concat();
+        let text = |len| [b"a".repeat(len), b"b".to_vec()].concat();
+        assert!(matches_name(&pattern, &text(1_500)));
+        assert!(!matches_name(&pattern, &text(3_000)) && matches(&pattern, &text(3_000), true));
     }
 
     #[test]
