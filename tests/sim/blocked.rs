@@ -4,6 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use crate::common::*;
+use vitrine_core::sim::scenario::Condition;
 use vitrine_core::sim::{Action, Fault, World};
 
 /// One server with an append-only file, and a client that is connected to it.
@@ -38,6 +39,22 @@ fn a_master_with_a_stalled_disk_is_replaced() {
         "cluster timeout 2s\nformed\nexpect whole within 30s\nworkload app rate 50 reads 0%\nafter 1s disk-stall A1\n\
          expect role A2 master within 15s\nheal\nexpect role A1 replica within 10s\n",
     );
+}
+
+#[test]
+fn a_blocked_node_is_no_evidence_that_the_cluster_serves() {
+    let mut world = plays("cluster timeout 2s\nformed\nexpect whole within 30s\n");
+    let is_ok = |world: &World| Condition::Cluster { ok: true, node: Some("A1".into()) }.holds(world);
+    let client = world.client("app").unwrap();
+    world.connect(client, "A1").unwrap();
+    world.run_for(SECOND);
+    act(&mut world, stall(SECOND));
+    assert_eq!(is_ok(&world), Ok(()), "A1 serves until it writes");
+    // A1 has slot 3300, that of the key `b`.
+    assert_eq!(replies(&mut world, client, "SET b 1", SECOND / 2), 0);
+    assert!(is_ok(&world).unwrap_err().contains("blocked by a stalled disk"));
+    world.run_for(SECOND);
+    assert_eq!(is_ok(&world), Ok(()));
 }
 
 #[test]

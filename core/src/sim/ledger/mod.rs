@@ -38,6 +38,7 @@ pub(crate) use past::End;
 pub use report::{Entry, Holds, Loss, Ribbon, Risk, Status, Summary, WriteView};
 pub use search::Searched;
 pub(crate) use single::{Missed, Verdicts, WriteRef};
+pub(crate) use unreadable::is_frozen;
 
 use crate::conns::ConnHasher;
 use crate::sim::process::Process;

@@ -36,7 +36,7 @@ impl fmt::Display for Unreadable {
 }
 
 /// Returns true if a process answers nobody until a fault ends.
-fn is_frozen(process: &Process) -> bool {
+pub(crate) fn is_frozen(process: &Process) -> bool {
     process.life == Life::Paused || (process.blocked_on.is_some() && process.disk.trouble.stalled)
 }
 

@@ -8,7 +8,7 @@ use crate::event::Opinion;
 use crate::node::Node;
 use crate::resp::Value;
 use crate::sim::calls::{Caller, Tally};
-use crate::sim::ledger::Summary;
+use crate::sim::ledger::{Summary, is_frozen};
 use crate::sim::named_masters;
 use crate::sim::process::Process;
 use crate::sim::trace::Life;
@@ -136,14 +136,14 @@ pub(super) fn cluster_is(world: &World, ok: bool, node: Option<&str>) -> Found {
     for process in world.procs.iter().filter(|process| node.is_none_or(|name| name == process.name)) {
         let Some(cluster) = process.node().and_then(Node::cluster) else { continue };
         asked = true;
-        serves |= process.life != Life::Paused;
+        serves |= !is_frozen(process);
         found(cluster.is_ok() == ok, || {
             format!("{} says that the cluster is {}", process.name, if ok { "not ok" } else { "ok" })
         })?;
     }
     found(asked, || "no node that runs is part of a cluster".to_string())?;
-    // A paused node keeps its last opinion, but serves nothing.
-    found(serves || !ok, || "every node that says so is paused".to_string())
+    // A frozen node keeps its last opinion, but serves nothing.
+    found(serves || !ok, || "every node that says so is paused or blocked by a stalled disk".to_string())
 }
 
 /// Whether the operator has formed the cluster.
