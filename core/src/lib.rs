@@ -22,6 +22,8 @@
 //! [`node::Node`] is one server. It has no clock, thread, socket, file or entropy of its own: a host feeds it
 //! [`host::Input`]s and carries out its [`host::Output`]s. The invariants that hold everywhere stand in ARCHITECTURE.md.
 
+#![warn(clippy::self_named_module_files)]
+
 pub mod sim;
 
 pub use vitrine_node::{

@@ -1,12 +1,9 @@
 //! The benchmark of time travel in Chromium's worker: `cargo xtask bench travel --browser`. It measures what the native one does
-//! (core/benches/measured), from a release build for wasm32. Nothing is asserted of times: it prints what was found beside what is wanted.
+//! (core/bench), from a release build for wasm32. Nothing is asserted of times: it prints what was found beside what is wanted.
 //! It takes a minute or two, so it is run where somebody asks for it by name.
 
-#[path = "../../core/benches/measured/mod.rs"]
-mod measured;
-
 use js_sys::{Function, Reflect};
-use measured::Place;
+use vitrine_bench::Place;
 use wasm_bindgen_test::{console_log, wasm_bindgen_test};
 
 /// How long the run is that is gone back in, in virtual seconds.
@@ -29,5 +26,5 @@ fn memory() -> Vec<String> {
 #[wasm_bindgen_test]
 #[ignore = "asked for by name"]
 fn bench_travel() {
-    measured::travel::run(&PLACE, TRAVEL_S);
+    vitrine_bench::travel::run(&PLACE, TRAVEL_S);
 }

@@ -3,7 +3,7 @@
 //! [`engine`], [`growth`] and [`memory`] set `vitrine-server` beside redis-server. They compare ratios, never two absolute numbers from different
 //! minutes: each measurement of one server is followed at once by the same measurement of the other.
 //!
-//! `bench sim` runs the simulator's benchmark of the core crate, `bench travel` that of time travel; `bench travel --browser` does that in
+//! `bench sim` runs the simulator's benchmark, `bench travel` that of time travel; `bench travel --browser` does that in
 //! headless Chromium's worker (tests/sim/bench.rs). `bench sim --browser` measures the engine of the page as it is published, beside the
 //! native one, and `bench page` how long a visitor waits for a cluster that serves, and how smoothly the page draws under
 //! load (tests/browser/src/bench). `bench code` sets the visitor's code in the simulator beside the same code in Node.js (tests/code).
@@ -32,8 +32,8 @@ pub fn run(args: &[&str]) -> Result<()> {
         Some((&"engine", options)) => engine::run(&Options::parse(options)?),
         Some((&"growth", options)) => growth::run(&Options::parse(options)?),
         Some((&"memory", options)) => memory::run(&Options::parse(options)?),
-        Some((&"sim", [])) => of_core("sim"),
-        Some((&"travel", [])) => of_core("travel"),
+        Some((&"sim", [])) => natively("sim"),
+        Some((&"travel", [])) => natively("travel"),
         Some((&"sim", ["--browser", options @ ..])) => page("sim", &Options::parse(options)?),
         Some((&"travel", ["--browser"])) => in_browser("bench_travel"),
         Some((&"code", options)) => code(&Options::parse(options)?),
@@ -107,13 +107,10 @@ fn geometric_mean(values: &[f64]) -> f64 {
     (values.iter().map(|value| value.ln()).sum::<f64>() / values.len() as f64).exp()
 }
 
-/// A benchmark of the simulator, which the core crate brings.
-fn of_core(name: &'static str) -> Result<()> {
-    if !paths::root().join(format!("core/benches/{name}.rs")).is_file() {
-        bail!("there is nothing to measure yet: core/benches/{name}.rs is not there");
-    }
+/// A benchmark of the simulator, from core/bench.
+fn natively(name: &'static str) -> Result<()> {
     let mut cargo = process::command("cargo");
-    cargo.args(["bench", "--package", "vitrine-core", "--bench", name]).current_dir(paths::root());
+    cargo.args(["bench", "--package", "vitrine-bench", "--bench", name]).current_dir(paths::root());
     Step { name, limit: Duration::from_secs(30 * 60), by_hand: "What cargo printed says why." }.openly(cargo)
 }
 

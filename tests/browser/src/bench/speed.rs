@@ -1,4 +1,4 @@
-//! How fast the page's own program simulates, beside the native benchmark (core/benches/sim.rs) in the same minutes: six nodes, idle and
+//! How fast the page's own program simulates, beside the native benchmark (core/bench/benches/sim.rs) in the same minutes: six nodes, idle and
 //! under 10,000 operations a second.
 //!
 //! Both are measured by the time that they had a processor, because a shared machine says little by the clock on its wall: the native one
@@ -102,7 +102,7 @@ fn median(mut numbers: Vec<f64>) -> f64 {
 fn native(name: &str) -> f64 {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut cargo = Command::new("cargo");
-    cargo.args(["bench", "--quiet", "--package", "vitrine-core", "--bench", "sim", "--", name]);
+    cargo.args(["bench", "--quiet", "--package", "vitrine-bench", "--bench", "sim", "--", name]);
     let output = cargo.current_dir(root).output().expect("there is a cargo");
     let text = String::from_utf8_lossy(&output.stdout);
     // "idle       six nodes, 5,000 ms, idle: virtual s/s             5123.4      ≥ 5,000"

@@ -1,7 +1,7 @@
 //! Hash fields that expire, each at an instant of its own (Redis 7.4 and Valkey 9.0 have them).
 //!
 //! The value of such a field carries the instant. When it has passed is for the layer that executes commands to see
-//! (`node/fields.rs`), with the help of an index that the database keeps (`store/db/fields.rs`).
+//! (`node/fields/`), with the help of an index that the database keeps (`store/db/fields.rs`).
 
 use super::Hash;
 use crate::store::bytes::Str;

@@ -1,16 +1,14 @@
-//! What time travel costs, natively: `cargo xtask bench travel`, or `cargo bench --package vitrine-core --bench travel -- 600`, with the
-//! seconds of the run. What is measured stands in `measured/travel.rs`. Nothing but the measuring here looks at a real clock.
+//! What time travel costs, natively: `cargo xtask bench travel`, or `cargo bench --package vitrine-bench --bench travel -- 600`, with the
+//! seconds of the run. What is measured is in `../src/travel.rs`. Nothing but the measuring here looks at a real clock.
 
-mod measured;
-
-use measured::Place;
 use std::sync::OnceLock;
 use std::time::Instant;
+use vitrine_bench::Place;
 
 fn main() {
     let seconds = std::env::args().filter_map(|arg| arg.parse().ok()).next().unwrap_or(600);
     let place = Place { seconds: now, memory: resident, say: |line| println!("{line}"), tab: false };
-    measured::travel::run(&place, seconds);
+    vitrine_bench::travel::run(&place, seconds);
 }
 
 fn now() -> f64 {

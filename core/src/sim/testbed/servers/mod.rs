@@ -4,11 +4,15 @@ use super::{FailedRun, Failure, Options, Shape, Task, Testbed};
 use std::panic::Location;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-#[cfg_attr(target_family = "wasm", path = "servers/in_browser.rs")]
-#[cfg_attr(not(target_family = "wasm"), path = "servers/native.rs")]
-mod home;
+#[cfg(target_family = "wasm")]
+mod in_browser;
+#[cfg(not(target_family = "wasm"))]
+mod native;
 
-use home::Home;
+#[cfg(target_family = "wasm")]
+use in_browser::{Home, save};
+#[cfg(not(target_family = "wasm"))]
+use native::{Home, save};
 
 /// Servers, shared with the connections to them. They end with the last of these.
 ///
@@ -121,7 +125,7 @@ impl Servers {
         let way = run.and_then(|run| match run {
             FailedRun::Link(link) => Ok(format!("To see this run, {serve} and open {link}")),
             FailedRun::File(text) => {
-                Ok(format!("To see this run, {serve} and drop onto it {}", home::save(&text)?))
+                Ok(format!("To see this run, {serve} and drop onto it {}", save(&text)?))
             }
         });
         sentences.push(way.unwrap_or_else(|why| format!("This run cannot be shown: {why}.")));

@@ -10,15 +10,10 @@
 
 #![cfg(not(target_arch = "wasm32"))]
 
-#[path = "differential/generate.rs"]
 mod generate;
-#[path = "differential/recorded.rs"]
 mod recorded;
-#[path = "differential/resp.rs"]
 mod resp;
-#[path = "differential/script.rs"]
 mod script;
-#[path = "differential/servers.rs"]
 mod servers;
 
 use recorded::{Exchange, Recording};
@@ -65,7 +60,7 @@ fn against_redis(name: &str, text: &str) {
 
 fn against_recording(name: &str, text: &str) {
     let said = std::fs::read_to_string(recording(name)).unwrap_or_else(|error| {
-        panic!("{}: {error}; see tests/differential.rs for how it is made", recording(name).display())
+        panic!("{}: {error}; see tests/differential/main.rs for how it is made", recording(name).display())
     });
     same(name, text, &mut Judge::Recorded(Recording::parse(&said), Exchange::default()));
 }
@@ -77,7 +72,7 @@ macro_rules! scripts {
             $(#[test]
             #[ignore = "needs redis-server 7.0.15"]
             fn $name() {
-                super::against_redis(stringify!($name), include_str!(concat!("differential/", stringify!($name), ".txt")));
+                super::against_redis(stringify!($name), include_str!(concat!(stringify!($name), ".txt")));
             })*
 
             /// `VITRINE_DIFF_SEED` and `VITRINE_DIFF_COMMANDS` draw other commands, or more of them.
@@ -99,7 +94,7 @@ macro_rules! scripts {
             fn $name() {
                 super::against_recording(
                     stringify!($name),
-                    include_str!(concat!("differential/", stringify!($name), ".txt")),
+                    include_str!(concat!(stringify!($name), ".txt")),
                 );
             })*
         }

@@ -940,5 +940,4 @@ impl Net {
 }
 
 #[cfg(test)]
-#[path = "tcp_tests.rs"]
 mod tests;

@@ -844,5 +844,4 @@ impl Disk {
 }
 
 #[cfg(test)]
-#[path = "disk_tests.rs"]
 mod tests;

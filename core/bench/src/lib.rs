@@ -1,8 +1,6 @@
-//! What the benchmarks of the simulator measure, natively (`core/benches/sim.rs`, `core/benches/travel.rs`) and, of time travel, in
+//! What the benchmarks of the simulator measure, natively (`benches/sim.rs`, `benches/travel.rs`) and, of time travel, in
 //! Chromium's worker too (`tests/sim/bench.rs`). The worlds and what is done to them are the same; clock, memory and the place where lines
 //! go differ, so they come from outside, as a [`Place`].
-
-#![allow(dead_code)] // each program measures one of the two, or both
 
 pub mod sim;
 pub mod travel;
