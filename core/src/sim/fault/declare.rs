@@ -35,9 +35,12 @@ pub(crate) struct Declared {
 /// - `tool` (if it is not the first): which of that row's tools has its icon;
 /// - `rows`: its grammar, help and example, with what palettes and menus show;
 /// - `drawn`: how the sweep draws it.
+///
+/// A new entry has `#[cfg(feature = "unstable")]` after its doc comment, because released programs match the enum exhaustively.
 macro_rules! faults {
     ($(
-        $(#[$about:meta])*
+        $(#[doc = $about:literal])*
+        $(#[cfg($cfg:meta)])?
         $kind:ident { $( $(#[$attr:meta])* $field:ident: $type:ty ),* } => {
             at: $at:expr,
             says: $says:expr,
@@ -53,46 +56,47 @@ macro_rules! faults {
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "kind", rename_all = "kebab-case")]
         #[allow(missing_docs)] // the fields are named for what they are; each variant has its sentence
+        #[cfg_attr(feature = "unstable", non_exhaustive)]
         pub enum Fault {
-            $( $(#[$about])* $kind { $( $(#[$attr])* $field: $type ),* }, )*
+            $( $(#[doc = $about])* $(#[cfg($cfg)])? $kind { $( $(#[$attr])* $field: $type ),* }, )*
         }
 
         /// All kinds of faults.
         pub(crate) static DECLARED: &[Declared] =
-            &[$( Declared { rows: &[$($row),+], drawn: &[$($drawn),*] } ),*];
+            &[$( $(#[cfg($cfg)])? Declared { rows: &[$($row),+], drawn: &[$($drawn),*] } ),*];
 
         #[allow(unused_variables)] // not every answer needs every field
         impl Fault {
             pub(crate) fn place(&self) -> Place<&String, &Link> {
-                match self { $( Fault::$kind { $($field),* } => $at, )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $at, )* }
             }
 
             pub(crate) fn place_mut(&mut self) -> Place<&mut String, &mut Link> {
-                match self { $( Fault::$kind { $($field),* } => $at, )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $at, )* }
             }
 
             /// What it is, in words.
             pub fn words(&self) -> String {
-                match self { $( Fault::$kind { $($field),* } => $says.into(), )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $says.into(), )* }
             }
 
             pub(crate) fn effects(&self) -> Vec<Effect<'_>> {
-                match self { $( Fault::$kind { $($field),* } => vec![$($effect),+], )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => vec![$($effect),+], )* }
             }
 
             /// The row of the table that writes it, by its key, and the arguments.
             pub(crate) fn line(&self) -> (&'static str, Args) {
-                match self { $( Fault::$kind { $($field),* } => $line, )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $line, )* }
             }
 
             /// Which of that row's tools has its icon.
             pub(crate) fn tool_number(&self) -> usize {
-                match self { $( Fault::$kind { $($field),* } => 0 $(+ $tool)?, )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => 0 $(+ $tool)?, )* }
             }
 
             /// What keeps it from beginning now, besides a node or a link that is not there.
             pub(super) fn check_kind(&self, world: &World) -> Result<(), String> {
-                match self { $( Fault::$kind { $($field),* } => { $( asked(world, $can)?; )? } )* }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => { $( asked(world, $can)?; )? } )* }
                 Ok(())
             }
         }

@@ -3,7 +3,7 @@
 //!
 //! A fault is a value that says what is wrong and where. When it began and when it ends is the world's to keep.
 //!
-//! To add one: write its entry and a test of what it does, run `VITRINE_BLESS=1 cargo test --test sim reference` for
+//! To add one: write its entry, with `#[cfg(feature = "unstable")]`, and a test of what it does, run `VITRINE_BLESS=1 cargo test --test sim reference` for
 //! docs/SCENARIO.md, and draw an icon in static/index.html if none there fits.
 
 use super::check::{self, CPU_FACTOR_MAX, SLOW_FACTOR_MAX, asked};
@@ -484,5 +484,20 @@ faults! {
             .tools(&[tool("Freeze", "i-freeze").shown()
                 .asks(&[choose(WORDS, "Which", &[("", "both clocks, and every timer"), ("wall-only", "the wall clock only")])])])],
         drawn: [drawn(Die::Clock, 0..1, |dice, node| F::ClockFreeze { node, wall_only: dice.chance(50) })],
+    }
+
+    /// Tests that an entry can be conditional. It acts like a pause.
+    #[cfg(test)]
+    TestOnly { node: String } => {
+        at: Place::Process(node),
+        says: format!("{node} has the test fault"),
+        can: |world| world.with_process(node),
+        does: [on_process(|process| process.stopped = true)],
+        line: ("x-test-fault", with_node(node)),
+        rows: [row(G::Process, "x-test-fault", &[NODE, FOR],
+            "Exists only in unit tests.",
+            "x-test-fault A1 for 8s", |a| fault(a, F::TestOnly { node: node(a) }))
+            .tools(&[tool("Test fault", "i-pause")])],
+        drawn: [],
     }
 }

@@ -55,6 +55,7 @@ pub enum Target {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case")]
 #[allow(missing_docs)] // the fields are named for what they are; each variant has its sentence
+#[cfg_attr(feature = "unstable", non_exhaustive)]
 pub enum Action {
     /// A fault begins; [`World::act`](crate::sim::world::World::act) gives its number. With `for_us` it ends by itself after so many
     /// virtual microseconds.

@@ -582,3 +582,17 @@ fn help_says_how_a_command_is_written() {
     assert_eq!(parse_line("help crash").unwrap().help_text().unwrap(), text);
     assert_eq!(parse_line("kill A1").unwrap().help_text(), None);
 }
+
+/// Builds without their `cfg` lack both entries: tests/released matches both enums exhaustively.
+#[test]
+fn conditional_faults_and_conditions_work_like_released_ones() {
+    let play = |lines: &str| {
+        let text = format!("vitrine 1\ncluster timeout 2s\nformed\n{lines}\n");
+        Scenario::parse(&text).unwrap().run(1_000_000).unwrap()
+    };
+    let (world, outcome) = play("x-test-fault A1 for 1s\nexpect x-test-condition A1");
+    assert!(outcome.is_ok(), "{outcome:?}");
+    assert!(Scenario::of(&world).unwrap().to_text().contains("x-test-fault A1 for 1s"));
+    let (_, outcome) = play("x-test-fault A1 for 1s\nrun for 2s\nexpect x-test-condition A1");
+    assert!(format!("{:?}", outcome.failures).contains("A1 is not paused"), "{outcome:?}");
+}

@@ -15,9 +15,12 @@ use crate::sim::world::World;
 ///   writes as a word is printed;
 /// - `holds`: its [`Look`], which sees the fields by their names;
 /// - `evidence`, if it could hold for lack of anything to look at: what else has to be so (`evidence.rs`).
+///
+/// A new entry has `#[cfg(feature = "unstable")]` after its doc comment, because released programs match the enum exhaustively.
 macro_rules! conditions {
     ($(
-        $(#[$about:meta])*
+        $(#[doc = $about:literal])*
+        $(#[cfg($cfg:meta)])?
         $kind:ident $({ $($field:ident: $type:ty = $part:expr),+ })? => {
             $(row $key:literal: $parts:expr, $help:literal, $example:literal;)+
             holds: $of:ident($look:expr $(,)?),
@@ -28,12 +31,13 @@ macro_rules! conditions {
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "is", rename_all = "kebab-case")]
         #[allow(missing_docs)] // the fields are named for what they are; each variant has its sentence
+        #[cfg_attr(feature = "unstable", non_exhaustive)]
         pub enum Condition {
-            $( $(#[$about])* $kind $({ $($field: $type),+ })?, )*
+            $( $(#[doc = $about])* $(#[cfg($cfg)])? $kind $({ $($field: $type),+ })?, )*
         }
 
         /// The rows of each condition.
-        pub(crate) static ROWS: &[&[Verb]] = &[$({
+        pub(crate) static ROWS: &[&[Verb]] = &[$($(#[cfg($cfg)])? {
             fn make(args: &Args) -> Command {
                 expect(args, Condition::$kind $({ $($field: Field::read(args, $part)),+ })?)
             }
@@ -44,6 +48,7 @@ macro_rules! conditions {
             /// The key of the row that writes it, and the arguments.
             pub(super) fn line(&self) -> (&'static str, Args) {
                 match self {$(
+                    $(#[cfg($cfg)])?
                     Condition::$kind $({ $($field),+ })? => {
                         let args = Args::new();
                         $($( let args = $field.write(args, $part); )+)?
@@ -54,7 +59,7 @@ macro_rules! conditions {
             }
 
             pub(super) fn how_to_look(&self) -> Look<'_> {
-                match self { $( Condition::$kind $({ $($field),+ })? => $of($look), )* }
+                match self { $( $(#[cfg($cfg)])? Condition::$kind $({ $($field),+ })? => $of($look), )* }
             }
 
             /// Checks that there is something to judge, and that nothing is left out.
@@ -62,6 +67,7 @@ macro_rules! conditions {
             pub(super) fn evidence(&self, world: &World) -> Found {
                 let check = |evidence: &dyn Fn(&World) -> Found| evidence(world);
                 match self {$(
+                    $(#[cfg($cfg)])?
                     Condition::$kind $({ $($field),+ })? => { $( check(&$evidence)?; )? }
                 )*}
                 Ok(())
@@ -70,7 +76,7 @@ macro_rules! conditions {
             /// The name of the function that makes its [`Look`]. To make the look itself would link the whole engine into the page, which
             /// only reads lessons.
             pub(super) fn kind_of_look(&self) -> &'static str {
-                match self { $( Condition::$kind { .. } => stringify!($of), )* }
+                match self { $( $(#[cfg($cfg)])? Condition::$kind { .. } => stringify!($of), )* }
             }
         }
     };

@@ -443,6 +443,17 @@ conditions! {
             "expect hash 0123456789abcdef";
         holds: of_world(move |world| found(world.hash() == *hash, || format!("it is {:016x}: this is another run", world.hash()))),
     }
+
+    /// Tests that an entry can be conditional. It holds for a paused node.
+    #[cfg(test)]
+    TestOnly { node: String = NODE } => {
+        row "x-test-condition": [Word("x-test-condition"), NODE, WITHIN, FOR],
+            "Exists only in unit tests.",
+            "expect x-test-condition A1";
+        holds: of_world(move |world| {
+            found(facts::process(world, node)?.life == crate::sim::Life::Paused, || format!("{node} is not paused"))
+        }),
+    }
 }
 
 fn like(pattern: &str, text: &str) -> bool {
