@@ -1,6 +1,16 @@
-//! The engine of Vitrine: a Redis-compatible server as a deterministic state machine, and a simulator that runs clusters of it.
+//! Redis clusters for tests, simulated in the test's own process, with faults and virtual time.
 //!
-//! # In a test
+//! # What a test needs
+//!
+//! | item | purpose |
+//! | --- | --- |
+//! | [`sim::testbed::Servers`] | starts a cluster, a master with replicas or a single server, and connects client libraries to it |
+//! | [`sim::testbed::Options`], [`sim::testbed::Shape`] | which servers to start, and their configuration |
+//! | [`sim::Testbed`] | runs commands, injects faults, advances time and waits for conditions |
+//! | [`sim::Scenario`] | a whole test as text, in the language of docs/SCENARIO.md |
+//! | [`resp::Value`] | a server's reply |
+//!
+//! # Example
 //!
 //! A [`sim::Testbed`] is a cluster, a master with replicas or a single server in the test's own process, without a port and without Docker:
 //!
@@ -15,20 +25,28 @@
 //! # Ok::<(), String>(())
 //! ```
 //!
-//! With the feature `redis`, the crate of that name talks to it: `sim::testbed::redis_rs`. A [`sim::Scenario`] is a whole test as a text.
+//! With the feature `redis`, the crate of that name talks to it: `sim::testbed::redis_rs`.
 //!
-//! # Inside
+//! # Stability
 //!
-//! [`node::Node`] is one server. It has no clock, thread, socket, file or entropy of its own: a host feeds it
-//! [`host::Input`]s and carries out its [`host::Output`]s. The invariants that hold everywhere stand in ARCHITECTURE.md.
+//! Programs that use the documented API of a release keep compiling. Faults, conditions and directives that would add to a released type
+//! need the feature `unstable`. With it, those types can grow in any release.
+//!
+//! # Internals
+//!
+//! A test needs nothing else. The other modules of [`sim`] are the simulator, for tools such as the page. The re-exports below are the
+//! engine, which is the crate [`vitrine_node`].
 
 #![warn(clippy::self_named_module_files)]
 
 pub mod sim;
 
+#[doc(inline)]
+pub use vitrine_node::resp;
+#[doc(no_inline)]
 pub use vitrine_node::{
     cluster, command, command_table, config, cost, event, exec, host, node, persist, planted, pubsub,
-    replication, resp, rng, sentinel, store,
+    replication, rng, sentinel, store,
 };
 use vitrine_node::{conns, note};
 

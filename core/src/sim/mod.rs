@@ -1,6 +1,15 @@
 //! The simulator: a deterministic world that runs many [`Node`](crate::node::Node)s in virtual time.
 //!
-//! [`world::World`] is the whole of it: a queue of events ([`queue`]), processes with their [`program`]s and clocks ([`process`], [`clock`]), disks with a page
+//! # For tests
+//!
+//! - [`testbed`] has servers for the tests of other programs. Start with [`testbed::Servers`] or [`Testbed`].
+//! - [`Scenario`] is a whole test as text: [`Scenario::parse`] reads it, and [`Scenario::run`] returns its [`scenario::Outcome`].
+//!
+//! # Internals
+//!
+//! All other modules and re-exports on this page are for tools that drive or display a simulation. A test does not need them.
+//!
+//! [`world::World`] is the whole of it: a queue of events (`queue`), processes with their [`program`]s and clocks ([`process`], `clock`), disks with a page
 //! cache ([`disk`]), a network with TCP ([`net`], [`tcp`]), clients ([`client`]: plain ones, [`terminal`]s, the operator that
 //! [`form`]s a cluster), what can be done to it ([`fault`]), what happened ([`trace`]), how it looks ([`view`]), where every
 //! acknowledged write is ([`ledger`]) and whether what must hold does ([`check`]). A [`timeline::Timeline`] owns a world and can

@@ -1,4 +1,4 @@
-//! What a node waits for, for observers. The rules are those of [`super::election`], [`super::manual`] and [`super::fail`].
+//! What a node waits for, for observers. The rules are those of `super::election`, `super::manual` and `super::fail`.
 
 use super::election::auth_times_ms;
 use super::{CantFailover, Cluster, ClusterConfig, Facts};

@@ -5,7 +5,7 @@
 //! routing, ACL), what COMMAND tells clients about it. The code that runs it is joined to it elsewhere, by
 //! [`CommandId`]; a table without code can be checked against the real server's, column by column.
 //!
-//! All of it is built by the compiler: the flat list [`ALL`], the facts that Redis derives at start-up
+//! All of it is built by the compiler: the flat list `ALL`, the facts that Redis derives at start-up
 //! (`populateCommandStructure`, server.c 7.0.15) and the table behind [`lookup`]. There is nothing to initialise and
 //! nothing to allocate when a command arrives.
 

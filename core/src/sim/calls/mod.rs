@@ -1,6 +1,6 @@
 //! Calls: what each command of an app, a terminal or a workload went through, from the call to its result.
 //!
-//! A client leaves [`Sign`]s while it works, and the world hands them to this observer after the client's turn. Apps and terminals tell their
+//! A client leaves `Sign`s while it works, and the world hands them to this observer after the client's turn. Apps and terminals tell their
 //! calls and the bytes on their connections, and `wire.rs` matches the two. A workload tells its attempts itself, and only of so many
 //! operations a second (`workload/followed.rs`).
 //!

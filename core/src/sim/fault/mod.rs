@@ -11,7 +11,7 @@
 //!
 //! What happens at once and leaves nothing to be undone (a bit that flips, a message that is dropped) is an action of its own.
 //!
-//! Each kind of fault is declared once, in [`kinds`].
+//! Each kind of fault is declared once, in `kinds`.
 
 pub mod active;
 mod check;

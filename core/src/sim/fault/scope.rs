@@ -12,7 +12,7 @@ pub enum Scope {
     Everything,
     /// All links, and every partition.
     Network,
-    /// One link, in both directions. Partitions and faults of many links at once ([`ANY_HOST`]) go on, unless the link is
+    /// One link, in both directions. Partitions and faults of many links at once ([`ANY_HOST`](super::ANY_HOST)) go on, unless the link is
     /// named as they name it.
     Link {
         /// A host.

@@ -86,7 +86,7 @@ pub struct Ask {
     pub hint: Option<&'static str>,
 }
 
-/// Stands in [`Ask::of`] and [`Tool::given`] for words without an argument, such as `wall-only`.
+/// Stands in [`Ask::of`] and `Tool::given` for words without an argument, such as `wall-only`.
 pub const WORDS: &str = "";
 
 /// Anything may be typed; some values are offered.
@@ -206,7 +206,7 @@ pub struct Use<'a> {
     pub a: &'a str,
     /// The other end of the link.
     pub b: &'a str,
-    /// One for each of the tool's [`asks`](Tool::asks), as typed; empty for what is left out.
+    /// One for each of the tool's `asks`, as typed; empty for what is left out.
     pub asked: &'a [String],
     /// How long it lasts; empty for until it is ended.
     pub lasting: &'a str,

@@ -4,10 +4,10 @@
 //! said (`redis-cli.c` 7.0.15). Two things are kinder than the original: a command that gets no answer is given up after a while,
 //! so that a terminal never hangs on a dead node, and a cluster's terminal whose node is gone goes on with another one, as clients of
 //! applications do. A command that changes something is not sent again: the node may have run it before it was gone.
-//! In a world with Sentinels that terminal goes to the master that they name, and keeps its login and its database ([`session`]).
+//! In a world with Sentinels that terminal goes to the master that they name, and keeps its login and its database (`session`).
 //!
 //! A shell would be needed to start `redis-cli --cluster`; here it is typed as it stands and runs in the terminal's place
-//! ([`tool`], [`crate::sim::cluster_cli`]).
+//! (`tool`, `crate::sim::cluster_cli`).
 
 pub mod help;
 pub(crate) mod loopback;

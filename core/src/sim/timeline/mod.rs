@@ -1,7 +1,7 @@
 //! Time travel: a world that can be taken back to any instant of its run, and acted upon there.
 //!
 //! A run is its beginning and its list of actions; so any state of it can be had again by playing it from a checkpoint
-//! before, and it is the same to the last byte. A [`Timeline`] owns a [`World`], the checkpoints of its runs ([`keep`]) and the
+//! before, and it is the same to the last byte. A [`Timeline`] owns a [`World`], the checkpoints of its runs (`keep`) and the
 //! runs themselves: who acts in the past begins another run there, a branch, and the old one is kept.
 //!
 //! What this costs is bounded. Checkpoints lie so close that going anywhere plays no more than [`Limits::replay_steps`] steps (events and

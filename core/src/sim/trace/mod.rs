@@ -6,7 +6,7 @@
 //!
 //! A record names what caused it, and what else did ([`TraceRecord::also`]). Most causes are plain: what a node does in a turn
 //! comes from the input of that turn. But some of the most telling facts have no single input: a node is suspected because
-//! something did *not* come, and it has failed because a majority says so. [`cause`] knows these.
+//! something did *not* come, and it has failed because a majority says so. `cause` knows these.
 //!
 //! Under load nearly all records are *traffic*: bytes on RESP connections, and disk operations. A listener can have them skipped
 //! ([`Timeline::skip_traffic`](crate::sim::Timeline::skip_traffic)), and made again from the run when somebody asks why.

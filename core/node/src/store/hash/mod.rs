@@ -1,4 +1,4 @@
-//! [`Hash`], the value behind HSET: a listpack of fields and values by turns while small, else a [`Dict`] (t_hash.c 7.0.15).
+//! [`Hash`](enum@Hash), the value behind HSET: a listpack of fields and values by turns while small, else a [`Dict`] (t_hash.c 7.0.15).
 
 use super::bytes::Str;
 use super::dict::Dict;

@@ -1,4 +1,4 @@
-//! [`Keys`], the keys of one database.
+//! `Keys`, the keys of one database.
 //!
 //! Outside a cluster that is one [`Dict`]. A cluster node must count, list and delete the keys of one slot without looking at
 //! others (COUNTKEYSINSLOT, GETKEYSINSLOT, a slot that is lost); Redis 7.0 threads a linked list through the keys of each

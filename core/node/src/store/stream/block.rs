@@ -9,7 +9,7 @@
 //! Ids are differences to the block's own. `pieces` counts what stands between it and the entry before, so that a block can be read from its
 //! end; the master's zero stops that. A deleted entry is only flagged, until none in the block lives.
 //!
-//! Blocks come from [`append`] and [`is_valid`], so what follows may trust their structure; a position beyond the end is read as 0.
+//! Blocks come from `append` and [`is_valid`], so what follows may trust their structure; a position beyond the end is read as 0.
 
 use super::Id;
 use crate::store::listpack::{Listpack, Value};
