@@ -32,7 +32,8 @@ cargo xtask <command>
 
   setup                 install what is missing: the wasm32 target and the pinned tools (again: costs nothing)
   serve [--port P] [--dev]
-                        build the page and serve it; the URL is printed when it is ready
+                        build the page and serve it; the URL is printed when it is ready.
+                        --dev: unoptimised; rebuilds in seconds and reloads the page when you save a file
   build [--dev]         build the page into dist/, a static site (release; --dev: quick and large)
   package [--files]     the npm package: vitrine-0.1.0.tgz, with the page and with servers for tests
   test quick            format, clippy and the unit tests; needs nothing but Rust

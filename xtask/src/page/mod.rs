@@ -4,11 +4,15 @@
 //! Trunk.toml and static/index.html say. Its last step is `publish.mjs`, which joins the styles and names the files by their content. `serve` is
 //! `trunk watch`, which builds again whenever a file changes, with a server beside it ([`xtask::site`]). Until Trunk has built the
 //! optimised page, and on a new machine Trunk itself has been compiled, it serves one that was built [quickly](quick).
+//! `serve --dev` does not use Trunk: see [`dev`].
 
+mod dev;
+mod files;
 mod quick;
 mod styles;
+mod watch;
 
-pub use quick::copy;
+pub use files::copy;
 
 use crate::process::{self, Step};
 use crate::setup::{self, Needs, Tools};
@@ -56,18 +60,16 @@ pub fn build(tools: &Tools, release: bool) -> Result<()> {
 pub fn serve_command(args: &[&str]) -> Result<()> {
     let options = Options::parse(args)?;
     // Before the long build, not after it.
-    drop(listen(options.port)?);
-    let stage = if !options.release {
-        PageBuild::Dev
-    } else {
-        match quick::build() {
-            Ok(()) => PageBuild::Quick,
-            Err(why) => {
-                progress::note(&format!(
-                    "no page can be built quickly ({why:#}); the optimised one comes later"
-                ));
-                PageBuild::Optimised
-            }
+    let listener = listen(options.port)?;
+    if !options.release {
+        return dev::serve(listener);
+    }
+    drop(listener);
+    let stage = match quick::build() {
+        Ok(()) => PageBuild::Quick,
+        Err(why) => {
+            progress::note(&format!("no page can be built quickly ({why:#}); the optimised one comes later"));
+            PageBuild::Optimised
         }
     };
     // The server is a process of its own, and this one becomes Trunk: so whoever ends this process, by Ctrl-C or by
@@ -83,10 +85,7 @@ pub fn serve_command(args: &[&str]) -> Result<()> {
     let tools = setup::ensure(Needs::PAGE)?;
     progress::note("building the page with Trunk …");
     let mut trunk = tools.wasm_command("trunk");
-    trunk.arg("watch");
-    if options.release {
-        trunk.arg("--release");
-    }
+    trunk.args(["watch", "--release"]);
     let error = os::become_program(&mut trunk);
     bail!("`trunk watch` does not run: {error}. By hand: `{}`, then `trunk serve --release`", os::USE_ENV)
 }
@@ -98,18 +97,15 @@ enum PageBuild {
     Quick,
     /// Trunk's, as it is published.
     Optimised,
-    /// Trunk's for `--dev`.
-    Dev,
 }
 
 impl PageBuild {
-    const ALL: [PageBuild; 3] = [PageBuild::Quick, PageBuild::Optimised, PageBuild::Dev];
+    const ALL: [PageBuild; 2] = [PageBuild::Quick, PageBuild::Optimised];
 
     fn name(self) -> &'static str {
         match self {
             PageBuild::Quick => "quick",
             PageBuild::Optimised => "optimised",
-            PageBuild::Dev => "dev",
         }
     }
 }
@@ -145,7 +141,7 @@ pub fn serve_dist_command(args: &[&str]) -> Result<()> {
         PageBuild::Quick => {
             "It was built quickly, and is slower than it will be: the optimised page takes its place in some minutes."
         }
-        PageBuild::Optimised | PageBuild::Dev => AGAIN,
+        PageBuild::Optimised => AGAIN,
     };
     progress::say(&format!(
         "\nThe page is ready after {} s. {what_next} Ctrl-C ends it.\n\n    http://127.0.0.1:{port}/\n",

@@ -1,80 +1,153 @@
-//! A page that is there soon: what `cargo xtask serve` shows until Trunk has built the optimised one.
+//! The quick page: `cargo xtask serve` shows it until Trunk has built the optimised one, and `serve --dev` shows only this one.
 //!
-//! On a new machine Trunk itself has to be compiled first, which takes longer than the page does. This page needs only wasm-bindgen and Node.js, and while
-//! the first is compiled, so are the page's programs, without optimisation but for the engine. What lies beside the programs is laid out as
-//! static/index.html tells Trunk to: `data-trunk` marks the files and the place of the programs, and `pattern_script` in Trunk.toml is the tag
-//! that starts them. The files keep their names, so nothing of this page outlives it in a browser's cache.
+//! It needs wasm-bindgen and Node.js, but not Trunk. Only the engine and the simulator are optimised. The layout follows Trunk's inputs:
+//! `data-trunk` in static/index.html marks the files and the place of the programs, and `pattern_script` in Trunk.toml is the tag that starts
+//! them. File names have no hashes, so browsers cache nothing of this page.
 
+use super::files::{self, Files, INDEX};
+use crate::paths;
 use crate::process::Step;
 use crate::setup::{self, Needs, Tools};
-use crate::{paths, progress};
 use anyhow::{Context, Result, bail};
-use std::path::Path;
-use std::time::Duration;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, SystemTime};
 
-/// The name of the page's program in web/Cargo.toml.
+/// The packages of the two programs.
+const PACKAGES: [&str; 2] = ["vitrine-web", "vitrine-worker"];
+/// The name of the page's program.
 const PAGE: &str = "vitrine";
-/// The name of its worker's.
+/// The name of the worker's program.
 const ENGINE: &str = "vitrine-engine";
 /// The profile in Cargo.toml.
 const PROFILE: &str = "quick";
 
+/// A part of the page that can be rebuilt alone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Part {
+    /// Both WebAssembly programs and their bindings.
+    Programs,
+    /// index.html, the stylesheet, the scripts in static/ and the lessons.
+    Static,
+    /// The bundles of web/code.
+    Code,
+}
+
+impl Part {
+    pub const ALL: [Part; 3] = [Part::Programs, Part::Static, Part::Code];
+}
+
 /// Builds the page into dist/, which Trunk replaces later.
 pub fn build() -> Result<()> {
-    let tools = setup::ensure_wasm_bindgen(compile)?;
-    let folder = paths::dist_dir();
-    let _ = std::fs::remove_dir_all(&folder);
-    for program in [PAGE, ENGINE] {
-        let wasm = paths::wasm_target_dir().join(format!("wasm32-unknown-unknown/{PROFILE}/{program}.wasm"));
-        let mut bindgen = tools.wasm_command("wasm-bindgen");
-        bindgen.args(["--target", "web", "--no-typescript", "--out-dir"]).arg(&folder).arg(wasm);
-        let by_hand = "`cargo xtask setup` checks the tools.";
-        Step { name: "wasm-bindgen", limit: Duration::from_secs(300), by_hand }.quietly(bindgen)?;
+    let (tools, compiled) = setup::ensure_for_quick_page(compile)?;
+    compiled?;
+    let files = Builder::new(&tools, paths::target_dir().join("quick-page")).build(&Part::ALL.into())?;
+    // `serve` detects this page by the modification time of index.html.
+    let _ = std::fs::remove_file(paths::dist_dir().join(INDEX));
+    files::sync(&paths::dist_dir(), &files).map(drop)
+}
+
+/// Compiles both programs. Cargo prints its progress and the compiler's errors.
+pub fn compile(tools: &Tools) -> Result<()> {
+    let mut cargo = tools.wasm_command("cargo");
+    cargo.args(["build", "--target", "wasm32-unknown-unknown", "--profile", PROFILE, "--bins"]);
+    cargo.args(PACKAGES.iter().flat_map(|package| ["--package", package]));
+    let by_hand = "See cargo's output above.";
+    Step { name: "compile the page", limit: Duration::from_secs(30 * 60), by_hand }.openly(cargo)
+}
+
+/// Assembles the page, and keeps each part's output for the next build.
+pub struct Builder<'a> {
+    tools: &'a Tools,
+    /// Where wasm-bindgen and esbuild write.
+    scratch: PathBuf,
+    programs: [Program; 2],
+    statics: Files,
+    code: Files,
+}
+
+impl<'a> Builder<'a> {
+    pub fn new(tools: &'a Tools, scratch: PathBuf) -> Self {
+        let programs = [PAGE, ENGINE].map(|name| Program { name, linked_at: None, files: Files::new() });
+        Builder { tools, scratch, programs, statics: Files::new(), code: Files::new() }
     }
-    let root = paths::root();
+
+    /// Rebuilds `parts` in parallel, and returns all files of the page. Call [`compile`] first if they include the programs.
+    pub fn build(&mut self, parts: &BTreeSet<Part>) -> Result<Files> {
+        let (tools, scratch) = (self.tools, self.scratch.as_path());
+        std::thread::scope(|scope| {
+            let programs = self.programs.iter_mut().filter(|_| parts.contains(&Part::Programs));
+            let threads: Vec<_> =
+                programs.map(|program| scope.spawn(|| program.bind(tools, scratch))).collect();
+            if parts.contains(&Part::Static) {
+                self.statics = static_files(&paths::root())?;
+            }
+            if parts.contains(&Part::Code) {
+                self.code = bundle_code(&scratch.join("code"))?;
+            }
+            threads
+                .into_iter()
+                .try_for_each(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        })?;
+        let outputs = self.programs.iter().map(|program| &program.files).chain([&self.statics, &self.code]);
+        Ok(outputs.flat_map(Files::clone).collect())
+    }
+}
+
+/// A program and wasm-bindgen's output for it.
+struct Program {
+    name: &'static str,
+    /// The modification time of the .wasm file that `files` was made from.
+    linked_at: Option<SystemTime>,
+    files: Files,
+}
+
+impl Program {
+    /// Runs wasm-bindgen, unless cargo has left the program unchanged.
+    fn bind(&mut self, tools: &Tools, scratch: &Path) -> Result<()> {
+        let name = self.name;
+        let wasm = paths::wasm_target_dir().join(format!("wasm32-unknown-unknown/{PROFILE}/{name}.wasm"));
+        let linked_at = wasm.metadata().and_then(|file| file.modified());
+        let linked_at = Some(linked_at.with_context(|| format!("cannot read {}", wasm.display()))?);
+        if linked_at != self.linked_at {
+            let mut bindgen = tools.wasm_command("wasm-bindgen");
+            bindgen.arg(wasm).args(["--target", "web", "--no-typescript", "--out-dir"]);
+            self.files = output_of(&format!("wasm-bindgen {name}"), bindgen, &scratch.join(name))?;
+            self.linked_at = linked_at;
+        }
+        Ok(())
+    }
+}
+
+/// Bundles the editor and the runner of the user's code.
+fn bundle_code(folder: &Path) -> Result<Files> {
+    // This installs the npm packages again if package-lock.json has changed.
+    let mut node = setup::ensure(Needs { node: true, ..Needs::default() })?.node_command();
+    node.arg("web/code/build.mjs");
+    output_of("bundle web/code", node, folder)
+}
+
+/// Runs a command with `folder` as its last argument, and returns the files that it wrote there.
+fn output_of(name: &str, mut command: Command, folder: &Path) -> Result<Files> {
+    let _ = std::fs::remove_dir_all(folder);
+    command.arg(folder);
+    Step { name, limit: Duration::from_secs(300), by_hand: "See its output above." }.quietly(command)?;
+    files::read(folder, "")
+}
+
+/// Returns the files of [`Part::Static`].
+fn static_files(root: &Path) -> Result<Files> {
     let read =
         |path: &str| std::fs::read_to_string(root.join(path)).with_context(|| format!("cannot read {path}"));
-    let (html, files) = lay_out(&read("static/index.html")?, &read("Trunk.toml")?)?;
-    for file in files {
-        let from = root.join("static").join(&file);
-        copy(&from, &folder.join(&file))
-            .with_context(|| format!("static/index.html names {file}, which cannot be copied"))?;
+    let (html, names) = lay_out(&read("static/index.html")?, &read("Trunk.toml")?)?;
+    let mut files = Files::from([(INDEX.into(), html.into())]);
+    for name in names {
+        let named = files::read(&root.join("static"), &name);
+        files.extend(named.with_context(|| format!("static/index.html names {name}"))?);
     }
-    std::fs::write(folder.join("style.css"), super::styles::joined(&root)?)
-        .context("cannot write style.css")?;
-    bundle_code(&folder)?;
-    let index = folder.join("index.html");
-    std::fs::write(&index, html).with_context(|| format!("cannot write {}", index.display()))
-}
-
-/// Bundles the editor and the runner of the visitor's code into the page.
-fn bundle_code(folder: &Path) -> Result<()> {
-    let mut node = setup::ensure(Needs { node: true, ..Needs::default() })?.node_command();
-    node.arg("web/code/build.mjs").arg(folder);
-    let by_hand = "What esbuild printed says why.";
-    Step { name: "bundle web/code", limit: Duration::from_secs(300), by_hand }.quietly(node)
-}
-
-/// Copies a file, or a folder with the files in it.
-pub fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
-    if !from.is_dir() {
-        return std::fs::copy(from, to).map(drop);
-    }
-    std::fs::create_dir_all(to)?;
-    std::fs::read_dir(from)?.try_for_each(|entry| {
-        let entry = entry?;
-        copy(&entry.path(), &to.join(entry.file_name()))
-    })
-}
-
-/// Compiles the programs of the page.
-fn compile(tools: &Tools) -> Result<()> {
-    progress::note("the page: compiling it without optimisation, to have one soon …");
-    let mut cargo = tools.wasm_command("cargo");
-    cargo.args(["build", "--locked", "--target", "wasm32-unknown-unknown", "--package", "vitrine-web"]);
-    cargo.args(["--package", "vitrine-worker", "--bins", "--profile", PROFILE]);
-    let by_hand = "What cargo printed says why.";
-    Step { name: "compile the page", limit: Duration::from_secs(30 * 60), by_hand }.quietly(cargo)
+    files.insert("style.css".into(), super::styles::joined(root)?.into());
+    Ok(files)
 }
 
 /// The page's HTML, and the files of static/ that belong to it.
@@ -132,6 +205,15 @@ mod tests {
         for file in files {
             assert!(paths::root().join("static").join(&file).exists(), "{file}");
         }
+    }
+
+    #[test]
+    fn a_change_to_static_files_needs_no_other_tool() {
+        let (tools, scratch) = (Tools::default(), paths::target_dir().join("unused-scratch"));
+        let files = Builder::new(&tools, scratch.clone()).build(&[Part::Static].into()).unwrap();
+        assert!(["boot.js", "lessons/welcome.md", INDEX].iter().all(|path| files.contains_key(*path)));
+        assert_eq!(files["style.css"], super::super::styles::joined(&paths::root()).unwrap().as_bytes());
+        assert!(!scratch.exists() && !files.contains_key("vitrine.js"));
     }
 
     #[test]

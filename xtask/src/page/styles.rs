@@ -1,7 +1,7 @@
 //! The page's one stylesheet, joined from the files that stand beside the code.
 //!
-//! static/style.css comes first, and names the folders whose .css files follow. `publish.mjs` does the same for Trunk; the quick page is
-//! built before Node.js is installed.
+//! static/style.css comes first, and names the folders whose .css files follow. `publish.mjs` does the same for Trunk; the quick page
+//! does not run that script.
 
 use anyhow::{Context, Result};
 use std::path::{Path, PathBuf};

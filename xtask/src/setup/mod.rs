@@ -192,20 +192,20 @@ pub fn print_env() -> Result<()> {
     Ok(())
 }
 
-/// Makes sure of wasm-bindgen and the wasm32 target, which is all that a quickly built page needs. `beside` runs meanwhile, where the target is
-/// there: to compile wasm-bindgen leaves a core idle for half of the time.
-pub fn ensure_wasm_bindgen(beside: impl FnOnce(&Tools) -> Result<()> + Send) -> Result<Tools> {
+/// Installs what the quick page needs, and returns the tools and the result of `compile`. That starts as soon as the wasm32 target is there,
+/// while wasm-bindgen and the npm packages are installed.
+pub fn ensure_for_quick_page<T: Send>(compile: impl FnOnce(&Tools) -> T + Send) -> Result<(Tools, T)> {
     let mut tools = Tools::default();
-    system::ensure(Needs::default(), &mut tools)?;
+    // First and alone, because apt may ask for a password.
+    system::ensure(Needs { node: true, ..Needs::default() }, &mut tools)?;
     tools.wasm_toolchain = wasm_target::ensure()?;
-    let folder = std::thread::scope(|scope| {
-        let beside = scope.spawn(|| beside(&tools));
-        let folder = pinned::ensure_cargo_tool(&pinned::WASM_BINDGEN);
-        beside.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;
-        folder
-    })?;
-    tools.path.push(folder);
-    Ok(tools)
+    let (folder, compiled) = std::thread::scope(|scope| {
+        let compiled = scope.spawn(|| compile(&tools));
+        let folder = packages::ensure(&tools).and_then(|()| pinned::ensure_cargo_tool(&pinned::WASM_BINDGEN));
+        (folder, compiled.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    });
+    tools.path.push(folder?);
+    Ok((tools, compiled))
 }
 
 /// Finds what is needed, and installs what is missing.
