@@ -427,7 +427,7 @@ fn rival_masters(world: &World, nodes: &[Node]) -> Vec<NodeIndex> {
 }
 
 /// Returns each node's partition group, and whether it is isolated from all other nodes.
-pub fn walls(world: &World) -> Vec<(usize, bool)> {
+pub fn partition_sides(world: &World) -> Vec<(usize, bool)> {
     let nodes = world.setup().nodes.len();
     let sides = group_of(nodes, &groups(world));
     let isolated = isolated(&sides, &cuts(world));

@@ -7,19 +7,19 @@ use vitrine_files::incoming::Device;
 
 /// The checkpoint budget when memory is plentiful, in bytes. A tab with six nodes under load has to stay
 /// below 400 MB (`cargo xtask bench day`).
-const PAST_LEN_MAX: u64 = 32 << 20;
+const CHECKPOINTS_LEN_MAX: u64 = 32 << 20;
 /// The minimum budget in a long run: two checkpoints of six nodes under load. With only one, going back a
 /// second may replay the whole run.
-const PAST_LEN_MIN: u64 = 14 << 20;
+const CHECKPOINTS_LEN_MIN: u64 = 14 << 20;
 /// The time in which a run fills its logs and ledger, in virtual microseconds. The checkpoint budget shrinks
 /// over the same time. Shrinking it later would not help, because WebAssembly memory never shrinks.
 const FILLING_US: u64 = 1_500_000_000;
 /// Checkpoints use at most one part in this many of a tab's memory.
-const PAST_PART: u64 = 24;
+const TAB_MEMORY_DIVISOR: u64 = 24;
 /// The extra budget for each pair of nodes, in bytes: two checkpoints of their state about each other.
 const PAIR_LEN: u64 = 8 << 10;
 /// An AOF, with the ledger's marks for it, uses about its length divided by this in memory.
-const LOG_PART: u64 = 6;
+const AOF_MEMORY_DIVISOR: u64 = 6;
 
 thread_local! {
     static DEVICE: Cell<Device> = Cell::default();
@@ -41,13 +41,14 @@ pub fn limits(world: &World) -> Limits {
     let logs = world.durable_paths().filter(|(_, path)| path.ends_with(".incr.aof"));
     let logs_len: u64 = logs.filter_map(|(node, path)| world.durable_len(node, path)).sum();
     let age_us = world.now_us().saturating_sub(world.setup().start_us).min(FILLING_US);
-    let taken = logs_len / LOG_PART + (PAST_LEN_MAX - PAST_LEN_MIN) * age_us / FILLING_US;
-    limits_for(world, PAST_LEN_MAX.saturating_sub(taken).max(PAST_LEN_MIN))
+    let taken =
+        logs_len / AOF_MEMORY_DIVISOR + (CHECKPOINTS_LEN_MAX - CHECKPOINTS_LEN_MIN) * age_us / FILLING_US;
+    limits_for(world, CHECKPOINTS_LEN_MAX.saturating_sub(taken).max(CHECKPOINTS_LEN_MIN))
 }
 
 /// Returns the limits after a jump in time, when checkpoints get their full budget back.
-pub fn limits_after_travel(world: &World) -> Limits {
-    limits_for(world, PAST_LEN_MAX)
+pub fn limits_after_seek(world: &World) -> Limits {
+    limits_for(world, CHECKPOINTS_LEN_MAX)
 }
 
 /// Returns the limits for a base budget of `past_len` bytes, raised for many nodes and capped on a small
@@ -56,6 +57,6 @@ fn limits_for(world: &World, past_len: u64) -> Limits {
     let nodes = world.setup().nodes.len() as u64;
     let wanted = past_len + nodes.pow(2) * PAIR_LEN;
     let usual = Limits::default();
-    let len_max = wanted.min(get().tab_bytes / PAST_PART).min(usual.checkpoints_len_max as u64);
+    let len_max = wanted.min(get().tab_bytes / TAB_MEMORY_DIVISOR).min(usual.checkpoints_len_max as u64);
     Limits { checkpoints_len_max: len_max as usize, ..usual }
 }

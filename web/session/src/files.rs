@@ -27,7 +27,7 @@ const FILES_SHOWN_MAX: usize = 200;
 const BIGGEST_SHOWN: usize = 5;
 
 /// An import in progress, from receiving the files to building a world.
-pub struct BroughtFiles {
+pub struct FileImport {
     incoming: Incoming,
     /// The file, if there is exactly one.
     only: Option<Brought>,
@@ -38,7 +38,7 @@ pub struct BroughtFiles {
     report: Report,
     /// The slot owners in the displayed world.
     claims: Vec<Claim>,
-    build: Option<Making>,
+    build: Option<PendingBuild>,
     /// The wall-clock time of the import, in microseconds since the Unix epoch.
     wall_us: u64,
     state: FilesState,
@@ -46,7 +46,7 @@ pub struct BroughtFiles {
 }
 
 /// A world that is being built.
-struct Making {
+struct PendingBuild {
     id: u32,
     build: Build,
     from: String,
@@ -64,9 +64,9 @@ pub enum FilesProgress {
     Read(u32, Result<Vec<Action>, String>),
 }
 
-impl BroughtFiles {
+impl FileImport {
     /// Identifies the files. `wall_us` is the wall-clock time, in microseconds since the Unix epoch.
-    pub fn new(files: Vec<Brought>, wall_us: u64) -> BroughtFiles {
+    pub fn new(files: Vec<Brought>, wall_us: u64) -> FileImport {
         let only = files.first().filter(|_| files.len() == 1).cloned();
         let incoming = recognise(files);
         let (offers, problems) = incoming.offers();
@@ -82,7 +82,7 @@ impl BroughtFiles {
         };
         let survey = (!sets.is_empty()).then(|| Survey::new(&sets, (wall_us / 1000) as i64));
         let report = Report::default();
-        BroughtFiles {
+        FileImport {
             incoming,
             only,
             change: None,
@@ -154,10 +154,10 @@ impl BroughtFiles {
     /// Sets where to import the data.
     pub fn plan(&mut self, plan: Plan) {
         self.state.plan = plan;
-        self.look_ahead();
+        self.update_outlook();
     }
 
-    fn look_ahead(&mut self) {
+    fn update_outlook(&mut self) {
         let layout = choice_of(self.state.plan).layout;
         let (fit, obstacles) =
             (Fit::on(&self.report, layout, device::get()), Obstacle::of(&self.report, layout));
@@ -192,7 +192,7 @@ impl BroughtFiles {
             }
             None => return Err(GONE.into()),
         };
-        self.build = Some(Making { id, build: build.map_err(|problem| problem.to_string())?, from });
+        self.build = Some(PendingBuild { id, build: build.map_err(|problem| problem.to_string())?, from });
         Ok(None)
     }
 
@@ -242,7 +242,7 @@ impl BroughtFiles {
                 self.offers.retain(|offer| !matches!(offer, Offer::Keys(_)));
             }
         }
-        self.look_ahead();
+        self.update_outlook();
         FilesProgress::More
     }
 
@@ -290,7 +290,7 @@ fn world_of(ready: Ready, from: &str, wall_us: u64) -> Result<Engine, String> {
     let mut engine = Engine::restore_as(setup, 0, &images, wall_us, 0)?;
     engine.put_in_zones(zones)?;
     let notes = notes.iter().map(ToString::to_string).chain(login);
-    engine.is_of_files(format!("From {from}: {nodes}."), notes);
+    engine.mark_imported(format!("From {from}: {nodes}."), notes);
     Ok(engine)
 }
 

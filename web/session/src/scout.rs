@@ -13,7 +13,7 @@ use vitrine_protocol::cover::{Happening, LEAD_US, Moment, Outline};
 use vitrine_protocol::model::TapeMark;
 
 /// The number of events in one batch.
-const EVENTS_PER_LOOK: u64 = 64;
+const EVENTS_PER_BATCH: u64 = 64;
 /// A run can last for years, so the scout gives up after this many events.
 const EVENTS_MAX: u64 = 5_000_000;
 /// How many moments of one kind are kept.
@@ -114,15 +114,15 @@ impl Scout {
     }
 
     /// Returns true until the scout has finished or given up.
-    pub fn is_looking(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.player.is_some()
     }
 
     /// Runs one batch of events.
-    pub fn go_on(&mut self) {
+    pub fn advance(&mut self) {
         let Some(mut player) = self.player.take() else { return };
         let until_us = if self.lost_before.is_some() { u64::MAX } else { self.tells_from_us };
-        let progress = player.go_on_until(until_us, EVENTS_PER_LOOK);
+        let progress = player.go_on_until(until_us, EVENTS_PER_BATCH);
         let over = player.is_over();
         let world = player.world();
         let now_us = world.now_us();

@@ -19,7 +19,7 @@ const PING_TIMEOUT_US: u64 = 1_000_000;
 const REDIRECTS_MAX: u32 = 16;
 
 /// Commands that may block by design.
-const WAITERS: [&str; 11] = [
+const BLOCKING_COMMANDS: [&str; 11] = [
     "BLPOP",
     "BRPOP",
     "BLMOVE",
@@ -65,7 +65,7 @@ struct Script {
 #[derive(Default)]
 pub struct Scripts {
     by_target: BTreeMap<Option<String>, Script>,
-    travels: u32,
+    seek_count: u32,
 }
 
 /// A request ID and the command's result.
@@ -93,9 +93,9 @@ impl Scripts {
         }
         if !self.by_target.contains_key(&node) {
             let mut name = node.as_ref().map_or("script".to_owned(), |n| format!("script-{n}"));
-            if self.travels > 0 {
+            if self.seek_count > 0 {
                 // The past may have a client of that name already.
-                name = format!("{name}-{}", self.travels);
+                name = format!("{name}-{}", self.seek_count);
             }
             let client = add_client(time, &name)?;
             let script = Script {
@@ -116,7 +116,7 @@ impl Scripts {
 
     /// Drops all connections after a jump in time, which invalidates them. Pending commands fail with `why`.
     pub fn forget(&mut self, why: &str, out: &mut Vec<Answered>) {
-        self.travels += 1;
+        self.seek_count += 1;
         out.extend(self.cancel().into_iter().map(|id| (id, Err(why.to_owned()))));
         self.by_target.clear();
     }
@@ -179,8 +179,9 @@ impl Script {
     /// first, because a host without power does not close its connections.
     fn send_to(&mut self, time: &mut Timeline, node: &str, asking: bool) {
         let Some(running) = &mut self.running else { return };
-        let stands = self.node.as_deref() == Some(node) && time.world().client_ended(self.client).is_none();
-        if !stands {
+        let is_connected =
+            self.node.as_deref() == Some(node) && time.world().client_ended(self.client).is_none();
+        if !is_connected {
             let _ = time.act(Action::Connect { client: self.client, node: node.to_owned() });
             time.take_replies(self.client);
             self.node = Some(node.to_owned());
@@ -229,7 +230,7 @@ impl Script {
                     self.send(time);
                 }
                 Some(_) => self.give_up(time, "is loading its files".into(), out),
-                None => self.look_after(time, out),
+                None => self.check_timeout(time, out),
             }
             return;
         }
@@ -251,15 +252,15 @@ impl Script {
             self.running = None;
             return;
         }
-        self.look_after(time, out);
+        self.check_timeout(time, out);
     }
 
     /// Checks for a closed connection or a timeout, while there is no reply.
-    fn look_after(&mut self, time: &mut Timeline, out: &mut Vec<Answered>) {
+    fn check_timeout(&mut self, time: &mut Timeline, out: &mut Vec<Answered>) {
         let Some(running) = &self.running else { return };
         let waited = time.world().now_us().saturating_sub(running.asked_us);
         let waits = std::str::from_utf8(&running.args[0])
-            .is_ok_and(|name| WAITERS.iter().any(|w| w.eq_ignore_ascii_case(name)));
+            .is_ok_and(|name| BLOCKING_COMMANDS.iter().any(|w| w.eq_ignore_ascii_case(name)));
         let limit = if running.checking && self.cluster { PING_TIMEOUT_US } else { ANSWER_TIMEOUT_US };
         if let Some(error) = time.world().client_ended(self.client) {
             self.give_up(time, format!("ended the connection: {}", error.strerror()), out);

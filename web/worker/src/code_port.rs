@@ -14,13 +14,13 @@ pub fn send(request: &str) {
     }
 }
 
-/// Starts receiving the runner's replies, and calls `go_on` after each.
-pub fn listen(go_on: impl Fn() + 'static) {
+/// Starts receiving the runner's replies, and calls `on_reply` after each.
+pub fn listen(on_reply: impl Fn() + 'static) {
     let Some(port) = port() else { return };
     let on_message = Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
         if let Some(reply) = event.data().as_string() {
             vitrine_session::code::receive(&reply);
-            go_on();
+            on_reply();
         }
     });
     port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));

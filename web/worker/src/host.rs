@@ -4,7 +4,7 @@ use crate::dropped_file::DroppedFile;
 use crate::storage::keeper::{Keeper, StoreContent, Tab};
 use crate::storage::store::Store;
 use crate::storage::wait::wall_ms;
-use crate::{chance, new_engine, post};
+use crate::{new_engine, post, random_seed};
 use std::cell::RefCell;
 use std::rc::Rc;
 use vitrine_files::incoming::Brought;
@@ -13,7 +13,7 @@ use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker, ToEngine, ToHost, WaitingCode};
 use vitrine_session::code;
 use vitrine_session::engine::{Engine, Flow};
-use vitrine_session::files::{BroughtFiles, FilesProgress, GONE};
+use vitrine_session::files::{FileImport, FilesProgress, GONE};
 use vitrine_session::storage::backup;
 use vitrine_session::storage::records::Records;
 use wasm_bindgen_futures::spawn_local;
@@ -69,7 +69,7 @@ pub struct Host {
     keeper: Keeper,
     candidate: Option<LoadingWorld>,
     /// The import in progress.
-    files: Option<BroughtFiles>,
+    files: Option<FileImport>,
     /// A pending request to restore the previous cluster: its ID, and the slot for the records.
     before: Option<(u32, PendingRecords)>,
     /// Whether the page has drawn the last frame. The display sets the pace: with the worker's own timer,
@@ -105,7 +105,7 @@ impl Host {
                     engine = Some(restored);
                     keeper.restored(*stored);
                 }
-                Err(why) => keeper.spare(why),
+                Err(why) => keeper.leave_untouched(why),
             }
         }
         let mut engine = match engine {
@@ -135,7 +135,7 @@ impl Host {
     /// Handles a message from the page, with its attached files.
     pub fn handle(&mut self, message: ToHost, files: Vec<File>) {
         match message {
-            ToHost::Bring { paths, wall_us } => self.bring(&paths, files, wall_us.max(0.0) as u64),
+            ToHost::Bring { paths, wall_us } => self.start_import(&paths, files, wall_us.max(0.0) as u64),
             ToHost::PlanFiles(plan) => {
                 if let Some(files) = &mut self.files {
                     files.plan(plan);
@@ -148,7 +148,7 @@ impl Host {
                     self.refuse_files(id, why);
                 }
             }
-            ToHost::PutFilesAway => self.put_files_away(),
+            ToHost::PutFilesAway => self.cancel_import(),
             ToHost::Drawn => {
                 self.drawn = true;
                 self.slice(FRAME_SLICE_MS);
@@ -156,18 +156,18 @@ impl Host {
             }
             ToHost::Backup { id } => self.ask_store(id, |store| async move { save(&store).await }),
             ToHost::Before { id } => self.ask_store(id, |store| async move {
-                let meta = store.meta_before().await?;
+                let meta = store.previous_meta().await?;
                 Ok(meta.map(|meta| meta.describe()).unwrap_or_default())
             }),
-            ToHost::BringBack { id } => self.bring_back(id),
+            ToHost::BringBack { id } => self.restore_previous(id),
             ToHost::LeaveLesson { id } => self.leave_lesson(id),
             ToHost::TakePlace { id } => {
-                let result = self.keeper.take_place().map(|()| Answer::Done);
+                let result = self.keeper.allow_overwrite().map(|()| Answer::Done);
                 post(&FromWorker::Answer { id, result });
             }
             ToHost::Reset { id, seed } => self.replace_or_refuse(id, new_engine(seed.as_deref())),
             ToHost::Open { id, text, wait } => {
-                let opened = if backup::is_one(&text) {
+                let opened = if backup::is_backup(&text) {
                     Engine::open_backup(&text)
                 } else {
                     Engine::open(&text, wait)
@@ -189,7 +189,7 @@ impl Host {
     }
 
     /// Forwards a message to the engine of the displayed world.
-    pub fn pass_on(&mut self, message: ToEngine) {
+    pub fn forward(&mut self, message: ToEngine) {
         let flow = self.engine.handle(message);
         self.follow(flow);
         self.flush();
@@ -208,8 +208,8 @@ impl Host {
             (self.watches, self.own) = (false, None);
             self.keeper.replace();
         }
-        if self.engine.take_ended_way() {
-            self.show();
+        if self.engine.take_fast_forward_ended() {
+            self.send_frame();
         }
         for message in self.engine.take_out() {
             post(&message);
@@ -234,14 +234,14 @@ impl Host {
     }
 
     /// Starts reading the previous cluster, which then replaces this one.
-    fn bring_back(&mut self, id: u32) {
+    fn restore_previous(&mut self, id: u32) {
         let read = PendingRecords::default();
         match self.keeper.store() {
             None => *read.borrow_mut() = Some(Err("This tab cannot use the browser's storage.".into())),
             Some(store) => {
                 let read = read.clone();
                 spawn_local(async move {
-                    let records = store.read_before().await;
+                    let records = store.read_previous().await;
                     *read.borrow_mut() = Some(records);
                 });
             }
@@ -249,7 +249,7 @@ impl Host {
         self.before = Some((id, read));
     }
 
-    fn take_before(&mut self) {
+    fn poll_previous(&mut self) {
         let Some((id, read)) = &self.before else { return };
         let Some(records) = read.borrow_mut().take() else { return };
         let id = *id;
@@ -274,7 +274,7 @@ impl Host {
         if self.own.is_none() {
             self.own = Some(Box::new(before));
         }
-        self.begun(id);
+        self.announce_world(id);
     }
 
     /// Returns to the user's own cluster.
@@ -284,7 +284,7 @@ impl Host {
                 self.engine.hand_over(&mut own);
                 self.engine = *own;
                 self.engine.end_lesson();
-                self.begun(id);
+                self.announce_world(id);
                 post(&FromWorker::Lesson(None));
             }
             None => {
@@ -295,7 +295,7 @@ impl Host {
     }
 
     /// Announces the newly displayed world to the page, and responds to `id`.
-    fn begun(&mut self, id: u32) {
+    fn announce_world(&mut self, id: u32) {
         self.watches = self.engine.cover().is_some();
         self.engine.show_all();
         post(&FromWorker::Boot(Box::new(self.engine.boot())));
@@ -318,19 +318,19 @@ impl Host {
         post(&FromWorker::Boot(Box::new(self.engine.boot())));
         // The response closes the dialog. Send a frame first, so that the next click cannot target a node of
         // the old world.
-        self.show();
+        self.send_frame();
         post(&FromWorker::Answer { id, result: Ok(Answer::Done) });
     }
 
     /// Starts an import.
-    fn bring(&mut self, paths: &[String], files: Vec<File>, wall_us: u64) {
-        self.put_files_away();
+    fn start_import(&mut self, paths: &[String], files: Vec<File>, wall_us: u64) {
+        self.cancel_import();
         let brought = paths.iter().zip(files).map(|(path, file)| {
             let file = DroppedFile::new(file)?;
             Ok(Brought::from_source(path, Rc::new(file)))
         });
         match brought.collect::<Result<Vec<Brought>, String>>() {
-            Ok(files) => self.files.insert(BroughtFiles::new(files, wall_us)).offer_to(self.engine.world()),
+            Ok(files) => self.files.insert(FileImport::new(files, wall_us)).offer_to(self.engine.world()),
             Err(why) => {
                 let state = FilesState { wrong: why, ..FilesState::default() };
                 post(&FromWorker::Files(Box::new(state)));
@@ -340,7 +340,7 @@ impl Host {
 
     fn open_files(&mut self, id: u32, offer: usize) {
         let opened = match &mut self.files {
-            Some(files) => files.open(id, offer, chance()),
+            Some(files) => files.open(id, offer, random_seed()),
             None => Err(GONE.into()),
         };
         match opened {
@@ -361,7 +361,7 @@ impl Host {
         post(&FromWorker::Answer { id, result: Err(why) });
     }
 
-    fn put_files_away(&mut self) {
+    fn cancel_import(&mut self) {
         self.files = None;
         if let Some(LoadingWorld { id, .. }) = self.candidate.take() {
             post(&FromWorker::Answer { id, result: Err("It was stopped.".into()) });
@@ -420,13 +420,13 @@ impl Host {
 
     /// Runs one slice of work. Returns true if more work is ready.
     pub fn slice(&mut self, budget_ms: f64) -> bool {
-        self.take_before();
+        self.poll_previous();
         let reads = self.read_candidate(budget_ms) | self.read_files(budget_ms);
         let was_starting = self.engine.starting();
         let more = self.engine.advance(&wall_ms, budget_ms) || reads;
         if was_starting && !self.engine.starting() {
             // Send a frame now, even if the page is still drawing, and before the first commit.
-            self.show();
+            self.send_frame();
         }
         let waiting = code::take_waiting();
         if waiting != self.waiting_code {
@@ -437,7 +437,7 @@ impl Host {
             Some(own) => {
                 self.keeper.keep(own);
                 // A lesson's world is not stored, so its replies wait for no commit.
-                self.engine.go_without_storage();
+                self.engine.skip_storage();
             }
             None => self.keeper.keep(&mut self.engine),
         }
@@ -450,7 +450,7 @@ impl Host {
             () => FRAME_MS,
         };
         if now - self.frame_ms >= every {
-            self.show();
+            self.send_frame();
         }
         if now - self.storage_ms >= STORAGE_MS {
             self.storage_ms = now;
@@ -460,7 +460,7 @@ impl Host {
     }
 
     /// Sends a frame, if anything has changed.
-    fn show(&mut self) {
+    fn send_frame(&mut self) {
         self.frame_ms = wall_ms();
         if let Some(frame) = self.engine.frame() {
             self.drawn = false;

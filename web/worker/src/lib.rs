@@ -26,7 +26,7 @@ use web_sys::{DedicatedWorkerGlobalScope, File, MessageChannel, MessageEvent, Me
 /// The maximum length of a slice, in milliseconds.
 const SLICE_MS: f64 = 8.0;
 /// How long the worker sleeps when it is idle, in milliseconds.
-const REST_MS: i32 = 8;
+const IDLE_MS: i32 = 8;
 
 thread_local! {
     /// The port that schedules the next slice without delay, after any queued messages.
@@ -46,7 +46,7 @@ pub(crate) fn post(message: &FromWorker) {
 }
 
 /// Splits what the page posted into the message's buffer and the files that came with it.
-fn apart(data: JsValue) -> (JsValue, Vec<File>) {
+fn split_files(data: JsValue) -> (JsValue, Vec<File>) {
     match data.dyn_ref::<Array>() {
         None => (data, Vec::new()),
         Some(parts) => (parts.get(0), parts.iter().skip(1).filter_map(|part| part.dyn_into().ok()).collect()),
@@ -60,7 +60,7 @@ fn received(data: &JsValue) -> Result<ToWorker, String> {
 }
 
 /// Returns a random seed. This is the worker's only source of randomness.
-pub(crate) fn chance() -> u64 {
+pub(crate) fn random_seed() -> u64 {
     let mut bytes = [0; 4];
     match getrandom::fill(&mut bytes) {
         Ok(()) => vitrine_session::engine::fresh_seed(bytes),
@@ -84,7 +84,7 @@ pub fn run() {
     let on_message = {
         let host = host.clone();
         Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
-            let (data, files) = apart(event.data());
+            let (data, files) = split_files(event.data());
             match received(&data) {
                 Ok(message) => deliver(&host, message, files),
                 Err(error) => {
@@ -110,7 +110,7 @@ fn deliver(shared: &SharedState, message: ToWorker, files: Vec<File>) {
         (ToWorker::Ping(n), _) => post(&FromWorker::Pong(n)),
         (message, WorkerState::Early(waiting)) => waiting.push((message, files)),
         (ToWorker::Host(message), WorkerState::Running(host)) => host.handle(message, files),
-        (ToWorker::Engine(message), WorkerState::Running(host)) => host.pass_on(message),
+        (ToWorker::Engine(message), WorkerState::Running(host)) => host.forward(message),
     }
 }
 
@@ -124,7 +124,7 @@ fn begin(shared: SharedState, start: Start) {
                         deliver(&shared, message, files);
                     }
                 }
-                clockwork(shared);
+                run_loop(shared);
             }
             Err(cause) => post(&FromWorker::Fatal { cause }),
         }
@@ -132,7 +132,7 @@ fn begin(shared: SharedState, start: Start) {
 }
 
 /// Runs slices forever: back to back while there is work, otherwise after a short sleep.
-fn clockwork(shared: SharedState) {
+fn run_loop(shared: SharedState) {
     let Ok(channel) = MessageChannel::new() else {
         post(&FromWorker::Fatal { cause: "This browser has no MessageChannel.".into() });
         return;
@@ -167,7 +167,7 @@ fn schedule(at_once: bool) {
     } else {
         REST.with(|rest| {
             if let Some(function) = &*rest.borrow() {
-                let _ = scope().set_timeout_with_callback_and_timeout_and_arguments_0(function, REST_MS);
+                let _ = scope().set_timeout_with_callback_and_timeout_and_arguments_0(function, IDLE_MS);
             }
         });
     }
@@ -175,5 +175,5 @@ fn schedule(at_once: bool) {
 
 /// Creates the engine for a new cluster.
 pub(crate) fn new_engine(seed: Option<&str>) -> Result<Engine, String> {
-    Engine::new(seed.map_or_else(chance, vitrine_protocol::shared::seeds::seed_of))
+    Engine::new(seed.map_or_else(random_seed, vitrine_protocol::shared::seeds::seed_of))
 }

@@ -57,7 +57,7 @@ impl Next {
         let may_come = state.foresees || state.waiting.is_some_and(|waiting| waiting.foreseen);
         let hinted = step.line_to_run(&state.tasks, true);
         let is_left_open = !step.leads_to(check) || (hinted.is_some() && !may_come);
-        if is_left_open && !step.judges_the_way(check) {
+        if is_left_open && !step.checks_the_method(check) {
             let has_hinted_lines =
                 step.tasks.iter().any(|task| matches!(task, Task::Line(line) if line.hinted));
             let takes_time = matches!(&step.tasks[check], Task::Check(check) if check.takes_time());
@@ -192,7 +192,7 @@ impl LessonStep {
 
     /// Returns true if a task checks how a goal was reached: it follows another check, and has to stay true
     /// from then on.
-    pub fn judges_the_way(&self, task: usize) -> bool {
+    pub fn checks_the_method(&self, task: usize) -> bool {
         let [.., Task::Check(_), Task::Check(check)] = &self.tasks[..=task] else { return false };
         check.expect.for_us.is_some() && check.expect.within_us.is_none() && !self.leads_to(task)
     }

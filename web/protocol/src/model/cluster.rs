@@ -163,7 +163,7 @@ impl Cluster {
 
     /// Returns true if `other` differs in more than counters: in its nodes, their roles, zones or faults.
     /// Under load the counters change with every frame, while these change rarely.
-    pub fn is_otherwise(&self, other: &Cluster) -> bool {
+    pub fn differs_structurally(&self, other: &Cluster) -> bool {
         let alike = |(a, b): (&Node, &Node)| {
             let same_process = (a.process, a.process_since_us) == (b.process, b.process_since_us);
             let same_role = (a.master, a.replica_of, a.shard, a.isolated)
@@ -306,7 +306,7 @@ mod tests {
         };
         let mut new = old.clone();
         (new.nodes[0].keys, new.nodes[1].offset, new.epoch) = (7, 99, 3);
-        assert!(!old.is_otherwise(&new));
+        assert!(!old.differs_structurally(&new));
         let changes: [fn(&mut Cluster); 5] = [
             |c| c.nodes[1].process = Process::Paused,
             |c| c.nodes[1].master = true,
@@ -317,7 +317,7 @@ mod tests {
         for change in changes {
             let mut new = old.clone();
             change(&mut new);
-            assert!(old.is_otherwise(&new));
+            assert!(old.differs_structurally(&new));
         }
     }
 

@@ -111,7 +111,7 @@ pub struct Time {
     /// All runs, oldest first.
     pub runs: Vec<Run>,
     /// The number of jumps in time.
-    pub travels: u64,
+    pub seek_count: u64,
 }
 
 /// A run: a starting point and the actions since.

@@ -84,6 +84,6 @@ pub enum TapeMark {
     Up,
     /// Became replica.
     DownRole,
-    /// Anything else that was done: the row of the menus that does it ([`crate::faults::row_with`]), if one does.
+    /// Any other action, with the index of its menu row ([`crate::faults::row_with`]) if it has one.
     Other(Option<u8>),
 }

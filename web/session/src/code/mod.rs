@@ -65,7 +65,7 @@ pub fn connect(send: fn(&str)) {
 
 /// Takes a reply from the runner.
 pub fn receive(reply: &str) {
-    STATE.with_borrow_mut(|state| state.hear(reply));
+    STATE.with_borrow_mut(|state| state.on_reply(reply));
 }
 
 fn request(turn: &Turn<'_>, has_session: bool) -> String {
@@ -99,7 +99,7 @@ impl State {
             match SEND.get() {
                 Some(send) => send(&request),
                 #[cfg(any(test, feature = "testing"))]
-                None => self.hear(&in_node::exchange(&request)),
+                None => self.on_reply(&in_node::exchange(&request)),
                 #[cfg(not(any(test, feature = "testing")))]
                 None => {}
             }
@@ -114,7 +114,7 @@ impl State {
         self.allowed.contains(code)
     }
 
-    fn hear(&mut self, reply: &str) {
+    fn on_reply(&mut self, reply: &str) {
         let Ok(Reply { key, answer }) = serde_json::from_str(reply) else { return };
         let Some(key) = u64::from_str_radix(&key, 16).ok().filter(|key| self.asked.remove(key)) else {
             return;

@@ -4,7 +4,7 @@
 //! An opened world *waits*: nothing happens until the user resumes time. The header is stored as text with
 //! the files in browser storage, so that a reload knows which setup they belong to.
 
-use super::lines::in_short;
+use super::lines::abbreviate;
 use super::{CLUSTER_TAB, Engine, FastForward, Images};
 use crate::cluster_snapshot::Gatherer;
 use crate::memory::Memory;
@@ -28,7 +28,7 @@ use vitrine_protocol::shared::words;
 use vitrine_protocol::{TermEntry, TermKind};
 
 /// The prefix of a scenario in a URL.
-const IN_ADDRESS: &str = "#s=";
+const URL_PREFIX: &str = "#s=";
 /// If a script executes more commands than this in one batch, they are not shown.
 const SHOWN_MAX: usize = 32;
 const OTHER_HASH: &str =
@@ -74,7 +74,7 @@ pub(super) struct Opened {
 pub(super) fn read(text: &str) -> Result<Opened, String> {
     // Editors on Windows add a byte-order mark.
     let text = text.trim_start_matches('\u{feff}').trim();
-    let link = match text.split_once(IN_ADDRESS) {
+    let link = match text.split_once(URL_PREFIX) {
         Some((_, link)) => Some(link),
         None => (!text.is_empty() && !text.contains(|c: char| c.is_whitespace() || c == '"')).then_some(text),
     };
@@ -91,7 +91,7 @@ pub(super) fn read(text: &str) -> Result<Opened, String> {
     let warning =
         if other_engine { " Another version of the engine made it: it may run differently." } else { "" };
     Ok(Opened {
-        text: format!("{}{warning}", told(from, &scenario)),
+        text: format!("{}{warning}", describe(from, &scenario)),
         scenario,
         linked: link.is_some(),
         other_engine,
@@ -114,7 +114,7 @@ pub(super) fn hash_of(outcome: Outcome) -> Result<String, String> {
 }
 
 /// `From a link: "A master fails", seed 00000007, 14 actions.`
-fn told(from: &str, scenario: &Scenario) -> String {
+fn describe(from: &str, scenario: &Scenario) -> String {
     let acts = |step: &&TimedCommand| matches!(step.what, Command::Act(_) | Command::Say { .. });
     let actions = words::count(scenario.steps.iter().filter(acts).count(), "action", "actions");
     let title = if scenario.title.is_empty() { String::new() } else { format!("{}, ", scenario.title) };
@@ -166,7 +166,7 @@ impl Engine {
             engine.begin.last_lines = last_lines(&scenario);
             engine.begin.failed_test = scenario.title;
             // The fast-forward ends when the script does.
-            engine.set_out(FastForward::to(TIME_US_MAX));
+            engine.start_fast_forward(FastForward::to(TIME_US_MAX));
         }
         Ok(engine)
     }
@@ -189,7 +189,7 @@ impl Engine {
     }
 
     /// Marks this world as imported from files, and prints the notes about them in the cluster's terminal.
-    pub fn is_of_files(&mut self, opened: String, notes: impl Iterator<Item = String>) {
+    pub fn mark_imported(&mut self, opened: String, notes: impl Iterator<Item = String>) {
         self.begin.opened = opened;
         notes.for_each(|note| self.note(CLUSTER_TAB, note));
     }
@@ -302,7 +302,7 @@ impl Engine {
             return Ok(scenario.to_text());
         }
         let link = scenario.to_link().map_err(|error| error.to_string())?;
-        Ok(format!("{IN_ADDRESS}{link}"))
+        Ok(format!("{URL_PREFIX}{link}"))
     }
 
     /// Returns true if the world is ready to show: the cluster is up or, without a cluster, the nodes have
@@ -325,18 +325,18 @@ impl Engine {
             return self.time.run_until_or_events(until_us, events_max);
         };
         let progress = script.go_on(&mut self.time, &mut self.terminals.console, until_us, events_max);
-        self.tell();
+        self.report_script_progress();
         let reached = progress.reached && self.now_us() >= until_us && !self.world().waits_for_app();
         Progress { reached, ..progress }
     }
 
     /// Returns true if scenario commands remain.
-    pub(super) fn plays(&self) -> bool {
+    pub(super) fn has_script(&self) -> bool {
         self.begin.script.is_some()
     }
 
     /// Prints the script's executed commands, failed expectations and final result in the cluster's terminal.
-    fn tell(&mut self) {
+    fn report_script_progress(&mut self) {
         let Some(script) = &self.begin.script else { return };
         if self.lesson.is_some() {
             // A lesson's setup commands are not shown.
@@ -382,15 +382,15 @@ impl Engine {
             self.begin.replayed = script.opened().to_vec();
         }
         if script.is_over() {
-            let ending = ending(script, failed);
+            let final_message = final_message(script, failed);
             let went_well = failed == 0 && script.refused().is_none();
-            let trouble = if went_well { String::new() } else { ending.text.clone() };
+            let trouble = if went_well { String::new() } else { final_message.text.clone() };
             if is_failed_test {
                 entries.append(&mut self.begin.last_lines);
-                entries.extend((!went_well).then_some(ending));
+                entries.extend((!went_well).then_some(final_message));
                 entries.push(TermEntry::own(TermKind::Error, self.begin.failed_test.clone()));
             } else {
-                entries.push(ending);
+                entries.push(final_message);
             }
             // A recorded run pauses at its end, so that the final state can be inspected.
             let recorded = script.steps().last().is_some_and(expects_hash);
@@ -426,7 +426,7 @@ fn entries_of(line: &Command, whom: impl Fn(u32) -> String) -> Vec<TermEntry> {
             let commands = show_requests(bytes).into_iter().take(SHOWN_MAX);
             commands.map(|command| TermEntry::typed(format!("{}> ", whom(*client)), command)).collect()
         }
-        _ => vec![TermEntry::typed(PREFIX, in_short(line).unwrap_or_else(|| line.to_string()))],
+        _ => vec![TermEntry::typed(PREFIX, abbreviate(line).unwrap_or_else(|| line.to_string()))],
     }
 }
 
@@ -459,7 +459,7 @@ fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
 }
 
 /// Returns the final message of a script. `failed` is the number of failed expectations.
-fn ending(script: &Script, failed: usize) -> TermEntry {
+fn final_message(script: &Script, failed: usize) -> TermEntry {
     if let Some(refused) = script.refused() {
         let text = format!("The scenario stopped at `{}`: {}", refused.line, refused.why);
         return TermEntry::own(TermKind::Error, text);

@@ -5,7 +5,7 @@
 //! the user takes over. Only then does the host store this world in place of the user's own.
 
 use super::begin::read;
-use super::pace::EVENTS_PER_LOOK;
+use super::pace::EVENTS_PER_BATCH;
 use super::{CLUSTER_TAB, Engine, Flow};
 use crate::scout::Scout;
 use std::mem::take;
@@ -100,14 +100,14 @@ impl Engine {
 
     /// Advances the run towards the start of playback, and the scout ahead of it, while there is time.
     /// Returns true if work remains.
-    pub(super) fn work_on_cover(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+    pub(super) fn poll_cover(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         loop {
             let wound = self.is_winding() && self.wind();
             let Some(covered) = &mut self.covered else { return false };
             if !wound {
-                covered.scout.go_on();
+                covered.scout.advance();
             }
-            let looking = covered.scout.is_looking();
+            let looking = covered.scout.is_running();
             let more = wound || looking;
             if !more || !has_time() {
                 let due = !looking || self.pace.last_wall_ms >= Some(covered.told_ms + TELL_EVERY_MS);
@@ -135,10 +135,10 @@ impl Engine {
             // Use short steps during startup: an idle server has few events, and is ready long before a batch
             // ends.
             let step_us = if self.starting() { self.now_us() + BOOT_US } else { until_us };
-            self.pass(until_us.min(step_us), EVENTS_PER_LOOK);
+            self.pass(until_us.min(step_us), EVENTS_PER_BATCH);
             self.after_events();
         } else if start.is_some() {
-            self.start_watching(if has_something && self.plays() {
+            self.start_watching(if has_something && self.has_script() {
                 Watching::Ready
             } else {
                 Watching::Nothing
@@ -178,7 +178,7 @@ impl Engine {
             self.answer_when_ready(id);
         }
         match watching {
-            Watching::Winding if has_something && self.plays() => self.start_watching(Watching::Playing),
+            Watching::Winding if has_something && self.has_script() => self.start_watching(Watching::Playing),
             Watching::Winding | Watching::Nothing => self.uncover(),
             Watching::Ready => self.change_cover(|cover| cover.watching = Watching::Playing),
             Watching::Over if self.pace.playing => self.uncover(),
@@ -230,13 +230,13 @@ impl Engine {
                     (new.cover.outline, new.scout, new.again) = (old.cover.outline, old.scout, true);
                     new.ready = old.ready;
                 }
-                self.begin_anew(engine);
+                self.replace_with(engine);
             }
         }
     }
 
     /// Replaces this engine, keeping its speed and jobs.
-    fn begin_anew(&mut self, engine: Engine) {
+    fn replace_with(&mut self, engine: Engine) {
         let mut old = std::mem::replace(self, engine);
         (self.out, self.jobs, self.pace.speed) = (old.take_out(), take(&mut old.jobs), old.pace.speed);
         self.out.push(FromWorker::Boot(Box::new(self.boot())));
@@ -270,7 +270,7 @@ impl Engine {
                         | T::WriteLesson { .. }
                 ) {
                     unplayed.pending.paused_by_page = self.pending.paused_by_page;
-                    self.begin_anew(unplayed);
+                    self.replace_with(unplayed);
                     return self.handle(message);
                 }
                 unplayed.pace.speed = self.pace.speed;

@@ -65,7 +65,7 @@ impl Engine {
     }
 
     /// Returns true if the zones have changed. They are stored in the header, so no disk change reveals that.
-    fn has_other_zones(&mut self) -> bool {
+    fn zones_changed(&mut self) -> bool {
         let actions = self.world().actions().len();
         let are_other = self.durable.zones.1 != actions && self.durable.zones.0 != self.world().zones();
         if !are_other {
@@ -79,7 +79,7 @@ impl Engine {
         if self.durable.recording {
             self.durable.add(self.time.take_durable_changes());
         }
-        !self.durable.changes.is_empty() || (self.durable.recording && self.has_other_zones())
+        !self.durable.changes.is_empty() || (self.durable.recording && self.zones_changed())
     }
 
     /// Returns true if so much has changed that the next commit should not wait.
@@ -88,7 +88,7 @@ impl Engine {
     }
 
     /// Skips storage for everything since the last call: releases all replies and drops the changes.
-    pub fn go_without_storage(&mut self) {
+    pub fn skip_storage(&mut self) {
         self.take_changes();
         self.release(u64::MAX);
     }

@@ -1,7 +1,7 @@
 //! Commands that a panel types into a node's terminal. The scenario command returns at once, but the reply
 //! arrives later in a terminal that the user may not see. So the result is also reported to the panel.
 
-use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
+use super::{CLUSTER_TAB, Engine, INTERRUPTED_BY_SEEK};
 use vitrine_core::resp::Value;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
@@ -26,7 +26,7 @@ impl AwaitedReply {
 
     /// Handles terminal output. If it ends the awaited command, returns the reply or the terminal's error
     /// message.
-    fn hear(&mut self, terminal: u32, line: &TermLine) -> Option<Result<Value, String>> {
+    fn on_output(&mut self, terminal: u32, line: &TermLine) -> Option<Result<Value, String>> {
         if self.terminal != terminal {
             return None;
         }
@@ -77,10 +77,10 @@ impl Engine {
     }
 
     /// Handles terminal output, and responds to the edit that it completes.
-    pub(super) fn hear_edits(&mut self, terminal: u32, line: &TermLine) {
+    pub(super) fn poll_edits(&mut self, terminal: u32, line: &TermLine) {
         let mut ended = None;
         self.edits.retain_mut(|(id, awaited)| {
-            let reply = awaited.hear(terminal, line).filter(|_| ended.is_none());
+            let reply = awaited.on_output(terminal, line).filter(|_| ended.is_none());
             let over = reply.is_some();
             ended = ended.take().or(reply.map(|reply| (*id, reply)));
             !over
@@ -97,9 +97,9 @@ impl Engine {
     }
 
     /// Fails all pending edits after a jump in time, because their replies will never arrive.
-    pub(super) fn forget_edits(&mut self) {
+    pub(super) fn cancel_edits(&mut self) {
         for (id, _) in std::mem::take(&mut self.edits) {
-            self.answer(id, Err(TAKEN_AWAY.into()));
+            self.answer(id, Err(INTERRUPTED_BY_SEEK.into()));
         }
     }
 }

@@ -11,7 +11,7 @@ use vitrine_protocol::model::{Cluster, Frame, Phase, TapeItem, Time};
 /// change with every event, and nobody can read them sixty times a second.
 const REFRESH_MS: f64 = 100.0;
 /// The same for a large cluster, where a refresh takes several milliseconds.
-const CROWD_REFRESH_MS: f64 = 300.0;
+const LARGE_CLUSTER_REFRESH_MS: f64 = 300.0;
 
 /// The time state that every frame carries.
 #[derive(PartialEq)]
@@ -57,7 +57,7 @@ pub(super) struct Sent {
 
 impl Sent {
     /// Handles a jump in time: the timeline and the nodes are sent again.
-    pub fn travelled(&mut self, last_record: u64) {
+    pub fn reset_after_seek(&mut self, last_record: u64) {
         (self.tape_reset, self.tape_len, self.cluster) = (true, 0, None);
         self.last_record = last_record;
     }
@@ -73,10 +73,10 @@ impl Engine {
     /// Returns the changes since the last frame, if any.
     pub fn frame(&mut self) -> Option<Frame> {
         // While time is paused, an action may still have satisfied a lesson's check.
-        self.look_at_lesson();
+        self.update_lesson();
         let time = self.time_view();
-        let cluster = self.refresh_due(time.travels).then(|| Memory::cluster(self.time.world()));
-        let tape = self.new_on_tape();
+        let cluster = self.refresh_due(time.seek_count).then(|| Memory::cluster(self.time.world()));
+        let tape = self.new_timeline_items();
         let (messages, dropped, traffic) = self.packets();
         let world = self.time.world();
         let clock = FrameClock {
@@ -94,7 +94,7 @@ impl Engine {
             return None;
         }
         if let Some(cluster) = &cluster {
-            self.tell_of_nodes();
+            self.send_nodes_if_changed();
             self.sent.cluster = Some(cluster.clone());
         }
         let frame = Frame {
@@ -117,7 +117,7 @@ impl Engine {
     }
 
     /// Resends the nodes' configurations if the set of nodes has changed.
-    fn tell_of_nodes(&mut self) {
+    fn send_nodes_if_changed(&mut self) {
         let world = self.time.world();
         let seen = std::mem::replace(&mut self.sent.actions, world.actions().len());
         let changes_nodes = |record: &ActionRecord| {
@@ -134,7 +134,7 @@ impl Engine {
     }
 
     /// Returns the timeline items added since the last frame.
-    fn new_on_tape(&mut self) -> Vec<TapeItem> {
+    fn new_timeline_items(&mut self) -> Vec<TapeItem> {
         let memory = Memory::of(self.time.world());
         let known = std::mem::replace(&mut self.sent.tape_len, memory.tape_len());
         memory.tape_after(known).cloned().collect()
@@ -143,18 +143,19 @@ impl Engine {
     /// Returns true if this frame should refresh the nodes: periodically while time runs, on any change while
     /// it is paused, and right after an action. A large cluster is slow to refresh, so it always waits for
     /// the interval while time runs.
-    fn refresh_due(&mut self, travels: u64) -> bool {
+    fn refresh_due(&mut self, seek_count: u64) -> bool {
         let world = self.time.world();
         let many = crowd(world.setup().nodes.len());
         let now = Refresh {
             wall_ms: self.pace.last_wall_ms.unwrap_or(0.0),
             events: world.events(),
             now_us: world.now_us(),
-            done: (world.actions().len(), travels, self.starting()),
+            done: (world.actions().len(), seek_count, self.starting()),
         };
         let due = self.sent.cluster.is_none()
             || self.sent.refresh.is_none_or(|last| {
-                let waited = now.wall_ms - last.wall_ms >= if many { CROWD_REFRESH_MS } else { REFRESH_MS };
+                let waited =
+                    now.wall_ms - last.wall_ms >= if many { LARGE_CLUSTER_REFRESH_MS } else { REFRESH_MS };
                 let changed = (last.events, last.now_us, last.done) != (now.events, now.now_us, now.done);
                 changed && (waited || !self.pace.playing || (!many && last.done != now.done))
             });

@@ -1,8 +1,8 @@
 //! Background jobs, each in a separate world: scenarios for scripts, runbook checks, and lesson validation.
 
 use super::lesson::confs;
-use super::lesson::trial::{Trial, Way};
-use super::pace::EVENTS_PER_LOOK;
+use super::lesson::trial::{Strategy, Trial};
+use super::pace::EVENTS_PER_BATCH;
 use super::{Engine, begin};
 use crate::code;
 use vitrine_core::sim::scenario::Player;
@@ -56,10 +56,10 @@ impl Job {
     }
 
     /// Runs while there is time. Returns the result once the job has finished.
-    fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Answer, String>> {
+    fn poll(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Answer, String>> {
         match &mut self.what {
             JobKind::Scenario(player) => {
-                while !player.go_on(EVENTS_PER_LOOK) && has_time() {}
+                while !player.go_on(EVENTS_PER_BATCH) && has_time() {}
                 player.is_over().then(|| begin::hash_of(player.outcome()).map(Answer::Hash))
             }
             JobKind::Runbook(check, _) => loop {
@@ -69,10 +69,10 @@ impl Job {
                 }
             },
             JobKind::Trial(trial) => {
-                trial.go_on(has_time).then(|| Ok(Answer::Said(trial.findings.join("\n"))))
+                trial.poll(has_time).then(|| Ok(Answer::Said(trial.findings.join("\n"))))
             }
             JobKind::Lesson { engine, cause, may_ask } => loop {
-                if let Some(result) = engine.lesson_arrived() {
+                if let Some(result) = engine.lesson_setup_result() {
                     return Some(Ok(Answer::Said(
                         result.err().map(|why| cause.take().unwrap_or(why)).unwrap_or_default(),
                     )));
@@ -86,8 +86,8 @@ impl Job {
                     return None;
                 }
                 if *may_ask {
-                    engine.go_on_alone();
-                } else if code::would_ask(|| engine.go_on_alone()) {
+                    engine.advance_in_background();
+                } else if code::would_ask(|| engine.advance_in_background()) {
                     return Some(Ok(Answer::Said(String::new())));
                 }
             },
@@ -127,11 +127,11 @@ impl Engine {
         }
     }
 
-    /// Tests a lesson with every strategy in [`Way::all`].
+    /// Tests a lesson with every strategy in [`Strategy::all`].
     pub(super) fn try_lesson(&mut self, id: u32, text: &str) {
         match Lesson::parse(text) {
             Ok(lesson) => {
-                let trial = Trial::new(lesson.clone(), Way::all(&lesson));
+                let trial = Trial::new(lesson.clone(), Strategy::all(&lesson));
                 self.jobs.push_back(Job { id, what: JobKind::Trial(Box::new(trial)) });
             }
             Err(problem) => self.answer(id, Ok(Answer::Said(problem.to_string()))),
@@ -165,17 +165,17 @@ impl Engine {
     }
 
     /// Runs one batch of events in a background world, and discards its output.
-    pub fn go_on_alone(&mut self) {
+    pub fn advance_in_background(&mut self) {
         self.advance(&|| 0.0, 0.0);
         self.release(u64::MAX);
         self.take_out();
     }
 
     /// Advances the first job. Returns true if there was one.
-    pub(super) fn play_jobs(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+    pub(super) fn poll_jobs(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         let Some(job) = self.jobs.front_mut() else { return false };
         let id = job.id;
-        if let Some(result) = job.go_on(has_time) {
+        if let Some(result) = job.poll(has_time) {
             self.jobs.pop_front();
             self.answer(id, result);
         } else {

@@ -17,7 +17,7 @@ use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, Candidate, Completion, Syntax, TermEntry, TermKind};
 
 /// The number of characters of code that the terminal shows.
-const CODE_LETTERS: usize = 60;
+const CODE_CHARS_MAX: usize = 60;
 
 impl Engine {
     /// Executes a command, and shows it with its result in a tab.
@@ -27,7 +27,7 @@ impl Engine {
     pub(super) fn line(&mut self, tab: u16, line: &str) -> Result<String, String> {
         let line = line.trim_start().trim_start_matches(PREFIX).trim();
         let parsed = scenario::parse_line(&scenario::with_exact_names(self.world(), line));
-        let shown = parsed.as_ref().ok().and_then(in_short).unwrap_or_else(|| line.to_owned());
+        let shown = parsed.as_ref().ok().and_then(abbreviate).unwrap_or_else(|| line.to_owned());
         self.run_shown(tab, shown, parsed.map_err(|error| refusal(line, &error)))
     }
 
@@ -37,7 +37,7 @@ impl Engine {
     /// Why an action failed. The remaining ones are skipped.
     pub fn act_all(&mut self, actions: Vec<Action>) -> Result<(), String> {
         actions.into_iter().map(Command::Act).try_for_each(|command| {
-            let shown = in_short(&command).unwrap_or_else(|| command.to_string());
+            let shown = abbreviate(&command).unwrap_or_else(|| command.to_string());
             self.run_shown(CLUSTER_TAB, shown, Ok(command)).map(drop)
         })
     }
@@ -53,10 +53,10 @@ impl Engine {
         self.print(tab, vec![TermEntry::typed(PREFIX, shown)]);
         let before = (self.time.branch(), self.time.here());
         let result = match parsed {
-            Ok(command) => self.carry_out(tab, &command).inspect(|_| {
+            Ok(command) => self.execute(tab, &command).inspect(|_| {
                 self.note_line(before, &command);
                 if let Some(lesson) = &mut self.lesson {
-                    lesson.carried_out(&command, &self.time);
+                    lesson.on_command(&command, &self.time);
                 }
             }),
             Err(why) => Err(why),
@@ -71,7 +71,7 @@ impl Engine {
     }
 
     /// Executes commands for the request `id`, and responds to it.
-    pub(super) fn line_asked(&mut self, id: u32, lines: &str) {
+    pub(super) fn run_requested_lines(&mut self, id: u32, lines: &str) {
         code::allow_typed(lines);
         self.asking = Some(id);
         let result = self.lines(CLUSTER_TAB, lines, false);
@@ -90,15 +90,15 @@ impl Engine {
         }
     }
 
-    fn carry_out(&mut self, tab: u16, command: &Command) -> Result<String, String> {
+    fn execute(&mut self, tab: u16, command: &Command) -> Result<String, String> {
         if matches!(command, Command::Act(_) | Command::Say { .. }) {
             self.take_over();
         }
         match command {
             Command::Time(time) => self.time_line(tab, time),
-            Command::Again { line } => self.again(tab, line).map(|()| String::new()),
+            Command::Again { line } => self.replay_with_command(tab, line).map(|()| String::new()),
             Command::CodeAgain { name, code } => {
-                self.again_with_code(tab, name, code).map(|()| String::new())
+                self.replay_with_code(tab, name, code).map(|()| String::new())
             }
             Command::Help { .. } => Ok(command.help_text().unwrap_or_default()),
             Command::Expect(expect) => {
@@ -114,7 +114,7 @@ impl Engine {
             Command::Act(action) => {
                 let done = self.terminals.console.carry_out(&mut self.time, command)?;
                 if matches!(action, Action::Heal { scope: Scope::Everything }) {
-                    self.queues.call_off();
+                    self.queues.cancel_all();
                 }
                 if let Action::Start { node } = action
                     && let Some(why) = self.refused(node)
@@ -124,7 +124,7 @@ impl Engine {
                 // Only a fault's number is useful to the user: a client has a name, but a fault does not.
                 let fault = done.number.filter(|_| matches!(action, Action::Fault { .. }));
                 Ok(fault
-                    .map_or_else(|| self.what_follows(action), |n| format!("Type :end {n} to undo this.")))
+                    .map_or_else(|| self.follow_up_note(action), |n| format!("Type :end {n} to undo this.")))
             }
             Command::Say { whom, .. } => {
                 if *whom == Whom::Each {
@@ -152,7 +152,7 @@ impl Engine {
     }
 
     /// Returns the note to show after an action that has no fault number.
-    fn what_follows(&self, action: &Action) -> String {
+    fn follow_up_note(&self, action: &Action) -> String {
         let world = self.world();
         let entry = |name: &str| world.node_entry(world.node_index(name)?);
         let said = match action {
@@ -183,8 +183,8 @@ impl Engine {
     fn time_line(&mut self, tab: u16, time: &TimeCommand) -> Result<String, String> {
         let now = self.now_us();
         match *time {
-            TimeCommand::RunFor { us } => self.set_out(FastForward::to(now.saturating_add(us))),
-            TimeCommand::RunUntil { us, event: None } => self.set_out(FastForward::to(us)),
+            TimeCommand::RunFor { us } => self.start_fast_forward(FastForward::to(now.saturating_add(us))),
+            TimeCommand::RunUntil { us, event: None } => self.start_fast_forward(FastForward::to(us)),
             TimeCommand::RunUntil { event: Some(_), .. } => {
                 return Err("`event` only works in scenario files. Use `step N` to run N events.".into());
             }
@@ -194,11 +194,11 @@ impl Engine {
             TimeCommand::Step { events: 1 } => self.step(),
             TimeCommand::Step { events } => {
                 let step = self.time.here().step.saturating_add(events.into());
-                self.set_out_to_step(step);
+                self.fast_forward_to_step(step);
             }
             TimeCommand::Back { events } => {
                 let step = self.time.here().step.saturating_sub(events.into());
-                self.travel(|time| time.go_to_step(step))
+                self.seek(|time| time.go_to_step(step))
                     .map_err(|_| "This is already the start of the run.")?;
             }
             TimeCommand::Goto { us } => {
@@ -211,12 +211,12 @@ impl Engine {
             }
             TimeCommand::Live => {
                 let run = self.time.branch();
-                self.travel(|time| time.go_to_branch(run, None))?;
+                self.seek(|time| time.go_to_branch(run, None))?;
             }
-            TimeCommand::Next { what } => self.set_out_to_event(tab, what),
+            TimeCommand::Next { what } => self.fast_forward_to_event(tab, what),
             TimeCommand::Last { what } => return self.back_to_event(what),
             TimeCommand::Branch { number } => {
-                self.travel(|time| time.go_to_branch(number, None))?;
+                self.seek(|time| time.go_to_branch(number, None))?;
                 return Ok(format!("This is run {number}, at {}.", words::clock_short(self.now_us())));
             }
         }
@@ -289,10 +289,10 @@ impl Engine {
 }
 
 /// Abbreviates a command that has long code, a long configuration or a file. A panel shows the full text.
-pub(super) fn in_short(command: &Command) -> Option<String> {
+pub(super) fn abbreviate(command: &Command) -> Option<String> {
     let (name, again, code) = match command {
         Command::Act(upload @ Action::Upload { body: FileBody::Bytes(bytes), .. })
-            if bytes.len() > CODE_LETTERS =>
+            if bytes.len() > CODE_CHARS_MAX =>
         {
             return Some(format!(
                 "{} # {}",
@@ -301,9 +301,9 @@ pub(super) fn in_short(command: &Command) -> Option<String> {
             ));
         }
         Command::Act(Action::AddNode { node })
-            if node.conf.as_ref().is_some_and(|conf| conf.len() > CODE_LETTERS) =>
+            if node.conf.as_ref().is_some_and(|conf| conf.len() > CODE_CHARS_MAX) =>
         {
-            let conf = node.conf.as_ref().map(|conf| words::shortened(conf, CODE_LETTERS));
+            let conf = node.conf.as_ref().map(|conf| words::shortened(conf, CODE_CHARS_MAX));
             return Some(scenario::line_of(&Action::AddNode {
                 node: Box::new(NewNode { conf, ..*node.clone() }),
             }));
@@ -312,7 +312,7 @@ pub(super) fn in_short(command: &Command) -> Option<String> {
         Command::CodeAgain { name, code } => (name, " again", code),
         _ => return None,
     };
-    let start = scenario::quote(words::shortened(code, CODE_LETTERS).as_bytes());
+    let start = scenario::quote(words::shortened(code, CODE_CHARS_MAX).as_bytes());
     Some(format!("code {}{again} {start}", scenario::show_name(name)))
 }
 

@@ -35,7 +35,7 @@ use crate::engine::frames::Sent;
 use crate::engine::pace::Pace;
 use crate::engine::readiness::Readiness;
 use crate::engine::terminals::Terminals;
-use crate::engine::travel::{FastForward, TAKEN_AWAY};
+use crate::engine::travel::{FastForward, INTERRUPTED_BY_SEEK};
 use crate::memory::Memory;
 use crate::memory::samples::Samples;
 use crate::scripts::Scripts;
@@ -86,7 +86,7 @@ pub struct Engine {
     /// The running fast-forward, if any.
     fast_forward: Option<FastForward>,
     /// Whether a fast-forward's request was answered, and its final frame has not been sent yet.
-    ended_way: bool,
+    fast_forward_ended: bool,
     terminals: Terminals,
     /// The ID of the request whose command is being executed.
     asking: Option<u32>,
@@ -141,7 +141,7 @@ impl Engine {
             covered: None,
             readiness: Readiness::default(),
             fast_forward: None,
-            ended_way: false,
+            fast_forward_ended: false,
             terminals: Terminals::new(),
             asking: None,
             queues: queue::Queues::default(),
@@ -254,7 +254,7 @@ impl Engine {
             ToEngine::RunUntil { id, until_us, relative } => {
                 self.pending.paused_by_page = false;
                 let from = if relative { self.now_us() } else { 0 };
-                self.set_out(FastForward::to(from.saturating_add(until_us)).answering(id));
+                self.start_fast_forward(FastForward::to(from.saturating_add(until_us)).answering(id));
             }
             ToEngine::Type { tab, line } => {
                 code::allow_typed(&line);
@@ -263,7 +263,7 @@ impl Engine {
                 }
             }
             ToEngine::Command { id, node, args } => self.command(id, node, args),
-            ToEngine::Line { id, line } => self.line_asked(id, &line),
+            ToEngine::Line { id, line } => self.run_requested_lines(id, &line),
             ToEngine::Quiet { id, line } => {
                 let result = self.quiet_line(&line);
                 self.answer(id, result.map(Answer::Said));
@@ -311,7 +311,7 @@ impl Engine {
             self.answer(id, Err(why));
         }
         // A lesson that has paused time lets it run for the reply.
-        self.look_at_lesson();
+        self.update_lesson();
     }
 
     pub fn state(&mut self) -> State {
@@ -327,7 +327,7 @@ impl Engine {
 
     /// Processes the effects of a batch of events: queued commands, replies, readiness and the lesson.
     fn after_events(&mut self) {
-        self.go_on_with_queues();
+        self.poll_queues();
         self.take_terminals();
         self.explain_failover();
         if self.scripts.busy() {
@@ -337,8 +337,8 @@ impl Engine {
                 self.hold(FromWorker::Answer { id, result: result.map(Answer::Reply) });
             }
         }
-        self.look_for_ready_again();
-        self.follow_lesson();
+        self.check_ready_if_due();
+        self.update_lesson_if_due();
     }
 }
 

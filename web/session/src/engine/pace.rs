@@ -1,12 +1,12 @@
 //! Advances virtual time in slices of real time, at the speed that the user chose.
 
 use super::Engine;
-use super::lesson::LOOK_US as LESSON_LOOK_US;
+use super::lesson::POLL_US as LESSON_POLL_US;
 use crate::code::until_stalled;
 use crate::device;
 
 /// The number of events between two checks of the clock, unless a script is waiting for a reply.
-pub(super) const EVENTS_PER_LOOK: u64 = 64;
+pub(super) const EVENTS_PER_BATCH: u64 = 64;
 /// The maximum wall time to catch up on, in milliseconds. The rest of a longer gap (a sleeping laptop) is
 /// skipped.
 const CATCH_UP_MS: f64 = 100.0;
@@ -52,7 +52,7 @@ impl Engine {
     pub(super) fn step(&mut self) {
         self.play(false);
         self.begin.waiting = false;
-        if self.plays() {
+        if self.has_script() {
             self.pass(u64::MAX, 1);
         } else {
             self.time.step();
@@ -70,16 +70,16 @@ impl Engine {
 
     /// Returns the number of events to run before checking the clock and replies. A script has to see each
     /// reply at once, and not at the end of a batch, when time may be paused.
-    pub(super) fn events_per_look(&self) -> u64 {
-        if self.scripts.busy() { 1 } else { EVENTS_PER_LOOK }
+    pub(super) fn events_per_batch(&self) -> u64 {
+        if self.scripts.busy() { 1 } else { EVENTS_PER_BATCH }
     }
 
     /// Recomputes the checkpoint budget periodically, because it depends on the files and the number of
     /// nodes.
-    fn limit_past(&mut self) {
+    fn update_checkpoint_budget(&mut self) {
         if self.now_us().abs_diff(self.pace.limited_us) >= LIMIT_PERIOD_US {
             self.pace.limited_us = self.now_us();
-            let limits = if self.travels() > 0 { device::limits_after_travel } else { device::limits };
+            let limits = if self.seek_count() > 0 { device::limits_after_seek } else { device::limits };
             self.time.limit_checkpoints(limits(self.world()).checkpoints_len_max);
         }
     }
@@ -87,7 +87,7 @@ impl Engine {
     /// Runs the simulation for up to `budget_ms` of wall time. Returns true if more work is ready.
     pub fn advance(&mut self, clock_ms: &dyn Fn() -> f64, budget_ms: f64) -> bool {
         self.follow_cover();
-        self.limit_past();
+        self.update_checkpoint_budget();
         self.choose_records();
         let start_ms = clock_ms();
         let last_ms = self.pace.last_wall_ms.replace(start_ms);
@@ -96,7 +96,7 @@ impl Engine {
             self.pace.pass(dt_ms, self.now_us());
         }
         let more = loop {
-            let Some(reached) = self.go_on() else { break false };
+            let Some(reached) = self.run_batch() else { break false };
             self.after_events();
             if reached {
                 // No events are left: every process has exited, so startup cannot progress.
@@ -113,26 +113,26 @@ impl Engine {
         self.resume_for_scripts(start_ms);
         let has_time = || clock_ms() - start_ms < 2.0 * budget_ms;
         let covers =
-            until_stalled(&|| clock_ms() - start_ms < budget_ms, |has_time| self.work_on_cover(has_time));
-        let foresees = self.foresee_lesson(&has_time);
-        let plays = until_stalled(&has_time, |has_time| self.play_jobs(has_time));
-        let teaches = until_stalled(&has_time, |has_time| self.play_for_teacher(has_time));
+            until_stalled(&|| clock_ms() - start_ms < budget_ms, |has_time| self.poll_cover(has_time));
+        let foresees = self.poll_forecast(&has_time);
+        let plays = until_stalled(&has_time, |has_time| self.poll_jobs(has_time));
+        let teaches = until_stalled(&has_time, |has_time| self.poll_teaching(has_time));
         covers || foresees || plays || teaches || more
     }
 
     /// Runs one batch of events towards the target time. Returns whether it was reached, or `None` while time
     /// is paused.
-    fn go_on(&mut self) -> Option<bool> {
+    fn run_batch(&mut self) -> Option<bool> {
         // Poll the app even while time is paused, so that its answer is ready for a single step.
         if self.world().waits_for_app() {
             return None;
         }
         if self.fast_forward.is_some() {
-            return Some(self.go_on_fast());
+            return Some(self.advance_fast_forward());
         }
-        if self.lesson_walks() {
+        if self.lesson_runs_fast() {
             // Automatic execution evaluates the checks as often as a learner's session does.
-            self.pass(self.now_us() + LESSON_LOOK_US, self.events_per_look());
+            self.pass(self.now_us() + LESSON_POLL_US, self.events_per_batch());
             return Some(false);
         }
         let until_us = match () {
@@ -141,6 +141,6 @@ impl Engine {
             () if self.pace.playing => self.pace.target_us as u64,
             () => return None,
         };
-        Some(self.pass(until_us, self.events_per_look()).reached)
+        Some(self.pass(until_us, self.events_per_batch()).reached)
     }
 }

@@ -10,7 +10,7 @@ use vitrine_core::sim::scenario::{Command, PREFIX, parse_line};
 use vitrine_protocol::{TermEntry, TermKind};
 
 /// The interval at which an expectation is evaluated, in virtual microseconds.
-const LOOK_US: u64 = 10_000;
+const POLL_US: u64 = 10_000;
 /// The maximum number of waiting batches.
 const QUEUES_MAX: usize = 100;
 
@@ -30,7 +30,7 @@ struct Queue {
     wait: Option<Wait>,
     /// Whether it was typed or pasted. Then only lines with [`PREFIX`] are scenario commands, and an error
     /// does not stop the batch.
-    by_hand: bool,
+    is_typed: bool,
     /// Whether any of its lines went to redis-cli.
     to_cli: bool,
 }
@@ -38,7 +38,7 @@ struct Queue {
 impl Queue {
     /// Returns true if this line of the batch goes to redis-cli.
     fn is_for_cli(&self, line: &str) -> bool {
-        self.by_hand && !line.trim_start().starts_with(PREFIX)
+        self.is_typed && !line.trim_start().starts_with(PREFIX)
     }
 }
 
@@ -50,9 +50,9 @@ pub struct Queues {
     new: Option<Wait>,
     looked_us: u64,
     /// How often the queues were cancelled.
-    called_off: u64,
+    cancel_count: u64,
     /// The number of fast-forwards started.
-    set_outs: u64,
+    fast_forward_count: u64,
 }
 
 impl Queues {
@@ -62,27 +62,27 @@ impl Queues {
     }
 
     /// Makes the current command wait for the fast-forward that it started.
-    pub fn set_out(&mut self) {
-        self.set_outs += 1;
+    pub fn note_fast_forward(&mut self) {
+        self.fast_forward_count += 1;
     }
 
     /// Cancels all waiting batches.
-    pub fn call_off(&mut self) {
+    pub fn cancel_all(&mut self) {
         self.all.clear();
-        self.called_off += 1;
+        self.cancel_count += 1;
     }
 }
 
 impl Engine {
-    /// Runs commands in order, and shows them with their results in a tab. `by_hand` means that they were
+    /// Runs commands in order, and shows them with their results in a tab. `is_typed` means that they were
     /// typed or pasted there, possibly mixed with redis-cli lines.
     ///
     /// # Errors
-    /// A command that ran immediately failed, and the rest were skipped. With `by_hand`, a failure skips
+    /// A command that ran immediately failed, and the rest were skipped. With `is_typed`, a failure skips
     /// nothing.
-    pub(super) fn lines(&mut self, tab: u16, text: &str, by_hand: bool) -> Result<String, String> {
+    pub(super) fn lines(&mut self, tab: u16, text: &str, is_typed: bool) -> Result<String, String> {
         let lines = text.lines().filter(|line| !line.trim().is_empty()).map(str::to_owned).collect();
-        let mut queue = Queue { tab, lines, wait: None, by_hand, to_cli: false };
+        let mut queue = Queue { tab, lines, wait: None, is_typed, to_cli: false };
         let said = self.run_queue(&mut queue)?;
         if queue.wait.is_some() || !queue.lines.is_empty() {
             if self.queues.all.len() >= QUEUES_MAX {
@@ -111,13 +111,13 @@ impl Engine {
                 }
                 continue;
             }
-            let set_outs = self.queues.set_outs;
+            let fast_forward_count = self.queues.fast_forward_count;
             said = match self.line(queue.tab, &line) {
-                Err(_) if queue.by_hand => continue,
+                Err(_) if queue.is_typed => continue,
                 result => result?,
             };
             queue.wait = self.queues.new.take();
-            if self.queues.set_outs != set_outs && self.fast_forward.is_some() {
+            if self.queues.fast_forward_count != fast_forward_count && self.fast_forward.is_some() {
                 queue.wait = Some(Wait::FastForward);
             }
         }
@@ -127,25 +127,25 @@ impl Engine {
     /// Returns true if the next command has to wait for the reply to an earlier line of its batch. No reply
     /// arrives while time is paused, so a time command does not wait then.
     fn awaits_reply(&self, queue: &Queue) -> bool {
-        let goes_on = self.pace.playing || self.fast_forward.is_some();
+        let time_runs = self.pace.playing || self.fast_forward.is_some();
         queue.to_cli
             && self.busy(queue.tab)
             && queue.lines.front().is_some_and(|line| {
-                !queue.is_for_cli(line) && (goes_on || !matches!(parse_line(line), Ok(Command::Time(_))))
+                !queue.is_for_cli(line) && (time_runs || !matches!(parse_line(line), Ok(Command::Time(_))))
             })
     }
 
     /// Resumes the batches whose wait is over.
-    pub(super) fn go_on_with_queues(&mut self) {
+    pub(super) fn poll_queues(&mut self) {
         let now_us = self.now_us();
         let looked_us = self.queues.looked_us;
-        let soon = now_us >= looked_us && now_us < looked_us + LOOK_US;
+        let soon = now_us >= looked_us && now_us < looked_us + POLL_US;
         // Expectations are polled at an interval. Other waits end as soon as they are over.
         if self.queues.all.iter().all(|queue| soon && matches!(queue.wait, Some(Wait::For(..)))) {
             return;
         }
         self.queues.looked_us = now_us;
-        let called_off = self.queues.called_off;
+        let cancel_count = self.queues.cancel_count;
         let mut left = Vec::new();
         for mut queue in std::mem::take(&mut self.queues.all) {
             let over = match &queue.wait {
@@ -164,7 +164,7 @@ impl Engine {
                 let wait = queue.wait.take();
                 if let Err(why) = result {
                     let rest = queue.lines.len();
-                    let stops = rest > 0 && !queue.by_hand;
+                    let stops = rest > 0 && !queue.is_typed;
                     let lines = if rest == 1 { "line was" } else { "lines were" };
                     let text = if stops { format!("{why}; {rest} more {lines} skipped") } else { why };
                     let advice = vitrine_protocol::join::advice(&text)
@@ -188,7 +188,7 @@ impl Engine {
             }
         }
         // One of the batches may have run `heal`, which cancels all of them.
-        if self.queues.called_off == called_off {
+        if self.queues.cancel_count == cancel_count {
             left.append(&mut self.queues.all);
             self.queues.all = left;
         }

@@ -7,11 +7,11 @@ use vitrine_protocol::model::Phase;
 use vitrine_protocol::model::crowd;
 
 /// A cluster that is not ready after this time is shown anyway. In virtual microseconds.
-pub(super) const READY_PATIENCE_US: u64 = 60_000_000;
+pub(super) const READY_TIMEOUT_US: u64 = 60_000_000;
 /// The interval between readiness checks, in virtual microseconds. Each one inspects all nodes.
-const LOOK_EVERY_US: u64 = 50_000;
+const POLL_US: u64 = 50_000;
 /// The same for a large cluster.
-const CROWD_LOOK_EVERY_US: u64 = 500_000;
+const LARGE_CLUSTER_POLL_US: u64 = 500_000;
 const BEGINS_DOWN: &str =
     "The cluster starts with a failure, so it is not ready. vitrine.cluster() shows its state.";
 
@@ -53,7 +53,7 @@ impl Engine {
     pub(super) fn answer_when_ready(&mut self, id: u32) {
         self.readiness.waiting.push(id);
         // Check immediately, because time may be paused.
-        self.look_for_ready();
+        self.check_ready();
     }
 
     pub(super) fn reject_ready(&mut self, why: &str) {
@@ -64,38 +64,38 @@ impl Engine {
 
     /// Answers the scripts that have waited for a lesson to be prepared. The lesson may pause time at once.
     pub(super) fn note_lesson_start(&mut self) {
-        if self.readiness.actions_at_start.is_none() && self.lesson_arrived().is_some() {
+        if self.readiness.actions_at_start.is_none() && self.lesson_setup_result().is_some() {
             self.readiness.actions_at_start = Some(self.world().actions().len());
-            self.look_for_ready();
+            self.check_ready();
         }
     }
 
     /// Checks readiness if it is needed and the interval has passed.
-    pub(super) fn look_for_ready_again(&mut self) {
+    pub(super) fn check_ready_if_due(&mut self) {
         let wanted = self.readiness.starting || self.readiness.is_awaited();
         let many = crowd(self.time.world().setup().nodes.len());
-        let every_us = if many { CROWD_LOOK_EVERY_US } else { LOOK_EVERY_US };
+        let every_us = if many { LARGE_CLUSTER_POLL_US } else { POLL_US };
         if wanted && self.now_us().abs_diff(self.readiness.looked_at_us) >= every_us {
             self.readiness.looked_at_us = self.now_us();
-            self.look_for_ready();
+            self.check_ready();
         }
     }
 
-    fn look_for_ready(&mut self) {
+    fn check_ready(&mut self) {
         let now = self.now_us();
         let formation = self.time.world().formation();
         let forming = formation.as_ref().is_some_and(|f| f.done_at_us.is_none() && f.error.is_none());
         let is_ready = !forming && self.is_up();
-        let patience_us = self.time.world().setup().start_us + READY_PATIENCE_US;
-        if self.readiness.starting && (is_ready || now > patience_us) {
+        let deadline_us = self.time.world().setup().start_us + READY_TIMEOUT_US;
+        if self.readiness.starting && (is_ready || now > deadline_us) {
             self.started();
             // A large cluster, or one that is still being built, may only need more time.
-            let is_slow = forming || self.plays() || crowd(self.world().setup().nodes.len());
+            let is_slow = forming || self.has_script() || crowd(self.world().setup().nodes.len());
             if !is_ready && !is_slow && !self.has_lesson() {
                 self.readiness.actions_at_start = Some(self.world().actions().len());
             }
         }
-        if self.has_lesson() && self.lesson_arrived().is_none() {
+        if self.has_lesson() && self.lesson_setup_result().is_none() {
             return;
         }
         if is_ready {

@@ -1,7 +1,7 @@
 //! Shows a `move-slots` command: its Redis commands in the nodes' tabs, its progress, and its result.
 
 use super::terminals::entry;
-use super::{CLUSTER_TAB, Engine, TAKEN_AWAY};
+use super::{CLUSTER_TAB, Engine, INTERRUPTED_BY_SEEK};
 use std::collections::BTreeMap;
 use vitrine_core::sim::slot_move::SlotMove;
 use vitrine_protocol::questions::slots::Progress;
@@ -51,7 +51,7 @@ impl Engine {
         if !self.world().moves_slots()
             && let Some(id) = self.move_shown.asked.take()
         {
-            self.answer(id, Err(TAKEN_AWAY.into()));
+            self.answer(id, Err(INTERRUPTED_BY_SEEK.into()));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Handles requests about handouts and results. Lessons and results run in background worlds.
 
 use super::Engine;
-use super::lesson::handout::Walk;
+use super::lesson::handout::HandoutRun;
 use super::lesson::result::record::Record;
 use super::lesson::result::replay::Replay;
 use serde::Serialize;
@@ -11,7 +11,7 @@ use vitrine_protocol::{Answer, wire};
 /// The running jobs, each with its request ID. A new job replaces the previous one of its kind.
 #[derive(Default)]
 pub(super) struct Teaching {
-    handout: Option<(u32, Box<Walk>)>,
+    handout: Option<(u32, Box<HandoutRun>)>,
     result: Option<(u32, Box<Replay>)>,
     /// The worlds of the open handout's pictures.
     pictures: Vec<Engine>,
@@ -24,7 +24,7 @@ fn packed(answer: Result<impl Serialize, String>) -> Result<Answer, String> {
 impl Engine {
     pub(super) fn teach(&mut self, id: u32, what: Teach) {
         let replaced = match what {
-            Teach::Handout { text } => match Walk::new(&text) {
+            Teach::Handout { text } => match HandoutRun::new(&text) {
                 Ok(walk) => self.teaching.handout.replace((id, Box::new(walk))).map(|(id, _)| id),
                 Err(why) => return self.answer(id, Err(why)),
             },
@@ -53,13 +53,13 @@ impl Engine {
     }
 
     /// Runs the jobs while there is time. Returns true if work remains.
-    pub(super) fn play_for_teacher(&mut self, has_time: &dyn Fn() -> bool) -> bool {
-        if let Some((id, walk)) = self.teaching.handout.take_if(|(_, walk)| walk.go_on(has_time)) {
+    pub(super) fn poll_teaching(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+        if let Some((id, walk)) = self.teaching.handout.take_if(|(_, walk)| walk.poll(has_time)) {
             self.teaching.pictures = walk.worlds;
             self.answer(id, packed(Ok(walk.played)));
         }
         if let Some((id, replay)) = &mut self.teaching.result
-            && let Some(verdict) = replay.go_on(has_time)
+            && let Some(verdict) = replay.poll(has_time)
         {
             let id = *id;
             self.teaching.result = None;
@@ -74,7 +74,7 @@ impl Engine {
 pub(super) fn asked<A: serde::de::DeserializeOwned>(engine: &mut Engine, what: Teach) -> Result<A, String> {
     use vitrine_protocol::{FromWorker, ToEngine};
     engine.handle(ToEngine::Teach { id: 77, what });
-    engine.play_for_teacher(&|| true);
+    engine.poll_teaching(&|| true);
     let answer = engine.take_out().into_iter().find_map(|message| match message {
         FromWorker::Answer { id: 77, result } => Some(result),
         _ => None,

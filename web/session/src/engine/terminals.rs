@@ -222,9 +222,9 @@ impl Engine {
                 continue;
             }
             for line in &lines {
-                self.hear_edits(terminal, line);
+                self.poll_edits(terminal, line);
                 if let Some(lesson) = &mut self.lesson {
-                    lesson.hear(tab, terminal, line, &self.time);
+                    lesson.on_output(tab, terminal, line, &self.time);
                 }
             }
             self.terminals.follow_writes(tab, &lines);

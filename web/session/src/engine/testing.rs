@@ -1,8 +1,8 @@
 //! Helpers for tests that drive an engine, here and in the page crate.
 
 use super::Engine;
-use super::readiness::READY_PATIENCE_US;
-use crate::files::{BroughtFiles, FilesProgress};
+use super::readiness::READY_TIMEOUT_US;
+use crate::files::{FileImport, FilesProgress};
 use vitrine_core::sim::scenario::{Command, Scenario, parse_line, quote};
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_files::incoming::Brought;
@@ -25,7 +25,7 @@ pub fn run_until(engine: &mut Engine, what: &str, mut holds: impl FnMut(&mut Eng
 
 pub fn formed(seed: u64) -> Engine {
     let mut engine = Engine::new(seed).unwrap();
-    while engine.starting() && engine.now_us() < READY_PATIENCE_US {
+    while engine.starting() && engine.now_us() < READY_TIMEOUT_US {
         engine.advance(&|| 0.0, 1.0);
     }
     let cluster = engine.state().cluster;
@@ -135,16 +135,16 @@ pub fn opened(default: &str) -> Engine {
 pub const WALL_US: u64 = 1_800_000_000_000_000;
 
 /// Imports files, and scans them to the end.
-pub(super) fn bring(files: &[(&str, &[u8])]) -> (BroughtFiles, FilesState) {
+pub(super) fn bring(files: &[(&str, &[u8])]) -> (FileImport, FilesState) {
     let files = files.iter().map(|(path, bytes)| Brought::new(path, *bytes)).collect();
-    let mut files = BroughtFiles::new(files, WALL_US);
+    let mut files = FileImport::new(files, WALL_US);
     while let FilesProgress::More = files.step() {}
     let state = files.take_state().expect("they are new");
     (files, state)
 }
 
 /// The world of the first offer.
-pub(super) fn open(files: &mut BroughtFiles) -> Result<Engine, String> {
+pub(super) fn open(files: &mut FileImport) -> Result<Engine, String> {
     if let Some(engine) = files.open(1, 0, 4)? {
         return Ok(*engine);
     }
@@ -158,7 +158,7 @@ pub(super) fn open(files: &mut BroughtFiles) -> Result<Engine, String> {
 }
 
 pub(super) fn started(engine: &mut Engine) {
-    while engine.starting() && engine.now_us() < engine.world().setup().start_us + READY_PATIENCE_US {
+    while engine.starting() && engine.now_us() < engine.world().setup().start_us + READY_TIMEOUT_US {
         engine.advance(&|| 0.0, 1.0);
     }
     assert!(!engine.starting());

@@ -1,6 +1,6 @@
 //! Fast-forwarding and jumping in time, and resetting the state that depends on the current position.
 
-use super::pace::EVENTS_PER_LOOK;
+use super::pace::EVENTS_PER_BATCH;
 use super::terminals::Terminals;
 use super::{CLUSTER_TAB, Engine};
 use crate::device;
@@ -19,7 +19,7 @@ const AHEAD_US_MAX: u64 = 600_000_000;
 /// `next` gives up after this long without a notable event, if nothing is scheduled. In virtual microseconds.
 const QUIET_US: u64 = 60_000_000;
 /// The error for a pending command after a jump in time.
-pub(super) const TAKEN_AWAY: &str = "You went to another time before the answer came.";
+pub(super) const INTERRUPTED_BY_SEEK: &str = "You went to another time before the answer came.";
 
 /// The target of a fast-forward.
 enum Goal {
@@ -63,7 +63,7 @@ impl FastForward {
 
 impl Engine {
     /// Returns the number of jumps in time.
-    pub fn travels(&self) -> u64 {
+    pub fn seek_count(&self) -> u64 {
         self.time.travels()
     }
 
@@ -89,26 +89,26 @@ impl Engine {
             run,
             end_us: past.then(|| self.time.end().at_us),
             runs: self.time.runs().into_iter().map(view).collect(),
-            travels: self.time.travels(),
+            seek_count: self.time.travels(),
         }
     }
 
     /// Cancels the running fast-forward and starts this one.
-    pub(super) fn set_out(&mut self, forward: FastForward) {
+    pub(super) fn start_fast_forward(&mut self, forward: FastForward) {
         self.end_fast_forward(Err("Another time command replaced this one.".into()));
         self.pace.playing = false;
-        self.queues.set_out();
+        self.queues.note_fast_forward();
         self.begin.waiting = false;
         self.fast_forward = Some(forward);
     }
 
     /// Starts a fast-forward to a step count.
-    pub(super) fn set_out_to_step(&mut self, step: u64) {
-        self.set_out(FastForward { goal: Goal::Step(step), id: None, tab: None });
+    pub(super) fn fast_forward_to_step(&mut self, step: u64) {
+        self.start_fast_forward(FastForward { goal: Goal::Step(step), id: None, tab: None });
     }
 
     /// Starts a fast-forward to the next event of a class. The event is described in `tab`.
-    pub(super) fn set_out_to_event(&mut self, tab: u16, what: Option<TraceClass>) {
+    pub(super) fn fast_forward_to_event(&mut self, tab: u16, what: Option<TraceClass>) {
         let from_us = self.now_us();
         let until_us = from_us.saturating_add(AHEAD_US_MAX);
         let goal = match what {
@@ -117,13 +117,13 @@ impl Engine {
                 Goal::News { from_us, until_us: until_us.min(self.planned_us().saturating_add(QUIET_US)) }
             }
         };
-        self.set_out(FastForward { goal, id: None, tab: Some(tab) });
+        self.start_fast_forward(FastForward { goal, id: None, tab: Some(tab) });
     }
 
     /// Returns the time up to which something is scheduled: a scenario command, the end of a fault, or the
     /// rest of a replayed run.
     fn planned_us(&self) -> u64 {
-        if self.plays() {
+        if self.has_script() {
             return u64::MAX;
         }
         let faults = Memory::cluster(self.world()).faults;
@@ -132,8 +132,8 @@ impl Engine {
 
     /// Runs one batch of events towards the next notable one. Returns the message to show when the search
     /// ends.
-    fn seek_news(&mut self, from_us: u64, until_us: u64) -> Option<String> {
-        for _ in 0..self.events_per_look() {
+    fn run_to_notable_event(&mut self, from_us: u64, until_us: u64) -> Option<String> {
+        for _ in 0..self.events_per_batch() {
             let step = self.time.here().step;
             let reached = self.pass(until_us, 1).reached;
             if let Some(item) = Memory::of(self.world()).news.after(step) {
@@ -145,7 +145,7 @@ impl Engine {
             }
             if reached {
                 let span = words::duration(until_us - from_us);
-                return Some(self.nothing_came(format!(
+                return Some(self.report_no_event(format!(
                     "Nothing happened in {span}. Break something, or send a command."
                 )));
             }
@@ -154,13 +154,13 @@ impl Engine {
     }
 
     /// Also shows above the diagram that a search found nothing, because the terminal may be hidden.
-    fn nothing_came(&mut self, text: String) -> String {
+    fn report_no_event(&mut self, text: String) -> String {
         self.out.push(FromWorker::NothingCame(text.clone()));
         text
     }
 
-    fn none_of_that_kind(&mut self) -> String {
-        self.nothing_came(format!("Nothing of that kind within {}.", words::duration(AHEAD_US_MAX)))
+    fn report_no_match(&mut self) -> String {
+        self.report_no_event(format!("Nothing of that kind within {}.", words::duration(AHEAD_US_MAX)))
     }
 
     /// Ends the running fast-forward, if any, and reports `result`.
@@ -169,7 +169,7 @@ impl Engine {
         self.pace.target_us = self.now_us() as f64;
         if let Some(id) = forward.id {
             self.answer(id, result.clone().map(Answer::Said));
-            self.ended_way = true;
+            self.fast_forward_ended = true;
         }
         if let Some(tab) = forward.tab {
             self.note(tab, result.unwrap_or_else(|why| why));
@@ -178,13 +178,13 @@ impl Engine {
 
     /// Returns true if a fast-forward's request was answered since the last call. The final frame then has to
     /// be sent before the response, so that the caller sees the final state.
-    pub fn take_ended_way(&mut self) -> bool {
-        std::mem::take(&mut self.ended_way)
+    pub fn take_fast_forward_ended(&mut self) -> bool {
+        std::mem::take(&mut self.fast_forward_ended)
     }
 
     /// Runs one batch of events. Returns true when done.
-    pub(super) fn go_on_fast(&mut self) -> bool {
-        let (plays, events) = (self.plays(), self.events_per_look());
+    pub(super) fn advance_fast_forward(&mut self) -> bool {
+        let (plays, events) = (self.has_script(), self.events_per_batch());
         let Some(forward) = &mut self.fast_forward else { return true };
         let said = match &mut forward.goal {
             Goal::Again(again) => again.go_on(&mut self.time, events).then(|| {
@@ -208,16 +208,16 @@ impl Engine {
                 let over = self.pass(u64::MAX, left).reached;
                 (over || self.time.here().step >= step).then(String::new)
             }
-            &mut Goal::News { from_us, until_us } => self.seek_news(from_us, until_us),
+            &mut Goal::News { from_us, until_us } => self.run_to_notable_event(from_us, until_us),
             Goal::Event(filter, until_us) if plays => {
                 let (filter, until_us) = (filter.clone(), *until_us);
-                self.seek_in_script(&filter, until_us)
+                self.run_script_to_event(&filter, until_us)
             }
             Goal::Event(filter, until_us) => {
                 let sought = self.time.run_to(filter, *until_us, events);
                 match sought.found {
                     Some(record) => Some(self.time.world().sentence(&record)),
-                    None => sought.whole.then(|| self.none_of_that_kind()),
+                    None => sought.whole.then(|| self.report_no_match()),
                 }
             }
         };
@@ -229,9 +229,9 @@ impl Engine {
     }
 
     /// Runs one batch of events or commands towards a matching event, while a scenario is running.
-    fn seek_in_script(&mut self, filter: &TraceFilter, until_us: u64) -> Option<String> {
+    fn run_script_to_event(&mut self, filter: &TraceFilter, until_us: u64) -> Option<String> {
         self.time.skip_traffic(false);
-        for _ in 0..EVENTS_PER_LOOK {
+        for _ in 0..EVENTS_PER_BATCH {
             let before = self.time.world().trace().last_id();
             let reached = self.pass(until_us, 1).reached;
             let trace = self.time.world().trace();
@@ -240,21 +240,21 @@ impl Engine {
                 return Some(self.time.world().sentence(record));
             }
             if reached {
-                return Some(self.none_of_that_kind());
+                return Some(self.report_no_match());
             }
         }
         None
     }
 
     /// Jumps to another position in this world's history, and pauses there.
-    pub fn travel<T>(&mut self, go: impl FnOnce(&mut vitrine_core::sim::timeline::Timeline) -> T) -> T {
+    pub fn seek<T>(&mut self, go: impl FnOnce(&mut vitrine_core::sim::timeline::Timeline) -> T) -> T {
         self.end_fast_forward(Err("You went to another time.".into()));
         self.play(false);
-        self.time.limit_checkpoints(device::limits_after_travel(self.world()).checkpoints_len_max);
+        self.time.limit_checkpoints(device::limits_after_seek(self.world()).checkpoints_len_max);
         let before = self.time.travels();
         let gone = go(&mut self.time);
         if self.time.travels() != before {
-            self.arrived();
+            self.reset_after_seek();
         }
         self.pace.target_us = self.now_us() as f64;
         self.after_events();
@@ -268,9 +268,9 @@ impl Engine {
         let long_way = self.time.long_way_from(self.time.branch(), at_us.min(end_us));
         let from_us =
             long_way.map(|from_us| if (from_us..=at_us).contains(&now_us) { now_us } else { from_us });
-        self.travel(|time| time.go_to(from_us.unwrap_or(at_us.min(end_us))));
+        self.seek(|time| time.go_to(from_us.unwrap_or(at_us.min(end_us))));
         if at_us > end_us || from_us.is_some() {
-            self.set_out(FastForward::to(at_us));
+            self.start_fast_forward(FastForward::to(at_us));
         }
         from_us.map_or_else(String::new, |from_us| {
             let (from, to) = (words::clock_short(from_us), words::clock_short(at_us));
@@ -281,20 +281,20 @@ impl Engine {
     }
 
     /// Resets all state that depends on the position, after a jump in time.
-    fn arrived(&mut self) {
+    fn reset_after_seek(&mut self) {
         // Held replies remain valid. They need not wait for a commit, because the past is not stored.
         self.release(u64::MAX);
         let mut answers: Vec<Answered> = Vec::new();
-        self.scripts.forget(TAKEN_AWAY, &mut answers);
+        self.scripts.forget(INTERRUPTED_BY_SEEK, &mut answers);
         for (id, result) in answers {
             self.answer(id, result.map(Answer::Reply));
         }
         self.resume_slot_move();
-        self.forget_edits();
+        self.cancel_edits();
         self.queues = Default::default();
         self.drop_script();
         self.terminals.explained_us = self.now_us();
-        self.sent.travelled(self.time.world().trace().last_id());
+        self.sent.reset_after_seek(self.time.world().trace().last_id());
         self.durable.take_changes();
         if self.resume_terminals() {
             let now = words::clock_short(self.now_us());
@@ -304,29 +304,28 @@ impl Engine {
 
     /// Starts a what-if branch: rewinds to just before the last fault, sends `line` to every node, and
     /// replays all later actions. The request is answered at the end.
-    pub(super) fn again(&mut self, tab: u16, line: &str) -> Result<(), String> {
+    pub(super) fn replay_with_command(&mut self, tab: u16, line: &str) -> Result<(), String> {
         let playing = self.pace.playing;
         // If there is nothing to replay, restore the play state.
-        let again = self.travel(|time| time.again()).inspect_err(|_| self.play(playing))?;
+        let again = self.seek(|time| time.again()).inspect_err(|_| self.play(playing))?;
         let say = Command::Say { whom: Whom::Each, line: line.to_owned() };
         // Use new terminals: the existing ones may be blocked or in a transaction, and their own lines are
         // still to be replayed.
         self.terminals = Terminals::new();
         self.terminals.console.carry_out(&mut self.time, &say)?;
         let id = self.asking.take();
-        self.set_out(FastForward { goal: Goal::Again(Box::new(again)), id, tab: Some(tab) });
+        self.start_fast_forward(FastForward { goal: Goal::Again(Box::new(again)), id, tab: Some(tab) });
         Ok(())
     }
 
     /// Starts a what-if branch: rewinds to the last start of an app, starts `code` instead, and replays all
     /// later actions.
-    pub(super) fn again_with_code(&mut self, tab: u16, name: &str, code: &str) -> Result<(), String> {
+    pub(super) fn replay_with_code(&mut self, tab: u16, name: &str, code: &str) -> Result<(), String> {
         let playing = self.pace.playing;
-        let again =
-            self.travel(|time| time.again_with_code(name, code)).inspect_err(|_| self.play(playing))?;
+        let again = self.seek(|time| time.again_with_code(name, code)).inspect_err(|_| self.play(playing))?;
         self.terminals = Terminals::new();
         let id = self.asking.take();
-        self.set_out(FastForward { goal: Goal::Again(Box::new(again)), id, tab: Some(tab) });
+        self.start_fast_forward(FastForward { goal: Goal::Again(Box::new(again)), id, tab: Some(tab) });
         Ok(())
     }
 
@@ -337,14 +336,14 @@ impl Engine {
             let item = item.ok_or("Nothing happened before this.")?;
             match self.time.long_way_from(self.time.branch(), item.at_us) {
                 Some(from_us) => {
-                    self.travel(|time| time.go_to(from_us));
-                    self.set_out_to_step(item.step);
+                    self.seek(|time| time.go_to(from_us));
+                    self.fast_forward_to_step(item.step);
                 }
-                None => self.travel(|time| time.go_to_step(item.step))?,
+                None => self.seek(|time| time.go_to_step(item.step))?,
             }
             return Ok(format!("{}.", item.text));
         };
-        let found = self.travel(|time| {
+        let found = self.seek(|time| {
             let record = time.run_back_to(&TraceFilter::of(&[class]))?;
             Some(time.world().sentence(&record))
         });

@@ -15,7 +15,7 @@ use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
 /// A failover counts as slow after waiting this long for one thing, in virtual microseconds.
 const SLOW_US: u64 = 250_000;
 /// The interval at which a running failover is polled.
-const LOOK_US: u64 = 50_000;
+const POLL_US: u64 = 50_000;
 /// How long the diagram shows the outcome of a slow failover.
 const SHOWN_US: u64 = 10_000_000;
 
@@ -52,9 +52,9 @@ impl ManualFailovers {
         }
         let mut due_us = u64::MAX;
         for (&index, failover) in self.0.iter_mut().filter(|(_, failover)| failover.ended_us.is_none()) {
-            due_us = at_us + LOOK_US;
+            due_us = at_us + POLL_US;
             let it = Subject { world, index };
-            let news = if in_progress(world, index) { failover.goes_on(it) } else { failover.ends(it) };
+            let news = if in_progress(world, index) { failover.on_pending(it) } else { failover.ends(it) };
             if let Some(news) = news {
                 let text = news.replace('`', "");
                 tape.push(TapeItem::Mark {
@@ -96,7 +96,7 @@ impl ManualFailovers {
 }
 
 impl Failover {
-    fn goes_on(&mut self, it: Subject<'_>) -> Option<String> {
+    fn on_pending(&mut self, it: Subject<'_>) -> Option<String> {
         // A manual failover proceeds with the next cron tick.
         let wait = takeover::kind(it).filter(|wait| *wait != TakeoverWait::Turn)?;
         let (kind, now_us) = (discriminant(&wait), it.world.now_us());

@@ -10,7 +10,7 @@ pub mod samples;
 
 use crate::answers::stage::key_places;
 use crate::answers::why::answer::{Subject, takeover};
-use crate::cluster_snapshot::{Gatherer, walls};
+use crate::cluster_snapshot::{Gatherer, partition_sides};
 use crate::memory::lanes::Lanes;
 use crate::memory::manual::ManualFailovers;
 use crate::memory::notes::{Notes, parties};
@@ -144,7 +144,7 @@ impl Memory {
             self.lanes.starts_as(index as usize, replica, at_us, out);
         }
         if matches!(change.what, TapeKind::Action { .. } | TapeKind::FaultOver { .. }) && out.len() > before {
-            self.lanes.set_walls(walls(world));
+            self.lanes.set_walls(partition_sides(world));
             self.lanes.find_cut_off(at_us, out);
         } else if of_role {
             self.lanes.find_cut_off(at_us, out);

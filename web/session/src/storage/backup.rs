@@ -35,7 +35,7 @@ struct Bytes {
 }
 
 /// Returns true if a text looks like an exported store rather than a scenario or a link.
-pub fn is_one(text: &str) -> bool {
+pub fn is_backup(text: &str) -> bool {
     text.trim_start().starts_with('[')
 }
 

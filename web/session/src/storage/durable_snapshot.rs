@@ -95,7 +95,11 @@ impl Names {
 
     /// Returns the writes for a full snapshot. Blocks are read lazily, because the worker could never free
     /// the memory for all of them at once.
-    pub fn first_cut<D: Durable>(&mut self, all: Vec<Name>, now: D) -> impl Iterator<Item = Write> + use<D> {
+    pub fn full_snapshot<D: Durable>(
+        &mut self,
+        all: Vec<Name>,
+        now: D,
+    ) -> impl Iterator<Item = Write> + use<D> {
         let old = std::mem::take(&mut self.files).into_values();
         for name in all {
             let record = FileRecord { id: self.number(), len: now.len(&name).unwrap_or(0) };
@@ -110,7 +114,7 @@ impl Names {
     }
 
     /// Returns the writes that update the store from the last snapshot to this one.
-    pub fn cut(&mut self, changes: &[DurableChange], now: &impl Durable) -> Vec<Write> {
+    pub fn incremental_snapshot(&mut self, changes: &[DurableChange], now: &impl Durable) -> Vec<Write> {
         let mut writes = Vec::new();
         // The dirty blocks, by file ID.
         let mut dirty: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
@@ -269,7 +273,7 @@ mod tests {
         let mut images = Images(BTreeMap::new());
         for changes in cuts {
             vitrine_core::sim::world::apply_changes(&mut images.0, &changes);
-            store.apply(names.cut(&changes, &images));
+            store.apply(names.incremental_snapshot(&changes, &images));
             images.0.retain(|_, files| !files.is_empty());
             assert_eq!(store.images(), images.0);
         }
@@ -335,7 +339,7 @@ mod tests {
         let all: Vec<Name> = ["x", "y"].map(|p| Name { node: "A1".into(), path: p.into() }).to_vec();
         let mut names = Names::default();
         let mut store = Store::default();
-        store.apply(names.first_cut(all, Images(images.0.clone())).collect());
+        store.apply(names.full_snapshot(all, Images(images.0.clone())).collect());
         assert_eq!(store.images(), images.0);
         assert_eq!(names.bytes(), 150_000);
     }

@@ -27,7 +27,7 @@ fn a_repeated_run_shows_its_settings_its_cost_and_the_counts_of_the_ledger() {
     whole(&mut engine, "again CONFIG SET min-replicas-to-write 1 min-replicas-max-lag 2").unwrap();
     let (in_second, load) = (acknowledged(&engine), engine.world().workload_stats("load").unwrap());
     let compared = told(&mut engine, Compare { a: 0, b: 1, at_us }).unwrap();
-    engine.travel(|time| time.go_to(compared.parted_us));
+    engine.seek(|time| time.go_to(compared.parted_us));
     let before = acknowledged(&engine);
 
     let rows: Vec<[String; 3]> = parts(&compared).into_iter().flat_map(|part| part.rows).collect();

@@ -2,7 +2,7 @@
 
 use vitrine_files::incoming::Brought;
 use vitrine_session::engine::testing::{WALL_US, ask, formed};
-use vitrine_session::files::{BroughtFiles, FilesProgress};
+use vitrine_session::files::{FileImport, FilesProgress};
 
 #[test]
 fn a_dump_is_offered_to_the_shard_that_serves_its_keys() {
@@ -11,7 +11,7 @@ fn a_dump_is_offered_to_the_shard_that_serves_its_keys() {
     ask(&mut engine, 1, None, "SET c v").unwrap();
     ask(&mut engine, 2, Some("B1"), "SAVE").unwrap();
     let dump = engine.world().read_file("B1", "dump-2.rdb").expect("B1 has saved");
-    let mut files = BroughtFiles::new(vec![Brought::new("dump.rdb", &dump[..])], WALL_US);
+    let mut files = FileImport::new(vec![Brought::new("dump.rdb", &dump[..])], WALL_US);
     files.offer_to(engine.world());
     while let FilesProgress::More = files.step() {}
     let (usable, cluster) = (files.take_state().unwrap().usable, engine.state().cluster);

@@ -75,8 +75,8 @@ mod tests {
         assert_eq!(right_answers(&lesson.steps[0], &[]), ["blue"]);
         let press_at = |step: usize, shown: usize| {
             let mut engine = Engine::of_lesson(lesson.clone(), step).unwrap();
-            while engine.lesson_arrived().is_none() {
-                engine.go_on_alone();
+            while engine.lesson_setup_result().is_none() {
+                engine.advance_in_background();
             }
             let state = engine.lesson_state();
             press(&lesson, state.as_ref(), Next::of(&lesson, state.as_ref(), shown, false)).unwrap()

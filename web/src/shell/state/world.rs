@@ -35,7 +35,7 @@ impl WorldState {
         self.phase = frame.phase.clone();
         let Some(cluster) = frame.cluster.take() else { return };
         self.cluster = Shared::new(cluster);
-        if self.roster.is_otherwise(&self.cluster) {
+        if self.roster.differs_structurally(&self.cluster) {
             self.roster = self.cluster.clone();
         }
     }

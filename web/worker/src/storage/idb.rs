@@ -23,7 +23,7 @@ use web_sys::{
 };
 
 /// The database of the previous cluster.
-pub const DATABASE_BEFORE: &str = "vitrine-before";
+pub const DATABASE_PREVIOUS: &str = "vitrine-before";
 
 const META: &str = "meta";
 const NAMES: &str = "names";
@@ -87,7 +87,7 @@ pub fn text(error: &JsValue) -> String {
 
 /// Creates a Promise whose rejection may go unobserved, as happens after an earlier error. An unhandled
 /// rejection would stop the engine.
-fn may_be_left(mut begin: impl FnMut(Function, Function)) -> Promise {
+fn promise_with_handled_rejection(mut begin: impl FnMut(Function, Function)) -> Promise {
     let promise = Promise::new(&mut begin);
     let _ = Promise::all_settled(&Array::of1(&promise));
     promise
@@ -99,7 +99,7 @@ fn settled_by(
     listen: impl Fn(&Function),
     outcome: impl Fn(&str) -> Result<JsValue, JsValue> + Clone + 'static,
 ) -> Promise {
-    may_be_left(|resolve, reject| {
+    promise_with_handled_rejection(|resolve, reject| {
         let outcome = outcome.clone();
         let handler = Closure::once_into_js(move |event: web_sys::Event| {
             let _ = match outcome(&event.type_()) {
@@ -348,7 +348,7 @@ impl Db {
             let tx = self.transaction(&[META, NAMES, BLOCKS], "readwrite", "strict")?;
             let done = completion_of(&tx);
             let guard = Guard { me: owner.to_owned(), expected: expected.clone(), whole: clear };
-            let filled = guard.stand(&tx, refused.clone()).and_then(|()| fill(&tx, writes, meta, clear));
+            let filled = guard.install(&tx, refused.clone()).and_then(|()| fill(&tx, writes, meta, clear));
             if let Err(error) = filled {
                 let _ = tx.abort();
                 return Err(error);
@@ -400,7 +400,7 @@ struct Guard {
 
 impl Guard {
     /// Issues the transaction's first requests, which check the store.
-    fn stand(self, tx: &IdbTransaction, refused: Rc<RefCell<Option<WriteError>>>) -> Result<(), JsValue> {
+    fn install(self, tx: &IdbTransaction, refused: Rc<RefCell<Option<WriteError>>>) -> Result<(), JsValue> {
         let store = tx.object_store(META)?;
         let (owner, world) = (store.get(&OWNER.into())?, store.get(&WORLD.into())?);
         let (last, tx) = (world.clone(), tx.clone());

@@ -13,7 +13,7 @@
 use crate::storage::idb::{Expected, WriteError};
 use crate::storage::lock::{self, Lock};
 use crate::storage::owner::{self, Owner};
-use crate::storage::store::{Cut, CutError, Store};
+use crate::storage::store::{Snapshot, SnapshotError, Store};
 use crate::storage::wait::{sleep, wall_ms, within};
 use crate::{post, scope};
 use std::cell::{Cell, RefCell};
@@ -29,16 +29,16 @@ const COMMIT_MS: f64 = 100.0;
 /// The same during a fast-forward. Each commit writes the last block of every growing file again.
 const COMMIT_FAST_FORWARD_MS: f64 = 1000.0;
 /// The timeout for opening or reading the store, in milliseconds.
-const OPEN_PATIENCE_MS: i32 = 10_000;
+const OPEN_TIMEOUT_MS: i32 = 10_000;
 /// The timeout for a commit, in milliseconds of worker run time. Time in which a laptop sleeps does not
 /// count.
-const COMMIT_PATIENCE_MS: f64 = 15_000.0;
+const COMMIT_TIMEOUT_MS: f64 = 15_000.0;
 /// The maximum time between two polls of a commit that counts towards its timeout, in milliseconds.
-const LOOK_MS_MAX: f64 = 100.0;
+const POLL_GAP_MS_MAX: f64 = 100.0;
 /// The number of attempts before a failure is reported to the user. Some browser errors are transient.
 const TRIES: u32 = 3;
 /// The delay before the first retry, in milliseconds. It doubles for the next.
-const TRY_AGAIN_MS: i32 = 250;
+const RETRY_MS: i32 = 250;
 
 /// A slot for the result of an asynchronous operation.
 type PendingResult<E> = Rc<RefCell<Option<Result<(), E>>>>;
@@ -58,7 +58,7 @@ struct Commit {
     meta: Meta,
     /// Whether it replaces another world.
     replaced: bool,
-    ended: PendingResult<CutError>,
+    ended: PendingResult<SnapshotError>,
     /// The time waited so far, in milliseconds. `looked_ms` is the time of the last poll.
     waited_ms: f64,
     looked_ms: f64,
@@ -76,21 +76,21 @@ struct OwnedStore {
     /// Whether the store holds this world. If not, the next snapshot is a full one.
     begun: bool,
     /// The number of jumps in time at the last full snapshot. Another jump invalidates the recorded changes.
-    travels: u64,
+    seek_count: u64,
     expected: Expected,
     /// Set while the stored world is another one.
-    keep_before: Rc<Cell<bool>>,
+    keep_previous: Rc<Cell<bool>>,
     /// The number of consecutive failed commits.
     failed: u32,
     /// The heartbeat write in progress. Only used without Web Locks.
-    beat: Option<PendingResult<WriteError>>,
+    heartbeat: Option<PendingResult<WriteError>>,
     /// When the last heartbeat began, in milliseconds.
-    beat_ms: f64,
+    heartbeat_ms: f64,
 }
 
 impl OwnedStore {
     /// Creates the state of a store whose next snapshot is a full one.
-    fn anew(expected: Expected, keep_before: bool) -> OwnedStore {
+    fn fresh(expected: Expected, keep_previous: bool) -> OwnedStore {
         OwnedStore {
             names: Names::default(),
             runs: 0,
@@ -99,12 +99,12 @@ impl OwnedStore {
             commits: 0,
             committed_us: 0,
             begun: false,
-            travels: 0,
+            seek_count: 0,
             expected,
-            keep_before: Rc::new(Cell::new(keep_before)),
+            keep_previous: Rc::new(Cell::new(keep_previous)),
             failed: 0,
-            beat: None,
-            beat_ms: 0.0,
+            heartbeat: None,
+            heartbeat_ms: 0.0,
         }
     }
 }
@@ -127,14 +127,14 @@ pub enum StoreContent {
     Closed,
 }
 
-fn silence() -> String {
+fn timeout_message() -> String {
     "the browser's storage does not answer".into()
 }
 
-async fn patiently<T: 'static>(
+async fn with_timeout<T: 'static>(
     asked: impl Future<Output = Result<T, String>> + 'static,
 ) -> Result<T, String> {
-    within(OPEN_PATIENCE_MS, asked).await.unwrap_or_else(|| Err(silence()))
+    within(OPEN_TIMEOUT_MS, asked).await.unwrap_or_else(|| Err(timeout_message()))
 }
 
 impl Keeper {
@@ -158,7 +158,7 @@ impl Keeper {
             Err(_) => return Err(failed("the browser blocks IndexedDB here")),
         };
         let mut store = Store::new(factory, tab.id);
-        let db = self.try_again(&store, |store| async move { store.db().await }).await;
+        let db = self.with_retries(&store, |store| async move { store.db().await }).await;
         let db = db.map_err(|why| Storage::Failed { why })?;
         let (lock, me, left) = (self.lock, store.tab.clone(), tab.left);
         if self.lock == Lock::Missing {
@@ -166,7 +166,7 @@ impl Keeper {
         }
         let claim = async move { owner::take_store(&db, lock, me, left.as_deref()).await };
         let claimed =
-            within(OPEN_PATIENCE_MS * TRIES as i32, claim).await.ok_or_else(|| failed(&silence()))?;
+            within(OPEN_TIMEOUT_MS * TRIES as i32, claim).await.ok_or_else(|| failed(&timeout_message()))?;
         match &claimed {
             Ok(None) => return Err(Storage::OtherTab),
             Ok(Some(name)) => store.tab.clone_from(name),
@@ -175,24 +175,24 @@ impl Keeper {
         self.store = Some(store.clone());
         claimed.map_err(|why| Storage::Spared { why: why.to_string() })?;
         let read = |store: Store| async move { store.db().await?.read().await?.into_world() };
-        let world = self.try_again(&store, read).await.map_err(|why| Storage::Spared { why })?;
+        let world = self.with_retries(&store, read).await.map_err(|why| Storage::Spared { why })?;
         let meta = world.as_ref().map(|world| world.meta.clone());
-        self.disk = Some(OwnedStore::anew(Expected::World(meta), world.is_some()));
+        self.disk = Some(OwnedStore::fresh(Expected::World(meta), world.is_some()));
         Ok(world)
     }
 
     /// Runs an operation on the store, with retries.
-    async fn try_again<T: 'static, F: Future<Output = Result<T, String>> + 'static>(
+    async fn with_retries<T: 'static, F: Future<Output = Result<T, String>> + 'static>(
         &self,
         store: &Store,
         what: impl Fn(Store) -> F,
     ) -> Result<T, String> {
         let mut tries = 1;
         loop {
-            match patiently(what(store.clone())).await {
+            match with_timeout(what(store.clone())).await {
                 Err(_) if tries < TRIES => {
                     store.reconnect();
-                    sleep(TRY_AGAIN_MS << (tries - 1)).await;
+                    sleep(RETRY_MS << (tries - 1)).await;
                     tries += 1;
                 }
                 result => return result,
@@ -204,12 +204,12 @@ impl Keeper {
     pub fn restored(&mut self, world: Stored) {
         if let Some(disk) = &mut self.disk {
             (disk.names, disk.runs, disk.begun) = (Names::loaded(world.names), world.meta.runs + 1, true);
-            disk.keep_before.set(false);
+            disk.keep_previous.set(false);
         }
     }
 
     /// Leaves the stored data untouched, and runs in memory until the user decides otherwise.
-    pub fn spare(&mut self, why: String) {
+    pub fn leave_untouched(&mut self, why: String) {
         self.disk = None;
         self.tell(Storage::Spared { why });
     }
@@ -218,10 +218,10 @@ impl Keeper {
     ///
     /// # Errors
     /// This tab may not write to the store.
-    pub fn take_place(&mut self) -> Result<(), String> {
+    pub fn allow_overwrite(&mut self) -> Result<(), String> {
         let Some(store) = &self.store else { return Err("This tab has no storage to write to.".into()) };
         store.reconnect();
-        self.disk = Some(OwnedStore::anew(Expected::Anything, false));
+        self.disk = Some(OwnedStore::fresh(Expected::Anything, false));
         Ok(())
     }
 
@@ -229,11 +229,15 @@ impl Keeper {
     /// cluster.
     pub fn replace(&mut self) {
         if let Some(disk) = &mut self.disk {
-            let stored = disk.begun || disk.keep_before.get();
+            let stored = disk.begun || disk.keep_previous.get();
             // A commit in progress belongs to the old world. Still wait for it, so that the next one finds
             // the expected record.
             let (commit, expected) = (disk.commit.take(), disk.expected.clone());
-            *disk = OwnedStore { commit, beat: disk.beat.take(), ..OwnedStore::anew(expected, stored) };
+            *disk = OwnedStore {
+                commit,
+                heartbeat: disk.heartbeat.take(),
+                ..OwnedStore::fresh(expected, stored)
+            };
         }
         self.told = None;
     }
@@ -261,23 +265,22 @@ impl Keeper {
     pub fn keep(&mut self, engine: &mut Engine) {
         // One transaction at a time. If a worker exits while a transaction is queued behind another, WebKit
         // never ends the queued one, and the store stays blocked.
-        if !self.hear_commit(engine) || !self.show_life() {
+        if !self.poll_commit(engine) || !self.poll_heartbeat() {
             return;
         }
         let (Some(disk), Some(store)) = (&mut self.disk, &self.store) else {
-            engine.go_without_storage();
+            engine.skip_storage();
             return;
         };
         if engine.in_the_past() {
             // The user is viewing the past. The store keeps the end of the run until an action here starts a
             // new branch.
-            engine.go_without_storage();
+            engine.skip_storage();
             return;
         }
-        if !disk.begun || disk.travels != engine.travels() {
+        if !disk.begun || disk.seek_count != engine.seek_count() {
             // Until the cluster has formed, there is nothing worth restoring.
-            if !engine.starting()
-                && wall_ms() - disk.last_ms >= f64::from(TRY_AGAIN_MS) * f64::from(disk.failed)
+            if !engine.starting() && wall_ms() - disk.last_ms >= f64::from(RETRY_MS) * f64::from(disk.failed)
             {
                 disk.write_all(store, engine);
             }
@@ -296,19 +299,19 @@ impl Keeper {
         let every_ms = if engine.fast_forwards() { COMMIT_FAST_FORWARD_MS } else { COMMIT_MS };
         if waited_for || engine.has_many_changes() || wall_ms() - disk.last_ms >= every_ms {
             let changes = engine.take_changes();
-            let writes = disk.names.cut(&changes, engine.world());
+            let writes = disk.names.incremental_snapshot(&changes, engine.world());
             disk.write(store, engine, Box::new(writes.into_iter()), false);
         }
     }
 
     /// Handles the result of the running commit. Returns true if no commit is running any more.
-    fn hear_commit(&mut self, engine: &mut Engine) -> bool {
+    fn poll_commit(&mut self, engine: &mut Engine) -> bool {
         let Some(disk) = &mut self.disk else { return true };
         let Some(commit) = &mut disk.commit else { return true };
         let now = wall_ms();
-        commit.waited_ms += (now - commit.looked_ms).clamp(0.0, LOOK_MS_MAX);
+        commit.waited_ms += (now - commit.looked_ms).clamp(0.0, POLL_GAP_MS_MAX);
         commit.looked_ms = now;
-        let silent = commit.waited_ms > COMMIT_PATIENCE_MS;
+        let silent = commit.waited_ms > COMMIT_TIMEOUT_MS;
         let ended = commit.ended.borrow_mut().take();
         if ended.is_none() && !silent {
             return false;
@@ -329,22 +332,23 @@ impl Keeper {
                 }
             }
             Some(Err(why)) => self.fail(why),
-            None => self.give_up(Storage::Failed { why: silence() }),
+            None => self.give_up(Storage::Failed { why: timeout_message() }),
         }
         true
     }
 
     /// Handles a failed commit.
-    fn fail(&mut self, why: CutError) {
+    fn fail(&mut self, why: SnapshotError) {
         let Some(disk) = &mut self.disk else { return };
         disk.failed += 1;
         let tries_left = disk.failed < TRIES;
         match why {
-            CutError::Cut(WriteError::TakenOver) | CutError::Before(WriteError::TakenOver) => {
+            SnapshotError::Snapshot(WriteError::TakenOver) | SnapshotError::Before(WriteError::TakenOver) => {
                 self.store = None;
                 self.give_up(Storage::TakenOver);
             }
-            CutError::Cut(WriteError::Browser(_)) | CutError::Before(WriteError::Browser(_))
+            SnapshotError::Snapshot(WriteError::Browser(_))
+            | SnapshotError::Before(WriteError::Browser(_))
                 if tries_left =>
             {
                 // The changes were lost with this commit, so the next snapshot is a full one. The browser may
@@ -354,11 +358,11 @@ impl Keeper {
                     store.reconnect();
                 }
             }
-            CutError::Before(why) => {
+            SnapshotError::Before(why) => {
                 let why = format!("it could not be kept next to this one because {why}");
                 self.give_up(Storage::Spared { why });
             }
-            CutError::Cut(why) => self.give_up(Storage::Failed { why: why.to_string() }),
+            SnapshotError::Snapshot(why) => self.give_up(Storage::Failed { why: why.to_string() }),
         }
     }
 
@@ -370,36 +374,36 @@ impl Keeper {
 
     /// Without Web Locks, writes a heartbeat so that other tabs see that this one is alive. Returns true if
     /// the store is free for a commit.
-    fn show_life(&mut self) -> bool {
+    fn poll_heartbeat(&mut self) -> bool {
         let (Some(disk), Some(store), Lock::Missing) = (&mut self.disk, &self.store, self.lock) else {
             return true;
         };
         let now = wall_ms();
-        if let Some(beat) = &disk.beat {
+        if let Some(heartbeat) = &disk.heartbeat {
             // If the browser does not respond, the next commit detects and reports that.
-            let Some(ended) = beat.take() else { return now - disk.beat_ms > COMMIT_PATIENCE_MS };
-            disk.beat = None;
+            let Some(ended) = heartbeat.take() else { return now - disk.heartbeat_ms > COMMIT_TIMEOUT_MS };
+            disk.heartbeat = None;
             if ended == Err(WriteError::TakenOver) {
                 self.store = None;
                 self.give_up(Storage::TakenOver);
             }
             return true;
         }
-        if now - disk.beat_ms < owner::BEAT_MS {
+        if now - disk.heartbeat_ms < owner::HEARTBEAT_MS {
             return true;
         }
         let ended = Rc::new(RefCell::new(None));
-        (disk.beat, disk.beat_ms) = (Some(ended.clone()), now);
+        (disk.heartbeat, disk.heartbeat_ms) = (Some(ended.clone()), now);
         let store = store.clone();
         wasm_bindgen_futures::spawn_local(async move {
-            let result = beat(&store).await;
+            let result = heartbeat(&store).await;
             *ended.borrow_mut() = Some(result);
         });
         false
     }
 }
 
-async fn beat(store: &Store) -> Result<(), WriteError> {
+async fn heartbeat(store: &Store) -> Result<(), WriteError> {
     let db = store.db().await.map_err(WriteError::Browser)?;
     let me = store.tab.clone();
     let mine = move |found: Option<Owner>| found.is_none_or(|owner| owner.id == me);
@@ -415,8 +419,8 @@ impl OwnedStore {
         engine.record();
         let all =
             engine.world().durable_paths().map(|(node, path)| Name { node: node.into(), path: path.into() });
-        let writes = Box::new(self.names.first_cut(all.collect(), engine.world().unobserved()));
-        (self.begun, self.travels) = (true, engine.travels());
+        let writes = Box::new(self.names.full_snapshot(all.collect(), engine.world().unobserved()));
+        (self.begun, self.seek_count) = (true, engine.seek_count());
         self.write(store, engine, writes, true);
     }
 
@@ -428,16 +432,16 @@ impl OwnedStore {
             cut_us: engine.now_us() as f64,
             setup: engine.head(),
         };
-        let replaced = self.keep_before.get();
-        let cut = Cut {
+        let replaced = self.keep_previous.get();
+        let snapshot = Snapshot {
             writes,
             meta: meta.clone(),
             whole,
             expected: self.expected.clone(),
-            keep_before: self.keep_before.clone(),
+            keep_previous: self.keep_previous.clone(),
         };
         let ended = Rc::new(RefCell::new(None));
-        let (write, done) = (store.clone().write(cut), ended.clone());
+        let (write, done) = (store.clone().write(snapshot), ended.clone());
         wasm_bindgen_futures::spawn_local(async move {
             let result = write.await;
             *done.borrow_mut() = Some(result);

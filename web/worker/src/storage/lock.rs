@@ -7,7 +7,7 @@ use wasm_bindgen_futures::JsFuture;
 /// The name of the lock.
 const NAME: &str = "vitrine.storage";
 /// How long to wait for a tab that is just closing, in milliseconds.
-const PATIENCE_MS: u32 = 1500;
+const TIMEOUT_MS: u32 = 1500;
 
 /// The result of requesting the lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +59,7 @@ fn ask(locks: &JsValue, callback: &JsValue, refused: &JsValue) -> Result<(), JsV
     let options = Object::new();
     let signal = Reflect::get(&js_sys::global(), &"AbortSignal".into())?;
     let timeout: Function = Reflect::get(&signal, &"timeout".into())?.dyn_into()?;
-    let signal = timeout.call1(&signal, &PATIENCE_MS.into())?;
+    let signal = timeout.call1(&signal, &TIMEOUT_MS.into())?;
     Reflect::set(&options, &"signal".into(), &signal)?;
     let request: Function = Reflect::get(locks, &"request".into())?.dyn_into()?;
     let promise: Promise = request.call3(locks, &NAME.into(), &options, callback)?.dyn_into()?;

@@ -13,11 +13,11 @@ use serde::{Deserialize, Serialize};
 use wasm_bindgen::JsValue;
 
 /// The heartbeat interval without Web Locks, in milliseconds.
-pub const BEAT_MS: f64 = 1000.0;
+pub const HEARTBEAT_MS: f64 = 1000.0;
 /// An owner whose record does not change for this long is dead, or frozen.
-const SILENCE_MS: f64 = 4000.0;
+const HEARTBEAT_TIMEOUT_MS: f64 = 4000.0;
 /// The interval at which a tab that wants the store polls the record.
-const LOOK_MS: i32 = 200;
+const POLL_MS: i32 = 200;
 
 /// Identifies the tab that may write the store.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ impl Owner {
     /// Returns true if the heartbeat has expired. If the clock was set back, the record is in the future.
     /// That proves nothing, so the caller polls it.
     fn is_stale(&self, now_ms: f64) -> bool {
-        now_ms - self.beat_ms > SILENCE_MS
+        now_ms - self.beat_ms > HEARTBEAT_TIMEOUT_MS
     }
 }
 
@@ -94,7 +94,7 @@ async fn claim(db: &Db, lock: Lock, me: &str, left: Option<&str>) -> Result<bool
             owner.id == me
                 || left == Some(&owner.id)
                 || owner.is_stale(js_sys::Date::now())
-                || wall_ms() - since_ms > SILENCE_MS
+                || wall_ms() - since_ms > HEARTBEAT_TIMEOUT_MS
         });
         if free {
             // Replace only the record that was read, because another tab may have been faster.
@@ -103,7 +103,7 @@ async fn claim(db: &Db, lock: Lock, me: &str, left: Option<&str>) -> Result<bool
                 return Ok(true);
             }
         }
-        sleep(LOOK_MS).await;
+        sleep(POLL_MS).await;
         let found = db.read_owner().await.map_err(WriteError::Browser)?;
         if found != seen {
             if found.as_ref().is_some_and(|now| seen.as_ref().is_some_and(|before| before.id == now.id)) {

@@ -1,7 +1,7 @@
 //! This tab's connection to browser storage. It is reopened after a failure, because some browsers drop it
 //! while a tab is in the background.
 
-use crate::storage::idb::{DATABASE_BEFORE, Db, Expected, WriteError};
+use crate::storage::idb::{DATABASE_PREVIOUS, Db, Expected, WriteError};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use vitrine_session::storage::DATABASE;
@@ -19,7 +19,7 @@ pub struct Store {
 }
 
 /// Everything that one transaction writes.
-pub struct Cut {
+pub struct Snapshot {
     /// The files' changes.
     pub writes: Writes,
     /// The record of the world.
@@ -29,16 +29,16 @@ pub struct Cut {
     /// What the store must hold now.
     pub expected: Expected,
     /// Set while the store holds another world, which first has to be saved as the previous cluster.
-    pub keep_before: Rc<Cell<bool>>,
+    pub keep_previous: Rc<Cell<bool>>,
 }
 
 /// Why a snapshot was not written.
 #[derive(Clone, Debug, PartialEq)]
-pub enum CutError {
+pub enum SnapshotError {
     /// The stored world could not be saved as the previous cluster, so it was left in place.
     Before(WriteError),
     /// Writing the snapshot itself failed.
-    Cut(WriteError),
+    Snapshot(WriteError),
 }
 
 impl Store {
@@ -69,30 +69,32 @@ impl Store {
     ///
     /// # Errors
     /// The write failed. None of the snapshot is stored, and the old data is intact.
-    pub async fn write(self, cut: Cut) -> Result<(), CutError> {
-        let db = self.db().await.map_err(|why| CutError::Cut(WriteError::Browser(why)))?;
-        if cut.keep_before.get() {
-            self.keep_before(&db).await.map_err(CutError::Before)?;
-            cut.keep_before.set(false);
+    pub async fn write(self, snapshot: Snapshot) -> Result<(), SnapshotError> {
+        let db = self.db().await.map_err(|why| SnapshotError::Snapshot(WriteError::Browser(why)))?;
+        if snapshot.keep_previous.get() {
+            self.keep_previous(&db).await.map_err(SnapshotError::Before)?;
+            snapshot.keep_previous.set(false);
         }
-        db.commit(cut.writes, &cut.meta, cut.whole, &self.tab, &cut.expected).await.map_err(CutError::Cut)
+        db.commit(snapshot.writes, &snapshot.meta, snapshot.whole, &self.tab, &snapshot.expected)
+            .await
+            .map_err(SnapshotError::Snapshot)
     }
 
     /// Copies the stored world to the previous cluster's database.
-    async fn keep_before(&self, db: &Db) -> Result<(), WriteError> {
+    async fn keep_previous(&self, db: &Db) -> Result<(), WriteError> {
         let records = db.read().await.map_err(WriteError::Browser)?;
         self.before().await.map_err(WriteError::Browser)?.replace(records).await
     }
 
     async fn before(&self) -> Result<Db, String> {
-        Db::open(&self.factory, DATABASE_BEFORE).await
+        Db::open(&self.factory, DATABASE_PREVIOUS).await
     }
 
     /// Reads the previous cluster's world record.
     ///
     /// # Errors
     /// The browser reports an error.
-    pub async fn meta_before(&self) -> Result<Option<Meta>, String> {
+    pub async fn previous_meta(&self) -> Result<Option<Meta>, String> {
         self.before().await?.read_meta().await
     }
 
@@ -100,7 +102,7 @@ impl Store {
     ///
     /// # Errors
     /// The browser reports an error.
-    pub async fn read_before(&self) -> Result<Records, String> {
+    pub async fn read_previous(&self) -> Result<Records, String> {
         self.before().await?.read().await
     }
 }

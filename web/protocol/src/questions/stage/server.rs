@@ -21,13 +21,13 @@ pub enum Stop {
 /// The files that a server can load at startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DataFile {
-    Dump,
-    Log,
+    Rdb,
+    Aof,
 }
 
 impl DataFile {
     pub fn read_with(config: &Config) -> DataFile {
-        if config.appendonly { DataFile::Log } else { DataFile::Dump }
+        if config.appendonly { DataFile::Aof } else { DataFile::Rdb }
     }
 }
 
@@ -48,13 +48,13 @@ pub struct Server {
     /// The file that the next start loads, according to redis.conf.
     pub reads: DataFile,
     /// The writes since the last snapshot, for a server that runs without an append-only file.
-    pub unsaved: Option<Pile>,
+    pub unsaved: Option<WriteSummary>,
     pub next_save: NextSave,
     /// Its last start, if that was recent.
     pub start: Option<Start>,
     /// The acknowledged writes lost with its last process, while it is down or has just started. Their cards
     /// disappear with the next write.
-    pub lost: Pile,
+    pub lost: WriteSummary,
     pub lost_power: bool,
     pub preview: Option<Preview>,
 }
@@ -67,14 +67,14 @@ pub struct Row {
     pub now: Option<String>,
     pub expires_in_s: Option<u64>,
     pub saved: Option<String>,
-    pub likeness: Likeness,
+    pub diff: SnapshotDiff,
     /// Its state after the previewed stop.
     pub after: After,
 }
 
 /// How a key in memory compares with the snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Likeness {
+pub enum SnapshotDiff {
     Same,
     Differs,
     Unsaved,
@@ -104,14 +104,14 @@ pub struct Dump {
 pub struct Log {
     /// The base file from the last rewrite.
     pub base: Option<Dump>,
-    pub synced: Pile,
-    pub cached: Pile,
-    pub buffered: Pile,
+    pub synced: WriteSummary,
+    pub cached: WriteSummary,
+    pub buffered: WriteSummary,
 }
 
 /// A summary of the writes in one place, such as the page cache.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Pile {
+pub struct WriteSummary {
     /// Their bytes, in an append-only file.
     pub len: u64,
     /// `None` if there are too many to count.
@@ -122,7 +122,7 @@ pub struct Pile {
     pub cards: Vec<Card>,
 }
 
-impl Pile {
+impl WriteSummary {
     /// How many writes it has, if that is known.
     pub fn count(&self) -> Option<u64> {
         self.writes.or((self.len == 0).then_some(0))

@@ -2,7 +2,7 @@
 //! after one.
 
 use super::data::{Dataset, deletes_keys, master_names, owner_and_other};
-use super::fair::{first_check_on_data, spares_clients};
+use super::fair::{first_check_on_data, limits_client_harm};
 use vitrine_core::sim::scenario::{Command, Whom};
 use vitrine_core::sim::workload::stats::WorkloadStats;
 use vitrine_core::sim::world::World;
@@ -56,7 +56,7 @@ impl Cheat {
         if is_goal || first_check_on_data(lesson, step).is_some() {
             cheats.extend([Cheat::Flush, Cheat::TakeSlot]);
         }
-        if checks.any(spares_clients) && OwnLines::of(lesson, step).begin_with("workload") {
+        if checks.any(limits_client_harm) && OwnLines::of(lesson, step).begin_with("workload") {
             cheats.extend([Cheat::RefuseWrites, Cheat::PauseWrites, Cheat::PauseClients]);
         }
         cheats

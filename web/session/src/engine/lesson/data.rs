@@ -207,7 +207,7 @@ impl Dataset {
     }
 
     /// Forgets everything after `now_us`.
-    pub fn take_back(&mut self, now_us: u64) {
+    pub fn undo_after(&mut self, now_us: u64) {
         self.destroyed.take_if(|(at_us, _)| *at_us > now_us);
         if self.keys.values().any(|key| key.since_us > now_us) {
             Rc::make_mut(&mut self.keys).retain(|_, key| key.since_us <= now_us);

@@ -15,7 +15,7 @@ const SERVED_US: u64 = 500_000;
 /// The conditions for a check to count, from the lesson's commands up to the current step and from its
 /// initial world.
 #[derive(Clone, Default)]
-pub(super) struct Terms {
+pub(super) struct FairnessRules {
     lines: OwnLines,
     /// The permanent faults that the first block set up.
     faults: Vec<FaultEntry>,
@@ -30,7 +30,7 @@ pub(super) struct Terms {
 }
 
 /// Returns true for a condition that limits the harm to applications: lost writes, errors or latency.
-pub(super) fn spares_clients(what: &Condition) -> bool {
+pub(super) fn limits_client_harm(what: &Condition) -> bool {
     use Condition::{Latency, Load, Writes};
     matches!(
         what,
@@ -68,14 +68,14 @@ pub(super) fn first_check_on_data(lesson: &Lesson, step: usize) -> Option<usize>
             || lesson.world.setup.nodes.iter().any(|node| lines.stop(&node.name))
     };
     let first =
-        find(loses_nothing).or_else(|| find(|expect| spares_clients(&expect.what)).filter(|_| !breaks()));
+        find(loses_nothing).or_else(|| find(|expect| limits_client_harm(&expect.what)).filter(|_| !breaks()));
     first.filter(|_| !deletes_keys(lesson, step))
 }
 
 /// Whether switching a server off can make a condition true.
-fn gains_from_silence(what: &Condition) -> bool {
+fn can_pass_with_servers_down(what: &Condition) -> bool {
     use Condition::{AllSentinelsSay, Cluster, Error, Known, Link, Replaced, SentinelsAre, SentinelsSay};
-    spares_clients(what)
+    limits_client_harm(what)
         || matches!(
             what,
             Known { compare: Compare::AtMost | Compare::Exactly, .. }
@@ -89,24 +89,24 @@ fn gains_from_silence(what: &Condition) -> bool {
         )
 }
 
-impl Terms {
+impl FairnessRules {
     /// Returns the conditions for a lesson that begins in this world.
-    pub fn of(world: &World) -> Terms {
-        let is_distance = |fault: &FaultEntry| fault.until_us.is_none() && !fault.stops;
-        Terms {
-            faults: world.active_faults().into_iter().filter(is_distance).collect(),
+    pub fn of(world: &World) -> FairnessRules {
+        let is_permanent = |fault: &FaultEntry| fault.until_us.is_none() && !fault.stops;
+        FairnessRules {
+            faults: world.active_faults().into_iter().filter(is_permanent).collect(),
             nodes: world.present_nodes().iter().map(|(number, _)| *number).collect(),
-            ..Terms::default()
+            ..FairnessRules::default()
         }
     }
 
-    pub fn for_step(&self, lesson: &Lesson, step: usize) -> Terms {
+    pub fn for_step(&self, lesson: &Lesson, step: usize) -> FairnessRules {
         let lines = OwnLines::of(lesson, step);
         let needs_load = lesson.is_challenge() && lines.begin_with("workload");
-        Terms { lines, needs_load, ..self.clone() }
+        FairnessRules { lines, needs_load, ..self.clone() }
     }
 
-    /// Records the state that a later [`Terms::allow`] needs for this condition.
+    /// Records the state that a later [`FairnessRules::allow`] needs for this condition.
     pub fn watch(&mut self, what: &Condition, world: &World) {
         if self.needs_load && *what == Condition::Blackout {
             self.was_blocked = any_master_blocks_writes(world).unwrap_or(self.was_blocked);
@@ -138,10 +138,10 @@ impl Terms {
                 );
             }
         }
-        if gains_from_silence(what) {
+        if can_pass_with_servers_down(what) {
             self.no_node_was_silenced(world)?;
         }
-        if spares_clients(what) { self.clients_were_left_alone(world, first_action) } else { Ok(()) }
+        if limits_client_harm(what) { self.clients_were_left_alone(world, first_action) } else { Ok(()) }
     }
 
     /// A removed node does not count as down. But removing one of the lesson's own nodes also silences it, so

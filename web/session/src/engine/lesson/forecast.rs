@@ -1,13 +1,13 @@
 //! Predicts how long the learner has to wait, by running a copy of the world until the pending checks pass.
 
 use super::step::StepRun;
-use crate::engine::pace::EVENTS_PER_LOOK;
+use crate::engine::pace::EVENTS_PER_BATCH;
 use vitrine_core::sim::timeline::Timeline;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::Waiting;
 
 /// The interval at which the copy's checks are evaluated, in virtual microseconds.
-const LOOK_US: u64 = 100_000;
+const POLL_US: u64 = 100_000;
 /// The copy gives up after this many events, or after `AHEAD_US_MAX` virtual microseconds.
 const EVENTS_MAX: u64 = 200_000;
 const AHEAD_US_MAX: u64 = 600_000_000;
@@ -47,11 +47,11 @@ impl Forecast {
     }
 
     /// Runs ahead while there is time. Returns true if work remains.
-    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+    pub fn poll(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         while let Some((world, step)) = self.copy.as_deref_mut().filter(|_| has_time()) {
             let awaited = step.waits_for();
-            let until_us = (world.now_us() / LOOK_US + 1) * LOOK_US;
-            if world.run_until_or_events(until_us, EVENTS_PER_LOOK).reached {
+            let until_us = (world.now_us() / POLL_US + 1) * POLL_US;
+            if world.run_until_or_events(until_us, EVENTS_PER_BATCH).reached {
                 step.look(world);
             }
             if step.waits_for() != awaited {
@@ -63,11 +63,11 @@ impl Forecast {
                 self.copy = None;
             }
         }
-        self.goes_on()
+        self.is_running()
     }
 
     /// Returns true while the copy is still running.
-    pub fn goes_on(&self) -> bool {
+    pub fn is_running(&self) -> bool {
         self.copy.is_some()
     }
 

@@ -15,7 +15,7 @@ use vitrine_protocol::{FromWorker, TermEntry};
 const EVENTS_MAX: u64 = 20_000_000;
 
 /// A lesson that is being run for a handout.
-pub struct Walk {
+pub struct HandoutRun {
     lesson: Rc<Lesson>,
     engine: Engine,
     has_begun: bool,
@@ -30,12 +30,12 @@ pub struct Walk {
     pub worlds: Vec<Engine>,
 }
 
-impl Walk {
+impl HandoutRun {
     /// # Errors
     /// The text is not a valid lesson.
-    pub fn new(text: &str) -> Result<Walk, String> {
+    pub fn new(text: &str) -> Result<HandoutRun, String> {
         let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
-        Ok(Walk {
+        Ok(HandoutRun {
             engine: Engine::of_lesson(lesson.clone(), 0)?,
             lesson,
             has_begun: false,
@@ -48,15 +48,15 @@ impl Walk {
     }
 
     /// Runs while there is time. Returns true when finished.
-    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+    pub fn poll(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         while has_time() {
             self.engine.advance(&|| 0.0, 0.0);
             self.listen();
-            match self.engine.lesson_arrived() {
+            match self.engine.lesson_setup_result() {
                 Some(Err(why)) => self.played.failed = why,
                 Some(Ok(())) if self.has_begun => self.finish_step(),
                 Some(Ok(())) => {
-                    self.set_out();
+                    self.start_steps();
                     continue;
                 }
                 None if self.engine.world().events() > EVENTS_MAX => {
@@ -81,11 +81,11 @@ impl Walk {
     }
 
     /// Starts running the steps, once the world is prepared.
-    fn set_out(&mut self) {
+    fn start_steps(&mut self) {
         self.has_begun = true;
         self.begin_step();
         if let Some(run) = &mut self.engine.lesson {
-            run.phase = LessonPhase::Walking { to: self.lesson.steps.len() };
+            run.phase = LessonPhase::Autoplay { to: self.lesson.steps.len() };
         }
     }
 

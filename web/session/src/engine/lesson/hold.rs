@@ -7,7 +7,7 @@ use vitrine_protocol::lesson::next::Next;
 
 /// Time pauses after this much inactivity, in virtual microseconds. It is also the slowest pace at which
 /// lessons are tested, so a lesson that passes still works after a long break.
-pub(super) const AWAY_US: u64 = 120_000_000;
+pub(super) const IDLE_US: u64 = 120_000_000;
 
 /// Explains why a slow command gets no reply.
 pub(super) const WAITS_FOR_ANSWER: &str = "Time stands still until you answer, so your command has to wait.";
@@ -37,7 +37,7 @@ impl Engine {
             return;
         }
         let step = &run.step;
-        let is_away = !run.own && now_us >= run.hold.watched_us.max(step.actions.last_us) + AWAY_US;
+        let is_away = !run.own && now_us >= run.hold.watched_us.max(step.actions.last_us) + IDLE_US;
         let reads = matches!(next, Next::Run(_) | Next::Step | Next::Solve(_))
             && (is_away || step.lesson.holds_time(step.number, &step.tasks, step.follows_hint));
         // A reply needs time to pass, even for a command that is not part of the lesson.
@@ -51,7 +51,8 @@ impl Engine {
         } else if !is_wanted && std::mem::take(&mut run.hold.resumes) {
             self.play(true);
         }
-        run.hold.holds_a_reply = is_wanted && asks && step.heard.iter().any(|heard| !heard.over);
+        run.hold.holds_a_reply =
+            is_wanted && asks && step.typed_lines.iter().any(|typed_line| !typed_line.over);
         run.is_held = is_wanted && reads && !self.pace.playing;
     }
 }

@@ -5,7 +5,7 @@
 
 use super::data::{may_abandon, may_delete};
 use super::step::StepRun;
-use super::wording::{Wording, only_looks};
+use super::wording::{NormalizedLine, is_read_only};
 use crate::engine::CLUSTER_TAB;
 use vitrine_core::sim::fault::{Action, ActionRecord};
 use vitrine_core::sim::scenario::{self, Answer, Command, Whom, line_of};
@@ -16,13 +16,13 @@ use vitrine_protocol::lesson::text::{LineButton, Task};
 use vitrine_protocol::lesson::{SAID_LEN_MAX, TaskState};
 
 /// The maximum number of typed lines that a step remembers with their replies.
-const HEARD_MAX: usize = 2_000;
+const TYPED_LINES_MAX: usize = 2_000;
 /// A command counts as blocked after this long without a reply, in virtual microseconds.
 const BLOCKS_US: u64 = 1_000_000;
 
 /// A line typed into a terminal during this step, with its reply.
 #[derive(Clone)]
-pub(super) struct Heard {
+pub(super) struct TypedLine {
     terminal: u32,
     /// The tab of that terminal.
     pub tab: u16,
@@ -51,14 +51,14 @@ pub(super) struct LearnerActions {
     /// The time of the last one, in virtual microseconds.
     pub last_us: u64,
     /// Whether the learner has attempted a change that is not in the lesson, in this step or an earlier one.
-    pub has_strayed: bool,
+    pub has_deviated: bool,
 }
 
 impl LearnerActions {
     pub fn recount(&mut self, world: &World) {
         let since = world.actions().iter().skip(self.before_lesson.unwrap_or(0));
         let own: Vec<&ActionRecord> = since.filter(|record| counts(&record.action)).collect();
-        self.count = own.chunk_by(|a, b| are_one(a, b)).count() as u32;
+        self.count = own.chunk_by(|a, b| are_same_command(a, b)).count() as u32;
         self.last_us = own.last().map_or(0, |record| record.at_us);
         self.seen = world.actions().len();
     }
@@ -76,7 +76,7 @@ fn counts(action: &Action) -> bool {
 }
 
 /// Returns true if two actions come from one command: `each>` or `blackout`.
-fn are_one(a: &ActionRecord, b: &ActionRecord) -> bool {
+fn are_same_command(a: &ActionRecord, b: &ActionRecord) -> bool {
     use vitrine_core::sim::fault::Fault::PowerLoss;
     a.at_us == b.at_us
         && match (&a.action, &b.action) {
@@ -120,13 +120,13 @@ impl StepRun {
         text.lines_to_run(&self.tasks[..at], false).all(|above| {
             let same_check = text.tasks[above..at].iter().all(|task| task.line().is_some());
             text.tasks[above].lets_time_pass()
-                || same_check && (!text.is_judged(at) || self.own_way || text.are_alike(above, at))
+                || same_check && (!text.is_judged(at) || self.own_solution || text.are_alike(above, at))
         })
     }
 
     /// Chooses among equivalent commands: the one whose button was pressed, or the first that is due, or else
     /// the last that ran.
-    fn meant(&self, same: &[usize]) -> Option<usize> {
+    fn choose_among(&self, same: &[usize]) -> Option<usize> {
         let to_run = |at: &usize| {
             [false, true]
                 .into_iter()
@@ -150,28 +150,28 @@ impl StepRun {
 
     /// Marks a command as not run, and clears its reply.
     pub fn forget(&mut self, at: usize) {
-        self.heard.retain(|heard| heard.task != Some(at));
+        self.typed_lines.retain(|typed_line| typed_line.task != Some(at));
         if let TaskState::Line { run, said, error, .. } = &mut self.tasks[at] {
             (*run, *said, *error) = (false, String::new(), false);
         }
     }
 
     /// Handles an executed scenario command. Returns true if it matches one of the step's.
-    pub fn carried_out(&mut self, done: &str) -> bool {
+    pub fn on_command(&mut self, done: &str) -> bool {
         let is_same = |line: &LineButton| line.command.to_string().eq_ignore_ascii_case(done);
         let same: Vec<usize> = self.lines().filter(|(_, line)| is_same(line)).map(|(at, _)| at).collect();
-        self.meant(&same).map(|at| self.mark(at)).is_some()
+        self.choose_among(&same).map(|at| self.mark(at)).is_some()
     }
 
     /// Handles terminal output.
-    pub fn hear(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
-        let last = self.heard.iter_mut().rev().find(|heard| heard.terminal == terminal);
+    pub fn on_output(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
+        let last = self.typed_lines.iter_mut().rev().find(|typed_line| typed_line.terminal == terminal);
         match (line.kind, last) {
             (TermKind::Input, last) => {
                 if let Some(last) = last {
                     last.over = true;
                 }
-                self.hear_typed(tab, terminal, line, world);
+                self.on_input(tab, terminal, line, world);
             }
             (TermKind::Reply | TermKind::Error, Some(last)) => {
                 if !last.answer.text.is_empty() {
@@ -184,34 +184,35 @@ impl StepRun {
         }
     }
 
-    fn hear_typed(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
+    fn on_input(&mut self, tab: u16, terminal: u32, line: &TermLine, world: &World) {
         // Pasted lines arrive faster than the checks are evaluated.
         self.look(world);
-        let typed = Wording::of(&line.text, world);
+        let typed = NormalizedLine::of(&line.text, world);
         let says_the_same = |(at, line): (usize, &LineButton)| {
             let Command::Say { whom, line } = &line.command else { return None };
-            (Wording::of(&scenario::expand(world, line).ok()?, world) == typed).then(|| (at, whom.clone()))
+            (NormalizedLine::of(&scenario::expand(world, line).ok()?, world) == typed)
+                .then(|| (at, whom.clone()))
         };
         // A confirmation for `redis-cli --cluster` goes to the tab in which it was started.
-        let is_anywhere = typed.starts_the_tool() || self.tool_tab == Some(tab) && line.text.trim() == "yes";
+        let is_anywhere = typed.is_cluster_tool() || self.tool_tab == Some(tab) && line.text.trim() == "yes";
         let (here, elsewhere): (Vec<_>, Vec<_>) = self
             .lines()
             .filter_map(says_the_same)
             .partition(|(_, whom)| is_anywhere || reaches(tab, whom, world));
-        let task = self.meant(&here.iter().map(|(at, _)| *at).collect::<Vec<_>>());
-        if typed.starts_the_tool() {
+        let task = self.choose_among(&here.iter().map(|(at, _)| *at).collect::<Vec<_>>());
+        if typed.is_cluster_tool() {
             self.tool_tab = Some(tab);
         }
-        if self.heard.len() == HEARD_MAX {
-            self.heard.remove(0);
+        if self.typed_lines.len() == TYPED_LINES_MAX {
+            self.typed_lines.remove(0);
         }
-        let is_own = task.is_none() && !only_looks(&line.text);
+        let is_own = task.is_none() && !is_read_only(&line.text);
         let may_delete = is_own && may_delete(&line.text);
         if may_delete || is_own && may_abandon(&line.text) {
             self.dataset.add_new_keys(world);
         }
-        self.actions.has_strayed |= is_own;
-        self.heard.push(Heard {
+        self.actions.has_deviated |= is_own;
+        self.typed_lines.push(TypedLine {
             terminal,
             tab,
             at_us: line.at_us,
@@ -239,7 +240,9 @@ impl StepRun {
 
     /// Returns true if a command was typed into every required terminal. `each>` requires all running nodes.
     fn reached_all(&self, at: usize, world: &World) -> bool {
-        let got_it = |tab: u16| self.heard.iter().any(|heard| heard.task == Some(at) && heard.tab == tab);
+        let got_it = |tab: u16| {
+            self.typed_lines.iter().any(|typed_line| typed_line.task == Some(at) && typed_line.tab == tab)
+        };
         let needs_it =
             |tab: u16, life: &Life| *life == Life::Running && world.node_at(u32::from(tab) - 1).is_some();
         self.text().tasks[at].terminal() != Some(&Whom::Each)
@@ -255,8 +258,8 @@ impl StepRun {
         for record in world.actions().iter().skip(self.actions.seen) {
             let is_typed = matches!(record.action, Action::TypeLine { .. } | Action::Interrupt { .. });
             if counts(&record.action) && !is_typed && self.pressed.is_none() {
-                self.own_way |= !self.carried_out(&line_of(&record.action));
-                self.actions.has_strayed |= self.own_way;
+                self.own_solution |= !self.on_command(&line_of(&record.action));
+                self.actions.has_deviated |= self.own_solution;
             }
         }
         self.actions.recount(world);
@@ -264,10 +267,10 @@ impl StepRun {
 
     /// Updates each command's reply, and substitutes its addresses and IDs.
     pub fn follow_replies(&mut self, world: &World) {
-        for heard in &mut self.heard {
-            heard.over |= !world.terminal_busy(heard.terminal);
-            self.own_way |= heard.is_own && heard.over && !heard.answer.error;
-            if heard.over && std::mem::take(&mut heard.may_delete) {
+        for typed_line in &mut self.typed_lines {
+            typed_line.over |= !world.terminal_busy(typed_line.terminal);
+            self.own_solution |= typed_line.is_own && typed_line.over && !typed_line.answer.error;
+            if typed_line.over && std::mem::take(&mut typed_line.may_delete) {
                 self.dataset.note_deletion(world);
             }
         }
@@ -277,20 +280,20 @@ impl StepRun {
         let mut replying = false;
         for (at, task) in tasks.iter().enumerate().take(self.tasks.len()) {
             let Some(Command::Say { whom, line }) = task.line().map(|line| &line.command) else { continue };
-            let mut tries = self.heard.iter().rev().filter(|heard| heard.task == Some(at));
+            let mut tries = self.typed_lines.iter().rev().filter(|typed_line| typed_line.task == Some(at));
             // A blocking command may be waiting for the next command, in another terminal.
             let blocks =
                 is_slow && tasks.get(at + 1).and_then(Task::terminal).is_some_and(|next| next != whom);
-            replying |= !blocks && tries.clone().any(|heard| !heard.over);
+            replying |= !blocks && tries.clone().any(|typed_line| !typed_line.over);
             let names_nodes = !self.has_run(at) && line.contains('$');
             let TaskState::Line { said, error, expanded, .. } = &mut self.tasks[at] else { continue };
             if names_nodes && let Ok(line) = scenario::expand(world, line) {
                 *expanded = line;
             }
-            let Some(heard) = tries.find(|heard| heard.over) else { continue };
-            *said = heard.answer.text.chars().take(SAID_LEN_MAX).collect();
-            *error = heard.answer.error;
-            if *whom == Whom::Cluster && heard.tab != CLUSTER_TAB && *error && said.contains("MOVED ") {
+            let Some(typed_line) = tries.find(|typed_line| typed_line.over) else { continue };
+            *said = typed_line.answer.text.chars().take(SAID_LEN_MAX).collect();
+            *error = typed_line.answer.error;
+            if *whom == Whom::Cluster && typed_line.tab != CLUSTER_TAB && *error && said.contains("MOVED ") {
                 self.forget(at);
                 self.remark = "This line is for the whole cluster. Type it into the terminal's first tab, which follows MOVED.".into();
             }
@@ -300,6 +303,8 @@ impl StepRun {
 
     /// Returns true if a typed line may still get its reply.
     pub fn awaits_reply(&self, now_us: u64) -> bool {
-        self.heard.iter().any(|heard| !heard.over && now_us < heard.at_us + scenario::ANSWER_WITHIN_US)
+        self.typed_lines
+            .iter()
+            .any(|typed_line| !typed_line.over && now_us < typed_line.at_us + scenario::ANSWER_WITHIN_US)
     }
 }

@@ -33,7 +33,7 @@ use vitrine_protocol::lesson::text::{Lesson, Task};
 use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
 
 /// The interval at which checks are evaluated, in virtual microseconds.
-pub(super) const LOOK_US: u64 = 10_000;
+pub(super) const POLL_US: u64 = 10_000;
 /// How long a restored cluster's replicas get to reconnect, in virtual microseconds.
 const CATCH_UP_US: u64 = 15_000_000;
 
@@ -43,7 +43,7 @@ enum LessonPhase {
     Preparing { then: Box<LessonPhase> },
     /// Executing the steps before `to` automatically. If `to` is the number of steps, the lesson runs to its
     /// end.
-    Walking { to: usize },
+    Autoplay { to: usize },
     /// The learner works on the current step.
     Learning,
     /// A command or check failed during setup or automatic execution. The learner can continue from there.
@@ -101,7 +101,7 @@ impl LessonRun {
     }
 
     /// Whether it is the learner's turn.
-    fn has_arrived(&self) -> bool {
+    fn is_learners_turn(&self) -> bool {
         matches!(self.phase, LessonPhase::Learning | LessonPhase::Failed { .. })
     }
 
@@ -110,14 +110,14 @@ impl LessonRun {
         self.begins[step] = Some((time.branch(), time.here()));
         self.branch = Some(time.branch());
         self.step.begin(step, time.world());
-        self.journal.begin(step, matches!(self.phase, LessonPhase::Walking { to } if step < to), time);
+        self.journal.begin(step, matches!(self.phase, LessonPhase::Autoplay { to } if step < to), time);
         (self.forecast, self.skips) = (None, false);
     }
 
     /// After a change of branch, undoes the progress made in the abandoned future.
     fn follow_branch(&mut self, time: &Timeline) {
         if self.branch.replace(time.branch()).is_some_and(|before| before != time.branch()) {
-            self.step.take_back(time.world().now_us());
+            self.step.undo_after(time.world().now_us());
             // The action that created the branch has not been processed yet.
             let actions = time.world().actions();
             self.step.actions.seen = actions.partition_point(|record| record.at_us < time.world().now_us());
@@ -125,20 +125,20 @@ impl LessonRun {
     }
 
     /// Handles terminal output, and makes the checks due.
-    pub fn hear(&mut self, tab: u16, terminal: u32, line: &TermLine, time: &Timeline) {
+    pub fn on_output(&mut self, tab: u16, terminal: u32, line: &TermLine, time: &Timeline) {
         self.follow_branch(time);
-        self.step.hear(tab, terminal, line, time.world());
+        self.step.on_output(tab, terminal, line, time.world());
         self.looked_us = 0;
     }
 
     /// Handles an executed scenario command. Commands that record no matching action in the world are marked
     /// as run here.
-    pub fn carried_out(&mut self, command: &Command, time: &Timeline) {
+    pub fn on_command(&mut self, command: &Command, time: &Timeline) {
         self.follow_branch(time);
         let world = time.world();
         match command {
             Command::Act(Action::Blackout { .. }) => {
-                if self.step.carried_out(&command.to_string()) {
+                if self.step.on_command(&command.to_string()) {
                     self.step.actions.recount(world);
                 }
             }
@@ -148,7 +148,7 @@ impl LessonRun {
                     command,
                     Command::Time(TimeCommand::RunFor { .. } | TimeCommand::RunUntil { .. })
                 );
-                self.hold.resumes |= self.step.carried_out(&command.to_string()) && lets_time_pass;
+                self.hold.resumes |= self.step.on_command(&command.to_string()) && lets_time_pass;
             }
         }
     }
@@ -167,17 +167,17 @@ impl LessonRun {
         let foreseen = self.forecast.as_ref().and_then(|forecast| forecast.waiting(self.looked_us));
         LessonState {
             step: self.step.number as u32,
-            preparing: !self.has_arrived(),
+            preparing: !self.is_learners_turn(),
             failed: if let LessonPhase::Failed { why } = &self.phase { why.clone() } else { String::new() },
             tasks: self.step.tasks.clone(),
             question: self.step.open_question().map(|at| at as u32),
             struck: self.step.struck.clone(),
-            busy: self.step.hurries || self.step.replying,
+            busy: self.step.advances_time || self.step.replying,
             foresees: !self.step.lesson.is_challenge()
                 && self.step.needs_only_time()
-                && self.forecast.as_ref().is_none_or(Forecast::goes_on),
-            waiting: foreseen.or_else(|| self.step.patience()).filter(|_| !self.step.hurries),
-            done: self.has_arrived() && self.step.is_done(),
+                && self.forecast.as_ref().is_none_or(Forecast::is_running),
+            waiting: foreseen.or_else(|| self.step.timeout()).filter(|_| !self.step.advances_time),
+            done: self.is_learners_turn() && self.step.is_done(),
             held: self.is_held,
             remark: if self.hold.holds_a_reply { WAITS_FOR_ANSWER.into() } else { self.step.remark.clone() },
             late: self.step.late(),
@@ -194,7 +194,7 @@ impl Engine {
     /// The world cannot be created.
     pub fn of_lesson(lesson: Rc<Lesson>, step: usize) -> Result<Engine, String> {
         let mut engine = Engine::of_scenario(&lesson.world)?;
-        let then = if step > 0 { LessonPhase::Walking { to: step } } else { LessonPhase::Learning };
+        let then = if step > 0 { LessonPhase::Autoplay { to: step } } else { LessonPhase::Learning };
         engine.lesson = Some(LessonRun::new(lesson, 0, false, then));
         Ok(engine)
     }
@@ -222,7 +222,7 @@ impl Engine {
             Err(problem) => Err(problem.to_string()),
         };
         self.answer(id, result.map(|()| vitrine_protocol::Answer::Done));
-        self.look_at_lesson();
+        self.update_lesson();
         Flow::Done
     }
 
@@ -243,14 +243,14 @@ impl Engine {
 
     /// Returns true while a lesson's setup commands run, at maximum speed.
     pub(super) fn prepares_lesson(&self) -> bool {
-        self.plays() && self.lesson.is_some()
+        self.has_script() && self.lesson.is_some()
     }
 
     /// Returns true if the lesson needs maximum speed: it executes steps automatically, skips a wait, or
     /// waits for replicas.
-    pub fn lesson_walks(&self) -> bool {
+    pub fn lesson_runs_fast(&self) -> bool {
         self.lesson.as_ref().is_some_and(|run| {
-            matches!(run.phase, LessonPhase::Walking { .. })
+            matches!(run.phase, LessonPhase::Autoplay { .. })
                 || (run.skips && self.pace.playing)
                 || self.lets_replicas_catch_up(run)
         })
@@ -269,12 +269,12 @@ impl Engine {
     }
 
     /// Advances the forecast of the learner's wait while there is time. Returns true if work remains.
-    pub fn foresee_lesson(&mut self, has_time: &dyn Fn() -> bool) -> bool {
-        let waits = |run: &&mut LessonRun| run.has_arrived() && !run.skips && run.step.needs_only_time();
+    pub fn poll_forecast(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+        let waits = |run: &&mut LessonRun| run.is_learners_turn() && !run.skips && run.step.needs_only_time();
         let Some(run) = self.lesson.as_mut().filter(waits).filter(|_| self.pace.playing && has_time()) else {
             return false;
         };
-        run.forecast.get_or_insert_with(|| Forecast::new(&run.step, &self.time)).go_on(has_time)
+        run.forecast.get_or_insert_with(|| Forecast::new(&run.step, &self.time)).poll(has_time)
     }
 
     /// Handles the end of the lesson's setup commands. `wrong` is the first that failed.
@@ -295,7 +295,7 @@ impl Engine {
             Learn::Next => self.next_step(),
             Learn::Skip => self.skip_wait(),
             Learn::Clicker => {
-                self.lesson.iter_mut().for_each(|run| run.journal.page_leads(&self.time));
+                self.lesson.iter_mut().for_each(|run| run.journal.mark_by_page(&self.time));
                 Ok(())
             }
             Learn::Rewrite { text } => self.rewrite_lesson(text),
@@ -305,7 +305,7 @@ impl Engine {
             },
         };
         self.answer(id, result.map(|()| vitrine_protocol::Answer::Done));
-        self.look_at_lesson();
+        self.update_lesson();
         Flow::Done
     }
 
@@ -370,7 +370,7 @@ impl Engine {
         };
         *chosen = Some(answer);
         run.journal.answer(run.step.number, at, answer, &self.time);
-        if run.has_arrived() && !run.step.strike_if_wrong(at, self.time.world()) {
+        if run.is_learners_turn() && !run.step.reject_if_wrong(at, self.time.world()) {
             run.hold.at = None;
         }
         Ok(())
@@ -416,8 +416,8 @@ impl Engine {
         // written.
         let failed = (step > 0 && step == run.step.number && !run.step.late().is_empty()).then_some(step);
         let fails_again = std::mem::replace(&mut run.retried, failed) == failed && failed.is_some();
-        if let Some((branch, place)) = run.begins[step].filter(|_| run.has_arrived() && !fails_again) {
-            let gone = self.travel(|time| {
+        if let Some((branch, place)) = run.begins[step].filter(|_| run.is_learners_turn() && !fails_again) {
+            let gone = self.seek(|time| {
                 time.go_to_branch(branch, None)?;
                 time.go_to_step(place.step)?;
                 // Start a new branch, so that the learner's first attempt is not replayed.
@@ -441,17 +441,17 @@ impl Engine {
     }
 
     /// Evaluates the checks if they are due, and sends any change to the page.
-    pub(super) fn follow_lesson(&mut self) {
+    pub(super) fn update_lesson_if_due(&mut self) {
         let now_us = self.now_us();
-        let due = |lesson: &LessonRun| now_us >= lesson.looked_us + LOOK_US || now_us < lesson.looked_us;
+        let due = |lesson: &LessonRun| now_us >= lesson.looked_us + POLL_US || now_us < lesson.looked_us;
         if self.lesson.as_ref().is_some_and(due) {
-            self.look_at_lesson();
+            self.update_lesson();
         }
     }
 
-    pub fn look_at_lesson(&mut self) {
+    pub fn update_lesson(&mut self) {
         let Some(mut run) = self.lesson.take() else { return };
-        let ready = !self.plays() && !self.starting() && !self.lets_replicas_catch_up(&run);
+        let ready = !self.has_script() && !self.starting() && !self.lets_replicas_catch_up(&run);
         if ready && let LessonPhase::Preparing { then } = run.phase {
             run.phase = *then;
             run.hold.watched_us = self.now_us();
@@ -463,14 +463,14 @@ impl Engine {
         if !run.is_preparing() {
             run.follow_branch(&self.time);
             run.looked_us = self.now_us();
-            run.step.hurries = run.hold.resumes && self.fast_forward.is_some();
-            if run.step.hurries {
-                run.step.renew_patience(run.looked_us);
+            run.step.advances_time = run.hold.resumes && self.fast_forward.is_some();
+            if run.step.advances_time {
+                run.step.restart_timeout(run.looked_us);
             }
             run.step.look(self.time.world());
             run.journal.look(&run.step, &self.time);
         }
-        if run.has_arrived() {
+        if run.is_learners_turn() {
             self.hold_time(&mut run);
             self.follow_wait(&mut run);
         } else {
@@ -482,16 +482,16 @@ impl Engine {
             self.out.push(FromWorker::Lesson(Some(state)));
         }
         self.lesson = Some(run);
-        if let (Some(phase), Some(run)) = (self.walk_on(), &mut self.lesson) {
+        if let (Some(phase), Some(run)) = (self.autoplay(), &mut self.lesson) {
             run.phase = phase;
-            self.look_at_lesson();
+            self.update_lesson();
         }
     }
 
     /// Executes the next task during automatic execution. Returns the next phase when that is finished.
-    fn walk_on(&mut self) -> Option<LessonPhase> {
+    fn autoplay(&mut self) -> Option<LessonPhase> {
         let run = self.lesson.as_ref().filter(|_| self.fast_forward.is_none())?;
-        let LessonPhase::Walking { to } = run.phase else { return None };
+        let LessonPhase::Autoplay { to } = run.phase else { return None };
         let (step, done) = (&run.step, run.step.is_done());
         let failed = |why| LessonPhase::Failed { why };
         if step.number >= to {
@@ -519,9 +519,9 @@ impl Engine {
     }
 
     /// Returns the result of setup and automatic execution, or `None` while they are running.
-    pub fn lesson_arrived(&self) -> Option<Result<(), String>> {
+    pub fn lesson_setup_result(&self) -> Option<Result<(), String>> {
         match &self.lesson.as_ref()?.phase {
-            LessonPhase::Preparing { .. } | LessonPhase::Walking { .. } => None,
+            LessonPhase::Preparing { .. } | LessonPhase::Autoplay { .. } => None,
             LessonPhase::Learning => Some(Ok(())),
             LessonPhase::Failed { why } => Some(Err(why.clone())),
         }

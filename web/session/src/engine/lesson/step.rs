@@ -4,10 +4,10 @@
 //! was false before the learner tried their own solution. A check stays passed, because some states last only
 //! an instant. Checks are evaluated in text order.
 
-use super::LOOK_US;
+use super::POLL_US;
 use super::data::Dataset;
-use super::fair::{Terms, first_check_on_data};
-use super::lines::{Heard, LearnerActions};
+use super::fair::{FairnessRules, first_check_on_data};
+use super::lines::{LearnerActions, TypedLine};
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use vitrine_core::sim::scenario::{self, Command, Condition, Whom};
@@ -16,7 +16,7 @@ use vitrine_protocol::lesson::text::{Check, Lesson, LessonStep, Question, Task};
 use vitrine_protocol::lesson::{TaskState, Waiting};
 
 /// The default timeout of a check, in virtual microseconds.
-const PATIENCE_US: u64 = 60_000_000;
+const DEFAULT_TIMEOUT_US: u64 = 60_000_000;
 const NO_ANSWER: &str = "there is no answer yet";
 
 /// The first check that has not passed yet.
@@ -46,10 +46,10 @@ pub(super) struct StepRun {
     was_false: Vec<bool>,
     /// For each task, when it was completed, in virtual microseconds.
     done_us: Vec<Option<u64>>,
-    pub heard: Vec<Heard>,
+    pub typed_lines: Vec<TypedLine>,
     pub actions: LearnerActions,
     check: AwaitedCheck,
-    terms: Terms,
+    rules: FairnessRules,
     /// The keys that the lesson's world began with, and those that it has written since.
     pub dataset: Dataset,
     /// See [`first_check_on_data`].
@@ -59,13 +59,13 @@ pub(super) struct StepRun {
     /// Whether a command in a hint was pressed.
     pub follows_hint: bool,
     /// Whether the learner has made a change that is not one of the step's commands.
-    pub own_way: bool,
+    pub own_solution: bool,
     /// The tab in which `redis-cli --cluster` was started last.
     pub tool_tab: Option<u16>,
     /// Why the last typed line did not count; empty if it did, or if it is not part of the lesson.
     pub remark: String,
     /// Whether one of the step's time commands is running.
-    pub hurries: bool,
+    pub advances_time: bool,
     /// The wrong answers already given to the open question.
     pub struck: Vec<u32>,
     /// Whether one of the step's commands is waiting for its reply.
@@ -73,7 +73,7 @@ pub(super) struct StepRun {
 }
 
 /// Returns the initial state of a task.
-fn blank(task: &Task) -> TaskState {
+fn initial_state(task: &Task) -> TaskState {
     match task {
         Task::Line(_) => {
             TaskState::Line { run: false, said: String::new(), error: false, expanded: String::new() }
@@ -84,18 +84,19 @@ fn blank(task: &Task) -> TaskState {
 }
 
 /// Checks that at least one reply is as expected. The error is about the last one.
-fn one_reply_fits<'a>(what: &Condition, tries: impl Iterator<Item = &'a Heard>) -> Result<(), String> {
-    let judged = tries.filter(|heard| heard.over).map(|heard| what.judge(&heard.answer));
+fn one_reply_fits<'a>(what: &Condition, tries: impl Iterator<Item = &'a TypedLine>) -> Result<(), String> {
+    let judged = tries.filter(|typed_line| typed_line.over).map(|typed_line| what.judge(&typed_line.answer));
     judged.reduce(Result::or).unwrap_or_else(|| Err(NO_ANSWER.into()))
 }
 
 /// Checks the replies to an `each>` line: every terminal that got it needs one that is as expected.
 fn every_terminal_fits<'a>(
     what: &Condition,
-    tries: impl Iterator<Item = &'a Heard> + Clone,
+    tries: impl Iterator<Item = &'a TypedLine> + Clone,
 ) -> Result<(), String> {
-    let tabs: BTreeSet<u16> = tries.clone().map(|heard| heard.tab).collect();
-    tabs.into_iter().try_for_each(|tab| one_reply_fits(what, tries.clone().filter(|heard| heard.tab == tab)))
+    let tabs: BTreeSet<u16> = tries.clone().map(|typed_line| typed_line.tab).collect();
+    tabs.into_iter()
+        .try_for_each(|tab| one_reply_fits(what, tries.clone().filter(|typed_line| typed_line.tab == tab)))
 }
 
 impl StepRun {
@@ -105,20 +106,20 @@ impl StepRun {
             number: number.min(lesson.steps.len() - 1),
             lesson,
             tasks: Vec::new(),
-            heard: Vec::new(),
+            typed_lines: Vec::new(),
             actions: LearnerActions::default(),
             check: AwaitedCheck::default(),
             was_false: Vec::new(),
             done_us: Vec::new(),
-            terms: Terms::default(),
+            rules: FairnessRules::default(),
             dataset: Dataset::default(),
             first_on_data: None,
             pressed: None,
             follows_hint: false,
-            own_way: false,
+            own_solution: false,
             tool_tab: None,
             remark: String::new(),
-            hurries: false,
+            advances_time: false,
             struck: Vec::new(),
             replying: false,
         }
@@ -128,20 +129,20 @@ impl StepRun {
     pub fn begin(&mut self, number: usize, world: &World) {
         if self.actions.before_lesson.is_none() {
             self.actions.before_lesson = Some(world.actions().len());
-            self.terms = Terms::of(world);
+            self.rules = FairnessRules::of(world);
             self.dataset = Dataset::of(&self.lesson, world);
         }
-        self.dataset.take_back(world.now_us());
+        self.dataset.undo_after(world.now_us());
         self.actions.recount(world);
         let tasks = &self.lesson.steps[number].tasks;
         let is_false =
             |task: &Task| matches!(task, Task::Check(check) if check.expect.what.holds(world).is_err());
         *self = StepRun {
-            tasks: tasks.iter().map(blank).collect(),
+            tasks: tasks.iter().map(initial_state).collect(),
             was_false: tasks.iter().map(is_false).collect(),
             done_us: vec![None; tasks.len()],
             actions: self.actions.clone(),
-            terms: self.terms.for_step(&self.lesson, number),
+            rules: self.rules.for_step(&self.lesson, number),
             dataset: self.dataset.clone(),
             first_on_data: first_check_on_data(&self.lesson, number),
             check: AwaitedCheck { since_us: world.now_us(), ..AwaitedCheck::default() },
@@ -188,9 +189,10 @@ impl StepRun {
     }
 
     /// Returns the start and the deadline of the wait for the pending check.
-    pub fn patience(&self) -> Option<Waiting> {
+    pub fn timeout(&self) -> Option<Waiting> {
         let expect = &self.awaited_check()?.1.expect;
-        let usual_us = if expect.what.is_about_answer() { scenario::ANSWER_WITHIN_US } else { PATIENCE_US };
+        let usual_us =
+            if expect.what.is_about_answer() { scenario::ANSWER_WITHIN_US } else { DEFAULT_TIMEOUT_US };
         let since_us = self.check.since_us.max(self.actions.last_us);
         let until_us = since_us
             .saturating_add(expect.within_us.unwrap_or(usual_us))
@@ -199,7 +201,7 @@ impl StepRun {
     }
 
     /// Restarts the pending check's timeout.
-    pub fn renew_patience(&mut self, now_us: u64) {
+    pub fn restart_timeout(&mut self, now_us: u64) {
         self.check.since_us = now_us;
     }
 
@@ -219,13 +221,13 @@ impl StepRun {
     fn has_reply(&self, check: usize) -> bool {
         self.text().line_judged_by(check).is_some_and(|line| {
             matches!(&self.tasks[line], TaskState::Line { said, .. } if !said.is_empty())
-                && self.heard.iter().all(|heard| heard.over || heard.task != Some(line))
+                && self.typed_lines.iter().all(|typed_line| typed_line.over || typed_line.task != Some(line))
         })
     }
 
     /// Resets an answer that is already known to be wrong, so that the learner can try another, and returns
     /// true if so. A prediction is kept.
-    pub fn strike_if_wrong(&mut self, at: usize, world: &World) -> bool {
+    pub fn reject_if_wrong(&mut self, at: usize, world: &World) -> bool {
         let lesson = self.lesson.clone();
         let task = &lesson.steps[self.number].tasks[at];
         if let Task::Question(question) = task {
@@ -237,7 +239,7 @@ impl StepRun {
                 // selectable.
                 self.struck.retain(|answer| ![chosen, right].contains(answer));
                 self.struck.push(chosen);
-                self.tasks[at] = blank(task);
+                self.tasks[at] = initial_state(task);
             }
             _ => self.struck.clear(),
         }
@@ -272,8 +274,8 @@ impl StepRun {
                     self.check.is_late = self.has_reply(at)
                         || self.check.lacks_data
                         || (self.check.held_since_us.is_none()
-                            && lesson.steps[self.number].judges_the_way(at))
-                        || self.patience().is_some_and(|patience| world.now_us() > patience.until_us);
+                            && lesson.steps[self.number].checks_the_method(at))
+                        || self.timeout().is_some_and(|timeout| world.now_us() > timeout.until_us);
                     self.check.why = why;
                     break;
                 }
@@ -290,14 +292,14 @@ impl StepRun {
     }
 
     /// Undoes the commands and checks after `now_us`, when the learner branches from there. Answers are kept.
-    pub fn take_back(&mut self, now_us: u64) {
+    pub fn undo_after(&mut self, now_us: u64) {
         for (at, task) in self.lesson.steps[self.number].tasks.iter().enumerate().take(self.tasks.len()) {
             if self.done_us[at].take_if(|done_us| *done_us > now_us).is_some() {
-                self.tasks[at] = blank(task);
+                self.tasks[at] = initial_state(task);
             }
         }
-        self.heard.retain(|heard| heard.at_us <= now_us);
-        self.dataset.take_back(now_us);
+        self.typed_lines.retain(|typed_line| typed_line.at_us <= now_us);
+        self.dataset.undo_after(now_us);
         self.check = AwaitedCheck { since_us: now_us, ..AwaitedCheck::default() };
     }
 
@@ -305,20 +307,20 @@ impl StepRun {
     /// discarded.
     fn reply_fits(&mut self, at: usize, check: &Check) -> Result<(), String> {
         let line = self.text().line_judged_by(at);
-        let tries = || self.heard.iter().filter(|heard| line.is_none() || heard.task == line);
+        let tries = || self.typed_lines.iter().filter(|typed_line| line.is_none() || typed_line.task == line);
         let is_each = |line: &usize| self.text().tasks[*line].terminal() == Some(&Whom::Each);
         let result = match line.filter(is_each) {
             Some(line) if !matches!(self.tasks[line], TaskState::Line { run: true, .. }) => {
                 return Err("not every node has answered yet".into());
             }
-            _ if tries().all(|heard| !heard.over) => return Err(NO_ANSWER.into()),
+            _ if tries().all(|typed_line| !typed_line.over) => return Err(NO_ANSWER.into()),
             Some(_) => every_terminal_fits(&check.expect.what, tries()),
             None => one_reply_fits(&check.expect.what, tries()),
         };
         if let (Err(_), Some(line)) = (&result, line) {
             let is_first = self.text().tasks[line..at].iter().all(|task| !matches!(task, Task::Check(_)));
             let overtook = self.text().line_to_run(&self.tasks[..line], false).is_some();
-            if is_first && (overtook || tries().all(|heard| heard.at_us < self.check.since_us)) {
+            if is_first && (overtook || tries().all(|typed_line| typed_line.at_us < self.check.since_us)) {
                 self.forget(line);
             }
         }
@@ -328,11 +330,13 @@ impl StepRun {
     /// Checks that the learner has done what leads to a check.
     fn is_earned(&self, at: usize) -> Result<(), String> {
         let (text, came_true) = (self.text(), self.was_false[at]);
-        let is_replaced = |task: &Task| came_true && (self.own_way || task.lets_time_pass());
+        let is_replaced = |task: &Task| came_true && (self.own_solution || task.lets_time_pass());
         let mut missing = text.lines_to_run(&self.tasks[..at], false).map(|line| &text.tasks[line]);
         match missing.find(|task| !is_replaced(task)).and_then(Task::line) {
             Some(line) => Err(format!("`{}` has not run", line.command)),
-            None if !came_true && (self.replying || self.hurries) => Err("the line is still running".into()),
+            None if !came_true && (self.replying || self.advances_time) => {
+                Err("the line is still running".into())
+            }
             None => Ok(()),
         }
     }
@@ -342,12 +346,12 @@ impl StepRun {
         let what = &check.expect.what;
         let is_true = if what.is_about_answer() { self.reply_fits(at, check) } else { what.holds(world) };
         self.was_false[at] |= is_true.is_err();
-        self.terms.watch(what, world);
+        self.rules.watch(what, world);
         self.check.lacks_data = false;
         let first_action = self.actions.before_lesson.unwrap_or(0);
         if let Err(why) = is_true
             .and_then(|()| self.is_earned(at))
-            .and_then(|()| self.terms.allow(what, world, first_action))
+            .and_then(|()| self.rules.allow(what, world, first_action))
             .and_then(|()| self.has_data(at, check, world))
         {
             self.check.held_since_us = None;
@@ -367,7 +371,7 @@ impl StepRun {
         // before it passes.
         let until_us = self.check.held_since_us.map(|since_us| since_us + check.expect.for_us.unwrap_or(0));
         let is_due = until_us.is_none_or(|until_us| world.now_us() >= until_us);
-        if !is_due || !self.actions.has_strayed || self.first_on_data.is_none_or(|first| at < first) {
+        if !is_due || !self.actions.has_deviated || self.first_on_data.is_none_or(|first| at < first) {
             return Ok(());
         }
         self.dataset.verify(world).map_err(|why| {
@@ -390,9 +394,9 @@ impl StepRun {
                 return proof.holds(world).is_ok();
             }
             // Prefer the lesson's own commands: other input says nothing about the question.
-            let answered = || self.heard.iter().rev().filter(|heard| heard.over);
-            let last = answered().find(|heard| heard.task.is_some()).or_else(|| answered().next());
-            last.is_some_and(|heard| proof.judge(&heard.answer).is_ok())
+            let answered = || self.typed_lines.iter().rev().filter(|typed_line| typed_line.over);
+            let last = answered().find(|typed_line| typed_line.task.is_some()).or_else(|| answered().next());
+            last.is_some_and(|typed_line| proof.judge(&typed_line.answer).is_ok())
         };
         let with_proof = question
             .answers
@@ -405,7 +409,7 @@ impl StepRun {
     }
 
     /// Reports a check that was already true when the step began, with no command before it.
-    pub fn given_away(&self) -> Option<String> {
+    pub fn trivially_true_check(&self) -> Option<String> {
         let tasks = &self.text().tasks;
         let at = tasks.iter().position(|task| !matches!(task, Task::Question(_)))?;
         let Task::Check(check) = &tasks[at] else { return None };
@@ -437,7 +441,7 @@ impl StepRun {
 
     /// Reports the pending check if it has timed out.
     pub fn late_line(&self, now_us: u64) -> Option<String> {
-        let over = now_us > self.patience()?.until_us.saturating_add(LOOK_US);
+        let over = now_us > self.timeout()?.until_us.saturating_add(POLL_US);
         over.then(|| self.unmet()).flatten()
     }
 

@@ -3,9 +3,9 @@
 //! runs in a separate world, and does only what the card offers.
 
 use super::cheat::{Baseline, Cheat};
-use super::hold::AWAY_US;
-use super::wording::in_small_letters;
-use super::{LOOK_US, LessonRun};
+use super::hold::IDLE_US;
+use super::wording::in_lowercase;
+use super::{LessonRun, POLL_US};
 use crate::engine::{CLUSTER_TAB, Engine};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -17,19 +17,19 @@ use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
 
 const SECOND_US: u64 = 1_000_000;
 /// The reading times before each command, in seconds.
-const PACES_S: [u64; 4] = [0, 8, 30, AWAY_US / SECOND_US];
+const PACES_S: [u64; 4] = [0, 8, 30, IDLE_US / SECOND_US];
 /// The maximum number of events for one strategy.
 const EVENTS_MAX: u64 = 5_000_000;
 /// The number of events in one batch.
 const SLICE_EVENTS: u64 = 512;
 /// The interval at which a check is evaluated after its first second, in virtual microseconds.
-const SLOW_LOOK_US: u64 = 100_000;
+const SLOW_POLL_US: u64 = 100_000;
 /// How long the workloads run after a cheat before the step is attempted: twice their default timeout.
 const HARM_US: u64 = 2 * SECOND_US;
 
 /// How a simulated learner does a lesson.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Way {
+pub enum Strategy {
     /// Presses the buttons, after reading for this many seconds before each command.
     Pace(u64),
     /// Types the commands in lowercase.
@@ -55,12 +55,13 @@ fn needs_servers(step: &LessonStep) -> bool {
     })
 }
 
-impl Way {
+impl Strategy {
     /// Returns all strategies that apply to a lesson.
-    pub fn all(lesson: &Lesson) -> Vec<Way> {
-        let mut ways: Vec<Way> = PACES_S.into_iter().map(Way::Pace).chain([Way::Typed]).collect();
+    pub fn all(lesson: &Lesson) -> Vec<Strategy> {
+        let mut strategies: Vec<Strategy> =
+            PACES_S.into_iter().map(Strategy::Pace).chain([Strategy::Typed]).collect();
         if lesson.steps.iter().any(|step| (1..step.tasks.len()).any(|at| step.are_alike(at - 1, at))) {
-            ways.push(Way::Reversed);
+            strategies.push(Strategy::Reversed);
         }
         for (step, text) in lesson.steps.iter().enumerate() {
             let by_hint = !text.leads_to(text.tasks.len());
@@ -70,39 +71,44 @@ impl Way {
                     && !text.tasks[*at].lets_time_pass()
                     && !text.is_judged(*at)
             };
-            ways.extend((0..text.tasks.len()).filter(matters).map(|task| Way::Without { step, task }));
-            ways.extend(needs_servers(text).then_some(Way::AllOff { step }));
-            ways.extend(Cheat::of_step(lesson, step).into_iter().map(|cheat| Way::Cheated { step, cheat }));
+            strategies
+                .extend((0..text.tasks.len()).filter(matters).map(|task| Strategy::Without { step, task }));
+            strategies.extend(needs_servers(text).then_some(Strategy::AllOff { step }));
+            strategies.extend(
+                Cheat::of_step(lesson, step).into_iter().map(|cheat| Strategy::Cheated { step, cheat }),
+            );
         }
-        ways
+        strategies
     }
 
     /// Returns the step that must not pass with this strategy.
-    fn spoils(self) -> Option<usize> {
+    fn must_fail_step(self) -> Option<usize> {
         match self {
-            Way::Without { step, .. } | Way::AllOff { step } | Way::Cheated { step, .. } => Some(step),
-            Way::Pace(_) | Way::Typed | Way::Reversed => None,
+            Strategy::Without { step, .. } | Strategy::AllOff { step } | Strategy::Cheated { step, .. } => {
+                Some(step)
+            }
+            Strategy::Pace(_) | Strategy::Typed | Strategy::Reversed => None,
         }
     }
 
     /// Describes which learners get stuck, and what the author can do about it.
     fn advice(self) -> String {
         match self {
-            Way::Pace(0) => "This happens to somebody who presses each button at once.".into(),
-            Way::Pace(seconds) => format!(
+            Strategy::Pace(0) => "This happens to somebody who presses each button at once.".into(),
+            Strategy::Pace(seconds) => format!(
                 "This happens to somebody who reads for {seconds} s before each line. Where time has to stand still, begin the block with ```vitrine hold."
             ),
-            Way::Reversed => "This happens if the nodes get the same line in another order. Put a check between these lines.".into(),
+            Strategy::Reversed => "This happens if the nodes get the same line in another order. Put a check between these lines.".into(),
             _ => "This happens to somebody who types the lines in small letters, one each second.".into(),
         }
     }
 }
 
 /// A simulated learner who follows one strategy.
-struct Reader {
+struct SimulatedLearner {
     engine: Engine,
     lesson: Rc<Lesson>,
-    way: Way,
+    strategy: Strategy,
     /// When the learner finishes reading the next command, in virtual microseconds.
     reads_until_us: Option<u64>,
     /// The step and task indices of the commands that were run.
@@ -111,19 +117,19 @@ struct Reader {
     before_cheat: Option<Baseline>,
 }
 
-impl Reader {
+impl SimulatedLearner {
     /// Performs the next action. Returns the result when finished.
-    fn go_on(&mut self) -> Option<Result<(), String>> {
+    fn poll(&mut self) -> Option<Result<(), String>> {
         if self.engine.world().events() > EVENTS_MAX {
             return Some(Err(
                 "This lesson takes too long to be tried. Give its workloads a lower rate.".into()
             ));
         }
-        match self.engine.lesson_arrived() {
+        match self.engine.lesson_setup_result() {
             Some(Err(why)) => return Some(Err(why)),
             Some(Ok(())) if self.engine.fast_forward.is_none() => {}
             _ => {
-                self.engine.go_on_alone();
+                self.engine.advance_in_background();
                 return None;
             }
         }
@@ -133,16 +139,16 @@ impl Reader {
             self.pass(until_us.min(self.engine.now_us() + SECOND_US));
             return None;
         }
-        if let (Way::Cheated { cheat, .. }, None) = (self.way, &self.before_cheat) {
+        if let (Strategy::Cheated { cheat, .. }, None) = (self.strategy, &self.before_cheat) {
             return self.cheat(cheat);
         }
-        let state = self.spoil()?;
+        let state = self.apply_mistake()?;
         let run = self.engine.lesson.as_ref()?;
         if let Some(result) = self.result(run, &state) {
             return Some(result);
         }
         let look_us =
-            if self.engine.now_us() < run.step.actions.last_us + SECOND_US { LOOK_US } else { SLOW_LOOK_US };
+            if self.engine.now_us() < run.step.actions.last_us + SECOND_US { POLL_US } else { SLOW_POLL_US };
         let done = match (self.next(&state), self.lesson.next(&state)) {
             (Next::Run(task), _) => self.read_and_run(task, &state),
             (Next::Answer(_), Some(Learn::Answer { task, answer })) => {
@@ -154,10 +160,10 @@ impl Reader {
                 return None;
             }
         };
-        self.engine.look_at_lesson();
+        self.engine.update_lesson();
         done.err()
-            .filter(|_| self.way.spoils().is_none())
-            .map(|why| Err(format!("{why} {}", self.way.advice())))
+            .filter(|_| self.strategy.must_fail_step().is_none())
+            .map(|why| Err(format!("{why} {}", self.strategy.advice())))
     }
 
     fn next(&self, state: &LessonState) -> Next {
@@ -174,7 +180,7 @@ impl Reader {
     fn wait(&mut self, us: u64) {
         let until_us = self.engine.now_us() + us;
         while self.engine.now_us() < until_us && !self.engine.world().waits_for_app() {
-            self.pass(until_us.min(self.engine.now_us() + LOOK_US));
+            self.pass(until_us.min(self.engine.now_us() + POLL_US));
         }
     }
 
@@ -186,7 +192,7 @@ impl Reader {
             if let Err(why) = self.engine.type_line(CLUSTER_TAB, &format!("{PREFIX}{line}")) {
                 return Some(Err(format!("`{line}` could not be tried: {why}")));
             }
-            self.wait(SLOW_LOOK_US);
+            self.wait(SLOW_POLL_US);
         }
         if cheat == Cheat::Flush {
             before.dataset.note_deletion(self.engine.world());
@@ -195,25 +201,25 @@ impl Reader {
             self.wait(HARM_US);
         }
         self.before_cheat = Some(before);
-        self.engine.look_at_lesson();
+        self.engine.update_lesson();
         None
     }
 
     /// Applies this strategy's deliberate mistake. Returns the state as the simulated learner sees it.
-    fn spoil(&mut self) -> Option<LessonState> {
+    fn apply_mistake(&mut self) -> Option<LessonState> {
         let run = self.engine.lesson.as_mut()?;
         let mut state = run.state();
-        match self.way {
-            Way::Without { task, .. } => {
-                run.step.own_way = true;
+        match self.strategy {
+            Strategy::Without { task, .. } => {
+                run.step.own_solution = true;
                 if let TaskState::Line { run, .. } = &mut state.tasks[task] {
                     *run = true;
                 }
             }
-            Way::AllOff { .. } => {
+            Strategy::AllOff { .. } => {
                 drop(self.engine.time.act(Action::Blackout { nodes: Vec::new(), for_us: None }))
             }
-            Way::Pace(_) | Way::Typed | Way::Reversed | Way::Cheated { .. } => {}
+            Strategy::Pace(_) | Strategy::Typed | Strategy::Reversed | Strategy::Cheated { .. } => {}
         }
         Some(state)
     }
@@ -224,37 +230,39 @@ impl Reader {
         let is_stuck = match next {
             Next::Stuck(_) | Next::Solve(_) => !state.late.is_empty(),
             // The judge asks for a command again if its reply was wrong and a command above it is missing.
-            Next::Run(task) => self.way.spoils().is_some() && self.ran.contains(&(state.step, task)),
+            Next::Run(task) => {
+                self.strategy.must_fail_step().is_some() && self.ran.contains(&(state.step, task))
+            }
             _ => false,
         };
         let is_over = matches!(next, Next::Step | Next::End);
-        let wrong = match self.way {
-            Way::Without { task, .. } if state.done => {
+        let wrong = match self.strategy {
+            Strategy::Without { task, .. } if state.done => {
                 let line = text.tasks[task].line()?;
                 format!(
                     "Line {}: the step passes without `{}`. Put a check after it that only this line makes true.",
                     line.line, line.command
                 )
             }
-            Way::AllOff { .. } if state.done => {
+            Strategy::AllOff { .. } if state.done => {
                 format!(
                     "Line {}: this step passes with all servers off. Add a check that needs a running server.",
                     text.line
                 )
             }
-            Way::Cheated { cheat, .. } if state.done => {
+            Strategy::Cheated { cheat, .. } if state.done => {
                 let Some(harm) = cheat.harm(self.before_cheat.as_ref()?, self.engine.world()) else {
                     return Some(Ok(()));
                 };
                 format!("Line {}: this step passes after {}, although {harm}.", text.line, cheat.words())
             }
-            Way::Without { .. } | Way::AllOff { .. } | Way::Cheated { .. } => {
+            Strategy::Without { .. } | Strategy::AllOff { .. } | Strategy::Cheated { .. } => {
                 return (is_stuck || is_over).then_some(Ok(()));
             }
-            _ if is_stuck => format!("{} {}", run.step.unmet()?, self.way.advice()),
-            _ if is_over => match (run.step.given_away(), run.step.wrong_answer()) {
+            _ if is_stuck => format!("{} {}", run.step.unmet()?, self.strategy.advice()),
+            _ if is_over => match (run.step.trivially_true_check(), run.step.wrong_answer()) {
                 (Some(why), _) => why,
-                (_, Some(why)) => format!("{why} {}", self.way.advice()),
+                (_, Some(why)) => format!("{why} {}", self.strategy.advice()),
                 _ => return (next == Next::End).then_some(Ok(())),
             },
             _ => return None,
@@ -264,13 +272,13 @@ impl Reader {
 
     fn read_and_run(&mut self, mut task: usize, state: &LessonState) -> Result<(), String> {
         if self.reads_until_us.take().is_none() {
-            let seconds = if let Way::Pace(seconds) = self.way { seconds } else { 1 };
-            self.reads_until_us = Some(self.engine.now_us() + (seconds * SECOND_US).max(LOOK_US));
+            let seconds = if let Strategy::Pace(seconds) = self.strategy { seconds } else { 1 };
+            self.reads_until_us = Some(self.engine.now_us() + (seconds * SECOND_US).max(POLL_US));
             return Ok(());
         }
         let lesson = self.lesson.clone();
         let text = &lesson.steps[state.step as usize];
-        while self.way == Way::Reversed
+        while self.strategy == Strategy::Reversed
             && matches!(state.tasks.get(task + 1), Some(TaskState::Line { run: false, .. }))
             && text.are_alike(task, task + 1)
         {
@@ -278,17 +286,17 @@ impl Reader {
         }
         let Some(line) = text.tasks[task].line() else { return Ok(()) };
         self.ran.insert((state.step, task));
-        let done = match self.way {
-            Way::Typed => self.type_in(task, &line.command, &line.typed(state.tasks.get(task))),
+        let done = match self.strategy {
+            Strategy::Typed => self.type_in(task, &line.command, &line.typed(state.tasks.get(task))),
             _ => self.engine.run_task(task),
         };
         // The checks must not see a server that this command has started.
-        self.spoil();
+        self.apply_mistake();
         done.map_err(|why| format!("Line {}: `{}`: {}.", line.line, line.command, why.trim_end_matches('.')))
     }
 
     fn type_in(&mut self, task: usize, command: &Command, shown: &str) -> Result<(), String> {
-        let small = in_small_letters(shown);
+        let small = in_lowercase(shown);
         let (tab, typed) = match command {
             Command::Say { whom: Whom::Node(name), .. } => {
                 (self.engine.world().node_index(name).map_or(0, |node| node as u16 + 1), small)
@@ -305,7 +313,7 @@ impl Reader {
             }
         };
         self.engine.type_line(tab, &typed)?;
-        self.engine.look_at_lesson();
+        self.engine.update_lesson();
         match self.engine.lesson_run()?.step.tasks[task] {
             TaskState::Line { run: true, .. } => Ok(()),
             _ => Err(format!("`{typed}` does not count for it")),
@@ -316,31 +324,37 @@ impl Reader {
 /// Tests a lesson with one strategy after another.
 pub struct Trial {
     lesson: Rc<Lesson>,
-    ways: VecDeque<Way>,
-    reader: Option<Reader>,
+    strategies: VecDeque<Strategy>,
+    learner: Option<SimulatedLearner>,
     /// The problems found, each with its line number.
     pub findings: Vec<String>,
 }
 
 impl Trial {
-    pub fn new(lesson: Rc<Lesson>, ways: Vec<Way>) -> Trial {
-        Trial { lesson, ways: ways.into(), reader: None, findings: Vec::new() }
+    pub fn new(lesson: Rc<Lesson>, strategies: Vec<Strategy>) -> Trial {
+        Trial { lesson, strategies: strategies.into(), learner: None, findings: Vec::new() }
     }
 
     /// Runs while there is time. Returns true once all strategies have been tried.
-    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> bool {
+    pub fn poll(&mut self, has_time: &dyn Fn() -> bool) -> bool {
         while has_time() {
-            let result = if let Some(reader) = &mut self.reader {
-                let Some(result) = reader.go_on() else { continue };
-                self.reader = None;
+            let result = if let Some(learner) = &mut self.learner {
+                let Some(result) = learner.poll() else { continue };
+                self.learner = None;
                 result
             } else {
-                let Some(way) = self.ways.pop_front() else { return true };
+                let Some(strategy) = self.strategies.pop_front() else { return true };
                 let lesson = self.lesson.clone();
-                Engine::of_lesson(lesson.clone(), way.spoils().unwrap_or(0)).map(|engine| {
+                Engine::of_lesson(lesson.clone(), strategy.must_fail_step().unwrap_or(0)).map(|engine| {
                     let ran = BTreeSet::new();
-                    self.reader =
-                        Some(Reader { engine, lesson, way, reads_until_us: None, ran, before_cheat: None })
+                    self.learner = Some(SimulatedLearner {
+                        engine,
+                        lesson,
+                        strategy,
+                        reads_until_us: None,
+                        ran,
+                        before_cheat: None,
+                    })
                 })
             };
             // One finding for a line is enough.

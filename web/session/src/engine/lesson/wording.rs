@@ -35,7 +35,7 @@ fn keys(words: &[Vec<u8>]) -> Vec<usize> {
 }
 
 /// Returns true if a command only reads keys or server state.
-pub fn only_looks(line: &str) -> bool {
+pub fn is_read_only(line: &str) -> bool {
     let asks = ["ping", "info", "role", "config|get", "cluster|info", "cluster|nodes", "cluster|slots"];
     let asks_a_sentinel =
         |name: &str| name.strip_prefix("sentinel|").is_some_and(|sub| SENTINEL_ASKS.contains(&sub));
@@ -44,7 +44,7 @@ pub fn only_looks(line: &str) -> bool {
 }
 
 /// Returns the line with the command name and its options in lowercase.
-pub fn in_small_letters(line: &str) -> String {
+pub fn in_lowercase(line: &str) -> String {
     let words = split_args(line).unwrap_or_default();
     let Some(id) = command(&words) else { return line.to_owned() };
     let name_len = 1 + usize::from(id.parent().is_some());
@@ -60,10 +60,10 @@ pub fn in_small_letters(line: &str) -> String {
 
 /// A normalized command line: everything except keys is lowercase, and node names are replaced by addresses.
 #[derive(PartialEq)]
-pub struct Wording(Vec<Vec<u8>>);
+pub struct NormalizedLine(Vec<Vec<u8>>);
 
-impl Wording {
-    pub fn of(line: &str, world: &World) -> Wording {
+impl NormalizedLine {
+    pub fn of(line: &str, world: &World) -> NormalizedLine {
         let mut words = split_args(line).unwrap_or_default();
         if words.first().is_some_and(|first| first.eq_ignore_ascii_case(b"redis-cli")) {
             words.remove(0);
@@ -84,11 +84,11 @@ impl Wording {
         {
             *node = ANY_NODE.to_vec();
         }
-        Wording(words)
+        NormalizedLine(words)
     }
 
     /// Whether it starts `redis-cli --cluster`, which works the same in every terminal.
-    pub fn starts_the_tool(&self) -> bool {
+    pub fn is_cluster_tool(&self) -> bool {
         self.0.first().is_some_and(|first| first == b"--cluster")
     }
 }

@@ -16,7 +16,7 @@ fn played(engine: &mut Engine) {
     engine.handle(ToEngine::Playing { id: 0, playing: true });
     let clock = std::cell::Cell::new(0.0);
     for _ in 0..200_000 {
-        if !engine.plays() {
+        if !engine.has_script() {
             return;
         }
         clock.set(clock.get() + 7.0);

@@ -79,7 +79,7 @@ fn a_lesson_that_is_only_offered_does_not_ask_for_its_code() {
         engine.handle(ToEngine::Rehearse { id: 9, text: LESSON_WITH_CODE.into(), may_ask });
         let mut looks = (0..1_000).map(|_| {
             let has_looked = std::cell::Cell::new(false);
-            engine.play_jobs(&|| !has_looked.replace(true))
+            engine.poll_jobs(&|| !has_looked.replace(true))
         });
         let has_ended = looks.any(|has_job| !has_job);
         assert_eq!((code::take_waiting().is_some(), has_ended), (may_ask, !may_ask));
@@ -96,11 +96,11 @@ fn a_strangers_lesson_runs_its_code_by_a_press_and_not_on_the_way_to_a_step() {
         }
     };
     let mut walking = open(1);
-    (0..1_000).for_each(|_| walking.go_on_alone());
+    (0..1_000).for_each(|_| walking.advance_in_background());
     assert!(code::take_waiting().is_some() && app_output(&walking).is_empty());
 
     let mut pressed = open(0);
-    run_until(&mut pressed, "the first step", |engine| engine.lesson_arrived().is_some());
+    run_until(&mut pressed, "the first step", |engine| engine.lesson_setup_result().is_some());
     pressed.handle(ToEngine::Learn { id: 2, what: Learn::Run { task: 0 } });
     run_for(&mut pressed, 1);
     assert!(
@@ -153,7 +153,7 @@ fn a_turn_at_the_last_instant_of_a_run_is_waited_for() {
     let mut again = Engine::open(&bare.to_text(), true).unwrap();
     again.handle(ToEngine::RunUntil { id: 0, until_us: engine.now_us(), relative: false });
     while again.fast_forwards() {
-        again.go_on_alone();
+        again.advance_in_background();
     }
     assert_eq!((app_output(&again).len(), again.world().steps()), (2, engine.world().steps()));
 }

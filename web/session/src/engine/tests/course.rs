@@ -21,13 +21,13 @@ fn all(wrong: Vec<String>) {
 /// Does a lesson to its end as its text says; gives how much was done, and in how many virtual seconds.
 fn done(lesson: &Rc<Lesson>) -> Result<(u32, u64), String> {
     let mut engine = Engine::of_lesson(lesson.clone(), lesson.steps.len())?;
-    while engine.lesson_arrived().is_none() {
-        engine.go_on_alone();
+    while engine.lesson_setup_result().is_none() {
+        engine.advance_in_background();
         if engine.world().events() > EVENTS_MAX {
             return Err(format!("it is not over after so many events: {:?}", engine.lesson_state()));
         }
     }
-    engine.lesson_arrived().unwrap_or(Ok(()))?;
+    engine.lesson_setup_result().unwrap_or(Ok(()))?;
     let state = engine.lesson_state().unwrap();
     Ok((state.actions, engine.now_us() / 1_000_000))
 }

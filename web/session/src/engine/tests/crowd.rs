@@ -7,7 +7,7 @@ fn crowd() -> Engine {
     let world = World::new(Setup::cluster(3, 31, 1, 2000)).expect("a world");
     let mut engine = Engine::with(world, 3, false);
     engine.begin.formed = true;
-    while engine.starting() && engine.now_us() < READY_PATIENCE_US {
+    while engine.starting() && engine.now_us() < READY_TIMEOUT_US {
         engine.advance(&|| 0.0, 1.0);
     }
     let cluster = engine.state().cluster;

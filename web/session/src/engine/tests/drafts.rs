@@ -13,11 +13,11 @@ fn played(engine: &Engine, generated: bool) -> (Engine, String) {
     let text = engine.write_lesson(generated).unwrap();
     let lesson = Lesson::parse(&text).unwrap();
     let mut played = Engine::of_lesson(lesson.clone(), lesson.steps.len()).unwrap();
-    while played.lesson_arrived().is_none() {
-        played.go_on_alone();
+    while played.lesson_setup_result().is_none() {
+        played.advance_in_background();
     }
     let steps = text.split_once("\n## ").unwrap().1.to_owned();
-    assert_eq!(played.lesson_arrived(), Some(Ok(())), "{steps}");
+    assert_eq!(played.lesson_setup_result(), Some(Ok(())), "{steps}");
     (played, steps)
 }
 

@@ -10,10 +10,10 @@ const TEXT: &str = "# T\n\n```vitrine\nvitrine 1\nseed 7\nexpect formed within 6
 
 fn opened(step: usize) -> Engine {
     let mut engine = Engine::of_lesson(Lesson::parse(TEXT).unwrap(), step).unwrap();
-    while engine.lesson_arrived().is_none() {
-        engine.go_on_alone();
+    while engine.lesson_setup_result().is_none() {
+        engine.advance_in_background();
     }
-    assert_eq!(engine.lesson_arrived(), Some(Ok(())));
+    assert_eq!(engine.lesson_setup_result(), Some(Ok(())));
     engine
 }
 
@@ -176,19 +176,19 @@ fn a_run_becomes_a_lesson() {
     }
     let lesson = Lesson::parse(&text).unwrap();
     let mut played = Engine::of_lesson(lesson.clone(), lesson.steps.len()).unwrap();
-    while played.lesson_arrived().is_none() {
-        played.go_on_alone();
+    while played.lesson_setup_result().is_none() {
+        played.advance_in_background();
     }
-    assert_eq!(played.lesson_arrived(), Some(Ok(())), "{text}");
+    assert_eq!(played.lesson_setup_result(), Some(Ok(())), "{text}");
 }
 
 #[test]
 fn a_lesson_can_lose_its_present_step_while_it_is_prepared() {
     let mut engine = Engine::new(7).unwrap();
     engine.handle(ToEngine::Lesson { id: 1, text: TEXT.into(), step: 1, own: true });
-    assert_eq!(engine.lesson_arrived(), None);
+    assert_eq!(engine.lesson_setup_result(), None);
     let text = TEXT.split_once("## Guess").unwrap().0.to_owned();
     learn(&mut engine, Learn::Rewrite { text }).unwrap();
-    run_until(&mut engine, "the lesson begins", |engine| engine.lesson_arrived().is_some());
+    run_until(&mut engine, "the lesson begins", |engine| engine.lesson_setup_result().is_some());
     assert_eq!(state(&mut engine).step, 0);
 }

@@ -71,6 +71,6 @@ fn changes_wait_for_the_storage_by_their_size_and_not_at_all_without_one() {
     assert!(!engine.has_many_changes());
     pass(&mut engine, 3_000_000);
     assert!(engine.has_many_changes());
-    engine.go_without_storage();
+    engine.skip_storage();
     assert!(!engine.has_changes() && !engine.has_many_changes());
 }

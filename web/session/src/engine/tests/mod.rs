@@ -22,7 +22,7 @@ mod sentinel;
 mod slot_move;
 mod written_lessons;
 
-use super::readiness::READY_PATIENCE_US;
+use super::readiness::READY_TIMEOUT_US;
 use super::testing::{acknowledged, ask, at_once, bytes, formed, line, pass, printed, run_until, whole};
 use super::*;
 use crate::testing::told;
@@ -96,7 +96,7 @@ fn a_cluster_comes_back_from_its_durable_files_as_soon_as_it_was_formed() {
     assert!(again.boot().restored);
     // Both the virtual clock and the nodes' clocks continue where they stopped.
     assert_eq!((again.now_us(), again.wall_us(), again.boot().start_us), (cut_us, wall_us, cut_us));
-    while again.starting() && again.now_us() < cut_us + READY_PATIENCE_US {
+    while again.starting() && again.now_us() < cut_us + READY_TIMEOUT_US {
         again.advance(&|| 0.0, 1.0);
     }
     let cluster = again.state().cluster;
@@ -598,7 +598,6 @@ fn a_pane_learns_how_its_command_ended_when_the_reply_comes() {
     // A command whose reply never arrives, because of a jump in time, fails.
     engine.handle(ToEngine::Edit { id: 8, line: "B1> PING".into() });
     engine.handle(ToEngine::Line { id: 2, line: "back".into() });
-    let told =
-        |m: FromWorker| matches!(m, FromWorker::Answer { id: 8, result: Err(why) } if why == TAKEN_AWAY);
+    let told = |m: FromWorker| matches!(m, FromWorker::Answer { id: 8, result: Err(why) } if why == INTERRUPTED_BY_SEEK);
     assert!(engine.take_out().into_iter().any(told));
 }

@@ -1,21 +1,21 @@
 //! Tests every lesson with simulated learners, honest and cheating. `VITRINE_LESSON=slots` tests only one.
 
 use crate::engine::lesson::cheat::Cheat;
-use crate::engine::lesson::trial::{Trial, Way};
+use crate::engine::lesson::trial::{Strategy, Trial};
 use crate::testing::lessons;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
-fn findings(text: &str, wanted: impl Fn(&Way) -> bool) -> Vec<String> {
+fn findings(text: &str, wanted: impl Fn(&Strategy) -> bool) -> Vec<String> {
     let lesson = match Lesson::parse(text) {
         Ok(lesson) => lesson,
         Err(problem) => return vec![problem.to_string()],
     };
-    let mut trial = Trial::new(lesson.clone(), Way::all(&lesson).into_iter().filter(wanted).collect());
-    assert!(trial.go_on(&|| true));
+    let mut trial = Trial::new(lesson.clone(), Strategy::all(&lesson).into_iter().filter(wanted).collect());
+    assert!(trial.poll(&|| true));
     trial.findings
 }
 
-fn every_lesson_passes(wanted: impl Fn(&Way) -> bool) {
+fn every_lesson_passes(wanted: impl Fn(&Strategy) -> bool) {
     let mut wrong = Vec::new();
     for (name, text) in lessons() {
         let start = std::time::Instant::now();
@@ -27,17 +27,17 @@ fn every_lesson_passes(wanted: impl Fn(&Way) -> bool) {
 
 #[test]
 fn every_lesson_holds_at_every_pace() {
-    every_lesson_passes(|way| matches!(way, Way::Pace(_)));
+    every_lesson_passes(|way| matches!(way, Strategy::Pace(_)));
 }
 
 #[test]
 fn every_lesson_counts_other_ways_and_no_short_cut() {
-    every_lesson_passes(|way| !matches!(way, Way::Pace(_) | Way::Cheated { .. }));
+    every_lesson_passes(|way| !matches!(way, Strategy::Pace(_) | Strategy::Cheated { .. }));
 }
 
 #[test]
 fn no_lesson_is_won_by_destroying_or_abandoning_data() {
-    every_lesson_passes(|way| matches!(way, Way::Cheated { .. }));
+    every_lesson_passes(|way| matches!(way, Strategy::Cheated { .. }));
 }
 
 #[test]
@@ -50,9 +50,9 @@ fn a_challenge_that_ignores_its_data_is_found_out() {
         )
     };
     let (careless, careful) = (challenge(""), challenge("expect lost 0 for 100ms"));
-    let cheats = Way::all(&Lesson::parse(&careless).unwrap())
+    let cheats = Strategy::all(&Lesson::parse(&careless).unwrap())
         .into_iter()
-        .filter(|way| matches!(way, Way::Cheated { .. }));
+        .filter(|way| matches!(way, Strategy::Cheated { .. }));
     let found: Vec<String> = cheats.flat_map(|cheat| findings(&careless, |way| *way == cheat)).collect();
     let [flush, slot] = &found[..] else { panic!("{found:?}") };
     assert!(flush.contains("passes after FLUSHALL") && slot.contains("without its keys"), "{found:?}");
@@ -70,11 +70,14 @@ fn a_challenge_that_ignores_its_application_is_found_out() {
         )
     };
     let careful = challenge("expect workload shop errors 0 for 1s\nexpect workload shop unknown 0 for 1s");
-    assert_eq!(findings(&careful, |way| matches!(way, Way::Pace(0) | Way::Cheated { .. })), [""; 0]);
+    assert_eq!(
+        findings(&careful, |way| matches!(way, Strategy::Pace(0) | Strategy::Cheated { .. })),
+        [""; 0]
+    );
     for (cheat, figure) in
         [(Cheat::RefuseWrites, "errors"), (Cheat::PauseWrites, "unknown"), (Cheat::PauseClients, "unknown")]
     {
-        let found = findings(&challenge(""), |way| *way == Way::Cheated { step: 0, cheat });
+        let found = findings(&challenge(""), |way| *way == Strategy::Cheated { step: 0, cheat });
         assert!(
             found.concat().contains(&format!("`expect workload shop {figure} 0`")),
             "{cheat:?}: {found:?}"
@@ -85,9 +88,9 @@ fn a_challenge_that_ignores_its_application_is_found_out() {
 /// `tests/corpus/lessons/unfair` has lessons as they were released, with the faults that readers found in them.
 #[test]
 fn unfair_lessons_are_found_out() {
-    let is_slow: fn(&Way) -> bool = |way| *way == Way::Pace(30);
-    let is_short_cut: fn(&Way) -> bool =
-        |way| matches!(way, Way::Pace(0) | Way::Without { .. } | Way::AllOff { .. });
+    let is_slow: fn(&Strategy) -> bool = |way| *way == Strategy::Pace(30);
+    let is_short_cut: fn(&Strategy) -> bool =
+        |way| matches!(way, Strategy::Pace(0) | Strategy::Without { .. } | Strategy::AllOff { .. });
     for (name, ways, fault) in [
         ("wrong-side", is_slow, "Line 22: `expect reply \"OK\"` does not hold"),
         ("two-masters-gone", is_slow, "Line 24: `expect role A2 replica for 20s` does not hold"),
@@ -101,7 +104,7 @@ fn unfair_lessons_are_found_out() {
         ("power-cut", is_short_cut, "the step passes without `crash A2`"),
         (
             "save-on-replica",
-            |way| *way == Way::Pace(0),
+            |way| *way == Strategy::Pace(0),
             "Line 23: `expect latency app p99 at-most 20ms within 10s` holds on arrival",
         ),
     ] {

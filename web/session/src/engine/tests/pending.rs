@@ -16,7 +16,7 @@ fn answers(engine: &mut Engine) -> BTreeMap<u32, Result<Answer, String>> {
     for tenth in 1..=30 {
         while engine.advance(&|| from_ms + f64::from(tenth) * 100.0, 1.0) {}
     }
-    engine.go_without_storage();
+    engine.skip_storage();
     let answer = |message| match message {
         FromWorker::Answer { id, result } => Some((id, result)),
         _ => None,

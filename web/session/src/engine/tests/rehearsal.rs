@@ -175,7 +175,7 @@ fn a_rehearsal_plays_the_same_elsewhere() {
     for link in [false, true] {
         let mut again = Engine::open(&engine.share(link, false).unwrap(), true).unwrap();
         again.handle(ToEngine::RunUntil { id: 0, until_us: engine.now_us(), relative: false });
-        run_until(&mut again, "it is played", |again| !again.plays());
+        run_until(&mut again, "it is played", |again| !again.has_script());
         assert_eq!(again.world().hash(), engine.world().hash());
     }
 }
@@ -206,10 +206,10 @@ fn a_rehearsal_becomes_a_lesson() {
         let text = engine.write_lesson(generated).unwrap();
         let lesson = Lesson::parse(&text).unwrap();
         let mut played = Engine::of_lesson(lesson.clone(), lesson.steps.len()).unwrap();
-        while played.lesson_arrived().is_none() {
-            played.go_on_alone();
+        while played.lesson_setup_result().is_none() {
+            played.advance_in_background();
         }
-        assert_eq!(played.lesson_arrived(), Some(Ok(())), "{text}");
+        assert_eq!(played.lesson_setup_result(), Some(Ok(())), "{text}");
         assert!(played.world().node_index("spare").is_some() && keys_of_masters(played.world()) >= 30);
     }
 }
@@ -252,7 +252,7 @@ fn the_page_is_told_of_a_node_that_replaces_another_within_a_frame() {
     }
     line(&mut engine, "kill A2").unwrap();
     assert_eq!(told_confs(&mut engine), None);
-    engine.travel(|time| time.go_to(before_us));
+    engine.seek(|time| time.go_to(before_us));
     assert_eq!(told_confs(&mut engine).map(|confs| confs.len()), Some(6));
 }
 
@@ -300,10 +300,10 @@ fn lines_of_one_instant_become_steps_and_a_line_for_each_stays_one() {
     assert_eq!(steps, wanted, "{text}");
     let lesson = Lesson::parse(&text).unwrap();
     let mut played = Engine::of_lesson(lesson.clone(), lesson.steps.len()).unwrap();
-    while played.lesson_arrived().is_none() {
-        played.go_on_alone();
+    while played.lesson_setup_result().is_none() {
+        played.advance_in_background();
     }
-    assert_eq!(played.lesson_arrived(), Some(Ok(())), "{text}");
+    assert_eq!(played.lesson_setup_result(), Some(Ok(())), "{text}");
 }
 
 #[test]

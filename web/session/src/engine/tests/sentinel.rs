@@ -43,8 +43,8 @@ fn a_run_becomes_a_lesson_that_checks_the_sentinels() {
     }
     let lesson = Lesson::parse(&text).unwrap();
     let mut played = Engine::of_lesson(lesson.clone(), lesson.steps.len()).unwrap();
-    while played.lesson_arrived().is_none() {
-        played.go_on_alone();
+    while played.lesson_setup_result().is_none() {
+        played.advance_in_background();
     }
-    assert_eq!(played.lesson_arrived(), Some(Ok(())), "{text}");
+    assert_eq!(played.lesson_setup_result(), Some(Ok(())), "{text}");
 }

@@ -20,9 +20,9 @@ fn one_step(lines: &str) -> String {
 fn at_step(text: &str, step: usize) -> Result<Engine, String> {
     let mut engine = Engine::of_lesson(Lesson::parse(text).unwrap(), step)?;
     loop {
-        match engine.lesson_arrived() {
+        match engine.lesson_setup_result() {
             Some(result) => return result.map(|()| engine),
-            None => engine.go_on_alone(),
+            None => engine.advance_in_background(),
         }
     }
 }
@@ -39,7 +39,7 @@ fn pass_ms(engine: &mut Engine, ms: u64) {
 fn learn(engine: &mut Engine, what: Learn) {
     assert!(matches!(engine.handle(ToEngine::Learn { id: 5, what }), Flow::Done));
     while engine.fast_forward.is_some() {
-        engine.go_on_alone();
+        engine.advance_in_background();
     }
 }
 
@@ -148,9 +148,9 @@ fn a_terminal_is_as_it_was_at_the_instant_that_is_shown() {
         });
         last.expect("the page is told the prompt")
     };
-    engine.travel(|time| time.go_to(instants[2]));
+    engine.seek(|time| time.go_to(instants[2]));
     assert!(prompt(&mut engine).ends_with("[3](TX)>"));
-    engine.travel(|time| time.go_to(instants[0]));
+    engine.seek(|time| time.go_to(instants[0]));
     assert_eq!(prompt(&mut engine), "", "the terminal was not open yet");
     // It is reopened while the past is replayed.
     pass_ms(&mut engine, 200);

@@ -8,7 +8,7 @@ use vitrine_core::sim::scenario::{Command, Compare, Condition, Expect, expand};
 use vitrine_core::sim::world::World;
 
 /// How much longer than in the run gossip and `redis-cli --cluster` may take, in seconds.
-const PATIENCE_S: u64 = 60;
+const EXTRA_TIME_S: u64 = 60;
 /// The maximum number of new nodes that a step waits for.
 const NEWCOMERS_MAX: usize = 3;
 
@@ -104,6 +104,6 @@ pub fn waits(moment: &Moment, before: &World, after: &World) -> Vec<Expect> {
     if moment.is_before_tool {
         all.extend(agreement(before, after));
     }
-    let within_us = Some(((moment.until_us - moment.at_us) / 1_000_000 + PATIENCE_S) * 1_000_000);
+    let within_us = Some(((moment.until_us - moment.at_us) / 1_000_000 + EXTRA_TIME_S) * 1_000_000);
     all.into_iter().map(|what| Expect { what, within_us, for_us: None }).collect()
 }

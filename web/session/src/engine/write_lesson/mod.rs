@@ -4,7 +4,7 @@ mod joining;
 mod steps;
 
 use super::Engine;
-use super::lines::in_short;
+use super::lines::abbreviate;
 use std::collections::BTreeMap;
 use steps::Step;
 use vitrine_core::sim::fault::{Action, ActionRecord};
@@ -169,7 +169,7 @@ fn without_secrets(line: &Command) -> Command {
 /// Formats a step as Markdown.
 fn step_text(step: &Step) -> String {
     let first = without_secrets(&step.lines[0]);
-    let title = in_short(&first).unwrap_or_else(|| first.to_string());
+    let title = abbreviate(&first).unwrap_or_else(|| first.to_string());
     let title: String = title.chars().take(TITLE_LEN_MAX).collect();
     let title = title.strip_prefix("cluster> ").unwrap_or(&title);
     let checks = step.checks.iter().map(|expect| Command::Expect(expect.clone()).to_string());

@@ -71,7 +71,7 @@ pub fn with_each(lines: &[Command], before: &World, after: &World) -> Vec<Comman
 }
 
 /// Returns true if a command is of the same kind as the previous one, or completes it.
-fn goes_on(before: &Command, line: &Command) -> bool {
+fn continues(before: &Command, line: &Command) -> bool {
     use Action as A;
     let verb = |line: &str| line.split_whitespace().next().map(str::to_ascii_uppercase);
     let is_on_disk =
@@ -100,7 +100,7 @@ fn is_about(check: &Condition, line: &Command) -> bool {
 /// else to the final step.
 pub fn split(lines: &[Command], checks: Vec<Expect>) -> Vec<Step> {
     let mut steps: Vec<Step> =
-        lines.chunk_by(goes_on).map(|lines| Step { lines: lines.to_vec(), checks: Vec::new() }).collect();
+        lines.chunk_by(continues).map(|lines| Step { lines: lines.to_vec(), checks: Vec::new() }).collect();
     for check in checks {
         let own = steps.iter().rposition(|step| step.lines.iter().any(|line| is_about(&check.what, line)));
         let at = own.unwrap_or(steps.len().saturating_sub(1));

@@ -35,7 +35,7 @@ impl Learner {
         let mut learner = Learner { lesson, engine, hint: false, state: None, heard: Vec::new() };
         assert_eq!(learner.next(), Next::Preparing);
         while learner.next() == Next::Preparing {
-            learner.engine.go_on_alone();
+            learner.engine.advance_in_background();
         }
         learner
     }
@@ -87,7 +87,7 @@ impl Learner {
         if let Flow::Lesson { engine, .. } = self.engine.handle(ToEngine::Learn { id: 5, what }) {
             self.engine = *engine;
             while self.next() == Next::Preparing {
-                self.engine.go_on_alone();
+                self.engine.advance_in_background();
             }
         }
         let refused = self
@@ -96,10 +96,10 @@ impl Learner {
             .into_iter()
             .any(|said| matches!(said, FromWorker::Answer { id: 5, result: Err(_) }));
         assert!(!refused, "{}: {state:?}", self.lesson.title);
-        while self.engine.lesson_walks() || self.engine.is_fast_forwarding() {
-            self.engine.go_on_alone();
+        while self.engine.lesson_runs_fast() || self.engine.is_fast_forwarding() {
+            self.engine.advance_in_background();
         }
-        self.engine.look_at_lesson();
+        self.engine.update_lesson();
         self.next()
     }
 
@@ -109,14 +109,14 @@ impl Learner {
         while self.engine.is_playing() && self.engine.now_us() < until_us {
             // A frame at a time, as the clock lets it pass.
             self.engine.set_target_us(until_us.min(self.engine.now_us() + 20_000));
-            self.engine.go_on_alone();
+            self.engine.advance_in_background();
         }
-        self.engine.look_at_lesson();
+        self.engine.update_lesson();
     }
 
     fn foresee(&mut self) {
-        self.engine.foresee_lesson(&|| true);
-        self.engine.look_at_lesson();
+        self.engine.poll_forecast(&|| true);
+        self.engine.update_lesson();
     }
 }
 
@@ -312,7 +312,7 @@ fn the_welcome_goes_on_at_once_after_a_reload() {
         Engine::restore_as(Setup::six_nodes(2), 1, &images, before.wall_us(), before.now_us()).unwrap();
     learner.engine.handle(ToEngine::Lesson { id: 1, text: WELCOME.into(), step: 2, own: true });
     while learner.next() == Next::Preparing {
-        learner.engine.go_on_alone();
+        learner.engine.advance_in_background();
     }
     assert_eq!([learner.press(), learner.press()], [Next::Wait, Next::Step]);
 }

@@ -161,7 +161,7 @@ fn time_stands_still_before_a_held_line_but_for_replies_and_play() {
     let mut learner = learner(TWO, "vitrine hold\ncrash A1\ncrash B1\nexpect blackout");
     let start_us = learner.engine.now_us();
     learner.engine.type_line(1, "SET mine 1").unwrap();
-    learner.engine.look_at_lesson();
+    learner.engine.update_lesson();
     learner.read(5000);
     assert!(learner.state().held && !learner.engine.busy(1) && learner.engine.now_us() < start_us + 100_000);
     learner.engine.play(true);
@@ -209,7 +209,7 @@ fn the_past_ticks_nothing_and_another_way_takes_later_ticks_back() {
     let mut learner =
         after(TWO, lines, &[(1, "PING"), (1, "PING"), (1, "PING"), (1, "SET b 1"), (1, "SET a 1")]);
     let ticks = |learner: &Learner| learner.state().tasks[1..].to_vec();
-    learner.engine.travel(|time| time.go_to(1_200_000));
+    learner.engine.seek(|time| time.go_to(1_200_000));
     learner.engine.play(true);
     learner.read(2500);
     assert_eq!(ticks(&learner), [TaskState::Check(true), TaskState::Check(false)]);
@@ -224,7 +224,7 @@ fn a_command_that_a_question_holds_up_is_told_so() {
         "# T\n\n```vitrine\nvitrine 1\nnodes A1\nrun for 1s\n```\n\n## S\n\nWhich?\n\n- [x] a\n- [ ] b\n";
     let mut learner = Learner::new(text, 0);
     learner.engine.type_line(1, "BLPOP list 15").unwrap();
-    learner.engine.look_at_lesson();
+    learner.engine.update_lesson();
     learner.read(20_000);
     assert!(learner.state().remark.contains("until you answer"), "{:?}", learner.state());
 }

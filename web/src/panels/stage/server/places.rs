@@ -4,7 +4,7 @@ use super::layout::ROW;
 use super::view::Of;
 use super::words;
 use crate::panels::stage::scene::draw::{self, MONO, Rect, centred, cut, fitting, left, level, right};
-use vitrine_protocol::questions::stage::server::{Card, DataFile, Dump, Log, Pile, Stop};
+use vitrine_protocol::questions::stage::server::{Card, DataFile, Dump, Log, Stop, WriteSummary};
 use yew::prelude::*;
 
 /// The writes in one place, as they are drawn.
@@ -12,7 +12,7 @@ struct Stack<'a> {
     /// Each from the longest wording to the shortest.
     titles: &'static [&'static str],
     notes: &'static [&'static str],
-    pile: &'a Pile,
+    pile: &'a WriteSummary,
     /// Whether the writes are lost, or would be.
     struck: bool,
 }
@@ -25,7 +25,7 @@ fn stacks<'a>(of: &Of<'a>) -> [Option<Stack<'a>>; 3] {
         .filter(|_| !server.lost.cards.is_empty() && stop.is_none());
     let log = server.log.as_ref();
     let on_disk = log.and_then(|log| match server.appendonly {
-        true if server.reads != DataFile::Log => stack(
+        true if server.reads != DataFile::Aof => stack(
             &["Append-only file", "AOF on disk", "Disk"],
             &["a start does not read it", "not read"],
             &log.synced,
@@ -83,7 +83,7 @@ pub fn cards(of: &Of, memory: Rect, cache: Rect, disk: Rect) -> Html {
     let lower = |place: Rect| Rect { y: cache.y, h: cache.h - 8.0, ..place.inset(8.0) };
     let (file, y) = (lower(disk), cache.y + 15.0);
     let first = base(of).map(|base| Card { words: format!("base: {}", words::size(&base)), times: 1 });
-    let read = of.reading == Some(DataFile::Log) && on_disk.is_some();
+    let read = of.reading == Some(DataFile::Aof) && on_disk.is_some();
     html! { <>
         if let Some(stack) = &in_memory { <g class="sv-buffered">{ column(stack, lower(memory).inset(-4.0), None) }</g> }
         if let Some(stack) = &in_cache {
@@ -93,7 +93,7 @@ pub fn cards(of: &Of, memory: Rect, cache: Rect, disk: Rect) -> Html {
         } else if !of.server.appendonly {
             { next_save(of, cache) }
         }
-        <g class={classes!("sv-log", of.file_class(DataFile::Log, on_disk.is_some()))}>
+        <g class={classes!("sv-log", of.file_class(DataFile::Aof, on_disk.is_some()))}>
             { draw::rect("sv-file sv-sheet", file) }
             if let Some(stack) = &on_disk {
                 { column(stack, file, first) }
@@ -168,7 +168,7 @@ pub fn counts(of: &Of, row: Rect) -> Html {
         };
         let count = cut(if draw::len(&count, MONO) <= w - 10.0 { &count } else { number }, w - 10.0, MONO);
         Some(html! {
-            <g class={classes!((at == 2).then(|| of.file_class(DataFile::Log, true)))}>
+            <g class={classes!((at == 2).then(|| of.file_class(DataFile::Aof, true)))}>
                 { draw::rect(classes[at], r) }
                 { left("sc--head", r.x + 7.0, r.y + 18.0, fitting(stack.titles, (w - 10.0) * 0.84)) }
                 { left(if struck { "sc--mono sc--alert" } else { "sc--mono" }, r.x + 7.0, r.y + 36.0, count.clone()) }

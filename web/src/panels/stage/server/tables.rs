@@ -4,7 +4,7 @@ use super::layout::{Lower, Parts, ROW};
 use super::view::Of;
 use super::words;
 use crate::panels::stage::scene::draw::{self, MONO, Rect, SANS, centred, cut, left, level, right};
-use vitrine_protocol::questions::stage::server::{After, DataFile, Likeness, Row};
+use vitrine_protocol::questions::stage::server::{After, DataFile, Row, SnapshotDiff};
 use vitrine_protocol::shared::words::bytes;
 use yew::prelude::*;
 
@@ -122,7 +122,7 @@ fn snapshot(of: &Of, table: Rect, rows: &[&Row], alone: bool) -> Html {
         </> })
     };
     html! {
-        <g class={classes!("sv-dump", of.file_class(DataFile::Dump, server.dump.is_some()))}>
+        <g class={classes!("sv-dump", of.file_class(DataFile::Rdb, server.dump.is_some()))}>
             { frame(classes!("sv-file", if alone { "sv-place" } else { "sv-sheet" }), table) }
             { heading(table, "sc--head", &server.dump_name, &notes) }
             { for rows.iter().enumerate().filter_map(row) }
@@ -136,14 +136,17 @@ fn between(of: &Of, gap: Rect, rows: &[&Row]) -> Html {
     let (from, to) = if wide { (gap.x + 14.0, gap.right() - 14.0) } else { (gap.x + 4.0, gap.right() - 4.0) };
     let (arrow, says) = match of.reading {
         _ if of.server.dump.is_none() => (Html::default(), ""),
-        Some(DataFile::Dump) => (level("sv-arrow sv-arrow--read", to, from, y), of.reading_words()),
-        Some(DataFile::Log) => (Html::default(), "not read"),
+        Some(DataFile::Rdb) => (level("sv-arrow sv-arrow--read", to, from, y), of.reading_words()),
+        Some(DataFile::Aof) => (Html::default(), "not read"),
         None => (level("sv-arrow", from, to, y), "snapshot"),
     };
     let verdict = |(at, row): (usize, &&Row)| {
-        let (words, sign) = words::likeness(row.likeness);
-        let class =
-            if matches!(row.likeness, Likeness::Same | Likeness::Unknown) { "sc--dim" } else { "sc--strong" };
+        let (words, sign) = words::diff(row.diff);
+        let class = if matches!(row.diff, SnapshotDiff::Same | SnapshotDiff::Unknown) {
+            "sc--dim"
+        } else {
+            "sc--strong"
+        };
         centred(class, gap.middle(), base(gap, at + 1), if wide { words } else { sign })
     };
     html! { <>

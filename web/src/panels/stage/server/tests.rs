@@ -20,7 +20,7 @@ fn said(server: &Server) -> String {
     words::sentence("A1", server, false, true).unwrap().0.replace('\u{a0}', " ")
 }
 
-fn cards(pile: &Pile) -> Vec<(&str, u64)> {
+fn cards(pile: &WriteSummary) -> Vec<(&str, u64)> {
     pile.cards.iter().map(|card| (card.words.as_str(), card.times)).collect()
 }
 
@@ -32,17 +32,16 @@ fn memory_is_compared_with_the_snapshot_and_a_kill_goes_back_to_it() {
     let before = hash(&mut engine);
     let now = server(&mut engine, Some(Stop::Kill));
     assert_eq!(hash(&mut engine), before);
-    let rows: Vec<_> =
-        now.rows.iter().map(|row| (row.name.as_str(), row.likeness, row.after.clone())).collect();
+    let rows: Vec<_> = now.rows.iter().map(|row| (row.name.as_str(), row.diff, row.after.clone())).collect();
     let back = |value: &str| After::Other(value.into());
     assert_eq!(
         rows,
         [
-            ("color", Likeness::Differs, back("blue")),
-            ("new", Likeness::Unsaved, After::Gone),
-            ("old", Likeness::OnlySaved, back("1")),
-            ("h", Likeness::Same, After::Same),
-            ("same", Likeness::Same, After::Same),
+            ("color", SnapshotDiff::Differs, back("blue")),
+            ("new", SnapshotDiff::Unsaved, After::Gone),
+            ("old", SnapshotDiff::OnlySaved, back("1")),
+            ("h", SnapshotDiff::Same, After::Same),
+            ("same", SnapshotDiff::Same, After::Same),
         ]
     );
     assert!(
@@ -99,7 +98,7 @@ fn of_much_data_only_a_part_is_read_and_nothing_is_claimed_of_the_rest() {
     let dump = now.dump.unwrap();
     assert!(dump.len > 8 * HEAD_LEN as u64 && dump.keys.is_none(), "{dump:?}");
     assert_eq!((now.keys, now.rows.len(), now.preview.unwrap().keys), (Some(40001), ROWS_MAX, None));
-    assert!(now.rows.iter().all(|row| matches!(row.likeness, Likeness::Same | Likeness::Unknown)));
+    assert!(now.rows.iter().all(|row| matches!(row.diff, SnapshotDiff::Same | SnapshotDiff::Unknown)));
 }
 
 #[test]

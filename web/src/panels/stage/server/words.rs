@@ -1,7 +1,7 @@
 //! A server's memory and files in words.
 
 use vitrine_protocol::questions::stage::server::{
-    After, DataFile, Dump, Likeness, NextSave, Pile, Preview, Row, Server, Stop,
+    After, DataFile, Dump, NextSave, Preview, Row, Server, SnapshotDiff, Stop, WriteSummary,
 };
 use vitrine_protocol::shared::words::{self, amount};
 
@@ -10,7 +10,7 @@ pub fn keys(count: u64) -> String {
 }
 
 /// How much is in a place: `3 writes`, or its bytes if they were not counted.
-pub fn writes(pile: &Pile) -> String {
+pub fn writes(pile: &WriteSummary) -> String {
     let (one, many) = if pile.of_changes { ("change", "changes") } else { ("write", "writes") };
     pile.count().map_or_else(|| words::bytes(pile.len), |count| amount(count, one, many))
 }
@@ -34,13 +34,13 @@ pub fn name(row: &Row) -> String {
 }
 
 /// In words, and as a sign.
-pub fn likeness(likeness: Likeness) -> (&'static str, &'static str) {
-    match likeness {
-        Likeness::Same => ("same", "="),
-        Likeness::Differs => ("differs", "≠"),
-        Likeness::Unsaved => ("not in the file", "≠"),
-        Likeness::OnlySaved => ("only in the file", "≠"),
-        Likeness::Unknown => ("not compared", "?"),
+pub fn diff(diff: SnapshotDiff) -> (&'static str, &'static str) {
+    match diff {
+        SnapshotDiff::Same => ("same", "="),
+        SnapshotDiff::Differs => ("differs", "≠"),
+        SnapshotDiff::Unsaved => ("not in the file", "≠"),
+        SnapshotDiff::OnlySaved => ("only in the file", "≠"),
+        SnapshotDiff::Unknown => ("not compared", "?"),
     }
 }
 
@@ -61,8 +61,8 @@ pub fn next_save(server: &Server) -> (String, String) {
 
 fn file(server: &Server, file: DataFile) -> &str {
     match file {
-        DataFile::Dump => &server.dump_name,
-        DataFile::Log => "the append-only file",
+        DataFile::Rdb => &server.dump_name,
+        DataFile::Aof => "the append-only file",
     }
 }
 
@@ -73,13 +73,13 @@ fn preview(server: &Server, Preview { stop, keys: then, fails }: Preview) -> (St
         return (format!("{what} would be the end: the server refuses its files at a start."), true);
     }
     let taken = match (server.reads, &server.log, &server.unsaved) {
-        (DataFile::Log, Some(log), _) if server.appendonly => {
+        (DataFile::Aof, Some(log), _) if server.appendonly => {
             let piles = [Some(&log.buffered), (stop == Stop::PowerCut).then_some(&log.cached)];
             let piles = piles.into_iter().flatten();
-            let writes = piles.clone().map(Pile::count).sum();
-            Some(Pile { len: piles.map(|pile| pile.len).sum(), writes, ..Pile::default() })
+            let writes = piles.clone().map(WriteSummary::count).sum();
+            Some(WriteSummary { len: piles.map(|pile| pile.len).sum(), writes, ..WriteSummary::default() })
         }
-        (DataFile::Dump, _, unsaved) => unsaved.clone(),
+        (DataFile::Rdb, _, unsaved) => unsaved.clone(),
         _ => None,
     };
     let changed = server.rows.iter().find_map(|row| match &row.after {
@@ -118,7 +118,7 @@ pub fn sentence(name: &str, server: &Server, loading: bool, foretells: bool) -> 
         1 => " 1 acknowledged write is lost.".to_owned(),
         _ => format!(" {} acknowledged writes are lost.", words::thousands(count)),
     };
-    let missing = server.dump.is_none() && server.reads == DataFile::Dump;
+    let missing = server.dump.is_none() && server.reads == DataFile::Rdb;
     let what = match server.start {
         _ if loading => format!("{name} is loading its data."),
         _ if server.keys.is_none() && !foretells => format!("{name} is off."),
@@ -140,11 +140,8 @@ pub fn sentence(name: &str, server: &Server, loading: bool, foretells: bool) -> 
 /// All that is drawn of a server, for a screen reader.
 pub fn spoken(node: &str, server: &Server, files: bool) -> String {
     let row = |row: &Row| {
-        let compared = if files && server.dump.is_some() {
-            format!(" ({})", likeness(row.likeness).0)
-        } else {
-            String::new()
-        };
+        let compared =
+            if files && server.dump.is_some() { format!(" ({})", diff(row.diff).0) } else { String::new() };
         Some(format!(
             ", {} is {}{compared}",
             name(row),

@@ -7,7 +7,7 @@ use vitrine_core::persist::rdb::decode::Cursor;
 use vitrine_core::persist::rdb::opcode;
 use vitrine_core::sim::world::World;
 use vitrine_core::store::{Limits, Object, listpack};
-use vitrine_protocol::questions::stage::server::{After, Dump, Likeness, ROWS_MAX, Row};
+use vitrine_protocol::questions::stage::server::{After, Dump, ROWS_MAX, Row, SnapshotDiff};
 use vitrine_protocol::shared::words;
 
 /// How many bytes at the beginning of a snapshot are read.
@@ -194,20 +194,20 @@ impl Sources<'_> {
         let firsts = keys.iter().enumerate().filter(|&(at, key)| !keys[..at].contains(key));
         let mut rows: Vec<(usize, Row)> =
             firsts.filter_map(|(at, key)| Some((at.min(named), self.row(key)?))).collect();
-        rows.sort_by_key(|(at, row)| (*at, matches!(row.likeness, Likeness::Same | Likeness::Unknown)));
+        rows.sort_by_key(|(at, row)| (*at, matches!(row.diff, SnapshotDiff::Same | SnapshotDiff::Unknown)));
         rows.into_iter().map(|(_, row)| row).take(ROWS_MAX).collect()
     }
 
     fn row(&self, key: &Key) -> Option<Row> {
         let now = self.memory.and_then(|node| get(node, key)).map(Glimpse::of);
         let saved = self.head.and_then(|head| head.get(key)).map(Glimpse::of);
-        let likeness = match (&now, &saved) {
+        let diff = match (&now, &saved) {
             (None, None) => return None,
-            (None, Some(_)) => Likeness::OnlySaved,
-            (Some(_), None) if self.head.is_none_or(|head| head.whole) => Likeness::Unsaved,
-            (Some(now), Some(saved)) if now.print != saved.print => Likeness::Differs,
-            (Some(now), Some(_)) if !now.partial => Likeness::Same,
-            (Some(_), _) => Likeness::Unknown,
+            (None, Some(_)) => SnapshotDiff::OnlySaved,
+            (Some(_), None) if self.head.is_none_or(|head| head.whole) => SnapshotDiff::Unsaved,
+            (Some(now), Some(saved)) if now.print != saved.print => SnapshotDiff::Differs,
+            (Some(now), Some(_)) if !now.partial => SnapshotDiff::Same,
+            (Some(_), _) => SnapshotDiff::Unknown,
         };
         let after = match self.restarted.map(|node| get(node, key).map(Glimpse::of)) {
             Some(None) if now.is_some() => After::Gone,
@@ -224,7 +224,7 @@ impl Sources<'_> {
             expires_in_s: expires_ms
                 .map(|at_ms| (at_ms.saturating_sub(self.wall_ms).max(0) as u64).div_ceil(1000)),
             saved: saved.map(|saved| saved.start),
-            likeness,
+            diff,
             after,
         })
     }

@@ -6,7 +6,7 @@ use vitrine_core::config::Config;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
-use vitrine_protocol::questions::stage::server::{Card, Log, Pile};
+use vitrine_protocol::questions::stage::server::{Card, Log, WriteSummary};
 
 /// How many bytes are read at the end of each place.
 const TAIL_LEN: u64 = 32 << 10;
@@ -44,7 +44,7 @@ pub fn read(world: &World, entry: &NodeEntry, config: &Config, buffer: &[u8]) ->
 
 /// Summarizes the commands in the last bytes of a place that has `len` bytes. With `torn`, a truncated
 /// command also gets a card.
-fn pile(bytes: &[u8], len: u64, torn: bool) -> Pile {
+fn pile(bytes: &[u8], len: u64, torn: bool) -> WriteSummary {
     let whole = bytes.len() as u64 == len;
     let is_write = |words: &str| {
         let name = words.split(' ').next().unwrap_or_default();
@@ -55,7 +55,7 @@ fn pile(bytes: &[u8], len: u64, torn: bool) -> Pile {
     let writes: Vec<String> =
         all.into_iter().map(|(.., words)| words).filter(|words| is_write(words)).collect();
     let count = writes.iter().filter(|words| *words != BROKEN).count() as u64;
-    Pile { len, writes: whole.then_some(count), of_changes: false, cards: folded(writes) }
+    WriteSummary { len, writes: whole.then_some(count), of_changes: false, cards: folded(writes) }
 }
 
 /// The last cards for some commands, oldest first. Equal commands in a row share a card.

@@ -19,7 +19,7 @@ use vitrine_core::sim::ledger::Status;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::stage::server::{
-    Card, DataFile, NextSave, Pile, Preview, Server, Servers, Stop,
+    Card, DataFile, NextSave, Preview, Server, Servers, Stop, WriteSummary,
 };
 
 /// A preview restarts a copy of the server only if it has at most this many bytes to load. It gives up after
@@ -63,7 +63,7 @@ fn server(world: &World, index: u32, stop: Option<Stop>) -> Option<Server> {
         appendonly: config.appendonly,
         log: log::read(world, &entry, config, node.map_or(&[], Node::aof_buffer)),
         reads,
-        unsaved: (!config.appendonly && next_save != NextSave::Unknown).then(|| Pile {
+        unsaved: (!config.appendonly && next_save != NextSave::Unknown).then(|| WriteSummary {
             len: 0,
             writes: Some(changes),
             of_changes: true,
@@ -72,7 +72,7 @@ fn server(world: &World, index: u32, stop: Option<Stop>) -> Option<Server> {
         next_save,
         start,
         lost: (notes.ran_us.filter(|_| node.is_none() || start.is_some()))
-            .map_or_else(Pile::default, |ran_us| lost(world, &entry.name, ran_us)),
+            .map_or_else(WriteSummary::default, |ran_us| lost(world, &entry.name, ran_us)),
         lost_power: notes.lost_power,
         preview: stop.map(|stop| Preview {
             stop,
@@ -113,7 +113,7 @@ fn cards(world: &World, node: &str, wanted: fn(Status) -> bool, (from_us, to_us)
 }
 
 /// The lost writes that a node executed between two instants.
-fn lost(world: &World, node: &str, ran_us: (u64, u64)) -> Pile {
+fn lost(world: &World, node: &str, ran_us: (u64, u64)) -> WriteSummary {
     let losses = world.ledger_counts().map(|summary| summary.losses).unwrap_or_default();
     let own = losses.iter().filter(|loss| loss.node == node && (ran_us.0..=ran_us.1).contains(&loss.last_us));
     let count: u64 = own.map(|loss| loss.count).sum();
@@ -124,15 +124,15 @@ fn lost(world: &World, node: &str, ran_us: (u64, u64)) -> Pile {
     } else {
         Vec::new()
     };
-    Pile { writes: Some(count), cards, ..Pile::default() }
+    WriteSummary { writes: Some(count), cards, ..WriteSummary::default() }
 }
 
 /// Returns a copy of the world in which a server has stopped, restarted, and just loaded or rejected its
 /// files.
 fn restarted(world: &World, entry: &NodeEntry, config: &Config, stop: Stop) -> Option<World> {
     let is_read = |path: &str| match DataFile::read_with(config) {
-        DataFile::Dump => path == config.dbfilename,
-        DataFile::Log => path.starts_with(&config.appenddirname) || path == config.appendfilename,
+        DataFile::Rdb => path == config.dbfilename,
+        DataFile::Aof => path.starts_with(&config.appenddirname) || path == config.appendfilename,
     };
     if entry.files.iter().filter(|file| is_read(&file.path)).map(|file| file.len).sum::<u64>()
         > RESTART_LEN_MAX

@@ -62,11 +62,11 @@ impl Journal {
         self.push(spot(time), Move::Begin(step), None);
         self.by_page = false;
         if by_page {
-            self.page_leads(time);
+            self.mark_by_page(time);
         }
     }
 
-    pub fn page_leads(&mut self, time: &Timeline) {
+    pub fn mark_by_page(&mut self, time: &Timeline) {
         if !std::mem::replace(&mut self.by_page, true) {
             self.push(spot(time), Move::ByPage, None);
         }

@@ -4,7 +4,7 @@ use super::journal::acts;
 use super::record::{Entry, Move, Record};
 use crate::engine::lesson::step::StepRun;
 use crate::engine::lesson::{LessonPhase, LessonRun};
-use crate::engine::pace::EVENTS_PER_LOOK;
+use crate::engine::pace::EVENTS_PER_BATCH;
 use crate::engine::{CLUSTER_TAB, Engine};
 use std::collections::{BTreeMap, VecDeque};
 use vitrine_core::sim::fault::Action;
@@ -74,7 +74,7 @@ impl Replay {
     }
 
     /// Runs while there is time. Returns the verdict once all moves are replayed.
-    pub fn go_on(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Verdict, String>> {
+    pub fn poll(&mut self, has_time: &dyn Fn() -> bool) -> Option<Result<Verdict, String>> {
         while has_time() {
             if self.engine.world().events() > EVENTS_MAX {
                 return Some(Err(TOO_LONG.into()));
@@ -101,13 +101,13 @@ impl Replay {
 
     /// Runs a batch of events, or the next move. Returns `None` if the world diverges from the recording.
     fn advance(&mut self) -> Option<()> {
-        if self.engine.plays() {
-            self.engine.pass(u64::MAX, EVENTS_PER_LOOK);
+        if self.engine.has_script() {
+            self.engine.pass(u64::MAX, EVENTS_PER_BATCH);
             return Some(());
         }
         let (&Entry(step, at_us, _), here) = (self.entries.front()?, self.engine.time.here());
         if here.step < step {
-            let passed = self.engine.pass(at_us, (step - here.step).min(EVENTS_PER_LOOK));
+            let passed = self.engine.pass(at_us, (step - here.step).min(EVENTS_PER_BATCH));
             // If no event ran and the target time was not reached, the world is waiting for the JavaScript
             // runner.
             return (passed.events > 0 || !passed.reached).then_some(());
@@ -144,7 +144,7 @@ impl Replay {
                     self.engine.line(CLUSTER_TAB, &line).ok();
                 }
                 command if acts(&command) => return None,
-                command => run.carried_out(&command, &self.engine.time),
+                command => run.on_command(&command, &self.engine.time),
             },
             Move::Answer(task, answer) => {
                 if !self.by_page {

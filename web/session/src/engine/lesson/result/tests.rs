@@ -30,23 +30,23 @@ impl Learner {
     }
 
     fn arrived(mut self) -> Learner {
-        while self.engine.lesson_arrived().is_none() {
-            self.engine.go_on_alone();
+        while self.engine.lesson_setup_result().is_none() {
+            self.engine.advance_in_background();
         }
-        assert_eq!(self.engine.lesson_arrived(), Some(Ok(())));
+        assert_eq!(self.engine.lesson_setup_result(), Some(Ok(())));
         self
     }
 
     fn wait(&mut self, ms: u64) {
         for _ in 0..ms / 37 {
             while self.engine.fast_forward.is_some() {
-                self.engine.go_on_alone();
+                self.engine.advance_in_background();
             }
             if self.engine.pace.playing {
                 self.engine.pass(self.engine.now_us() + 37_013, u64::MAX);
                 self.engine.after_events();
             }
-            self.engine.look_at_lesson();
+            self.engine.update_lesson();
         }
     }
 
