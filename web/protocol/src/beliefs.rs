@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_said_is_usual() {
+    fn unlisted_nodes_get_the_default_belief() {
         let all = three();
         let row = |o| (0..4).map(|s| all.get(o, s)).collect::<Vec<_>>();
         assert_eq!(row(0), [Some(Belief::Own), Some(Belief::Ok), Some(Belief::Pfail), None]);
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn they_cross_to_the_page_and_come_back() {
+    fn beliefs_round_trip_through_the_wire_format() {
         let bytes = crate::wire::to_bytes(&three()).expect("bytes");
         assert_eq!(crate::wire::from_bytes(&bytes), Ok(three()));
     }

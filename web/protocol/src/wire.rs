@@ -34,7 +34,7 @@ mod tests {
     use crate::{Answer, FromWorker, Reply, ToEngine, ToWorker};
 
     #[test]
-    fn a_message_comes_back_as_it_went() {
+    fn messages_round_trip() {
         let list = Reply::List(vec![Reply::Null, Reply::Integer(-7), Reply::Bytes(vec![0, 255].into())]);
         let answer = FromWorker::Answer { id: 9, result: Ok(Answer::Reply(list)) };
         assert_eq!(from_bytes(&to_bytes(&answer).unwrap()), Ok(answer));
@@ -43,7 +43,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_message_are_refused() {
+    fn invalid_bytes_are_rejected() {
         let bytes = to_bytes(&ToWorker::from(ToEngine::Line { id: 1, line: "crash A1".into() })).unwrap();
         assert!(from_bytes::<ToWorker>(&bytes[..bytes.len() - 1]).is_err());
         assert!(from_bytes::<ToWorker>(&[&bytes[..], &[0]].concat()).is_err());

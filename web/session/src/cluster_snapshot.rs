@@ -604,7 +604,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shards_are_those_of_the_plan_and_a_node_without_one_goes_with_its_master() {
+    fn shards_follow_the_setup_and_other_nodes_join_their_masters_shard() {
         assert_eq!(Gatherer::new(&Setup::six_nodes(1)).shards, [0, 1, 2, 0, 1, 2]);
         let conf = "vitrine 1\nseed 1\nnodes N1 N2 N3\nconf N1 <<END\nport 6379\nEND\nconf N3 <<END\nport 6379\nreplicaof 10.0.0.1 6379\nEND\n";
         let setup = vitrine_core::sim::scenario::Scenario::parse(conf).unwrap().setup;
@@ -617,14 +617,14 @@ mod tests {
     }
 
     #[test]
-    fn progress_is_a_share_of_something() {
+    fn percent_is_capped_and_needs_a_total() {
         assert_eq!(percent(0, 0), None);
         assert_eq!(percent(31, 50), Some(62));
         assert_eq!(percent(51, 50), Some(100));
     }
 
     #[test]
-    fn a_node_alone_behind_a_wall_is_isolated() {
+    fn a_node_alone_in_a_partition_is_isolated() {
         let walls = group_of(3, &[vec![0], vec![1, 2]]);
         assert_eq!(isolated(&walls, &[]), [true, false, false]);
         assert_eq!(isolated(&walls, &[(1, 2), (2, 1)]), [true, true, true]);

@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn blocks_have_their_lines_and_words_their_form() {
+    fn blocks_have_line_numbers_and_inlines_keep_formatting() {
         let found = blocks(
             "# A *b*\n\nOne `two`\n**three** [four](five.md).\n\n- six\n- seven\n\n3. eight\n\n> Hint: nine\n\n```vitrine\nvitrine 1\n\nseed 7\n```\n\n- [x] yes\n- [ ] no\n\n<!-- say\nthis -->\n",
         )
@@ -433,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn code_in_quotes_and_code_without_an_end_are_known() {
+    fn quoted_and_unclosed_code_blocks_are_recognized() {
         let found =
             blocks("> Hint: so\n>\n> ```vitrine\n> crash A1\n> ```\n\n```vitrine\nkill A1\n").unwrap();
         let Block::Quote(inner) = &found[0].block else { panic!("{found:?}") };

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_for_redis_is_told_its_place() {
+    fn a_redis_command_without_a_target_gets_a_hint() {
         for line in [
             "SET x 1",
             "set x 1",
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn pictures_are_found_wherever_they_stand() {
+    fn images_are_found_in_nested_blocks() {
         let text = lesson("![a](a.png)\n\n> - **![b](https://example.com/b.png)**");
         assert_eq!(pictures(&text), [(10, "a.png".into()), (12, "https://example.com/b.png".into())]);
         assert!(matches!(in_text(&text)[..], [Problem { line: 12, .. }]));

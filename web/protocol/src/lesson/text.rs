@@ -632,7 +632,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_answered_with_their_line_and_what_to_do() {
+    fn errors_have_a_line_and_a_remedy() {
         let step = |lines: &str| format!("{WORLD}## One\n\n```vitrine\n{lines}\n```\n");
         let cases = [
             (step("crsh A1"), "Line 14: there is no command `crsh`; did you mean `crash`?"),
@@ -666,7 +666,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn no_text_is_too_strange(parts in proptest::collection::vec(proptest::sample::select(vec![
+        fn parsing_arbitrary_text_never_panics(parts in proptest::collection::vec(proptest::sample::select(vec![
             "# ", "## ", "- [x] ", "- [ ] ", "- ", "> ", "```vitrine\n", "```", "\n", "\n\n", "vitrine 1\n", "expect ", "crash A1", "A1> ", "*", "**", "`",
             "[a](b.md)", "![](", "<!--", "-->", "<b>", "| a | b |\n| - | - |\n", "\t", "1. ", "é", "\r\n", "\0", "<<END\n", "END\n", "#",
         ]), 0..60)) {
@@ -677,7 +677,7 @@ mod tests {
 
     /// A task list marker that does not start an item must not cause an infinite loop.
     #[test]
-    fn a_box_in_a_strange_place_ends() {
+    fn a_misplaced_task_marker_does_not_loop_forever() {
         let text = "1. | a | b |\n| - | - |\n- [x] - [ ] # ```<<END\n\t- \r\n- [x] vitrine 1\n#1. ```vitrine\nEND\n\n> crash A1\n\
                     - ```vitrine\nexpect # expect crash A1> #-->| a | b |\n| - | - |\nA1> # # ";
         let _ = Lesson::parse(text);

@@ -280,7 +280,7 @@ mod tests {
     use crate::model::Candidate;
 
     #[test]
-    fn masters_have_voted_or_not_while_somebody_asks() {
+    fn votes_are_reported_only_during_an_election() {
         let mut c = Cluster::six();
         assert_eq!(c.voted(1), None, "nobody asks");
         c.nodes[0].process = Process::Crashed;
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_alone_make_no_other_cluster() {
+    fn counter_changes_are_not_structural_changes() {
         let old = Cluster {
             nodes: vec![Node::sample("A1", 0, None), Node::sample("A2", 0, Some(0))],
             ..Cluster::default()
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_side_counts_the_masters_that_it_knows_of() {
+    fn a_partition_side_counts_only_the_masters_it_knows() {
         let mut cluster = Cluster {
             claims: vec![claim(0, 0, 5460, true), claim(1, 5461, 10922, true), claim(2, 10923, 16383, true)],
             ..Cluster::default()

@@ -48,7 +48,7 @@ mod tests {
     use crate::testing::{formed, hash, told, typed};
 
     #[test]
-    fn a_terminal_is_a_client_and_the_one_who_asks_is_none() {
+    fn the_list_has_terminals_but_not_the_querying_client() {
         let mut engine = formed();
         // The name belongs to one connection, and a redirect would open another.
         typed(&mut engine, &["GET a", "CLIENT SETNAME me"]);

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_level_more_is_twice_as_many_keys() {
+    fn each_level_doubles_the_key_count() {
         assert_eq!([0, 1, 2, 3, 4, usize::MAX].map(level), [0, 1, 2, 2, 3, usize::BITS as u8]);
     }
 }

@@ -93,7 +93,7 @@ mod tests {
     const RELEASED: &str = include_str!("../../../../tests/corpus/browser/ca545ae.json");
 
     #[test]
-    fn a_store_comes_back_as_it_was_saved() {
+    fn an_exported_store_round_trips() {
         let records = from_text(RELEASED).unwrap();
         assert_eq!(from_text(&to_text(&records).unwrap()), Ok(records.clone()));
         let stored = records.into_world().unwrap().expect("a world");
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_saved_store_is_refused_in_a_sentence() {
+    fn invalid_exports_are_rejected_with_a_reason() {
         for (text, why) in [
             ("[]", "it holds no database"),
             ("[1]", "line 1"),

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_temporary_file_takes_the_place_of_another() {
+    fn renaming_a_temporary_file_replaces_the_target() {
         let images = play(vec![
             vec![change("dump.rdb", ChangeKind::Create), change("dump.rdb", write(0, 1, 100_000))],
             vec![
@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn files_shrink_grow_and_go() {
+    fn files_shrink_grow_and_are_removed() {
         play(vec![
             vec![change("a", write(0, 1, 200_000)), change("b", write(0, 9, 1))],
             vec![change("a", ChangeKind::Truncate { len: 70_000 })],
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_and_went_before_the_cut_is_never_read() {
+    fn data_removed_before_the_snapshot_is_never_read() {
         play(vec![vec![
             change("t", ChangeKind::Create),
             change("t", write(0, 1, 100)),
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_cut_takes_everything() {
+    fn a_full_snapshot_writes_all_files() {
         let files = BTreeMap::from([("x".to_owned(), vec![7; 150_000]), ("y".to_owned(), vec![])]);
         let images = Images(BTreeMap::from([("A1".to_owned(), files)]));
         let all: Vec<Name> = ["x", "y"].map(|p| Name { node: "A1".into(), path: p.into() }).to_vec();

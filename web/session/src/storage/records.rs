@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn records_that_do_not_fit_together_are_refused() {
+    fn inconsistent_records_are_rejected() {
         let mut short = records();
         short.blocks.pop();
         assert!(short.into_world().unwrap_err().contains("A1's redis.conf has"));

@@ -121,7 +121,7 @@ fn a_shared_run_is_the_same_to_the_last_byte_wherever_it_is_opened() {
 }
 
 #[test]
-fn what_cannot_be_opened_or_shared_is_said_in_a_sentence() {
+fn open_and_share_errors_have_a_message() {
     let refused = |text: &str| Engine::open(text, true).err().expect(text);
     assert!(refused("#s=AQ").contains("is incomplete or was changed"), "{}", refused("#s=AQ"));
     assert!(refused("#s=\u{1f600}").contains("this is not a valid link"), "{}", refused("#s=\u{1f600}"));
@@ -227,7 +227,7 @@ fn a_node_that_is_refused_says_why_where_it_was_started() {
 }
 
 #[test]
-fn a_wall_around_a_master_loses_writes_and_the_list_names_the_cause() {
+fn a_partitioned_master_loses_writes_and_the_list_names_the_cause() {
     let mut engine = formed(11);
     assert_eq!(ledger(&mut engine).ribbon, []);
     // A client that knows only A1 stays with it in the partition.
@@ -332,7 +332,7 @@ fn what_the_first_release_stored_opens_as_a_file() {
 }
 
 #[test]
-fn a_spare_node_keeps_no_cluster_from_being_ready() {
+fn a_spare_node_does_not_block_readiness() {
     let text = "vitrine 1\nseed 7\nnodes A1 B1 C1 D1\nconf all add <<END\ncluster-enabled yes\nappendonly yes\nEND\n\
                 shard A1\nshard B1\nshard C1\n";
     let mut engine = Engine::open(text, false).unwrap();
@@ -343,7 +343,7 @@ fn a_spare_node_keeps_no_cluster_from_being_ready() {
 }
 
 #[test]
-fn the_hash_of_another_version_is_no_failure() {
+fn a_hash_mismatch_from_another_version_is_not_a_failure() {
     for (head, fails) in [("", true), ("engine 0123456789abcdef\n", false)] {
         let text = format!("vitrine 1\n{head}nodes A1\nrun for 1s\nexpect hash 0123456789abcdef\n");
         let mut engine = Engine::open(&text, true).unwrap();

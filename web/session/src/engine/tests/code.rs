@@ -27,7 +27,7 @@ fn a_minute_of_fifty_calls_a_second_plays_again_from_its_file_and_from_its_link(
 }
 
 #[test]
-fn another_future_begins_in_the_middle_of_an_await() {
+fn a_branch_can_start_in_the_middle_of_an_await() {
     let mut engine = played(12);
     let (first, end_us) = (app_output(&engine), engine.now_us());
     line(&mut engine, &format!("goto {}us", end_us - 11_000_000)).unwrap();
@@ -58,7 +58,7 @@ fn code_of_a_link_runs_only_once_it_is_allowed() {
 }
 
 #[test]
-fn code_that_the_visitor_types_needs_no_other_leave() {
+fn code_typed_by_the_user_needs_no_approval() {
     let mut engine = formed(1);
     code::ask_first();
     engine.handle(ToEngine::Type { tab: 0, line: r#":code shop "let a = 1;\nnull.b""#.into() });
@@ -87,7 +87,7 @@ fn a_lesson_that_is_only_offered_does_not_ask_for_its_code() {
 }
 
 #[test]
-fn a_strangers_lesson_runs_its_code_by_a_press_and_not_on_the_way_to_a_step() {
+fn an_untrusted_lesson_runs_code_only_on_a_button_press() {
     let open = |step| {
         code::ask_first();
         match formed(1).handle(ToEngine::Lesson { id: 1, text: LESSON_WITH_CODE.into(), step, own: false }) {
@@ -110,7 +110,7 @@ fn a_strangers_lesson_runs_its_code_by_a_press_and_not_on_the_way_to_a_step() {
 }
 
 #[test]
-fn calls_with_the_same_words_are_told_apart_through_a_failover() {
+fn identical_calls_are_distinguished_across_a_failover() {
     let mut engine = formed(1);
     let code = r#"import { Cluster } from "ioredis";
         const redis = new Cluster(process.env.REDIS_NODES.split(","), { maxRedirections: 500 });

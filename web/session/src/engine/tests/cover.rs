@@ -112,7 +112,7 @@ fn acting_takes_over_and_the_rest_does_not_happen() {
 }
 
 #[test]
-fn a_very_long_run_is_looked_at_in_slices_and_can_be_played_meanwhile() {
+fn a_very_long_run_is_scanned_in_slices_and_can_be_played_meanwhile() {
     for (lines, watching) in [
         ("at 5s pause A1 for 1s\nrun until 900h", Watching::Ready),
         ("at 899h kill A1\nrun for 1h", Watching::Winding),

@@ -20,7 +20,7 @@ fn line(engine: &mut Engine, line: &str) {
 }
 
 #[test]
-fn a_crowd_is_seen_as_its_nodes_see_each_other() {
+fn a_large_cluster_shows_each_nodes_view() {
     let mut engine = crowd();
     line(&mut engine, "crash B1");
     let mut seen = [false; 2];
@@ -54,7 +54,7 @@ fn a_crowd_is_seen_as_its_nodes_see_each_other() {
 }
 
 #[test]
-fn a_crowd_is_looked_at_now_and_then_and_at_once_while_time_is_held() {
+fn a_large_cluster_refreshes_periodically_and_immediately_when_paused() {
     let mut engine = crowd();
     let sees = |engine: &mut Engine| engine.frame().and_then(|frame| frame.cluster).is_some();
     assert!(sees(&mut engine));

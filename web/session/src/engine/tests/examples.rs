@@ -78,13 +78,13 @@ fn the_lock_has_two_owners_only_if_its_master_dies_before_the_replica_has_it() {
 }
 
 #[test]
-fn a_retry_after_a_time_out_charges_twice() {
+fn a_retry_after_a_timeout_charges_twice() {
     let printed = played(formed(1), "retry-twice", &["pause A1 for 2s"]);
     assert!(printed.iter().any(|line| line.contains("charged 2")), "{printed:#?}");
 }
 
 #[test]
-fn a_replica_that_is_cut_off_gives_old_values() {
+fn a_partitioned_replica_returns_stale_values() {
     let mut engine = formed(1);
     run_for(&mut engine, 15_000);
     let printed = played(engine, "replica-reads", &["partition A1 | A2"]);

@@ -44,7 +44,7 @@ fn a_dump_is_spread_over_a_cluster() {
 }
 
 #[test]
-fn what_cannot_be_read_is_said_in_a_sentence() {
+fn unreadable_files_get_an_error_message() {
     for (path, bytes) in
         [("dump.rdb", &b"REDIS9999"[..]), ("dump.rdb", b""), ("photo.png", b"\x89PNG\r\n\x1a\n0000")]
     {
@@ -55,7 +55,7 @@ fn what_cannot_be_read_is_said_in_a_sentence() {
 }
 
 #[test]
-fn a_node_that_cannot_read_its_files_says_why_in_the_words_of_its_log() {
+fn a_load_failure_quotes_the_nodes_log() {
     let aof = b"*2\r\n$6\r\nNOSUCH\r\n$1\r\na\r\n";
     let (mut files, _) = bring(&[("redis.conf", b"port 6379\nappendonly yes\n"), ("appendonly.aof", aof)]);
     let mut engine = open(&mut files).unwrap();

@@ -38,7 +38,7 @@ fn wait(engine: &mut Engine) {
 }
 
 #[test]
-fn a_check_holds_however_it_came_to_be() {
+fn a_check_accepts_any_solution() {
     let mut engine = opened(0);
     type_into(&mut engine, 0, "PING");
     wait(&mut engine);
@@ -58,7 +58,7 @@ fn a_check_holds_however_it_came_to_be() {
 }
 
 #[test]
-fn time_stands_still_while_a_question_is_open() {
+fn time_pauses_while_a_question_is_open() {
     let mut engine = opened(1);
     engine.handle(ToEngine::Playing { id: 1, playing: true });
     let asked = state(&mut engine);
@@ -78,7 +78,7 @@ fn time_stands_still_while_a_question_is_open() {
 }
 
 #[test]
-fn a_step_begins_again_with_and_without_its_past() {
+fn a_step_restarts_with_and_without_history() {
     let mut engine = opened(0);
     type_into(&mut engine, 0, "SET mine 1");
     type_into(&mut engine, 0, "SET color blue");

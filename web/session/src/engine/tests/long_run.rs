@@ -5,7 +5,7 @@ use crate::engine::testing::{formed, line, pass};
 use vitrine_files::incoming::Device;
 
 #[test]
-fn the_past_takes_less_on_a_phone() {
+fn the_checkpoint_budget_is_smaller_on_a_phone() {
     let len_max = || formed(1).timeline().limits().checkpoints_len_max;
     let on_a_computer = len_max();
     device::set(Device::of("iPhone", 5, None));
@@ -15,7 +15,7 @@ fn the_past_takes_less_on_a_phone() {
 }
 
 #[test]
-fn long_files_take_their_memory_from_the_past() {
+fn large_files_reduce_the_checkpoint_budget() {
     let mut engine = formed(1);
     let before = engine.timeline().limits().checkpoints_len_max;
     line(&mut engine, "workload app rate 100 keys 10 values 16KiB reads 0%").unwrap();
@@ -24,7 +24,7 @@ fn long_files_take_their_memory_from_the_past() {
 }
 
 #[test]
-fn a_long_run_takes_memory_from_the_past_until_somebody_goes_there() {
+fn a_long_run_reduces_the_checkpoint_budget_until_a_seek() {
     let mut engine = formed(1);
     line(&mut engine, "blackout").unwrap();
     let mebibytes = [0, 740, 760, 80_000].map(|seconds| {
@@ -39,7 +39,7 @@ fn a_long_run_takes_memory_from_the_past_until_somebody_goes_there() {
 }
 
 #[test]
-fn a_long_way_back_is_played_in_slices() {
+fn a_long_seek_is_replayed_in_slices() {
     let mut engine = formed(1);
     // Keep only the first checkpoint.
     device::set(Device { tab_bytes: 1 << 20, ..Device::default() });
@@ -63,7 +63,7 @@ fn a_long_way_back_is_played_in_slices() {
 }
 
 #[test]
-fn changes_wait_for_the_storage_by_their_size_and_not_at_all_without_one() {
+fn pending_changes_are_limited_by_size_and_dropped_without_storage() {
     let mut engine = formed(1);
     engine.record();
     line(&mut engine, "workload app rate 200 keys 10 values 4KiB reads 0%").unwrap();

@@ -83,7 +83,7 @@ fn six_nodes_form_serve_fail_over_and_come_back() {
 }
 
 #[test]
-fn a_cluster_comes_back_from_its_durable_files_as_soon_as_it_was_formed() {
+fn a_cluster_can_be_restored_right_after_it_has_formed() {
     let mut engine = formed(2);
     assert_eq!(
         ask(&mut engine, 1, Some("A1"), "CONFIG SET appendfsync always"),
@@ -106,7 +106,7 @@ fn a_cluster_comes_back_from_its_durable_files_as_soon_as_it_was_formed() {
 }
 
 #[test]
-fn a_ready_cluster_says_so_though_time_is_held() {
+fn ready_is_answered_while_time_is_paused() {
     let mut engine = formed(4);
     engine.handle(ToEngine::Playing { id: 0, playing: false });
     engine.take_out();
@@ -146,7 +146,7 @@ fn a_command_without_a_node_goes_to_no_removed_one() {
 }
 
 #[test]
-fn looking_changes_nothing() {
+fn queries_do_not_change_the_run() {
     let (mut looked, mut other) = (formed(5), formed(5));
     for engine in [&mut looked, &mut other] {
         assert_eq!(ask(engine, 1, Some("A1"), "SET b v"), Ok(Reply::Status("OK".into())));
@@ -164,7 +164,7 @@ fn looking_changes_nothing() {
 }
 
 #[test]
-fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
+fn a_command_is_shown_with_its_result_in_any_tab() {
     let mut engine = formed(6);
     engine.handle(ToEngine::Type { tab: 2, line: ":pause B1 for 2s".into() });
     let text = printed(&mut engine);
@@ -204,7 +204,7 @@ fn a_line_is_shown_with_what_came_of_it_wherever_it_was_typed() {
 }
 
 #[test]
-fn the_past_is_the_same_again_and_acting_there_begins_another_run() {
+fn the_past_replays_identically_and_acting_there_starts_a_branch() {
     let mut engine = formed(8);
     engine.frame();
     pass(&mut engine, 1_000_000);
@@ -286,7 +286,7 @@ fn goto_before_start_is_refused() {
 }
 
 #[test]
-fn a_command_that_waits_is_told_that_time_was_taken_away() {
+fn a_jump_in_time_fails_pending_commands() {
     let mut engine = formed(10);
     pass(&mut engine, 1_000_000);
     engine.handle(ToEngine::Command { id: 5, node: Some("A1".into()), args: bytes("BLPOP {b}none 0") });
@@ -302,7 +302,7 @@ fn a_command_that_waits_is_told_that_time_was_taken_away() {
 }
 
 #[test]
-fn a_line_about_time_can_be_carried_out_unseen() {
+fn a_time_command_can_run_without_output() {
     let mut engine = formed(11);
     pass(&mut engine, 500_000);
     let (now_us, hash, step) = (engine.now_us(), engine.world().hash(), engine.time.here().step);
@@ -322,7 +322,7 @@ fn a_line_about_time_can_be_carried_out_unseen() {
 }
 
 #[test]
-fn a_tape_that_begins_anew_is_in_order_though_a_master_is_cut_off_now() {
+fn a_resent_timeline_is_in_order_while_a_master_is_partitioned() {
     let mut engine = formed(15);
     engine.frame();
     pass(&mut engine, 1_000_000);
@@ -345,7 +345,7 @@ fn a_tape_that_begins_anew_is_in_order_though_a_master_is_cut_off_now() {
 }
 
 #[test]
-fn nothing_is_done_again_where_nothing_was_broken() {
+fn again_is_rejected_without_an_earlier_fault() {
     let mut engine = formed(13);
     pass(&mut engine, 500_000);
     engine.handle(ToEngine::Playing { id: 0, playing: true });
@@ -356,7 +356,7 @@ fn nothing_is_done_again_where_nothing_was_broken() {
 }
 
 #[test]
-fn why_a_node_is_what_it_is_and_why_it_became_so() {
+fn why_explains_a_nodes_state_and_its_causes() {
     let mut engine = formed(14);
     line(&mut engine, "crash A1").unwrap();
     pass(&mut engine, 20_000_000);
@@ -396,7 +396,7 @@ fn why_a_node_is_what_it_is_and_why_it_became_so() {
 }
 
 #[test]
-fn lines_run_one_after_the_other_and_wait_where_they_say_so() {
+fn commands_run_in_sequence_and_wait_for_expectations() {
     let mut engine = formed(12);
     let restart =
         |n: &str| format!("restart {n}\nexpect process {n} ended within 120s\nexpect whole within 120s");
@@ -430,7 +430,7 @@ fn lines_run_one_after_the_other_and_wait_where_they_say_so() {
 }
 
 #[test]
-fn active_faults_are_listed_with_their_end_and_the_line_that_ends_them() {
+fn active_faults_list_their_expiry_and_undo_command() {
     let mut engine = formed(13);
     line(&mut engine, "disk-slow A1 10x for 20s").unwrap();
     line(&mut engine, "cut A1 B1").unwrap();
@@ -454,7 +454,7 @@ fn active_faults_are_listed_with_their_end_and_the_line_that_ends_them() {
 }
 
 #[test]
-fn a_line_is_judged_before_it_is_done() {
+fn a_command_can_be_validated_without_running_it() {
     let mut engine = formed(14);
     let hash = engine.world().hash();
     let judge = |engine: &mut Engine, text: &str| told(engine, CheckLines(text.into()));
@@ -550,7 +550,7 @@ fn each_shows_all_nodes_in_one_order_until_it_is_interrupted() {
 }
 
 #[test]
-fn a_write_at_risk_is_said_to_be_until_it_is_safe() {
+fn a_write_is_reported_at_risk_until_it_is_safe() {
     let mut engine = formed(6);
     let risk = |engine: &mut Engine| {
         engine.handle(ToEngine::Risk { id: 9, tab: 0 });
@@ -571,7 +571,7 @@ fn a_write_at_risk_is_said_to_be_until_it_is_safe() {
 }
 
 #[test]
-fn a_pane_learns_how_its_command_ended_when_the_reply_comes() {
+fn a_panel_gets_its_commands_result_with_the_reply() {
     let mut engine = formed(7);
     let edit = |engine: &mut Engine, line: &str| {
         engine.handle(ToEngine::Edit { id: 8, line: line.into() });

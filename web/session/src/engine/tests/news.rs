@@ -10,7 +10,7 @@ fn go(engine: &mut Engine, text: &str) -> String {
 }
 
 #[test]
-fn next_tells_a_failover_in_a_few_stops_and_last_walks_them_back() {
+fn next_covers_a_failover_in_a_few_stops_and_last_reverses_them() {
     let mut engine = formed(7);
     pass(&mut engine, 10_000_000);
     line(&mut engine, "crash A1").unwrap();

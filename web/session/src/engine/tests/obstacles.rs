@@ -7,7 +7,7 @@ use vitrine_protocol::model::Process;
 use vitrine_protocol::{Answer, FromWorker, ToEngine};
 
 #[test]
-fn a_lesson_stops_a_node_whose_name_has_small_letters() {
+fn a_lesson_stops_a_node_with_a_lowercase_name() {
     let world = "vitrine 1\nsentinels S1 S2 S3 of mymaster quorum 2";
     let text = format!(
         "# T\n\n```vitrine\n{world}\n```\n\n## One\n\n```vitrine\nblackout master S1\nkill replica1\n```\n"
@@ -17,7 +17,7 @@ fn a_lesson_stops_a_node_whose_name_has_small_letters() {
 }
 
 #[test]
-fn a_node_that_has_exited_is_in_the_way_unless_the_lesson_wants_it_off() {
+fn an_exited_node_is_an_obstacle_unless_the_lesson_stopped_it() {
     let steps = ["A1> SHUTDOWN NOSAVE", "B1> PING", "start A1", "B1> PING"];
     let steps = steps.map(|line| format!("## Step\n\n```vitrine\n{line}\n```\n\n")).concat();
     let lesson = Lesson::parse(&format!("# T\n\n```vitrine\nvitrine 1\n```\n\n{steps}")).unwrap();

@@ -31,7 +31,7 @@ fn every_lesson_holds_at_every_pace() {
 }
 
 #[test]
-fn every_lesson_counts_other_ways_and_no_short_cut() {
+fn every_lesson_accepts_alternatives_and_rejects_shortcuts() {
     every_lesson_passes(|way| !matches!(way, Strategy::Pace(_) | Strategy::Cheated { .. }));
 }
 

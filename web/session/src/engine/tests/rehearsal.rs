@@ -215,7 +215,7 @@ fn a_rehearsal_becomes_a_lesson() {
 }
 
 #[test]
-fn a_new_node_may_end_at_once() {
+fn a_new_node_may_exit_immediately() {
     let mut engine = formed(4);
     let _ = line(&mut engine, "node D1 port 60000");
     pass(&mut engine, 1_000_000);
@@ -278,7 +278,7 @@ fn the_lane_of_a_node_is_red_until_all_have_forgotten_it() {
 }
 
 #[test]
-fn lines_of_one_instant_become_steps_and_a_line_for_each_stays_one() {
+fn simultaneous_commands_become_steps_and_each_stays_one_command() {
     let mut engine = formed(4);
     pass(&mut engine, 1_000_000);
     let lines = "each> CONFIG SET maxmemory 1gb\nA1> PING\nB1> PING\ncluster> SET a 1\ncluster> SET b 2\n\

@@ -82,7 +82,7 @@ fn slots_move_with_their_keys_while_a_client_writes() {
 }
 
 #[test]
-fn a_move_that_cannot_go_on_says_where_it_is() {
+fn an_interrupted_move_reports_its_state() {
     let mut engine = formed();
     engine.handle(ToEngine::Edit { id: 6, line: "move-slots 1 to A2".into() });
     assert!(answered(engine.take_out(), 6).unwrap().unwrap_err().contains("is a replica"));
@@ -115,7 +115,7 @@ fn a_move_that_cannot_go_on_says_where_it_is() {
 }
 
 #[test]
-fn what_is_said_of_a_slot_that_was_left_is_what_its_nodes_say() {
+fn the_report_of_a_half_moved_slot_matches_its_nodes() {
     let mut engine = formed();
     engine.handle(ToEngine::Line { id: 1, line: "pause B1 for 2s".into() });
     engine.handle(ToEngine::Edit { id: 2, line: "move-slots 370 to B1".into() });

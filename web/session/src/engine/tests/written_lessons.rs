@@ -72,22 +72,22 @@ fn can_be_finished(name: &str) {
 }
 
 #[test]
-fn readonly_outlasts_the_way_back() {
+fn readonly_survives_a_step_restart() {
     can_be_finished("back-readonly");
 }
 
 #[test]
-fn a_node_that_missed_a_line_for_each_gets_its_own() {
+fn a_node_that_missed_an_each_command_gets_its_own() {
     can_be_finished("each-auth");
 }
 
 #[test]
-fn a_replica_answers_with_the_past() {
+fn a_replica_returns_stale_data() {
     can_be_finished("stale-read");
 }
 
 #[test]
-fn a_wiped_node_is_a_stranger_until_it_is_met() {
+fn a_wiped_node_is_unknown_until_cluster_meet() {
     can_be_finished("disk-change");
     let unmet = written("disk-change").replace("A1> CLUSTER MEET $ip(B1) $port(B1)\n", "");
     let why = rehearse(&unmet.replace("whole within 60s", "whole within 5s")).unwrap_err();
@@ -95,7 +95,7 @@ fn a_wiped_node_is_a_stranger_until_it_is_met() {
 }
 
 #[test]
-fn a_line_that_stands_twice_runs_twice() {
+fn a_repeated_command_runs_twice() {
     for lines in [
         "each> INCR n\neach> INCR n\nexpect value n 2 on B1 within 1s",
         "each> INCR n\nB1> INCR n\nexpect value n 2 on B1 within 1s",
@@ -119,7 +119,7 @@ fn a_line_for_one_node_is_not_run_by_typing_it_to_another() {
 }
 
 #[test]
-fn a_step_that_begins_again_does_not_repeat_the_first_try() {
+fn a_restarted_step_does_not_replay_the_first_attempt() {
     let mut engine = at_step(&one_step("A1> SET a 1\nexpect keys A1 1"), 0).unwrap();
     pass_ms(&mut engine, 100);
     line(&mut engine, "kill A1").unwrap();

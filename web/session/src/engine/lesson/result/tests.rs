@@ -157,7 +157,7 @@ fn a_new_world_keeps_the_first_answer_too() {
 }
 
 #[test]
-fn steps_before_a_reload_and_those_of_a_clicker_are_the_pages() {
+fn steps_done_by_reload_or_clicker_are_credited_to_the_page() {
     let mut learner = Learner::at(TEXT, 1);
     learner.learn(Learn::Clicker);
     learner.finish();
@@ -167,7 +167,7 @@ fn steps_before_a_reload_and_those_of_a_clicker_are_the_pages() {
 }
 
 #[test]
-fn looking_back_costs_nothing_but_what_is_undone_does_not_count() {
+fn viewing_the_past_is_free_but_undone_steps_do_not_count() {
     let mut learner = Learner::at(TEXT, 0);
     learner.wait(500);
     let before_ms = learner.engine.now_us() / 1000 - 100;
