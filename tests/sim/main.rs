@@ -25,6 +25,8 @@ mod peek;
 mod planted;
 mod program;
 mod redis_rs;
+#[cfg(not(target_arch = "wasm32"))]
+mod released;
 mod replication;
 mod scenario;
 mod search;

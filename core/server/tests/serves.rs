@@ -359,3 +359,14 @@ fn memory_goes_back_to_the_system_and_info_shows_it() {
     assert_eq!(end(server), Some(0));
     remove(&dir);
 }
+
+#[test]
+fn the_released_options_print_the_version_and_the_usage() {
+    let run = |option| Command::new(env!("CARGO_BIN_EXE_vitrine-server")).arg(option).output().unwrap();
+    for output in ["-v", "--version"].map(run) {
+        assert!(output.status.success() && output.stdout.starts_with(b"Redis server v="), "{output:?}");
+    }
+    for output in ["-h", "--help"].map(run) {
+        assert!(String::from_utf8_lossy(&output.stderr).contains("Usage:"), "{output:?}");
+    }
+}

@@ -67,6 +67,15 @@ fn it_does_what_the_npm_package_does() {
 }
 
 #[test]
+fn it_takes_the_options_of_each_release() {
+    let folders = std::fs::read_dir(root().join("tests/released")).unwrap();
+    let tests = folders.map(|folder| folder.unwrap().path().join("npm/servers.test.mjs"));
+    let tests: Vec<PathBuf> = tests.filter(|file| file.is_file()).collect();
+    assert!(!tests.is_empty(), "tests/released has no release");
+    passes(Command::new("node").arg("--test").args(tests).env("VITRINE_SERVERS", PROGRAM));
+}
+
+#[test]
 fn the_example_in_python_passes_only_with_a_failover() {
     let folder = TempDir::new().unwrap();
     let (python, bin) = if cfg!(windows) { ("python", ".venv/Scripts") } else { ("python3", ".venv/bin") };

@@ -22,6 +22,7 @@ mod package;
 mod reach;
 mod rehearsal;
 mod release;
+mod released_programs;
 mod room;
 mod runbook;
 mod safety;

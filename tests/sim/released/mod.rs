@@ -1,0 +1,4 @@
+//! Programs that were written against a release, and must keep passing as they are. See tests/released/README.md.
+
+mod d44620d;
+mod new_types;
