@@ -409,12 +409,23 @@ async fn what_later_releases_stored_opens_whole(kind: Kind) {
     let bench = Bench::new().await.using(kind);
     let browser = bench.open().await;
     let page = &browser.page;
-    open_stored(&bench, page, include_str!("../../../corpus/browser/d44620d.json")).await;
-    has_answers(page, include_str!("../../../corpus/browser/d44620d-answers.json")).await;
-    open_stored(&bench, page, include_str!("../../../corpus/browser/ae4e1d8.json")).await;
-    has_answers(page, include_str!("../../../corpus/browser/ae4e1d8-answers.json")).await;
-    let ttl = page.command("cluster", &["HPTTL", "cart", "FIELDS", "1", "f"]).await.unwrap();
-    assert!(ttl[0].as_f64().is_some_and(|ms| ms > 1e10), "{ttl}");
+    let corpus = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../corpus/browser");
+    let read = |name: String| std::fs::read_to_string(corpus.join(&name)).expect(&name);
+    let names =
+        std::fs::read_dir(&corpus).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let stores = names.filter_map(|name| name.strip_suffix(".json").map(str::to_owned));
+    // The first release has a test of its own.
+    let releases: Vec<String> =
+        stores.filter(|name| !name.ends_with("-answers") && name != "ca545ae").collect();
+    assert!(releases.len() >= 2, "{releases:?}");
+    for release in releases {
+        open_stored(&bench, page, &read(format!("{release}.json"))).await;
+        has_answers(page, &read(format!("{release}-answers.json"))).await;
+        if release == "ae4e1d8" {
+            let ttl = page.command("cluster", &["HPTTL", "cart", "FIELDS", "1", "f"]).await.unwrap();
+            assert!(ttl[0].as_f64().is_some_and(|ms| ms > 1e10), "{ttl}");
+        }
+    }
     browser.close().await;
 }
 

@@ -95,6 +95,26 @@ pub fn groups(text: &str) -> Result<Vec<CourseSection>, Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::lesson::text::Lesson;
+    use std::path::Path;
+
+    #[test]
+    fn released_lessons_still_parse_and_keep_their_addresses() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let releases = std::fs::read_dir(root.join("tests/released")).unwrap();
+        let folders =
+            releases.filter_map(|release| std::fs::read_dir(release.unwrap().path().join("lessons")).ok());
+        let files: Vec<_> = folders.flatten().map(|file| file.unwrap().path()).collect();
+        assert!(files.len() >= 48, "{files:?}");
+        for file in files {
+            let problem = Lesson::parse(&std::fs::read_to_string(&file).unwrap()).err();
+            assert_eq!(problem, None, "{}", file.display());
+            let name = file.file_stem().unwrap().to_str().unwrap();
+            let today = MERGED.iter().find(|(old, _)| *old == name).map_or(name, |(_, new)| *new);
+            let exists = root.join(format!("static/lessons/{today}.md")).is_file();
+            assert!(exists, "links to the released lesson `{name}` break: add it to MERGED");
+        }
+    }
 
     #[test]
     fn a_table_is_a_list_of_lessons() {
