@@ -24,6 +24,16 @@ async function compileEngine() {
 
 let program = null;
 
+/** How long a cluster may take to serve before the rest is downloaded anyway, in milliseconds. A scenario may have no cluster that serves. */
+const SERVES_WITHIN_MS = 3000;
+
+let stopWaiting;
+/** Resolves when the first visit no longer needs the connection to itself. The page sets the mark (`READY_MARK` in web/src/shell/app.rs). */
+const serves = new Promise((resolve) => {
+  stopWaiting = resolve;
+  new PerformanceObserver((marks) => marks.getEntriesByName("vitrine.ready").length > 0 && resolve()).observe({ type: "mark" });
+});
+
 /** A worker that waits for its program. One that cannot load its files says so as a plain string, or by an `error` without a message. */
 function start() {
   const worker = new Worker(`${address(engine)}?app=${encodeURIComponent(address(engineApp))}`, { type: "module" });
@@ -65,7 +75,12 @@ self.engine = () => {
   const worker = started ?? start();
   started = worker.onerror = worker.onmessage = null;
   program ??= compileEngine();
-  program.then((compiled) => worker.postMessage(compiled, [framePort(worker)]), () => {
+  const send = (compiled) => {
+    worker.postMessage(compiled, [framePort(worker)]);
+    setTimeout(stopWaiting, SERVES_WITHIN_MS);
+    serves.then(() => worker.postMessage("prefetch"));
+  };
+  program.then(send, () => {
     program = null;
     worker.dispatchEvent(new ErrorEvent("error"));
   });
@@ -132,6 +147,15 @@ function collectWhileChanging() {
   if ("memory" in performance) watch();
 }
 
+/** Sets up the loader of a program that was split into parts (xtask/split). A part that is needed before it has arrived blocks the page. */
+async function useParts(parts) {
+  parts.onFailure = ({ message }) => release.say("The page could not continue", message);
+  const prefetch = () => parts.prefetch({ compile: true });
+  // A link usually opens more than the first screen. A blocking request may also bypass the service worker, and so fail offline.
+  if (location.search || location.hash || navigator.serviceWorker?.controller) await prefetch();
+  serves.then(prefetch);
+}
+
 // Leaving cancels what is being loaded, so a page that was left before its program ran cannot go on from the back/forward cache.
 addEventListener("pageshow", ({ persisted }) => {
   if (persisted && !self.vitrine) location.reload();
@@ -146,11 +170,12 @@ try {
   // The page says it when it asks.
 }
 try {
-  const { default: init } = await import(address(app));
+  const { default: init, parts } = await import(address(app));
+  if (parts) await useParts(parts);
   await init({ module_or_path: address(wasm) });
   collectWhileChanging();
-  // Both programs are in the HTTP cache by then, so nothing is downloaded twice.
-  program?.then(() => setTimeout(keepOffline, KEEP_AFTER_MS), () => {});
+  // The programs and their parts are in the HTTP cache by then, so nothing is downloaded twice.
+  serves.then(() => setTimeout(keepOffline, KEEP_AFTER_MS));
   for (const type of ["online", "appinstalled"]) addEventListener(type, keepOffline);
 } catch (cause) {
   if (await isReplaced()) release.renew();

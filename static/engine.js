@@ -37,12 +37,29 @@ function collectWhileAsked() {
   });
 }
 
+/** Sets up the loader of a program that was split into parts (xtask/split). */
+function useParts(parts) {
+  parts.onFailure = (error) => {
+    fatal(error);
+    // The program was interrupted in the middle of a call, so nothing may run or be stored after it.
+    self.close();
+  };
+}
+
+// static/boot.js sends this once the cluster serves. The program must not see it, because it reads every message as its protocol.
+self.addEventListener("message", (event) => {
+  if (event.data !== "prefetch") return;
+  event.stopImmediatePropagation();
+  loaded.then(({ parts }) => parts?.prefetch(), () => {});
+});
+
 self.addEventListener("message", async function start({ data: program, ports }) {
   if (!(program instanceof WebAssembly.Module)) return;
   self.removeEventListener("message", start);
   self.codePort = codePort(ports[0]);
   try {
-    const { default: init } = await loaded;
+    const { default: init, parts } = await loaded;
+    if (parts) useParts(parts);
     await init({ module_or_path: program });
     if (navigator.userAgent.includes("Chrome/")) collectWhileAsked();
   } catch (cause) {

@@ -1,5 +1,5 @@
 // Puts the npm package together: package/, from the page in dist/ and the sources here. `cargo xtask package` calls it, once wasm-bindgen has
-// written the engine's interface beside the sources.
+// written the engine's types beside the sources.
 import { build } from "esbuild";
 import { execFileSync } from "node:child_process";
 import { cp, mkdir, readFile, readdir, rm, writeFile } from "node:fs/promises";
@@ -14,10 +14,10 @@ const [source, dist, out] = [join(root, "web/package/src"), join(root, "dist"), 
 await rm(out, { recursive: true, force: true });
 await mkdir(join(out, "page"), { recursive: true });
 
+const published = (await readdir(dist)).sort();
+const script = await readFile(join(dist, published.find((name) => /^vitrine-engine-\w+\.js$/.test(name))), "utf8");
 // Its default would have bundlers look for a file that is not there.
-const engine = join(source, "vitrine-engine.js");
-const script = await readFile(engine, "utf8");
-await writeFile(engine, script.replace(/new URL\('vitrine-engine_bg\.wasm', import\.meta\.url\)/, "undefined"));
+await writeFile(join(source, "vitrine-engine.js"), script.replace(/new URL\('vitrine-engine_bg[-\w]*\.wasm', import\.meta\.url\)/, "undefined"));
 
 const common = { bundle: true, logLevel: "warning", target: "es2022", loader: { ".txt": "text" } };
 const node = { ...common, platform: "node" };
@@ -53,17 +53,35 @@ await writeFile(join(archive, "package.json"), `${JSON.stringify(manifest, null,
 // The page as it is published. Its programs are compressed as well as can be, because they are nearly all of the package.
 const pack = promisify(brotliCompress);
 const params = { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
+const isEngine = (path) => /^(vitrine-engine_bg|part-vitrine-engine)-.*\.wasm$/.test(path);
 const entries = await readdir(dist, { recursive: true, withFileTypes: true });
-await Promise.all(
-  entries.map(async (entry) => {
+await Promise.all([
+  packEngine(),
+  ...entries.map(async (entry) => {
     const path = join(entry.parentPath, entry.name).slice(dist.length + 1);
-    if (!entry.isFile() || /\.(gz|br)$/.test(path)) return;
+    if (!entry.isFile() || /\.(gz|br)$/.test(path) || isEngine(path)) return;
     if (!path.endsWith(".wasm")) return cp(join(dist, path), join(out, "page", path));
-    // The engine is there once, for the page and for tests.
-    const name = path.startsWith("vitrine-engine_bg-") ? "esm/vitrine-engine_bg.wasm" : `page/${path}`;
-    await writeFile(join(out, `${name}.br`), await pack(await readFile(join(dist, path)), { params }));
+    await writeFile(join(out, `page/${path}.br`), await pack(await readFile(join(dist, path)), { params }));
   }),
-);
+]);
+
+/**
+ * Writes the engine as one file, because users of bundlers copy exactly that file. Its parts become custom sections, where their loader
+ * (xtask/split/src/loader.js) finds them. The page gets its files from it too, by the ranges in engine-files.json (src/cli.ts).
+ */
+async function packEngine() {
+  const leb128 = (n) => (n < 128 ? [n] : [(n & 127) | 128, ...leb128(n >>> 7)]);
+  const main = published.find((name) => isEngine(name) && !name.startsWith("part-"));
+  let whole = await readFile(join(dist, main));
+  const ranges = { [main]: [0, whole.length] };
+  for (const name of published.filter((name) => isEngine(name) && name !== main)) {
+    const [label, part] = [Buffer.from([...leb128(name.length), ...Buffer.from(name)]), await readFile(join(dist, name))];
+    whole = Buffer.concat([whole, Buffer.from([0, ...leb128(label.length + part.length)]), label, part]);
+    ranges[name] = [whole.length - part.length, whole.length];
+  }
+  await writeFile(join(out, "engine-files.json"), JSON.stringify(ranges));
+  await writeFile(join(out, "esm/vitrine-engine_bg.wasm.br"), await pack(whole, { params }));
+}
 
 const licences = (await readdir(root)).filter((name) => name.startsWith("LICENSE"));
 for (const name of ["package", "README.md", "web/package/NOTICE", ...licences]) {

@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 import { brotliDecompressSync, gzipSync } from "node:zlib";
 import qrcode from "qrcode-generator";
 import { linkOf } from "./vitrine-engine.js";
-import { load } from "./load.js";
+import { load, readEngine } from "./load.js";
 import { serve } from "./serve.js";
 
 const HELP = `vitrine [FILE]      serves a Redis Cluster as a page, and opens it; with FILE, a scenario or a lesson on it
@@ -51,9 +51,14 @@ const all = new URL("../", import.meta.url);
 const page = new URL("page/", all);
 const files = new Map<string, File>();
 
+/** Where each file of the page's engine is in the one file that tests load (build.mjs). */
+const engineFiles = new Map<string, [number, number]>(Object.entries(JSON.parse(readFileSync(new URL("engine-files.json", all), "utf8"))));
+let engine: Buffer | undefined;
+
 function readFile(path: string): Buffer | undefined {
-  // The package holds the engine once, for the page and for tests.
-  const place = path.startsWith("vitrine-engine_bg-") ? new URL("esm/vitrine-engine_bg.wasm", all) : new URL(path, page);
+  const range = engineFiles.get(path);
+  if (range) return (engine ??= readEngine()).subarray(...range);
+  const place = new URL(path, page);
   if (!place.href.startsWith(all.href)) return undefined;
   try {
     return readFileSync(place);

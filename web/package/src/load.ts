@@ -6,10 +6,14 @@ import { initSync } from "./vitrine-engine.js";
 
 let isLoaded = false;
 
+/** Returns the engine's program. */
+export function readEngine() {
+  return brotliDecompressSync(readFileSync(new URL("../esm/vitrine-engine_bg.wasm.br", import.meta.url)));
+}
+
 /** Loads the engine, once. */
 export function load(): void {
   if (isLoaded) return;
-  const packed = readFileSync(new URL("../esm/vitrine-engine_bg.wasm.br", import.meta.url));
-  initSync({ module: brotliDecompressSync(packed) });
+  initSync({ module: readEngine() });
   isLoaded = true;
 }

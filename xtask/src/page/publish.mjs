@@ -2,6 +2,7 @@
 //
 // - The styles that stand beside the code are appended to style.css, as its first comment says (styles.rs does that for the quick page).
 // - web/code is bundled into the files whose names begin with code-.
+// - In a release build, xtask/split moves the programs' cold code into the files whose names begin with part-.
 // - A file that another one loads gets a hash of its final content into its name, so that a page never gets a file of another release.
 //   index.html keeps its name, and so do the icons, the manifest, the service worker and the licences: a page works with either release's.
 //   So do the lessons, in a folder of their own: people link to them, and add theirs.
@@ -49,6 +50,8 @@ for (const source of sheets[0].match(/^ *append: (.*)/m)[1].trim().split(" ")) s
 await writeFile(join(folder, "style.css"), sheets.join("\n"));
 
 execFileSync(process.execPath, [join(root, "web/code/build.mjs"), folder], { stdio: "inherit" });
+const isRelease = process.env.TRUNK_PROFILE === "release";
+if (isRelease) execFileSync("cargo", ["run", "--quiet", "--locked", "--package", "vitrine-split", "--", folder], { cwd: root, stdio: "inherit" });
 
 const place = (name) => ORDER.findIndex((pattern) => pattern.test(name));
 const entries = await readdir(folder, { withFileTypes: true });
@@ -84,7 +87,7 @@ await writeFile(join(folder, "index.html"), index.replace("</head>", `${mark}\n<
 const release = await readFile(join(folder, hashed.get("release.js")), "utf8");
 for (const name of FORMER_SCRIPTS) await writeFile(join(folder, name), `${release}self.release.renew();\n`);
 
-if (process.env.TRUNK_PROFILE === "release") {
+if (isRelease) {
   const compress = async (name) => {
     const path = join(folder, name);
     const content = await readFile(path);

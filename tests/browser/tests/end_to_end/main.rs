@@ -7,6 +7,7 @@ mod clients;
 mod code;
 mod cover;
 mod crowd;
+mod download;
 mod drafts;
 mod failed_test;
 mod faults;

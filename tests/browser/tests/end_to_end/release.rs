@@ -37,7 +37,8 @@ fn publish(from: &Path, to: &Path) {
 fn publish_next(to: &Path) {
     publish(&dist(), to);
     let mut index = fs::read_to_string(to.join("index.html")).unwrap();
-    for name in hashed(to) {
+    // Scripts name the parts, and their content stays as it is here.
+    for name in hashed(to).into_iter().filter(|name| !name.starts_with("part-")) {
         let (stem, hash) = name.split_once('.').unwrap().0.rsplit_once('-').unwrap();
         let next = name.replace(hash, &hash.chars().rev().collect::<String>());
         fs::rename(to.join(&name), to.join(&next)).unwrap();
@@ -75,12 +76,14 @@ async fn come_back(page: &Page, url: &str) {
 fn names_carry_the_hash_of_the_content() {
     let dist = dist();
     let index = fs::read_to_string(dist.join("index.html")).unwrap();
-    // The files for the visitor's code are loaded later, by scripts.
+    // The files for the visitor's code and the programs' parts are loaded later, by scripts.
     let script = |stem: &str| {
         let name = hashed(&dist).into_iter().find(|name| name.starts_with(stem) && name.ends_with(".js"));
         fs::read_to_string(dist.join(name.expect(stem))).unwrap()
     };
-    let later = script("boot-") + &script("code-runner-");
+    let is_program = |name: &String| name.starts_with("vitrine-") && name.ends_with(".js");
+    let programs = hashed(&dist).into_iter().filter(is_program).map(|name| script(&name));
+    let later = script("boot-") + &script("code-runner-") + &String::from_iter(programs);
     let mut plain = 0;
     for name in hashed(&dist) {
         if name.ends_with(".gz") || name.ends_with(".br") {
@@ -89,10 +92,10 @@ fn names_carry_the_hash_of_the_content() {
         let content = fs::read(dist.join(&name)).unwrap();
         let hash = Sha256::digest(&content)[..8].iter().map(|byte| format!("{byte:02x}")).collect::<String>();
         assert!(name.contains(&format!("-{hash}.")), "{name} has the hash {hash}");
-        let is_code = name.starts_with("code-");
-        let loader = if is_code { &later } else { &index };
+        let is_later = name.starts_with("code-") || name.starts_with("part-");
+        let loader = if is_later { &later } else { &index };
         assert!(loader.contains(&name), "{name} is loaded by nobody");
-        assert!(!is_code || !index.contains(&name), "{name} is loaded before it is needed");
+        assert!(!is_later || !index.contains(&name), "{name} is loaded before it is needed");
         plain += 1;
     }
     assert!(plain >= 7, "{plain} files have a hash in their names");

@@ -1,0 +1,113 @@
+//! The first download stays within its budget, and everything else loads on demand (xtask/split).
+
+use std::fs;
+use std::path::Path;
+use tempfile::TempDir;
+use vitrine_browser_tests::browser::{Bench, Kind, Options, copy_all, dist};
+
+/// All that a first visit downloads before the cluster serves, in gzipped bytes.
+const FIRST_VISIT_MAX: u64 = 3_300_000;
+/// The budget of each program's main file and of any one part, by the beginning of the file's name.
+const BUDGETS: [(&str, u64); 3] =
+    [("vitrine-engine_bg-", 2_050_000), ("vitrine_bg-", 1_150_000), ("part-", 800_000)];
+
+/// Returns the name and the gzipped size of each file of the page.
+fn gzipped(folder: &Path) -> Vec<(String, u64)> {
+    let names = fs::read_dir(folder).unwrap().flatten().map(|entry| entry.file_name().into_string().unwrap());
+    let size = |name: &str| {
+        let file =
+            fs::metadata(folder.join(format!("{name}.gz"))).or_else(|_| fs::metadata(folder.join(name)));
+        file.unwrap().len()
+    };
+    let plain = names.filter(|name| !name.ends_with(".gz") && !name.ends_with(".br"));
+    plain.map(|name| (size(&name), name)).map(|(size, name)| (name, size)).collect()
+}
+
+#[test]
+fn the_first_visit_and_each_program_are_within_their_budgets() {
+    const REMEDY: &str = "Load more on demand: see \"Download size\" in docs/DEVELOPING.md.";
+    let (files, index) = (gzipped(&dist()), fs::read_to_string(dist().join("index.html")).unwrap());
+    for (start, budget) in BUDGETS {
+        let largest = files.iter().filter(|(name, _)| name.starts_with(start)).max_by_key(|(_, size)| size);
+        let (name, size) = largest.expect(start);
+        assert!(*size <= budget, "{name} has {size} bytes gzipped, and its budget is {budget}. {REMEDY}");
+    }
+    let first = files.iter().filter(|(name, _)| name == "index.html" || index.contains(name));
+    let total: u64 = first.map(|(_, size)| size).sum();
+    assert!(
+        total <= FIRST_VISIT_MAX,
+        "a first visit downloads {total} bytes, not {FIRST_VISIT_MAX}. {REMEDY}"
+    );
+}
+
+/// Publishes the page without the files whose names begin with `start`.
+fn published_without(start: &str) -> TempDir {
+    let site = TempDir::new().unwrap();
+    copy_all(&dist(), site.path());
+    let files = fs::read_dir(site.path()).unwrap().flatten();
+    let missing: Vec<_> =
+        files.filter(|file| file.file_name().to_string_lossy().starts_with(start)).collect();
+    assert!(!missing.is_empty(), "no file begins with {start}");
+    missing.iter().for_each(|file| fs::remove_file(file.path()).unwrap());
+    site
+}
+
+#[tokio::test]
+async fn a_first_visit_needs_no_part_before_the_cluster_serves() {
+    let site = published_without("part-");
+    let bench = Bench::of_copy(&site);
+    let browser = bench.open_with(Options { welcome: true, ..Options::default() }).await;
+    let page = &browser.page;
+    let outcome = "performance.getEntriesByName('vitrine.ready').length > 0 || document.querySelector('.halt')?.textContent";
+    let outcome = page.until("the cluster serves, or the page stops", outcome).await;
+    assert_eq!(outcome, true, "add an exception to xtask/split/src/parts.rs");
+    assert_eq!(page.command("cluster", &["SET", "name", "vitrine"]).await, Ok("OK".into()));
+    // The console has the failed downloads, and may get more at any time.
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_missing_part_is_reported_and_loses_nothing() {
+    let site = published_without("part-vitrine-engine-lua-");
+    let bench = Bench::of_copy(&site);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    assert_eq!(page.command("cluster", &["SET", "name", "vitrine"]).await, Ok("OK".into()));
+    let error = page.command("A1", &["EVAL", "return 1", "0"]).await.unwrap_err();
+    assert!(error.contains("could not be loaded") && error.contains("Reload the page"), "{error}");
+    copy_all(&dist(), site.path());
+    page.reload().await;
+    page.ready().await;
+    assert_eq!(page.command("cluster", &["GET", "name"]).await, Ok("vitrine".into()));
+    assert_eq!(page.command("A1", &["EVAL", "return 1", "0"]).await, Ok(1.into()));
+    page.console().await; // It has the failed downloads.
+    browser.close().await;
+}
+
+vitrine_browser_tests::in_every_browser!(page_and_worker_wait_for_a_part_that_has_not_arrived);
+
+async fn page_and_worker_wait_for_a_part_that_has_not_arrived(kind: Kind) {
+    const PREFETCH: &str = "await Promise.allSettled(files.filter(isMissing).map(fetchPart));";
+    let site = TempDir::new().unwrap();
+    copy_all(&dist(), site.path());
+    let mut scripts = 0;
+    for path in fs::read_dir(site.path()).unwrap().flatten().map(|file| file.path()) {
+        if let Some(script) = fs::read_to_string(&path).ok().filter(|text| text.contains(PREFETCH)) {
+            fs::write(path, script.replace(PREFETCH, "")).unwrap();
+            scripts += 1;
+        }
+    }
+    assert_eq!(scripts, 2, "both programs have a loader");
+    let bench = Bench::of_copy(&site).using(kind);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    assert_eq!(page.command("A1", &["EVAL", "return 6 * 7", "0"]).await, Ok(42.into()));
+    page.click("#share").await;
+    let loaded =
+        "performance.getEntriesByType('resource').some(({ name }) => name.includes('part-vitrine-panels'))";
+    page.until("the dialog opens", &format!("document.getElementById('share-link')?.value && {loaded}"))
+        .await;
+    browser.close().await;
+}

@@ -1,0 +1,89 @@
+// @ts-check
+// Loads the parts of a program. vitrine-split appends this file to the script that wasm-bindgen wrote.
+
+/** @typedef {{ module: WebAssembly.Module, exports: WebAssembly.Exports }} Main The program's main file, instantiated. */
+
+/**
+ * @param {string[]} files The file of each part, relative to the page.
+ * @param {() => Main} main
+ */
+export function partsLoader(files, main) {
+  /** @type {Map<string, ArrayBuffer | WebAssembly.Module>} Parts that have arrived and are not instantiated yet. */
+  const arrived = new Map();
+  /** @type {Set<string>} */
+  const linked = new Set();
+
+  /**
+   * Blocks until a file has arrived, because the program is in the middle of a call.
+   *
+   * @param {string} file
+   * @returns {ArrayBuffer}
+   */
+  function downloadNow(file) {
+    const request = new XMLHttpRequest();
+    request.open("GET", file, false);
+    // Only a worker can ask synchronously for bytes. This character set keeps each byte in the low half of a character.
+    const inWorker = !("document" in globalThis);
+    if (inWorker) request.responseType = "arraybuffer";
+    else request.overrideMimeType("text/plain; charset=x-user-defined");
+    request.send();
+    if (request.status !== 200) throw new Error(`${request.status} ${request.statusText}`);
+    if (inWorker) return request.response;
+    const text = request.responseText;
+    return new Uint8Array(text.length).map((_, at) => text.charCodeAt(at)).buffer;
+  }
+
+  /** @param {string} file */
+  function compileNow(file) {
+    // The npm package has its parts inside the main file.
+    const part = arrived.get(file) ?? WebAssembly.Module.customSections(main().module, file)[0] ?? downloadNow(file);
+    return part instanceof WebAssembly.Module ? part : new WebAssembly.Module(part);
+  }
+
+  return {
+    /**
+     * Called if a part cannot be loaded. The program cannot continue then.
+     *
+     * @type {(error: Error) => void}
+     */
+    onFailure() {},
+
+    /**
+     * Instantiates a part. The program calls this when it first needs one of the part's functions.
+     *
+     * @param {number} number
+     */
+    load(number) {
+      const file = /** @type {string} */ (files[number]);
+      try {
+        new WebAssembly.Instance(compileNow(file), { main: main().exports });
+      } catch (cause) {
+        const text = "Part of Vitrine could not be loaded. The connection is down, or the server has a newer version. Reload the page.";
+        const error = new Error(`${text} (${file}: ${cause instanceof Error ? cause.message : cause})`, { cause });
+        this.onFailure(error);
+        throw error;
+      }
+      linked.add(file);
+      arrived.delete(file);
+    },
+
+    /**
+     * Downloads the remaining parts, so that the program does not have to wait for them or depend on the network later. `load` retries a part
+     * that fails here.
+     *
+     * @param {{ compile?: boolean }} options
+     */
+    async prefetch({ compile = false } = {}) {
+      const isMissing = (/** @type {string} */ file) => !linked.has(file) && !arrived.has(file);
+      const fetchPart = async (/** @type {string} */ file) => {
+        const response = await fetch(file);
+        const bytes = await response.arrayBuffer();
+        // Networks with a login page answer every request with HTML.
+        if (!response.ok || new TextDecoder().decode(bytes.slice(0, 4)) !== "\0asm") return;
+        const part = compile ? await WebAssembly.compile(bytes) : bytes;
+        if (isMissing(file)) arrived.set(file, part);
+      };
+      await Promise.allSettled(files.filter(isMissing).map(fetchPart));
+    },
+  };
+}

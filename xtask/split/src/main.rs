@@ -1,0 +1,75 @@
+//! Splits the page's WebAssembly programs into a main file and parts that load on demand.
+//!
+//! It runs after wasm-bindgen (xtask/src/page/publish.mjs), and needs no change to the programs' source: [`parts`] lists Rust paths, and any
+//! call into one of them loads its part first. So a wrong list costs time, never correctness. Data, such as strings, stays in the main file.
+//!
+//! `vitrine-split FOLDER` rewrites the programs in the folder. With `VITRINE_SIZES=FILE` it also writes the file, size and path of each function there.
+
+mod parts;
+mod plan;
+mod program;
+#[cfg(test)]
+mod tests;
+mod write;
+
+use anyhow::{Context, Result, bail};
+use plan::{Part, Plan};
+use program::Program;
+use std::fs;
+use std::path::Path;
+use write::{LOAD, Writer};
+
+fn main() -> Result<()> {
+    let args: Vec<_> = std::env::args_os().skip(1).collect();
+    let [folder] = &args[..] else { bail!("name the folder with the programs: vitrine-split FOLDER") };
+    let mut sizes = String::new();
+    for (name, parts) in parts::PROGRAMS {
+        sizes += &split(Path::new(folder), name, parts)
+            .with_context(|| format!("cannot split {name} as xtask/split/src/parts.rs says"))?;
+    }
+    if let Some(path) = std::env::var_os("VITRINE_SIZES") {
+        fs::write(&path, sizes).with_context(|| format!("cannot write {}", path.display()))?;
+    }
+    Ok(())
+}
+
+/// Splits one program, and returns a line for each of its functions.
+fn split(folder: &Path, name: &str, parts: &[Part]) -> Result<String> {
+    let (main_file, script_file) = (format!("{name}_bg.wasm"), folder.join(format!("{name}.js")));
+    let bytes = fs::read(folder.join(&main_file))?;
+    let program = Program::read(&bytes)?;
+    let plan = Plan::new(&program, parts);
+    for path in &plan.unmatched {
+        eprintln!("warning: xtask/split/src/parts.rs names `{path}`, but {name} has no such function");
+    }
+    let writer = Writer::new(&program, &plan);
+    let files: Vec<String> = parts.iter().map(|part| format!("part-{name}-{}.wasm", part.name)).collect();
+    for (number, file) in files.iter().enumerate() {
+        fs::write(folder.join(file), writer.part(number)?)?;
+    }
+    fs::write(folder.join(&main_file), writer.main()?)?;
+    fs::write(&script_file, with_loader(&fs::read_to_string(&script_file)?, &files)?)?;
+
+    let in_parts = files.iter().zip(plan.parts.iter().map(|part| &part.functions));
+    let mut sizes = String::new();
+    for (file, functions) in [(&main_file, &plan.main)].into_iter().chain(in_parts) {
+        for function in functions.iter().map(|&index| &program.functions[index as usize]) {
+            sizes += &format!("{file}\t{}\t{}\n", function.body.len(), plan::path_of(function.name));
+        }
+    }
+    Ok(sizes)
+}
+
+/// Returns wasm-bindgen's script with the import that the main file needs, and an export `parts` (`loader.js`).
+fn with_loader(script: &str, files: &[String]) -> Result<String> {
+    const IMPORTS: &str = "__wbg_get_imports();";
+    if !script.contains(IMPORTS) || !script.contains("let wasmModule") {
+        bail!("wasm-bindgen's script has changed: update `with_loader`");
+    }
+    let (module, load) = LOAD;
+    let imports =
+        format!("{{ ...__wbg_get_imports(), {module}: {{ {load}: (number) => parts.load(number) }} }};");
+    let (script, loader) = (script.replace(IMPORTS, &imports), include_str!("loader.js"));
+    let main = "() => ({ module: wasmModule, exports: wasm })";
+    Ok(format!("{script}\n{loader}\nexport const parts = partsLoader({files:?}, {main});\n"))
+}

@@ -1,0 +1,126 @@
+//! Decides which file each function goes into.
+//!
+//! A function *belongs* to a part if its path begins with one of the part's paths. Any other function follows its callers: it stays in the main
+//! file if that can reach it, and is otherwise copied into each part that can.
+
+use crate::program::Program;
+use std::collections::BTreeSet;
+
+/// A smaller function is not worth a stub. It may also stand for identical functions of other modules, because LLVM merges those.
+const BODY_BYTES_MIN: usize = 96;
+
+/// Code that loads on demand.
+#[derive(Clone, Copy)]
+pub struct Part {
+    /// Becomes part of the file's name.
+    pub name: &'static str,
+    /// The beginnings of Rust paths: crates, modules, types or functions.
+    pub paths: &'static [&'static str],
+    /// Paths below those that a first visit needs.
+    pub except: &'static [&'static str],
+}
+
+/// The functions of one part.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Contents {
+    pub functions: BTreeSet<u32>,
+    /// Those that are called from outside. The main file has a stub for each.
+    pub entries: BTreeSet<u32>,
+}
+
+/// The functions of each file.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Plan {
+    /// Includes the imports.
+    pub main: BTreeSet<u32>,
+    pub parts: Vec<Contents>,
+    /// Paths of the parts that no function has. The code was renamed, or this compiler inlined it.
+    pub unmatched: Vec<&'static str>,
+}
+
+impl Plan {
+    pub fn new(program: &Program<'_>, parts: &[Part]) -> Plan {
+        let paths: Vec<String> = program.functions.iter().map(|function| path_of(function.name)).collect();
+        let named = parts.iter().flat_map(|part| part.paths.iter().chain(part.except)).copied();
+        let unmatched = named.filter(|start| !paths.iter().any(|path| path.contains(start))).collect();
+        let owners = owners(program, &paths, parts);
+        let roots: BTreeSet<u32> = program.exported().chain(program.pointed_to()).collect();
+        let imports = 0..program.imports.len() as u32;
+        let (main, mut wanted) = reach(program, imports.chain(roots), |f| owners[f as usize].is_none());
+        let mut plan = Plan { main, parts: parts.iter().map(|_| Contents::default()).collect(), unmatched };
+
+        // What one part calls may be an entry of another.
+        while let Some(entry) = wanted.pop_first() {
+            let Some(owner) = owners[entry as usize] else { continue };
+            let contents = &mut plan.parts[owner];
+            contents.entries.insert(entry);
+            let is_new = |f: u32| {
+                owners[f as usize].is_none_or(|other| other == owner)
+                    && !plan.main.contains(&f)
+                    && !contents.functions.contains(&f)
+            };
+            let (inside, outside) = reach(program, [entry], is_new);
+            contents.functions.extend(inside);
+            wanted.extend(outside.into_iter().filter(|&f| owners[f as usize] != Some(owner)));
+        }
+        plan
+    }
+}
+
+/// Returns the part that each function belongs to. The first part that matches wins.
+fn owners(program: &Program<'_>, paths: &[String], parts: &[Part]) -> Vec<Option<usize>> {
+    let pointed_to: BTreeSet<u32> = program.pointed_to().collect();
+    let owner = |index: usize| {
+        let path = &paths[index];
+        let find = |matches: &dyn Fn(&&str) -> bool| {
+            parts.iter().position(|part| part.paths.iter().any(matches) && !part.except.iter().any(matches))
+        };
+        // The callers of a pointer are unknown. Generic code in a vtable therefore goes with the type that it is instantiated for.
+        let by_arguments = || find(&|start| pointed_to.contains(&(index as u32)) && path.contains(start));
+        // Derived code of different types is often identical, and then merged. It follows its callers, whichever name it kept.
+        let is_derived = path.contains(" as serde_core::");
+        find(&|start| !is_derived && path.starts_with(start)).or_else(by_arguments)
+    };
+    let is_large = |index: usize| program.functions[index].body.len() >= BODY_BYTES_MIN;
+    (0..paths.len()).map(|index| is_large(index).then(|| owner(index)).flatten()).collect()
+}
+
+/// Follows calls through the functions for which `enters` holds. Returns those, and the others at which it stopped.
+fn reach(
+    program: &Program<'_>,
+    from: impl IntoIterator<Item = u32>,
+    enters: impl Fn(u32) -> bool,
+) -> (BTreeSet<u32>, BTreeSet<u32>) {
+    let (mut inside, mut outside) = (BTreeSet::new(), BTreeSet::new());
+    let mut stack = Vec::from_iter(from);
+    while let Some(function) = stack.pop() {
+        if !enters(function) {
+            outside.insert(function);
+        } else if inside.insert(function) {
+            stack.extend(program.functions[function as usize].calls.iter().map(|call| call.callee));
+        }
+    }
+    (inside, outside)
+}
+
+/// Returns a symbol as a plain path: `<app[1f]::Lua>::run` becomes `app::Lua::run`.
+pub fn path_of(symbol: &str) -> String {
+    let mut path = String::with_capacity(symbol.len());
+    let mut rest = symbol.trim_start_matches('<');
+    while let Some((before, after)) = rest.split_once('[') {
+        path.push_str(before);
+        let is_hash = |text: &str| {
+            before.ends_with(|last: char| last.is_alphanumeric() || last == '_')
+                && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+        };
+        rest = match after.split_once(']') {
+            Some((hash, after)) if is_hash(hash) => after,
+            _ => {
+                path.push('[');
+                after
+            }
+        };
+    }
+    path.push_str(rest);
+    path.replace(">::", "::")
+}
