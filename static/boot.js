@@ -68,7 +68,7 @@ function framePort(worker) {
   return port2;
 }
 
-// The worker starts at once, while the programs are still on their way. The page asks for it (web/src/shell/worker_handle.rs); if it has failed by then,
+// The worker starts at once, while the programs are still on their way. The page asks for it (web/src/browser/worker_handle.rs); if it has failed by then,
 // or was given away before, the page gets another one. It gets its program only now, because its first message is for the page.
 let started = null;
 self.engine = () => {

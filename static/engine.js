@@ -1,5 +1,5 @@
 // Starts the engine in the Web Worker. The page sends the compiled program as a message (static/boot.js); its script is loaded meanwhile. A
-// failure to load is posted to the page as a plain string (web/src/shell/worker_handle.rs), because the page does not hear of an unhandled rejection
+// failure to load is posted to the page as a plain string (web/src/browser/worker_handle.rs), because the page does not hear of an unhandled rejection
 // in a worker.
 function fatal(cause) { self.postMessage(String(cause && cause.stack ? cause.message || cause : cause)); }
 self.addEventListener("unhandledrejection", (e) => fatal(e.reason));

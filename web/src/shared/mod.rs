@@ -2,5 +2,6 @@
 
 pub mod geometry;
 pub mod glossary;
+pub mod sentence;
 pub mod short_names;
 pub mod snapshot;

@@ -4,11 +4,11 @@
 //! microseconds. A command's Promise resolves when the node has answered *and* this browser has committed every byte that
 //! the answer promises. docs/SCRIPTING.md says when a call waits for time to run.
 
-use super::browser;
+use crate::browser;
 use crate::panels::ledger::words::{Script, row};
 use crate::panels::share::real_servers::now_us;
 use crate::panels::stage::picture;
-use crate::shell::ui::{Done, Make};
+use crate::state::act::{Done, Make};
 use js_sys::{Array, Object, Promise, Reflect, Uint8Array};
 use serde::Serialize;
 use std::rc::Rc;

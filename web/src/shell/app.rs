@@ -1,35 +1,36 @@
 //! The component that owns everything the page knows, and the one place where it changes.
 //!
-//! What belongs together stands in a type of its own in [`crate::shell::state`]. Here it is decided who learns of what: of the worker's
+//! What belongs together stands in a type of its own in [`crate::state`]. Here it is decided who learns of what: of the worker's
 //! messages ([`App::hear`]) and of what the visitor did ([`App::act`]). Both say whether the page is to be drawn again.
 
 use super::cover::CoverState;
-use super::drafts::DraftState;
-use super::state::announcer::Announcer;
-use super::state::armed::Armed;
-use super::state::clock::Clock;
-use super::state::connection::Connection;
-use super::state::files::Files;
-use super::state::lessons::Lessons;
-use super::state::overlays::Overlays;
-use super::state::pacing::FramePacing;
-use super::state::packets::Packets;
-use super::state::selection::Selection;
-use super::state::tape::TapeState;
-use super::state::terminals::Terminals;
-use super::state::view_options::{ViewOptions, switch_text_size, switch_theme};
-use super::state::world::WorldState;
-use super::tools::Tools;
-use super::{address, api, browser, clipboard, fetch, frame, lessons, shortcuts, tab, ui};
+use super::{api, frame, lessons, shortcuts};
+use crate::browser::file_drop::PageFile;
+use crate::browser::worker_handle::WorkerEvent;
+use crate::browser::{self, address, clipboard, fetch, tab};
 use crate::panels::files::view as files;
-use crate::panels::free_play::guide::Move;
-use crate::panels::runbook::state::Runbook;
 use crate::panels::share::view as share;
 use crate::shared::snapshot::Shared;
-use crate::shell::file_drop::PageFile;
-use crate::shell::notice::Notice;
-use crate::shell::ui::{Act, Panel, Sheet};
-use crate::shell::worker_handle::WorkerEvent;
+use crate::state::act::{Act, Done, Make};
+use crate::state::announcer::Announcer;
+use crate::state::armed::Armed;
+use crate::state::clock::Clock;
+use crate::state::connection::Connection;
+use crate::state::drafts::DraftState;
+use crate::state::files::Files;
+use crate::state::guide::Move;
+use crate::state::lessons::Lessons;
+use crate::state::notice::Notice;
+use crate::state::overlays::{Overlays, Sheet};
+use crate::state::pacing::FramePacing;
+use crate::state::packets::Packets;
+use crate::state::runbook::Runbook;
+use crate::state::selection::Selection;
+use crate::state::tape::TapeState;
+use crate::state::terminals::Terminals;
+use crate::state::tools::Tools;
+use crate::state::view_options::{Panel, ViewOptions, switch_text_size, switch_theme};
+use crate::state::world::WorldState;
 use vitrine_protocol::files::FilesState;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::model::{Boot, Frame, Phase};
@@ -47,7 +48,7 @@ pub enum Msg {
     Worker(WorkerEvent),
     Act(Act),
     /// A call of `window.vitrine`: what to send once it has an id, and who waits.
-    Ask(ui::Make, ui::Done),
+    Ask(Make, Done),
     /// The text of the run's file that the address names, or why there is none.
     RunFile(Result<String, String>),
     /// The watchdog's tick.
@@ -99,7 +100,7 @@ pub struct App {
     /// What the guide of free play has led through in this world.
     pub(super) guided: Vec<Move>,
     /// Calls of `window.vitrine` that wait for the lesson with which the page begins.
-    early_calls: Vec<(ui::Make, ui::Done)>,
+    early_calls: Vec<(Make, Done)>,
     _listeners: Listeners,
 }
 
@@ -268,7 +269,7 @@ impl App {
             covered: address::wants_cover(),
             tab: self.tab.clone(),
             left: tab::left(),
-            device: super::browser::device(),
+            device: crate::browser::device(),
         });
     }
 
@@ -456,7 +457,7 @@ impl App {
             Act::Node(node) => self.press_node(node),
             Act::Details(node) => {
                 (self.selection.node, self.selection.plate) = (Some(node), false);
-                super::card::focus_when_drawn("inspector");
+                crate::widgets::card::focus_when_drawn("inspector");
                 return self.act(ctx, Act::Panel(Panel::Insp));
             }
             Act::ClosePlate => self.selection.plate = false,
@@ -605,7 +606,7 @@ impl Listeners {
             _tick: tick,
             _keys: keys,
             _browser_keys: shortcuts::spare_browser_keys(),
-            _focus: super::focus::keep(),
+            _focus: crate::browser::focus::keep(),
         }
     }
 }

@@ -1,11 +1,11 @@
 //! The Code panel in the page, and code that waits for the visitor's consent.
 
 use super::app::App;
-use super::state::announcer::Topic;
-use super::tools::Tool;
-use super::ui::Act;
 use crate::panels::code::view::{CodePanel, WAITS};
 use crate::shared::snapshot::Shared;
+use crate::state::act::Act;
+use crate::state::announcer::Topic;
+use crate::state::tools::Tool;
 use vitrine_protocol::WaitingCode;
 use yew::prelude::*;
 
@@ -19,7 +19,7 @@ impl App {
     /// Puts code that waits in front of the visitor. The focus goes to the panel and not to Run, which a second Enter would press.
     pub(super) fn show_waiting_code(&mut self) {
         // The sheet of a result asks by itself.
-        if self.code_waits.is_some() && super::address::result().is_none() {
+        if self.code_waits.is_some() && crate::browser::address::result().is_none() {
             self.overlays.tray = None;
             self.open_tool(Tool::Code);
             self.announcer.say(Topic::Answer, WAITS);

@@ -1,15 +1,16 @@
 //! What a link leads to on the page: a shared run under its cover, or a dead end.
 
-use super::address;
 use super::app::App;
-use super::browser::document;
-use super::card::{NEXT, focus_when_drawn};
-use super::state::announcer::Topic;
-use super::tools::Tool;
-use super::ui::{Act, Panel};
-use crate::panels::cover::dead_end::{self, DeadEnd};
+use crate::browser::{address, document};
+use crate::panels::cover::dead_end;
 use crate::panels::cover::view::CoverCard;
 use crate::shared::snapshot::Shared;
+use crate::state::act::Act;
+use crate::state::announcer::Topic;
+use crate::state::dead_end::DeadEnd;
+use crate::state::tools::Tool;
+use crate::state::view_options::Panel;
+use crate::widgets::card::{NEXT, focus_when_drawn};
 use vitrine_protocol::cover::words;
 use vitrine_protocol::cover::{Cover, Happening, Watching};
 use vitrine_protocol::model::{Boot, SLOTS};

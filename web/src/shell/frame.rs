@@ -1,7 +1,6 @@
 //! The whole screen: which parts stand where, and what lies over them.
 
-use super::tools::Tool;
-use super::{inspector, panel_tabs, skips, time_bar, tip, topbar};
+use super::{inspector, panel_tabs, skips, time_bar, topbar};
 use crate::panels::calls::why::CallWhy;
 use crate::panels::compare::view as compare;
 use crate::panels::drafts::view::DraftsSheet;
@@ -30,9 +29,12 @@ use crate::panels::tape::view as tape;
 use crate::panels::terminal;
 use crate::panels::why::view as why;
 use crate::shell::app::App;
-use crate::shell::notice::Notice;
-use crate::shell::state::lessons::OpenLesson;
-use crate::shell::ui::{Act, Sheet};
+use crate::state::act::Act;
+use crate::state::lessons::OpenLesson;
+use crate::state::notice::Notice;
+use crate::state::overlays::Sheet;
+use crate::state::tools::Tool;
+use crate::widgets::tip;
 use vitrine_protocol::lesson::TaskState;
 use vitrine_protocol::model::Logins;
 use vitrine_protocol::model::Phase;

@@ -1,45 +1,18 @@
 //! The inspector: one node from the inside, or the cluster when none is selected.
 
-use crate::panels::Pane;
 use crate::panels::overview::view as overview;
+use crate::panels::pane::{self, Inspected};
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, MenuTarget, icon, shard_class};
+use crate::state::act::Act;
+use crate::state::overlays::MenuTarget;
+use crate::state::selection::Pane;
+use crate::widgets::markup::{icon, shard_class};
 use vitrine_protocol::model::{Cluster, Node, NodeIndex, Process};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
 /// A Sentinel has no keys, and none of the panes about them.
 const SENTINEL_PANES: &[Pane] = &[Pane::Beliefs, Pane::Config, Pane::Log, Pane::Clients];
-
-/// The node that is inspected, and what its panes know of the page.
-pub struct Inspected<'a> {
-    /// Its place in the cluster. A pane's component has it as its key, so that what was typed about one node is not said of the next.
-    pub index: usize,
-    pub node: &'a Node,
-    pub cluster: &'a Shared<Cluster>,
-    pub playing: bool,
-    pub beat: u64,
-    pub act: &'a Callback<Act>,
-}
-
-impl Inspected<'_> {
-    /// What most panes need: for their components.
-    pub fn props(&self) -> NodeProps {
-        let (node, act) = (self.node.name.clone(), self.act.clone());
-        NodeProps { node, playing: self.playing, beat: self.beat, act }
-    }
-}
-
-/// What a tab of the inspector needs to ask about its node.
-#[derive(Clone, PartialEq, Properties)]
-pub struct NodeProps {
-    /// The node's name.
-    pub node: String,
-    pub playing: bool,
-    /// Counts while frames come, a few times a second: what panes ask again by.
-    pub beat: u64,
-    pub act: Callback<Act>,
-}
 
 #[derive(PartialEq, Properties)]
 pub struct Props {
@@ -108,7 +81,7 @@ pub fn Inspector(props: &Props) -> Html {
             { tabs(act, &n.name, panes, pane) }
             <div class={classes!("pane", format!("pane--{}", pane.name().to_lowercase()))} role="tabpanel" id="pane" tabindex="0"
                 aria-labelledby={format!("pane-tab-{}", place(pane))}>
-                { pane.view(&Inspected {
+                { pane::view(pane, &Inspected {
                     index: i,
                     node: n,
                     cluster: &props.cluster,
@@ -140,7 +113,7 @@ fn head(props: &Props, i: usize, n: &Node) -> Html {
         Act::Menu(MenuTarget::Node(index), e.client_x() - 240, e.client_y() + 16)
     });
     let why = {
-        let about = crate::panels::why::view::About::node(&props.cluster, index);
+        let about = crate::state::why::About::node(&props.cluster, index);
         act.reform(move |_: MouseEvent| Act::Why(Some(about.clone())))
     };
     let down = (!n.process.is_up() && n.process != Process::Paused).then_some("glyph--down");
@@ -161,9 +134,9 @@ fn tabs(act: &Callback<Act>, node: &str, panes: &'static [Pane], shown: Pane) ->
     let keys = {
         let act = act.clone();
         Callback::from(move |e: KeyboardEvent| {
-            if let Some(to) = super::ui::tab_key(&e, at, panes.len()) {
+            if let Some(to) = crate::browser::events::tab_key(&e, at, panes.len()) {
                 act.emit(Act::Pane(panes[to]));
-                super::ui::focus(&format!("pane-tab-{}", place(panes[to])));
+                crate::browser::focus::focus(&format!("pane-tab-{}", place(panes[to])));
             }
         })
     };

@@ -1,12 +1,12 @@
 //! The text in the lesson editor. It is stored as typed, and the lesson follows it whenever it has no error.
 
-use super::address;
 use super::app::App;
-use super::lessons::{LessonAct, read};
-use super::notice::Notice;
-use super::state::lessons::{LessonText, Source, Typed};
-use crate::panels::drafts::store::{Draft, Kind};
-use crate::panels::lesson::progress::InThisTab;
+use crate::browser::address;
+use crate::state::drafts::store::{Draft, Kind};
+use crate::state::lessons::act::LessonAct;
+use crate::state::lessons::progress::InThisTab;
+use crate::state::lessons::{LessonText, Source, Typed, read};
+use crate::state::notice::Notice;
 use vitrine_protocol::lesson::Learn;
 
 /// The lesson on the card while a draft that cannot be played is edited.

@@ -1,72 +1,28 @@
 //! Lessons on the page: how they are opened, what the learner does, and what this browser remembers.
 
-use crate::panels::cover::dead_end::DeadEnd;
-use crate::panels::lesson::progress::{InThisTab, Progress};
+use crate::browser::{address, document, fetch, tab, window};
 use crate::panels::lesson::spoken;
-use crate::panels::share::view::ask;
 use crate::shell::app::App;
-use crate::shell::browser::{document, window};
-use crate::shell::card::{NEXT, focus_when_drawn};
-use crate::shell::state::announcer::Topic;
-use crate::shell::state::lessons::{LessonText, OpenLesson, Returning, Source};
-use crate::shell::tools::Tool;
-use crate::shell::ui::{Act, Panel};
-use crate::shell::{address, fetch, tab};
-use std::rc::Rc;
+use crate::state::act::Act;
+use crate::state::announcer::Topic;
+use crate::state::asking::ask;
+use crate::state::dead_end::DeadEnd;
+use crate::state::lessons::act::{LessonAct, offer};
+use crate::state::lessons::progress::{InThisTab, Progress};
+use crate::state::lessons::{LessonText, OpenLesson, Returning, Source, WELCOME, path_of, read};
+use crate::state::tools::Tool;
+use crate::state::view_options::Panel;
+use crate::widgets::card::{NEXT, focus_when_drawn};
 use vitrine_core::sim::scenario::Whom;
 use vitrine_protocol::lesson::course::MERGED;
 use vitrine_protocol::lesson::next::Next;
-use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::lesson::text::Task;
 use vitrine_protocol::lesson::{Learn, LessonState};
 use vitrine_protocol::model::Boot;
 use vitrine_protocol::{ToEngine, ToHost};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
-
-/// The lesson that a newcomer finds open.
-pub const WELCOME: &str = "welcome";
-
-/// What is done with lessons.
-pub enum LessonAct {
-    /// Opens a file of the course, or another file on this site.
-    Open(String),
-    /// Begins a lesson with a step: in the visitor's own cluster, if it should and can.
-    Begin { of: LessonText, step: usize, own: bool },
-    /// The welcome is loaded, or is missing.
-    Welcome(Option<LessonText>),
-    /// The lesson of the last visit is loaded, or is gone.
-    Return(Option<Returning>),
-    /// Goes on with that lesson.
-    Resume,
-    /// Shows the beginning of a lesson that came from outside, or closes that.
-    Offer(Option<LessonText>),
-    /// Something in the lesson.
-    Learn(Learn),
-    /// Reads another step.
-    Show(usize),
-    /// Opens or closes the step's hint.
-    Hint(bool),
-    /// Back to the visitor's own cluster.
-    Leave,
-    /// What a clicker's next button does: the next thing in the step, then the next step.
-    Forward,
-    /// Large text, with the step and the stage only.
-    Talk(bool),
-    /// Opens or closes the speaker's window.
-    Speaker(bool),
-    /// Opens or closes the text beside the lesson.
-    Edit(bool),
-    /// The text in the editor was changed. It may have errors.
-    Type(String),
-    /// The engine cannot begin the lesson, for this reason.
-    Refused(String),
-}
-
-/// The path of a lesson's file as the page reaches it.
-pub fn path_of(name: &str) -> String {
-    if name.starts_with('/') { format!("{name}.md") } else { format!("lessons/{name}.md") }
-}
 
 fn cannot_open(why: String) -> Act {
     Act::DeadEnd(Some(DeadEnd::Lesson(why)))
@@ -130,15 +86,6 @@ fn unfinished(of: &LessonText) -> Option<Returning> {
 /// which only a world that plays the earlier steps again can show.
 fn needs_no_past(of: &LessonText, step: usize) -> bool {
     !matches!(of.lesson.steps.get(step).and_then(|step| step.tasks.first()), Some(Task::Question(_)))
-}
-
-/// A lesson from its text.
-///
-/// # Errors
-/// What is wrong with it, with its line.
-pub fn read(source: Source, text: &str) -> Result<LessonText, String> {
-    let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
-    Ok(LessonText { source, text: text.into(), lesson })
 }
 
 impl App {
@@ -510,21 +457,3 @@ pub fn follow_address(act: &Callback<Act>) {
     let _ = window().add_event_listener_with_callback("hashchange", changed.as_ref().unchecked_ref());
     changed.forget();
 }
-
-/// Opens a lesson from a text that a visitor has: its beginning is shown first.
-///
-/// # Errors
-/// What is wrong with it, with its line.
-pub fn offer(text: &str, act: &Callback<Act>) -> Result<(), String> {
-    let of = read(Source::Text, text)?;
-    act.emit(Act::Lesson(LessonAct::Offer(Some(of))));
-    Ok(())
-}
-
-/// A button's work in a lesson.
-pub fn learning(act: &Callback<Act>, what: Learn) -> Callback<MouseEvent> {
-    act.reform(move |_: MouseEvent| Act::Lesson(LessonAct::Learn(what.clone())))
-}
-
-/// The open lesson as the views share it.
-pub type Shown = Rc<LessonState>;

@@ -1,9 +1,11 @@
 //! The tabs that choose a panel: in a compact window, and beside a lesson in any window.
 
 use super::app::App;
-use super::media::{COMPACT, use_media};
-use super::tools::Tool;
-use super::ui::{Act, Panel, icon};
+use crate::browser::media::{COMPACT, use_media};
+use crate::state::act::Act;
+use crate::state::tools::Tool;
+use crate::state::view_options::Panel;
+use crate::widgets::markup::icon;
 use yew::prelude::*;
 
 pub fn view(app: &App, act: &Callback<Act>) -> Html {

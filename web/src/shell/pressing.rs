@@ -1,11 +1,13 @@
 //! What a press on a server does: it chooses the server for a fault, or tells its state.
 
 use super::app::App;
-use super::browser::document;
-use super::state::announcer::Topic;
-use super::ui::{Act, Armed, Panel};
-use crate::panels::faults::first::FIRST;
+use crate::browser::document;
 use crate::panels::stage::plate;
+use crate::state::act::Act;
+use crate::state::announcer::Topic;
+use crate::state::armed::Armed;
+use crate::state::faults::first::FIRST;
+use crate::state::view_options::Panel;
 use vitrine_protocol::ToEngine;
 use vitrine_protocol::cover::Watch;
 use vitrine_protocol::model::NodeIndex;

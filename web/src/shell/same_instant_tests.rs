@@ -1,7 +1,7 @@
 //! Every panel shows the same at an instant, however one came there: live, at once, by going back, or by loading the run's link again.
 
-use crate::shell::state::tape::TapeState;
-use crate::shell::state::world::WorldState;
+use crate::state::tape::TapeState;
+use crate::state::world::WorldState;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_protocol::ToEngine;
 use vitrine_protocol::questions::AnyQuestion;

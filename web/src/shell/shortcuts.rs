@@ -1,11 +1,15 @@
 //! What single keys do anywhere on the page.
 
-use super::topbar;
-use crate::panels::faults::{On, ROWS, Row, of_node};
+use crate::browser::Listener;
 use crate::shell::app::App;
-use crate::shell::browser::Listener;
-use crate::shell::lessons::LessonAct;
-use crate::shell::ui::{Act, Armed, Pane, Panel, Sheet};
+use crate::state::act::Act;
+use crate::state::armed::Armed;
+use crate::state::faults::{On, ROWS, Row, of_node};
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::Sheet;
+use crate::state::selection::Pane;
+use crate::state::time_controls;
+use crate::state::view_options::Panel;
 use vitrine_protocol::model::NodeIndex;
 use vitrine_protocol::shared::words::SPEEDS;
 use wasm_bindgen::JsCast;
@@ -48,7 +52,7 @@ pub fn act_of(event: &KeyboardEvent, app: &App) -> Option<Act> {
     match key.as_str() {
         // It presses these.
         " " if tag == "BUTTON" || tag == "SUMMARY" => None,
-        " " => Some(topbar::play_line(app.clock.playing || app.clock.going)),
+        " " => Some(time_controls::play_line(app.clock.playing || app.clock.going)),
         "." => Some(Act::Line("step".into())),
         "," => Some(Act::Line("back".into())),
         "[" => next_speed(app.clock.speed, -1),
@@ -97,7 +101,7 @@ fn escape(event: &KeyboardEvent, app: &App) -> Option<Act> {
 /// The speed that is so many notches away.
 fn next_speed(speed: f64, notches: i32) -> Option<Act> {
     let at = SPEEDS.iter().position(|&s| s >= speed * 0.999).unwrap_or(3) as i32 + notches;
-    SPEEDS.get(at.max(0) as usize).map(|&s| topbar::speed_line(s))
+    SPEEDS.get(at.max(0) as usize).map(|&s| time_controls::speed_line(s))
 }
 
 /// A fault, done to the focused node. One that wants several nodes opens the card Break.

@@ -1,9 +1,10 @@
 //! The first stops of the keyboard: buttons that lead over the bars to what one works with. They show while they have the focus.
 
+use crate::browser::focus::{focus_on, is_usable};
+use crate::browser::{document, window};
 use crate::shell::app::App;
-use crate::shell::browser::{document, window};
-use crate::shell::focus::is_usable;
-use crate::shell::ui::{Act, Panel, focus_on};
+use crate::state::act::Act;
+use crate::state::view_options::Panel;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
 use yew::prelude::*;

@@ -1,57 +1,21 @@
 //! What the page has for a teacher: the speaker's window, and the sheets for a link, a handout and a result (docs/TEACHING.md).
 
-use super::address;
 use super::app::App;
-use super::browser::window;
-use super::notice::Notice;
-use super::ui::{Act, Sheet};
+use crate::browser::speaker_window::SpeakerWindow;
+use crate::browser::{address, window};
 use crate::panels::handout::view::Handout;
 use crate::panels::invite::view::Invite;
 use crate::panels::result::hand_in::HandIn;
 use crate::panels::result::verdict::VerdictSheet;
 use crate::panels::speaker::view::{Speaker, Talk};
-use crate::panels::speaker::window::SpeakerWindow;
-use serde::de::DeserializeOwned;
-use vitrine_protocol::teach::Teach;
-use vitrine_protocol::{Answer, ToEngine, wire};
+use crate::state::notice::Notice;
+use crate::state::overlays::Sheet;
+use crate::state::teaching::TeachSheet;
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 
 const BLOCKED: &str = "The browser has blocked the speaker's window. Allow pop-ups for this site, usually with the icon in the address bar. \
     Then press N.";
-
-/// A sheet for teaching.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TeachSheet {
-    Invite,
-    Handout,
-    HandIn,
-    /// The result that the address holds.
-    Verdict,
-}
-
-impl TeachSheet {
-    pub fn open(self) -> Act {
-        Act::Dialog(Some(Sheet::Teach(self)))
-    }
-}
-
-/// Asks the worker. [`Teach`] says which type each answer has.
-pub fn ask<A: DeserializeOwned>(
-    act: &Callback<Act>,
-    what: Teach,
-    done: impl FnOnce(Result<A, String>) + 'static,
-) {
-    let read = |answer| match answer {
-        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
-        _ => Err("The engine answered something else.".into()),
-    };
-    crate::panels::share::view::ask(
-        act,
-        |id| ToEngine::Teach { id, what },
-        move |answer| done(answer.and_then(read)),
-    );
-}
 
 impl App {
     /// Opens the result that the address holds, now or later.

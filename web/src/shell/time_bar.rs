@@ -1,9 +1,11 @@
 //! The phone's bar of time: clock, steps, speed, and Break.
 
 use super::topbar;
+use crate::browser::events::value_of;
 use crate::shell::app::App;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, value_of};
+use crate::state::act::Act;
+use crate::state::time_controls;
+use crate::widgets::select::Select;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
@@ -29,7 +31,8 @@ struct SpeedProps {
 /// Shows the speed. A press opens the browser's own list, so no speed lies on the way to another.
 #[component]
 fn Speed(props: &SpeedProps) -> Html {
-    let choose = props.act.reform(|event: Event| topbar::speed_line(value_of(&event).parse().unwrap_or(1.0)));
+    let choose =
+        props.act.reform(|event: Event| time_controls::speed_line(value_of(&event).parse().unwrap_or(1.0)));
     html! {
         <div class="pace num"><span aria-hidden="true">{ words::speed(props.speed) }</span>
             <Select id="pace" label="Speed" value={props.speed.to_string()} onchange={choose}>
@@ -53,14 +56,14 @@ pub fn view(app: &App, act: &Callback<Act>) -> Html {
             } else {
                 <div class={classes!("clock", held)}><span>{ whole }<b>{ part }</b></span></div>
             }
-            <button class="ib mbar__back" aria-label="Step back one event" onclick={topbar::step_back(act)}>{ super::ui::icon("i-prev") }</button>
+            <button class="ib mbar__back" aria-label="Step back one event" onclick={time_controls::step_back(act)}>{ crate::widgets::markup::icon("i-prev") }</button>
             <button class="ib ib--play" aria-label={if runs { "Pause" } else { "Play" }}
-                onclick={topbar::play_pause(runs, act)}>
-                { super::ui::icon(if runs { "i-hold2" } else { "i-play" }) }</button>
-            <button class="ib" aria-label="Step one event" onclick={topbar::step(act)}>{ super::ui::icon("i-next") }</button>
+                onclick={time_controls::play_pause(runs, act)}>
+                { crate::widgets::markup::icon(if runs { "i-hold2" } else { "i-play" }) }</button>
+            <button class="ib" aria-label="Step one event" onclick={time_controls::step(act)}>{ crate::widgets::markup::icon("i-next") }</button>
             <Speed speed={app.clock.speed} act={act.clone()} />
             <button class="btn" id="break" disabled={app.world.cluster.nodes.is_empty()}
-                onclick={act.reform(|_| Act::Break)}>{ super::ui::icon("i-bolt") }<span>{ "Break" }</span></button>
+                onclick={act.reform(|_| Act::Break)}>{ crate::widgets::markup::icon("i-bolt") }<span>{ "Break" }</span></button>
         </section>
     }
 }

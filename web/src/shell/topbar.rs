@@ -1,7 +1,11 @@
 //! The top bar: time in all its forms, the seed, theme and help.
 
-use crate::shell::lessons::LessonAct;
-use crate::shell::ui::{Act, MenuTarget, Sheet, icon, value_of};
+use crate::browser::events::value_of;
+use crate::state::act::Act;
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::{MenuTarget, Sheet};
+use crate::state::time_controls::{play_pause, speed_line, step, step_back};
+use crate::widgets::markup::icon;
 use vitrine_protocol::model::Phase;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
@@ -22,28 +26,6 @@ pub struct Props {
     pub lesson: Option<String>,
     pub stopped: bool,
     pub act: Callback<Act>,
-}
-
-/// The line that lets time go on, or holds it.
-pub fn play_line(playing: bool) -> Act {
-    Act::Line(if playing { "stop" } else { "play" }.into())
-}
-
-/// The line that sets the speed.
-pub fn speed_line(speed: f64) -> Act {
-    Act::Line(format!("speed {speed}x"))
-}
-
-pub fn play_pause(playing: bool, act: &Callback<Act>) -> Callback<MouseEvent> {
-    act.reform(move |_| play_line(playing))
-}
-
-pub fn step(act: &Callback<Act>) -> Callback<MouseEvent> {
-    act.reform(|_| Act::Line("step".into()))
-}
-
-pub fn step_back(act: &Callback<Act>) -> Callback<MouseEvent> {
-    act.reform(|_| Act::Line("back".into()))
 }
 
 /// What time can run to or back to: the word of the line, and its name in the list.

@@ -58,8 +58,9 @@ mod tests {
         };
         let places: BTreeSet<_> =
             sheets_in(&root.join("web/src")).unwrap().iter().map(|file| place(file)).collect();
-        let order = ["shared/controls.css", "shell/frame.css", "panels/faults/menu/style.css"]
-            .map(|file| place(&Path::new("web/src").join(file)));
+        let order =
+            ["shared/controls.css", "widgets/tip.css", "shell/frame.css", "panels/faults/menu/style.css"]
+                .map(|file| place(&Path::new("web/src").join(file)));
         assert!(order.is_sorted() && order.iter().all(|at| places.contains(at)));
     }
 

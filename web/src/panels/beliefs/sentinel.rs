@@ -1,7 +1,7 @@
 //! What each Sentinel believes, and how one of them judges the replicas.
 
 use crate::panels::stage::sentinel::words::{doing, unfit};
-use crate::shell::ui::with_code;
+use crate::widgets::markup::with_code;
 use vitrine_protocol::model::{Cluster, Contender, Node, Process, Verdict, Watch, Watchers};
 use vitrine_protocol::shared::words::{duration, thousands};
 use yew::prelude::*;

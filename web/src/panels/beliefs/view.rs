@@ -1,7 +1,7 @@
 //! Who thinks what of whom: a row observes a column.
 
-use crate::shell::inspector::Inspected;
-use crate::shell::ui::shard_class;
+use crate::panels::pane::Inspected;
+use crate::widgets::markup::shard_class;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Belief, Cluster, SLOTS, by_shard};
 use vitrine_protocol::shared::words;

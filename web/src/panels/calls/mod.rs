@@ -11,14 +11,3 @@ mod tests;
 pub mod view;
 pub mod why;
 pub mod words;
-
-/// The call that the visitor has selected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Picked {
-    /// The number of its client in the world.
-    pub client: u32,
-    /// Its number among that client's calls.
-    pub number: u64,
-    /// Whether its "Why?" is open.
-    pub why: bool,
-}

@@ -2,11 +2,14 @@
 
 use super::code::Code;
 use super::plan::Plan;
-use super::{Picked, lanes, words};
+use super::{lanes, words};
+use crate::browser::events::value_of;
 use crate::panels::stage::{Props, fit, large};
-use crate::shell::asking::{Told, known, use_answer};
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, icon, value_of};
+use crate::state::act::Act;
+use crate::state::asking::{Told, known, use_answer};
+use crate::state::overlays::Picked;
+use crate::widgets::markup::icon;
+use crate::widgets::select::Select;
 use std::cmp::Reverse;
 use vitrine_core::sim::calls::{Caller, CallerKind};
 use vitrine_protocol::questions::calls::{Callers, Lanes, Neighbours, Window};

@@ -1,10 +1,12 @@
 //! The window with "Why?" of a call. It follows the call while that waits, and stays while one goes to an instant in it.
 
-use super::Picked;
 use super::story::{self, Line};
-use crate::shell::asking::{known, use_answer};
-use crate::shell::dialog::use_focus_back;
-use crate::shell::ui::{Act, focus, icon, with_code};
+use crate::browser::focus::focus;
+use crate::state::act::Act;
+use crate::state::asking::{known, use_answer};
+use crate::state::overlays::Picked;
+use crate::widgets::dialog::use_focus_back;
+use crate::widgets::markup::{icon, with_code};
 use vitrine_protocol::questions::calls::{Story, WhyCall, WhyStep};
 use vitrine_protocol::shared::words::clock_short;
 use yew::prelude::*;

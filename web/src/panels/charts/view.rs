@@ -1,8 +1,9 @@
 //! Lines over virtual time: operations a second, latencies, memory, replication; each with a table of the same numbers.
 
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::use_answer;
-use crate::shell::ui::{Act, shard_class};
+use crate::state::act::Act;
+use crate::state::asking::use_answer;
+use crate::widgets::markup::shard_class;
 use vitrine_protocol::model::{Cluster, Node};
 use vitrine_protocol::questions::charts::{ChartLine, Quantity};
 use vitrine_protocol::shared::words;

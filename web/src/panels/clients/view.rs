@@ -1,8 +1,8 @@
 //! Who is connected to a node, and what they last did.
 
-use crate::shell::asking::{shown, use_answer};
-use crate::shell::inspector::{Inspected, NodeProps};
-use crate::shell::table::heading;
+use crate::panels::pane::{Inspected, NodeProps};
+use crate::state::asking::{shown, use_answer};
+use crate::widgets::table::heading;
 use vitrine_protocol::questions::clients::{ClientKind, ConnectedClient};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

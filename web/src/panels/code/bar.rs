@@ -3,11 +3,14 @@
 use super::editor::Editor;
 use super::examples::{EXAMPLES, title};
 use super::text::{Change, Text};
-use crate::panels::drafts::store::{Draft, Kind};
+use crate::browser::events::value_of;
 use crate::panels::drafts::view as drafts;
 use crate::shared::snapshot::Shared;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, icon, run_line, value_of};
+use crate::state::act::Act;
+use crate::state::asking::run_line;
+use crate::state::drafts::store::{Draft, Kind};
+use crate::widgets::markup::icon;
+use crate::widgets::select::Select;
 use std::rc::Rc;
 use vitrine_core::sim::scenario::{quote, show_name};
 use vitrine_protocol::model::Cluster;

@@ -4,7 +4,7 @@
 //! the visitor types is kept as a draft at once.
 
 use super::examples::Example;
-use crate::shell::drafts::DraftAct;
+use crate::state::drafts::DraftAct;
 use std::rc::Rc;
 use yew::{Callback, Reducible};
 

@@ -2,14 +2,16 @@
 //! once more with another setting at a press, which makes the second future.
 
 use super::words::{changes, cost, headline, parts};
-use crate::panels::tape::history::Tape;
+use crate::browser::events::value_of;
 use crate::panels::tape::view as tape;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::ask_once;
-use crate::shell::dialog::Dialog;
-use crate::shell::field::Field;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, icon, run_line, shard_class, value_of};
+use crate::state::act::Act;
+use crate::state::asking::{ask_once, run_line};
+use crate::state::tape::history::Tape;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::field::Field;
+use crate::widgets::markup::{icon, shard_class};
+use crate::widgets::select::Select;
 use std::rc::Rc;
 use vitrine_core::store::float::of_decimal;
 use vitrine_protocol::model::{Cluster, TapeItem, Time};

@@ -1,9 +1,9 @@
 //! The users of a node: who can log in, and what each may do, with the line of ACL LIST. One can be added, changed and deleted.
 
 use super::rules;
-use crate::shell::inspector::NodeProps;
-use crate::shell::run_line::RunLine;
-use crate::shell::ui::value_of;
+use crate::browser::events::value_of;
+use crate::panels::pane::NodeProps;
+use crate::widgets::run_line::RunLine;
 use vitrine_core::sim::users::UserView;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

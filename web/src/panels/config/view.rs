@@ -1,10 +1,13 @@
 //! The configuration: what is in force, with what was changed first, and redis.conf as it stands on the disk.
 
 use super::users::Users;
-use crate::shell::asking::{SLOWLY, shown, use_answer};
-use crate::shell::inspector::{Inspected, NodeProps};
-use crate::shell::run_line::RunLine;
-use crate::shell::ui::{Act, focus, icon, value_of};
+use crate::browser::events::value_of;
+use crate::browser::focus::focus;
+use crate::panels::pane::{Inspected, NodeProps};
+use crate::state::act::Act;
+use crate::state::asking::{SLOWLY, shown, use_answer};
+use crate::widgets::markup::icon;
+use crate::widgets::run_line::RunLine;
 use vitrine_core::config::text::quote;
 use vitrine_protocol::questions::config::Directive;
 use vitrine_protocol::shared::words;

@@ -1,34 +1,13 @@
 //! The card for a link or a lesson that cannot be opened: why, and where to go from here.
 
-use crate::panels::lesson::spoken::sentence;
-use crate::shell::card::{Card, large_button};
-use crate::shell::lessons::{LessonAct, WELCOME};
-use crate::shell::ui::{Act, Sheet, with_code};
+use crate::state::act::Act;
+use crate::state::dead_end::DeadEnd;
+use crate::state::lessons::WELCOME;
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::Sheet;
+use crate::widgets::card::{Card, large_button};
+use crate::widgets::markup::with_code;
 use yew::prelude::*;
-
-/// What cannot be opened, with the reason.
-#[derive(Clone, Debug, PartialEq)]
-pub enum DeadEnd {
-    Link(String),
-    Lesson(String),
-}
-
-impl DeadEnd {
-    pub fn heading(&self) -> &'static str {
-        match self {
-            DeadEnd::Link(_) => "This link cannot be opened",
-            DeadEnd::Lesson(_) => "This lesson cannot be opened",
-        }
-    }
-
-    /// The reason as a sentence.
-    pub fn reason(&self) -> String {
-        match self {
-            DeadEnd::Lesson(why) => why.clone(),
-            DeadEnd::Link(why) => sentence(why),
-        }
-    }
-}
 
 /// The card. `can_return` says that the visitor has a cluster, a lesson or a shared run to go back to.
 pub fn view(dead_end: &DeadEnd, can_return: bool, act: &Callback<Act>) -> Html {

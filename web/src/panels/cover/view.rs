@@ -2,9 +2,10 @@
 
 use super::line;
 use crate::shared::snapshot::Shared;
-use crate::shell::card::{Card, NEXT, large_button};
-use crate::shell::tools::Tool;
-use crate::shell::ui::{Act, icon, with_code};
+use crate::state::act::Act;
+use crate::state::tools::Tool;
+use crate::widgets::card::{Card, NEXT, large_button};
+use crate::widgets::markup::{icon, with_code};
 use vitrine_protocol::ToEngine;
 use vitrine_protocol::cover::LEAD_US;
 use vitrine_protocol::cover::words;

@@ -4,10 +4,11 @@
 //! the last all would be gone (it is in the process); between them lies what the page cache has and the disk may have got to. The pin
 //! says how far it got, and the button cuts the power there.
 
-use crate::shell::asking::{ask_once, shown, use_answer};
-use crate::shell::download;
-use crate::shell::inspector::Inspected;
-use crate::shell::ui::{Act, icon};
+use crate::browser::download;
+use crate::panels::pane::Inspected;
+use crate::state::act::Act;
+use crate::state::asking::{ask_once, shown, use_answer};
+use crate::widgets::markup::icon;
 use std::rc::Rc;
 use vitrine_protocol::model::Process;
 use vitrine_protocol::questions::disk::{DiskContents, Meaning, OpenedFile, Record, RecordBytes, RecordPart};
@@ -111,7 +112,7 @@ fn Disk(props: &Props) -> Html {
         if let Some(bytes) = &opened.bytes { { dump(bytes) } }
         { files(found, opened, &pick_file, &save_file(&props.node, &props.act)) }
         <div class="row"><label class="btn btn--sm disk__upload">{ "Upload a file …" }<input class="sr" type="file" id="disk-upload"
-            onchange={props.act.reform(|event: Event| Act::Bring(crate::shell::file_drop::chosen(&event)))} /></label></div>
+            onchange={props.act.reform(|event: Event| Act::Bring(crate::browser::file_drop::chosen(&event)))} /></label></div>
         </>
     }
 }

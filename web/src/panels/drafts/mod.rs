@@ -1,7 +1,3 @@
-//! Drafts: what the user has typed into the editors for lessons, runbooks and code (docs/STORAGE.md).
+//! The list of drafts. [`crate::state::drafts`] stores them.
 
-mod migrate;
-pub mod store;
-#[cfg(test)]
-mod tests;
 pub mod view;

@@ -1,12 +1,14 @@
 //! The list of all drafts, and the line in an editor that leads to it.
 
-use super::store::{Draft, Kind, StorageError};
+use crate::browser::download;
+use crate::browser::events::single_click;
 use crate::shared::snapshot::Shared;
-use crate::shell::card::focus_when_drawn;
-use crate::shell::dialog::Dialog;
-use crate::shell::download;
-use crate::shell::drafts::DraftAct;
-use crate::shell::ui::{Act, Sheet, single_click};
+use crate::state::act::Act;
+use crate::state::drafts::DraftAct;
+use crate::state::drafts::store::{Draft, Kind, StorageError};
+use crate::state::overlays::Sheet;
+use crate::widgets::card::focus_when_drawn;
+use crate::widgets::dialog::Dialog;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 

@@ -1,7 +1,8 @@
 //! The faults that are in force: what each is, how long it still lasts, and the line that ends it.
 
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, icon};
+use crate::state::act::Act;
+use crate::widgets::markup::icon;
 use vitrine_protocol::model::{ActiveFault, Cluster};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

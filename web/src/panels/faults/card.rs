@@ -1,12 +1,17 @@
 //! The card Break: a server, a fault, and one button that does it. The faults that people use first have tiles; all others are in lists.
 
-use super::first::FIRST;
 use super::menu::form::{Filled, use_filled};
-use super::{FAMILIES, Family, Fit, Row, menu, name_of, of_node, rows_of, targets};
+use super::{menu, targets};
+use crate::browser::document;
+use crate::browser::focus::{focus, focus_on};
 use crate::shared::snapshot::Shared;
-use crate::shell::browser::document;
-use crate::shell::card::{Card, NEXT, focus_when_drawn, large_button};
-use crate::shell::ui::{Act, Armed, MenuTarget, focus, focus_on, icon};
+use crate::state::act::Act;
+use crate::state::armed::Armed;
+use crate::state::faults::first::FIRST;
+use crate::state::faults::{FAMILIES, Family, Fit, Row, name_of, of_node, rows_of};
+use crate::state::overlays::MenuTarget;
+use crate::widgets::card::{Card, NEXT, focus_when_drawn, large_button};
+use crate::widgets::markup::icon;
 use vitrine_protocol::model::{Boot, Cluster, NodeIndex};
 use vitrine_protocol::shared::join_names::spell;
 use wasm_bindgen::prelude::*;
@@ -76,7 +81,7 @@ fn use_focus() {
                     None => focus(NEXT),
                 }
             });
-            let _ = crate::shell::browser::window().set_timeout_with_callback(back.unchecked_ref());
+            let _ = crate::browser::window().set_timeout_with_callback(back.unchecked_ref());
         }
     });
 }

@@ -1,8 +1,11 @@
 //! Choosing the servers for a fault on the card Break. A press on the stage does the same.
 
-use super::On;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, Armed, shard_class, value_of};
+use crate::browser::events::value_of;
+use crate::state::act::Act;
+use crate::state::armed::Armed;
+use crate::state::faults::On;
+use crate::widgets::markup::shard_class;
+use crate::widgets::select::Select;
 use vitrine_protocol::model::{Cluster, NodeIndex, Process, by_shard};
 use yew::prelude::*;
 

@@ -1,11 +1,12 @@
 //! The part of the dialog for files that takes them into the world that runs, in place of making another one.
 
 use super::restore;
+use crate::browser::events::value_of;
 use crate::panels::nodes::join;
-use crate::panels::share::view::ask;
 use crate::shared::snapshot::Shared;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, value_of};
+use crate::state::act::Act;
+use crate::state::asking::ask;
+use crate::widgets::select::Select;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_protocol::ToHost;
 use vitrine_protocol::files::{Usable, Use};

@@ -1,17 +1,17 @@
 //! Files that were brought to the page: what they are, what is in them, and the one question, where the data is to go.
 
 use super::running::IntoRunning;
-use crate::panels::share::view::ask;
+use crate::browser::events::value_of;
+use crate::browser::file_drop::{PageFile, use_file_drop};
 use crate::shared::snapshot::Shared;
-use crate::shell::dialog::Dialog;
-use crate::shell::field::Field;
-use crate::shell::file_drop::{PageFile, use_file_drop};
-use crate::shell::lessons;
-use crate::shell::ui::{Act, value_of};
+use crate::state::act::Act;
+use crate::state::asking::ask;
+use crate::state::lessons;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::field::Field;
 use vitrine_protocol::ToHost;
 use vitrine_protocol::files::{DataSeen, FilesState, OfferSeen, Outlook, Plan, Reading};
-use vitrine_protocol::model::Logins;
-use vitrine_protocol::model::{Cluster, NodeIndex};
+use vitrine_protocol::model::{Cluster, Logins, NodeIndex};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
@@ -43,7 +43,7 @@ pub fn FileDrop(props: &DropProps) -> Html {
 /// What is wrong with a lesson.
 pub fn open(offer: &OfferSeen, at: u32, act: &Callback<Act>) -> Result<(), String> {
     if let OfferSeen::Lesson { text, .. } = offer {
-        return lessons::offer(text, act);
+        return lessons::act::offer(text, act);
     }
     if let OfferSeen::Runbook { text, .. } = offer {
         crate::panels::runbook::view::open_with(text, act);

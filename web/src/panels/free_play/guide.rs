@@ -3,9 +3,13 @@
 
 use crate::panels::lesson::view::ticked;
 use crate::shared::snapshot::Shared;
-use crate::shell::card::{Card, NEXT, large_button};
-use crate::shell::tools::Tool;
-use crate::shell::ui::{Act, Panel, Sheet, icon};
+use crate::state::act::Act;
+use crate::state::guide::Move;
+use crate::state::overlays::Sheet;
+use crate::state::tools::Tool;
+use crate::state::view_options::Panel;
+use crate::widgets::card::{Card, NEXT, large_button};
+use crate::widgets::markup::icon;
 use vitrine_core::store::slot::key_slot;
 use vitrine_protocol::faults::name_in_line;
 use vitrine_protocol::model::{Cluster, LinkState, Node, NodeIndex, Phase, Process, SLOTS, Watchers};
@@ -24,23 +28,6 @@ pub struct Props {
     /// The moves that were made in this world.
     pub made: Vec<Move>,
     pub act: Callback<Act>,
-}
-
-/// What the foot offers.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Move {
-    Play,
-    /// Nothing yet: the servers start.
-    Starting,
-    Write,
-    Crash(String),
-    /// A master is down and has a replica. The line brings the master back, because a takeover may never come.
-    Watch(String),
-    Read,
-    /// This line brings a node back.
-    Mend(String),
-    Check,
-    Lessons,
 }
 
 /// The master that has the key `color`, or any other that runs.

@@ -4,12 +4,14 @@
 //! what is wrong with it.
 
 use super::scenario_fields;
+use crate::browser::events::value_of;
+use crate::browser::file_drop::chosen;
 use crate::panels::free_play::scenario_fields::FieldPlace;
-use crate::panels::share::view::{ask, begin};
-use crate::shell::dialog::Dialog;
-use crate::shell::file_drop::chosen;
-use crate::shell::notice::bring_back;
-use crate::shell::ui::{Act, value_of};
+use crate::panels::share::view::begin;
+use crate::state::act::Act;
+use crate::state::asking::ask;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::notice::bring_back;
 use vitrine_core::sim::setup::NODES_MAX;
 use vitrine_protocol::shared::new_cluster::{SIX_NODES, scenario_text};
 use vitrine_protocol::shared::words;

@@ -2,10 +2,10 @@
 
 use crate::panels::stage::Stage;
 use crate::panels::stage::large::Setting;
-use crate::panels::stage::routes::Routes;
 use crate::shared::snapshot::Shared;
-use crate::shell::state::lessons::LessonText;
-use crate::shell::ui::{Act, Make, Once};
+use crate::state::act::{Act, Make, Once};
+use crate::state::lessons::LessonText;
+use crate::state::terminals::routes::Routes;
 use vitrine_protocol::model::Phase;
 use vitrine_protocol::teach::{Played, Teach};
 use vitrine_protocol::{ToEngine, ToWorker};
@@ -57,8 +57,8 @@ pub fn StagePicture(props: &Props) -> Html {
             <ContextProvider<Setting> context={SETTING}>
                 <Stage roster={cluster.clone()} {cluster} plain=true lesson={Some((props.of.clone(), picture.step))}
                     marks={Shared::default()} traffic={Shared::default()} tenths={picture.now_us / 100_000} selected={None::<u16>}
-                    lit={Shared::default()} armed={None::<crate::shell::ui::Armed>} beat={0} heat=false still=true playing=false speed={1.0}
-                    phase={Phase::Live} stopped={None::<String>} silent=false notice={None::<crate::shell::notice::Notice>} {route}
+                    lit={Shared::default()} armed={None::<crate::state::armed::Armed>} beat={0} heat=false still=true playing=false speed={1.0}
+                    phase={Phase::Live} stopped={None::<String>} silent=false notice={None::<crate::state::notice::Notice>} {route}
                     act={asking(props.number, &props.act)} />
             </ContextProvider<Setting>>
         </div></div>

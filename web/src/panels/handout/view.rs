@@ -2,18 +2,18 @@
 
 use super::picture::StagePicture;
 use super::plan::Plan;
+use crate::browser::{address, window};
 use crate::panels::invite::reach::Reach;
-use crate::panels::lesson::spoken::sentence;
 use crate::panels::lesson::step_view::listing;
 use crate::panels::lesson::view::beginning;
 use crate::panels::lesson::words::{Writer, label};
+use crate::shared::sentence::sentence;
 use crate::shared::snapshot::Shared;
-use crate::shell::address;
-use crate::shell::browser::window;
-use crate::shell::dialog::Dialog;
-use crate::shell::state::lessons::LessonText;
-use crate::shell::teaching::ask;
-use crate::shell::ui::{Act, with_code};
+use crate::state::act::Act;
+use crate::state::lessons::LessonText;
+use crate::state::teaching::ask;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::with_code;
 use vitrine_core::sim::scenario::{Command, Whom};
 use vitrine_protocol::lesson::text::{LessonPart, LineButton, Question, Task};
 use vitrine_protocol::lesson::{SAID_LEN_MAX, TaskState};

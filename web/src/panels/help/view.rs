@@ -1,8 +1,8 @@
 //! The sheet with the keys, and what the stage means in a few sentences.
 
 use crate::shared::glossary::TERMS;
-use crate::shell::dialog::Dialog;
-use crate::shell::ui::Act;
+use crate::state::act::Act;
+use crate::widgets::dialog::Dialog;
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -1,11 +1,11 @@
 //! The sheet that shows a lesson's link to a class, and the parts that every offered link has.
 
 use super::reach::{CHAT_LEN_MAX, Reach, qr_code};
-use crate::shell::browser::window;
-use crate::shell::dialog::Dialog;
-use crate::shell::state::lessons::LessonText;
-use crate::shell::ui::{Act, with_code};
-use crate::shell::{address, clipboard, download};
+use crate::browser::{address, clipboard, download, window};
+use crate::state::act::Act;
+use crate::state::lessons::LessonText;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::with_code;
 use yew::prelude::*;
 
 /// The light margin that a QR code needs, in modules.

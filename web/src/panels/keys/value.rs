@@ -3,10 +3,11 @@
 
 use super::edits::Edit;
 use super::view::key_name;
-use crate::shell::asking::{shown, use_answer};
-use crate::shell::run_line::RunLine;
-use crate::shell::table::table;
-use crate::shell::ui::{Act, value_of};
+use crate::browser::events::value_of;
+use crate::state::act::Act;
+use crate::state::asking::{shown, use_answer};
+use crate::widgets::run_line::RunLine;
+use crate::widgets::table::table;
 use serde_bytes::ByteBuf;
 use vitrine_core::config::text::quote;
 use vitrine_protocol::questions::keys::{
@@ -77,7 +78,7 @@ pub fn Value(props: &Props) -> Html {
 
 /// Scrolls as little as it takes to see an element.
 fn scroll_to(css: &str) {
-    if let Ok(Some(element)) = crate::shell::browser::document().query_selector(css) {
+    if let Ok(Some(element)) = crate::browser::document().query_selector(css) {
         let nearest = web_sys::ScrollIntoViewOptions::new();
         nearest.set_block(web_sys::ScrollLogicalPosition::Nearest);
         element.scroll_into_view_with_scroll_into_view_options(&nearest);

@@ -1,10 +1,12 @@
 //! A node's keys: what SCAN finds on a copy of it, so that looking is no part of the run. Pressing one opens its value ([`super::value`]).
 
 use super::value::Value;
-use crate::shell::asking::{SLOWLY, shown, use_answer};
-use crate::shell::field::Field;
-use crate::shell::inspector::Inspected;
-use crate::shell::ui::{Act, icon, value_of};
+use crate::browser::events::value_of;
+use crate::panels::pane::Inspected;
+use crate::state::act::Act;
+use crate::state::asking::{SLOWLY, shown, use_answer};
+use crate::widgets::field::Field;
+use crate::widgets::markup::icon;
 use serde_bytes::ByteBuf;
 use vitrine_core::config::text::quote;
 use vitrine_protocol::model::{Cluster, Node, SLOTS};

@@ -1,8 +1,8 @@
 //! How long clients waited for a node's answers, drawn as bars, its slow log, and what LATENCY says.
 
-use crate::shell::asking::{SLOWLY, shown, use_answer};
-use crate::shell::inspector::{Inspected, NodeProps};
-use crate::shell::table::{heading, said, table};
+use crate::panels::pane::{Inspected, NodeProps};
+use crate::state::asking::{SLOWLY, shown, use_answer};
+use crate::widgets::table::{heading, said, table};
 use std::fmt::Write as _;
 use vitrine_protocol::questions::latency::Waits;
 use vitrine_protocol::shared::words;

@@ -5,17 +5,18 @@
 
 use super::words::{sentence, writes};
 use super::writes::Writes;
+use crate::browser::document;
+use crate::browser::events::tab_key;
 use crate::panels::charts::view::{Charts, spark};
 use crate::panels::workload::view::Workloads;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::use_answer;
-use crate::shell::browser::document;
-use crate::shell::dialog::use_focus_back;
-use crate::shell::ui::{Act, icon, tab_key};
+use crate::state::act::Act;
+use crate::state::asking::use_answer;
+use crate::state::tray::Tab;
+use crate::widgets::dialog::use_focus_back;
+use crate::widgets::markup::icon;
 use vitrine_protocol::Storage;
-use vitrine_protocol::model::Cluster;
-use vitrine_protocol::model::Logins;
-use vitrine_protocol::model::crowd;
+use vitrine_protocol::model::{Cluster, Logins, crowd};
 use vitrine_protocol::questions::ledger::{Class, Counts, TICKS};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
@@ -32,31 +33,6 @@ pub struct Props {
     pub storage: Option<Storage>,
     pub beat: u64,
     pub act: Callback<Act>,
-}
-
-/// What the tray shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Tab {
-    /// The writes of a class.
-    Writes(Class),
-    Charts,
-    Workloads,
-}
-
-impl Tab {
-    /// All of them in their order, each with its name.
-    const ALL: [(Tab, &str); 5] = [
-        (Tab::Writes(Class::Safe), "Safe writes"),
-        (Tab::Writes(Class::AtRisk), "Writes at risk"),
-        (Tab::Writes(Class::Lost), "Lost writes"),
-        (Tab::Charts, "Charts"),
-        (Tab::Workloads, "Workloads"),
-    ];
-
-    /// Its place among them.
-    fn place(self) -> usize {
-        Tab::ALL.iter().position(|(tab, _)| *tab == self).unwrap_or(0)
-    }
 }
 
 #[component]
@@ -177,7 +153,7 @@ fn Tray(props: &TrayProps) -> Html {
         Callback::from(move |e: KeyboardEvent| {
             if let Some(to) = tab_key(&e, at, Tab::ALL.len()).filter(|&to| to != at) {
                 choose.emit(to);
-                crate::shell::ui::focus(&format!("tray-{to}"));
+                crate::browser::focus::focus(&format!("tray-{to}"));
             }
         })
     };

@@ -1,8 +1,8 @@
 //! The newest writes of a class; the nodes that hold them are lit on the stage.
 
 use super::words::row;
-use crate::shell::asking::{known, use_answer};
-use crate::shell::ui::Act;
+use crate::state::act::Act;
+use crate::state::asking::{known, use_answer};
 use vitrine_core::sim::ledger::UNFOLDED_US;
 use vitrine_protocol::questions::ledger::Class;
 use yew::prelude::*;

@@ -1,12 +1,12 @@
 //! The text of the open lesson beside it: a change shows at once.
 
 use super::rehearsal::{Paces, use_paces, use_rehearsal};
+use crate::browser::events::value_of;
+use crate::browser::{address, clipboard, document, download};
 use crate::panels::drafts::view::DraftNote;
-use crate::shell::browser::document;
-use crate::shell::lessons::{LessonAct, read};
-use crate::shell::state::lessons::{LessonText, Source};
-use crate::shell::ui::{Act, value_of};
-use crate::shell::{address, clipboard, download};
+use crate::state::act::Act;
+use crate::state::lessons::act::LessonAct;
+use crate::state::lessons::{LessonText, Source, read};
 use std::rc::Rc;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 use wasm_bindgen::JsCast;

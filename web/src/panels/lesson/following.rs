@@ -1,7 +1,7 @@
 //! Which lesson comes after another.
 
 use super::list::use_groups;
-use crate::shell::state::lessons::LessonText;
+use crate::state::lessons::LessonText;
 use vitrine_protocol::lesson::course::{CourseSection, STOP, name_in};
 use vitrine_protocol::lesson::markdown::{Block, Inline, plain};
 use vitrine_protocol::lesson::text::{Lesson, LessonPart};

@@ -1,13 +1,16 @@
 //! The foot of a lesson's card: the buttons for the next thing to do.
 
-use super::spoken::{sentence, verdict};
+use super::spoken::verdict;
 use super::view::Props;
 use super::words::label;
-use crate::shell::card::{NEXT, large_button};
-use crate::shell::lessons::{LessonAct, learning};
-use crate::shell::tools::Tool;
-use crate::shell::topbar::play_pause;
-use crate::shell::ui::{Act, Sheet, icon, shard_class};
+use crate::shared::sentence::sentence;
+use crate::state::act::Act;
+use crate::state::lessons::act::{LessonAct, learning};
+use crate::state::overlays::Sheet;
+use crate::state::time_controls::play_pause;
+use crate::state::tools::Tool;
+use crate::widgets::card::{NEXT, large_button};
+use crate::widgets::markup::{icon, shard_class};
 use vitrine_files::numbers::NBSP;
 use vitrine_protocol::lesson::markdown::plain;
 use vitrine_protocol::lesson::next::Next;

@@ -1,13 +1,14 @@
 //! The list of all lessons, with what was done, and the way to free play.
 
 use super::path::Path;
-use super::progress::Progress;
-use crate::shell::browser::document;
-use crate::shell::dialog::Dialog;
-use crate::shell::fetch;
-use crate::shell::file_drop::chosen;
-use crate::shell::lessons::LessonAct;
-use crate::shell::ui::{Act, Sheet, icon};
+use crate::browser::file_drop::chosen;
+use crate::browser::{document, fetch};
+use crate::state::act::Act;
+use crate::state::lessons::act::LessonAct;
+use crate::state::lessons::progress::Progress;
+use crate::state::overlays::Sheet;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::icon;
 use vitrine_protocol::lesson::course::{CourseEntry, CourseSection, groups};
 use wasm_bindgen_futures::spawn_local;
 use web_sys::{ScrollIntoViewOptions, ScrollLogicalPosition};

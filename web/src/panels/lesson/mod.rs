@@ -5,7 +5,6 @@ pub mod foot;
 pub mod list;
 pub mod offer;
 mod path;
-pub mod progress;
 mod rehearsal;
 pub mod returning;
 pub mod spoken;

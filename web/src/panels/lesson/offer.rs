@@ -3,10 +3,10 @@
 use super::rehearsal::use_rehearsal;
 use super::view::beginning;
 use super::words::Writer;
-use crate::shell::dialog::Dialog;
-use crate::shell::lessons::LessonAct;
-use crate::shell::state::lessons::LessonText;
-use crate::shell::ui::Act;
+use crate::state::act::Act;
+use crate::state::lessons::LessonText;
+use crate::state::lessons::act::LessonAct;
+use crate::widgets::dialog::Dialog;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::shared::words::count;
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! The course as a path: its stops, what branches off at each, and where the learner is.
 
-use super::progress::Progress;
+use crate::state::lessons::progress::Progress;
 use vitrine_protocol::lesson::course::{CourseEntry, CourseSection, STOP};
 
 /// A lesson of the path.
@@ -62,7 +62,7 @@ impl<'a> Path<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::panels::lesson::progress::FinishedLesson;
+    use crate::state::lessons::progress::FinishedLesson;
     use vitrine_protocol::lesson::course::{MERGED, groups};
 
     #[test]

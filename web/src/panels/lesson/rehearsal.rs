@@ -1,10 +1,10 @@
 //! What is wrong with a lesson that opens: the worker plays it beside the page's cluster, and the page looks for its pictures.
 
 use super::words::Writer;
-use crate::panels::share::view::ask;
-use crate::shell::fetch;
-use crate::shell::state::lessons::LessonText;
-use crate::shell::ui::Act;
+use crate::browser::fetch;
+use crate::state::act::Act;
+use crate::state::asking::ask;
+use crate::state::lessons::LessonText;
 use std::cell::Cell;
 use std::rc::Rc;
 use vitrine_protocol::lesson::mistakes::{is_elsewhere, pictures};

@@ -4,10 +4,11 @@ use super::following::use_following;
 use super::foot::{next_lesson, onward};
 use super::steps::{option, pegs};
 use super::view::ticked;
-use crate::shell::card::Card;
-use crate::shell::lessons::LessonAct;
-use crate::shell::state::lessons::Returning;
-use crate::shell::ui::{Act, Sheet};
+use crate::state::act::Act;
+use crate::state::lessons::Returning;
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::Sheet;
+use crate::widgets::card::Card;
 use yew::prelude::*;
 
 /// How many of the steps that were done are named.

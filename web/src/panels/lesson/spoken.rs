@@ -1,5 +1,6 @@
 //! What a screen reader says when a lesson moves on: the step and its text, a reply, a ticked check, a verdict, and what comes next.
 
+use crate::shared::sentence::sentence;
 use vitrine_protocol::lesson::markdown::{Block, plain};
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, LessonPart, LessonStep, Question, Task};
@@ -10,14 +11,6 @@ use vitrine_protocol::shared::words::{amount, shortened};
 const REPLY_LEN_MAX: usize = 80;
 /// A shorter wait is over before it is spoken of, in virtual seconds.
 const WAIT_S_MIN: u64 = 2;
-
-/// The words with a capital at their beginning and a full stop at their end.
-pub fn sentence(words: &str) -> String {
-    let mut letters = words.trim().chars();
-    let first: String = letters.next().into_iter().flat_map(char::to_uppercase).collect();
-    let stop = if words.trim().ends_with(['.', '?', '!', '…']) { "" } else { "." };
-    format!("{first}{}{stop}", letters.as_str())
-}
 
 fn answer_words(question: &Question, answer: u32) -> String {
     question.answers.get(answer as usize).map(|answer| plain(&answer.words)).unwrap_or_default()

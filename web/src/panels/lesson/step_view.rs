@@ -3,8 +3,9 @@
 use super::foot::answers_form;
 use super::view::{Props, ticked};
 use super::words::Writer;
-use crate::shell::lessons::{LessonAct, learning};
-use crate::shell::ui::{Act, icon};
+use crate::state::act::Act;
+use crate::state::lessons::act::{LessonAct, learning};
+use crate::widgets::markup::icon;
 use vitrine_core::sim::scenario::{Command, Whom};
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{LessonPart, LessonStep, LineButton, Question, Task};

@@ -1,10 +1,11 @@
 //! Where the learner is among the steps, and the list that "Step 2 of 4" opens.
 
 use super::view::Props;
-use crate::shell::lessons::LessonAct;
-use crate::shell::teaching::TeachSheet;
-use crate::shell::tools::Tool;
-use crate::shell::ui::{Act, icon};
+use crate::state::act::Act;
+use crate::state::lessons::act::LessonAct;
+use crate::state::teaching::TeachSheet;
+use crate::state::tools::Tool;
+use crate::widgets::markup::icon;
 use vitrine_protocol::lesson::Learn;
 use yew::prelude::*;
 

@@ -1,9 +1,10 @@
 //! The text of a lesson on the page. Blocks become elements of the page, never HTML, and words of the glossary explain themselves.
 
 use crate::shared::glossary;
-use crate::shell::lessons::LessonAct;
-use crate::shell::tip::explained_word;
-use crate::shell::ui::{Act, Sheet};
+use crate::state::act::Act;
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::Sheet;
+use crate::widgets::tip::explained_word;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use vitrine_core::sim::Setup;

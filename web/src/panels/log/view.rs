@@ -1,7 +1,7 @@
 //! What the node logged, newest first.
 
-use crate::shell::asking::{shown, use_answer};
-use crate::shell::inspector::{Inspected, NodeProps};
+use crate::panels::pane::{Inspected, NodeProps};
+use crate::state::asking::{shown, use_answer};
 use vitrine_protocol::questions::log::LoggedLine;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

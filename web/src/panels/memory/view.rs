@@ -1,8 +1,8 @@
 //! What a node's memory is used for, and its biggest keys.
 
-use crate::shell::asking::{SLOWLY, shown, use_answer};
-use crate::shell::inspector::{Inspected, NodeProps};
-use crate::shell::table::{facts, said, table};
+use crate::panels::pane::{Inspected, NodeProps};
+use crate::state::asking::{SLOWLY, shown, use_answer};
+use crate::widgets::table::{facts, said, table};
 use vitrine_core::config::text::quote;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

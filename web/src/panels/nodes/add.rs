@@ -1,10 +1,12 @@
 //! The dialog that adds nodes to the world that runs.
 
 use super::join;
+use crate::browser::events::value_of;
 use crate::shared::snapshot::Shared;
-use crate::shell::dialog::Dialog;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, run_line, value_of};
+use crate::state::act::Act;
+use crate::state::asking::run_line;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::select::Select;
 use std::collections::BTreeSet;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::nodes::NewNode;

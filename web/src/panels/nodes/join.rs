@@ -1,6 +1,6 @@
 //! The form that chooses how new nodes join.
-use crate::shell::select::Select;
-use crate::shell::ui::value_of;
+use crate::browser::events::value_of;
+use crate::widgets::select::Select;
 use vitrine_protocol::join::Join;
 use vitrine_protocol::model::{Cluster, Login, Logins};
 use yew::prelude::*;

@@ -1,8 +1,10 @@
 //! The dialog that puts nodes into zones.
 
+use crate::browser::events::value_of;
 use crate::shared::snapshot::Shared;
-use crate::shell::dialog::Dialog;
-use crate::shell::ui::{Act, run_line, value_of};
+use crate::state::act::Act;
+use crate::state::asking::run_line;
+use crate::widgets::dialog::Dialog;
 use std::collections::BTreeMap;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::scenario::line_of;

@@ -3,7 +3,9 @@
 use crate::panels::slots::view::{SlotMap, world};
 use crate::panels::stage::zones;
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, Sheet, shard_class};
+use crate::state::act::Act;
+use crate::state::overlays::Sheet;
+use crate::widgets::markup::shard_class;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Cluster, NodeIndex, SLOTS};
 use vitrine_protocol::shared::words;

@@ -1,8 +1,8 @@
 //! Replication: the backlog with the place of each replica on it, the links, and what INFO says.
 
-use crate::shell::asking::{shown, use_answer};
-use crate::shell::inspector::{Inspected, NodeProps};
-use crate::shell::table::facts;
+use crate::panels::pane::{Inspected, NodeProps};
+use crate::state::asking::{shown, use_answer};
+use crate::widgets::table::facts;
 use vitrine_protocol::questions::replication::{Backlog, Peer, Replica};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

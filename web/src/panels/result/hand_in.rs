@@ -2,15 +2,16 @@
 
 use super::verdict::{NAME_LEN_MAX, table, use_verdict};
 use super::words::is_passed;
+use crate::browser::events::value_of;
+use crate::browser::{address, window};
 use crate::panels::invite::reach::Reach;
 use crate::panels::invite::view::{CopyButton, reach};
-use crate::shell::address;
-use crate::shell::browser::window;
-use crate::shell::dialog::Dialog;
-use crate::shell::lessons::LessonAct;
-use crate::shell::state::lessons::LessonText;
-use crate::shell::teaching::ask;
-use crate::shell::ui::{Act, value_of, with_code};
+use crate::state::act::Act;
+use crate::state::lessons::LessonText;
+use crate::state::lessons::act::LessonAct;
+use crate::state::teaching::ask;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::with_code;
 use vitrine_protocol::teach::{Heading, Teach};
 use yew::prelude::*;
 

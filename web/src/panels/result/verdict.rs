@@ -1,13 +1,14 @@
 //! What the link to a result opens: the verdict that the judge finds by playing it.
 
 use super::words::{self, Standing};
+use crate::browser::events::single_click;
+use crate::browser::{Listener, address, fetch};
 use crate::shared::snapshot::Shared;
-use crate::shell::browser::Listener;
-use crate::shell::dialog::Dialog;
-use crate::shell::lessons::path_of;
-use crate::shell::teaching::ask;
-use crate::shell::ui::{Act, icon, single_click, with_code};
-use crate::shell::{address, fetch};
+use crate::state::act::Act;
+use crate::state::lessons::path_of;
+use crate::state::teaching::ask;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::{icon, with_code};
 use std::rc::Rc;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::shared::words::shortened;

@@ -1,7 +1,7 @@
 //! Draws the form: text fields for inputs, and checkboxes for sections and optional commands.
 
-use super::form::{Field, Form, FormAct};
-use crate::shell::ui::value_of;
+use crate::browser::events::value_of;
+use crate::state::runbook::form::{Field, Form, FormAct};
 use vitrine_files::runbook::{Need, NeedKind, Section};
 use yew::prelude::*;
 

@@ -1,8 +1,6 @@
 //! "Check my runbook": the dialog with the text, and the report. The check itself is [`vitrine_files::runbook`].
 
 mod fields;
-pub mod form;
 pub mod options;
 mod report;
-pub mod state;
 pub mod view;

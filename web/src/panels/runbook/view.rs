@@ -2,15 +2,18 @@
 
 use super::fields::fields;
 use super::report::report;
-use super::state::{Runbook, RunbookAct};
-use crate::panels::share::view::ask;
+use crate::browser::events::{single_click, value_of};
+use crate::browser::file_drop::chosen;
+use crate::browser::{self, clipboard, download};
 use crate::shared::snapshot::Shared;
-use crate::shell::card::focus_when_drawn;
-use crate::shell::dialog::Dialog;
-use crate::shell::file_drop::chosen;
-use crate::shell::lessons::LessonAct;
-use crate::shell::ui::{Act, Sheet, icon, single_click, value_of, with_code};
-use crate::shell::{browser, clipboard, download};
+use crate::state::act::Act;
+use crate::state::asking::ask;
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::Sheet;
+use crate::state::runbook::{Runbook, RunbookAct};
+use crate::widgets::card::focus_when_drawn;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::{icon, with_code};
 use vitrine_files::runbook::{Pace, Progress, Report};
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, ToEngine, ToHost};

@@ -1,9 +1,10 @@
 //! The sheet that saves the cluster as files of real servers: where they shall be, and afterwards what to do with them.
 
-use crate::shell::asking::ask_once;
-use crate::shell::dialog::Dialog;
-use crate::shell::download;
-use crate::shell::ui::{Act, value_of};
+use crate::browser::download;
+use crate::browser::events::value_of;
+use crate::state::act::Act;
+use crate::state::asking::ask_once;
+use crate::widgets::dialog::Dialog;
 use vitrine_protocol::questions::share::{Archive, RealServers};
 use yew::prelude::*;
 

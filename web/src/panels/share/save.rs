@@ -1,10 +1,11 @@
 //! What of the run can be saved as a file: a button for each. It says that it is at work, and what went wrong.
 
-use super::view::{ask, open_as_lesson};
+use super::view::open_as_lesson;
+use crate::browser::download;
 use crate::panels::stage::picture;
-use crate::shell::asking::ask_once;
-use crate::shell::download;
-use crate::shell::ui::{Act, Sheet};
+use crate::state::act::Act;
+use crate::state::asking::{ask, ask_once};
+use crate::state::overlays::Sheet;
 use vitrine_protocol::questions::share::TraceLines;
 use vitrine_protocol::{Answer, ToEngine, ToHost};
 use yew::prelude::*;

@@ -1,34 +1,24 @@
 //! Giving a run away: the link and the files; and links that come in.
 
-use crate::panels::cover::dead_end::DeadEnd;
+use crate::browser::{self, address, clipboard, download};
 use crate::panels::invite::view::reach_note;
 use crate::panels::share::save::Saves;
-use crate::shell::asking::{known, use_answer};
-use crate::shell::browser;
-use crate::shell::dialog::Dialog;
-use crate::shell::lessons::{self, LessonAct};
-use crate::shell::state::lessons::{LessonText, Source};
-use crate::shell::topbar;
-use crate::shell::ui::{Act, Done, Make, Once, icon};
-use crate::shell::{address, clipboard, download};
+use crate::state::act::Act;
+use crate::state::asking::{ask, known, use_answer};
+use crate::state::dead_end::DeadEnd;
+use crate::state::lessons::act::LessonAct;
+use crate::state::lessons::{LessonText, Source, read};
+use crate::state::time_controls;
+use crate::widgets::dialog::Dialog;
+use crate::widgets::markup::icon;
 use std::cell::Cell;
 use std::rc::Rc;
 use vitrine_core::sim::scenario::FILES_LEN_MAX;
 use vitrine_protocol::questions::share::Carried;
 use vitrine_protocol::shared::words;
-use vitrine_protocol::{Answer, ToEngine, ToHost, ToWorker};
+use vitrine_protocol::{Answer, ToEngine, ToHost};
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
-
-/// Asks the worker; the answer goes to `done`.
-pub fn ask<M: Into<ToWorker>>(
-    act: &Callback<Act>,
-    make: impl FnOnce(u32) -> M + 'static,
-    done: impl FnOnce(Result<Answer, String>) + 'static,
-) {
-    let (make, done): (Make, Done) = (Box::new(move |id| make(id).into()), Box::new(done));
-    act.emit(Act::Ask(Once::new(make), Once::new(done)));
-}
 
 /// Begins another world; what is wrong is shown by the caller, and a world that begins closes the dialog.
 pub fn begin(act: &Callback<Act>, text: String, wait: bool, wrong: &Callback<String>) {
@@ -70,7 +60,7 @@ pub fn open_as_lesson(act: &Callback<Act>, generated: bool, done: Callback<Resul
         move |id| ToEngine::WriteLesson { id, generated },
         move |answer| {
             let opened = match answer {
-                Ok(Answer::Said(text)) => lessons::read(Source::Text, &text),
+                Ok(Answer::Said(text)) => read(Source::Text, &text),
                 Ok(_) => Err("The engine answered something else.".into()),
                 Err(why) => Err(why),
             };
@@ -210,7 +200,7 @@ pub fn opened(text: &AttrValue, act: &Callback<Act>) -> Html {
     if text.is_empty() {
         return Html::default();
     }
-    let play = topbar::play_pause(false, act);
+    let play = time_controls::play_pause(false, act);
     html! { <div class="opened" id="opened" role="status"><span>{ text }</span>
     <button class="btn btn--sm btn--go" id="opened-play" onclick={play}>{ icon("i-play") }{ "Play" }</button></div> }
 }

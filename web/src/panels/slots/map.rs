@@ -6,7 +6,7 @@
 
 use super::layout::{SIDE, area, between, outline, ranges};
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::shard_class;
+use crate::widgets::markup::shard_class;
 use std::cell::RefCell;
 use std::rc::Rc;
 use vitrine_protocol::model::{Cluster, SLOTS};

@@ -2,10 +2,11 @@
 
 use super::layout::{chosen, count, put, ranges};
 use super::map::Map;
+use crate::browser::events::value_of;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::{known, use_answer};
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, Done, Make, Once, value_of};
+use crate::state::act::{Act, Done, Make, Once};
+use crate::state::asking::{known, use_answer};
+use crate::widgets::select::Select;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use vitrine_core::sim::fault::Action;
@@ -202,10 +203,10 @@ pub fn world(c: &Cluster) -> String {
 pub fn window(cluster: Shared<Cluster>, playing: bool, beat: u64, act: &Callback<Act>) -> Html {
     let key = world(&cluster);
     html! {
-        <crate::shell::dialog::Dialog title="Slot map" class="slots__win" close={act.reform(|()| Act::Slots(false))}>
+        <crate::widgets::dialog::Dialog title="Slot map" class="slots__win" close={act.reform(|()| Act::Slots(false))}>
             <SlotMap {key} {cluster} {playing} {beat} act={act.clone()} />
             <p class="empty">{ "Colour shows the owner. The stronger the colour, the more keys. Hatched slots are moving." }</p>
-        </crate::shell::dialog::Dialog>
+        </crate::widgets::dialog::Dialog>
     }
 }
 

@@ -4,4 +4,3 @@
 
 mod cue;
 pub mod view;
-pub mod window;

@@ -1,15 +1,16 @@
 //! What the speaker's window shows.
 
 use super::cue;
-use super::window::{Heard, SpeakerWindow};
+use crate::browser::speaker_window::{Heard, SpeakerWindow};
+use crate::browser::wall_ms;
 use crate::panels::lesson::following::following;
 use crate::panels::lesson::list::use_groups;
 use crate::panels::lesson::view::beginning;
 use crate::panels::lesson::words::{Writer, label};
-use crate::shell::browser::wall_ms;
-use crate::shell::lessons::{LessonAct, Shown};
-use crate::shell::state::lessons::LessonText;
-use crate::shell::ui::{Act, with_code};
+use crate::state::act::Act;
+use crate::state::lessons::act::LessonAct;
+use crate::state::lessons::{LessonText, Shown};
+use crate::widgets::markup::with_code;
 use vitrine_protocol::lesson::TaskState;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{LessonPart, LessonStep, Task};

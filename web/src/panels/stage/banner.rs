@@ -1,8 +1,9 @@
 //! What lies over the stage: a remark, and the end of the engine.
 
 use super::Props;
-use crate::shell::notice;
-use crate::shell::ui::{Act, icon};
+use crate::state::act::Act;
+use crate::widgets::markup::icon;
+use crate::widgets::notice;
 use yew::prelude::*;
 
 /// A remark, or that the engine does not answer.

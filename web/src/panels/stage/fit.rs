@@ -28,7 +28,7 @@ extern "C" {
 
 /// The stage's element.
 pub fn stage() -> Option<Element> {
-    crate::shell::browser::document().query_selector(".stage").ok()?
+    crate::browser::document().query_selector(".stage").ok()?
 }
 
 /// The width and height of the stage in pixels. A hidden stage keeps the size that it had.
@@ -43,7 +43,7 @@ pub fn use_box_of(css: &'static str) -> (f64, f64) {
     let size = use_state_eq(|| (800.0, 576.0));
     let setter = size.setter();
     use_effect_with((), move |()| {
-        let part = move || crate::shell::browser::document().query_selector(css).ok().flatten();
+        let part = move || crate::browser::document().query_selector(css).ok().flatten();
         let measure = move || {
             if let Some(part) = part().filter(|part| part.client_height() > 0) {
                 setter.set((f64::from(part.client_width()), f64::from(part.client_height())));

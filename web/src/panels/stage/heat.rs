@@ -6,11 +6,15 @@
 use super::heat_marks::{cross, marks, outline, square};
 use super::heat_scale::HeatScale;
 use super::{press, zoom};
+use crate::browser::events::value_of;
+use crate::browser::focus::focus;
 use crate::panels::faults::menu;
 use crate::panels::stage::heat_layout::{ArrowKey, Cell, FIELD, Metric, bars, cells, label, neighbour};
 use crate::panels::stage::viewport::View;
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, Armed, MenuTarget, focus, value_of};
+use crate::state::act::Act;
+use crate::state::armed::Armed;
+use crate::state::overlays::MenuTarget;
 use std::fmt::Write;
 use vitrine_protocol::model::{Cluster, DENSITY_PARTS, NodeIndex, Process};
 use wasm_bindgen::JsCast;
@@ -190,7 +194,7 @@ fn slots(c: &Cluster, act: &Callback<Act>) -> Html {
     let shows = act.reform(|_| Act::Slots(true));
     html! {
         <g class="opens" onclick={act.reform(|_: MouseEvent| Act::Slots(true))}>
-            <g role="button" tabindex="0" aria-label="Slot map" onkeydown={crate::shell::ui::pressed(shows)}>
+            <g role="button" tabindex="0" aria-label="Slot map" onkeydown={crate::browser::events::pressed(shows)}>
                 <title>{ "Slot map" }</title>
                 <rect class="hs-hit" x={left.to_string()} y="48" width={width.to_string()} height="38" /></g>
             <path class="hs" d={there} /><path class="hs-gap" d={gone} />

@@ -2,11 +2,12 @@
 
 use crate::panels::faults::menu;
 use crate::panels::stage::clients::PlacedClients;
-use crate::panels::stage::packets::Mark;
 use crate::panels::stage::ring::DIAL_RAISED;
 use crate::shared::geometry::{Layout, Point};
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, MenuTarget};
+use crate::state::act::Act;
+use crate::state::overlays::MenuTarget;
+use crate::state::packets::marks::Mark;
 use vitrine_protocol::model::{Kind, NodeIndex, Traffic};
 use yew::prelude::*;
 

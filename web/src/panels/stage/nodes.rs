@@ -3,11 +3,15 @@
 use super::sentinel::eye;
 use super::shown::{Detail, Shown};
 use super::{glyph, labels, large, links};
+use crate::browser::focus::focus;
 use crate::panels::faults::menu;
 use crate::shared::geometry::{Form, Layout, PlacedLabel, Seat, Size};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, Armed, MenuTarget, focus, shard_class};
+use crate::state::act::Act;
+use crate::state::armed::Armed;
+use crate::state::overlays::MenuTarget;
+use crate::widgets::markup::shard_class;
 use vitrine_protocol::model::{Candidate, Cluster, NodeIndex, Process};
 use vitrine_protocol::questions::stage::KeyPlaces;
 use yew::prelude::*;

@@ -1,7 +1,7 @@
 //! A partition: a straight hatched wall with a handle that heals it.
 
 use crate::shared::geometry::{Form, Layout, WALL_WIDTH};
-use crate::shell::ui::Act;
+use crate::state::act::Act;
 use vitrine_protocol::model::Cluster;
 use vitrine_protocol::shared::words::amount;
 use yew::prelude::*;
@@ -33,7 +33,7 @@ pub fn view(c: &Cluster, l: &Layout, act: &Callback<Act>) -> Html {
         let act = act.clone();
         move |()| act.emit(Act::Line(ends.clone()))
     });
-    let key = crate::shell::ui::pressed(heal.reform(|_| ()));
+    let key = crate::browser::events::pressed(heal.reform(|_| ()));
     let heal = heal.reform(|_: MouseEvent| ());
     let mid = x + WALL_WIDTH / 2.0;
     let (top, low) = l.wall_y;

@@ -3,7 +3,7 @@
 //! The page's look is in its stylesheet, with variables for the theme. A viewer has neither, so each element gets what the browser has
 //! computed for it, as attributes. What the drawing refers to (patterns, icons) comes along.
 
-use crate::shell::browser::{describe, document, window};
+use crate::browser::{describe, document, window};
 use std::collections::BTreeSet;
 use wasm_bindgen::prelude::*;
 use web_sys::{CssStyleDeclaration, Element};

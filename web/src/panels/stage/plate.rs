@@ -2,9 +2,9 @@
 
 use super::viewport::View;
 use super::{fit, glyph};
+use crate::browser::{Listener, window};
 use crate::shared::snapshot::Shared;
-use crate::shell::browser::{Listener, window};
-use crate::shell::ui::Act;
+use crate::state::act::Act;
 use vitrine_protocol::model::{Cluster, LinkState, NodeIndex, Process};
 use vitrine_protocol::shared::words;
 use wasm_bindgen::prelude::*;
@@ -112,7 +112,7 @@ pub fn Plate(props: &Props) -> Html {
     use_effect_with((size, facts.clone(), seats), move |_| {
         element.cast::<HtmlElement>().and_then(|plate| place(&plate));
     });
-    crate::shell::dialog::use_focus_back(".plate");
+    crate::widgets::dialog::use_focus_back(".plate");
     use_effect_with((), move |()| {
         let elsewhere = move |e: Event| {
             let target = e.target_dyn_into::<Element>();

@@ -4,7 +4,8 @@
 use super::zoom;
 use crate::panels::stage::viewport::View;
 use crate::shared::geometry::Point;
-use crate::shell::ui::{Act, MenuTarget};
+use crate::state::act::Act;
+use crate::state::overlays::MenuTarget;
 use vitrine_protocol::model::NodeIndex;
 use wasm_bindgen::JsCast;
 use wasm_bindgen::closure::Closure;
@@ -43,7 +44,7 @@ pub fn node_of(element: Option<web_sys::Element>) -> Option<NodeIndex> {
 
 fn stop(timer: Option<i32>) {
     if let Some(timer) = timer {
-        crate::shell::browser::window().clear_timeout_with_handle(timer);
+        crate::browser::window().clear_timeout_with_handle(timer);
     }
 }
 
@@ -72,7 +73,7 @@ pub fn use_press(act: &Callback<Act>, view: View, let_go: Callback<(NodeIndex, P
                         act.emit(Act::Menu(MenuTarget::Node(node), x, y));
                     }
                 });
-                let window = crate::shell::browser::window();
+                let window = crate::browser::window();
                 let call = opens.as_ref().unchecked_ref();
                 let timer = window.set_timeout_with_callback_and_timeout_and_arguments_0(call, HELD_MS);
                 *held.borrow_mut() = Some(opens);
@@ -106,7 +107,7 @@ pub fn use_press(act: &Callback<Act>, view: View, let_go: Callback<(NodeIndex, P
             stop(timer);
             let (x, y) = (e.client_x(), e.client_y());
             // A finger's events all go to where it was put down.
-            let over = crate::shell::browser::document().element_from_point(x as f32, y as f32);
+            let over = crate::browser::document().element_from_point(x as f32, y as f32);
             match (node_of(over), zoom::point_at(&e, view)) {
                 (Some(to), _) if to != from => act.emit(Act::Menu(MenuTarget::Link(from, to), x, y)),
                 (None, Some(at)) => let_go.emit((from, at)),

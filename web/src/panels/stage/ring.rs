@@ -2,7 +2,7 @@
 
 use crate::shared::geometry::{Layout, Point, arc_path, slot_angle};
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::shard_class;
+use crate::widgets::markup::shard_class;
 use std::rc::Rc;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Claim, Cluster, DENSITY_PARTS, NodeIndex, SLOTS};

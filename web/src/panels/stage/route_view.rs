@@ -1,7 +1,7 @@
 //! The last command in the middle of the ring, with an arrow to each node that it was sent to.
 
-use crate::panels::stage::command_route::{CommandEnd, Route, Stop};
 use crate::shared::geometry::{Form, Layout, Point, Seat};
+use crate::state::terminals::command_route::{CommandEnd, Route, Stop};
 use vitrine_protocol::model::Cluster;
 use vitrine_protocol::shared::words;
 use yew::prelude::*;

@@ -8,7 +8,7 @@ use super::ring::densities;
 use super::shown::names;
 use crate::shared::geometry::Layout;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::{known, use_answer};
+use crate::state::asking::{known, use_answer};
 use std::rc::Rc;
 use vitrine_protocol::questions::slots::MovingRange;
 use vitrine_protocol::questions::stage::KeyPlaces;

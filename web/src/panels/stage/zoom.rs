@@ -3,7 +3,7 @@
 
 use crate::panels::stage::viewport::{View, Zoom, share_of};
 use crate::shared::geometry::Point;
-use crate::shell::ui::icon;
+use crate::widgets::markup::icon;
 use wasm_bindgen::JsCast;
 use yew::prelude::*;
 

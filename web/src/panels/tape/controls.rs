@@ -1,12 +1,13 @@
 //! What the visitor does with the tape: wheel zooms at the pointer, drag or swipe pans, and on the ruler the pointer takes the head along. The
 //! world goes where the head is: one travel at a time, the latest wish next.
 
-use crate::panels::tape::history::{Mark, Tape};
 use crate::panels::tape::lane_view::mark_key;
 use crate::panels::tape::scale::{Extent, Scale, Window};
 use crate::panels::tape::view::Props;
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::{Act, run_line};
+use crate::state::act::Act;
+use crate::state::asking::run_line;
+use crate::state::tape::history::{Mark, Tape};
 use std::cell::RefCell;
 use std::rc::Rc;
 use vitrine_protocol::model::NodeIndex;

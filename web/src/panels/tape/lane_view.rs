@@ -1,7 +1,7 @@
 //! How a line of the tape is drawn: a node's states as segments, and the marks on them.
 
-use crate::panels::faults::ROWS;
-use crate::panels::tape::history::{Lane, Mark};
+use crate::state::faults::ROWS;
+use crate::state::tape::history::{Lane, Mark};
 use vitrine_protocol::model::{LaneState, TapeMark};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
@@ -12,12 +12,11 @@ const SIDE_BY_SIDE_MAX: f64 = 5.0;
 /// How much of the plot's width the head's flag takes, in percent. The plot is not measured, which would cost a layout of the
 /// page for every frame: its width follows from the window's, as shell/frame.css has it.
 pub fn flag_percent() -> f64 {
-    let window =
-        crate::shell::browser::window().inner_width().ok().and_then(|w| w.as_f64()).unwrap_or(1440.0);
-    let root = crate::shell::browser::document().document_element();
+    let window = crate::browser::window().inner_width().ok().and_then(|w| w.as_f64()).unwrap_or(1440.0);
+    let root = crate::browser::document().document_element();
     let large = root.is_some_and(|root| root.has_attribute("data-large"));
     let (plot, flag) = match window {
-        _ if crate::shell::media::matches(crate::shell::media::FLAT) => (window * 0.52 - 74.0, 100.0),
+        _ if crate::browser::media::matches(crate::browser::media::FLAT) => (window * 0.52 - 74.0, 100.0),
         ..900.0 => (window - 74.0, 100.0),
         ..1280.0 => (window - 414.0, 100.0),
         ..1800.0 => (window - 554.0, 100.0),

@@ -1,7 +1,6 @@
 //! The tape: what happened when, and the way back to it.
 
 pub mod controls;
-pub mod history;
 pub mod lane_view;
 pub mod rows;
 pub mod scale;

@@ -1,6 +1,6 @@
 //! Which lines the tape has: one for each node, or of a crowd one for each shard or for several.
 
-use crate::panels::tape::history::{Lane, Tape, merged};
+use crate::state::tape::history::{Lane, Tape, merged};
 use std::borrow::Cow;
 use vitrine_protocol::model::{Node, by_shard};
 use vitrine_protocol::shared::words;

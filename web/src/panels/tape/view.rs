@@ -4,16 +4,18 @@
 pub use crate::panels::tape::lane_view::{marks, segments};
 pub use crate::panels::tape::rows::{crowd, rows};
 
+use crate::browser::events::value_of;
 use crate::panels::share::view::opened;
 use crate::panels::tape::controls::{Controls, use_controls};
-use crate::panels::tape::history::{Lane, Mark, Tape};
 use crate::panels::tape::lane_view::flag_percent;
 use crate::panels::tape::rows::TapeRow;
 use crate::panels::tape::scale::{Fork, Ruler, Window, where_in_run};
-use crate::panels::why::view::About;
 use crate::shared::snapshot::Shared;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, icon, shard_class, value_of};
+use crate::state::act::Act;
+use crate::state::tape::history::{Lane, Mark, Tape};
+use crate::state::why::About;
+use crate::widgets::markup::{icon, shard_class};
+use crate::widgets::select::Select;
 use std::rc::Rc;
 use vitrine_protocol::model::{Cluster, NodeIndex, Time};
 use vitrine_protocol::shared::words;
@@ -37,7 +39,7 @@ pub struct Props {
 
 #[component]
 pub fn TapeView(props: &Props) -> Html {
-    let edge = crate::shell::dock::use_edge();
+    let edge = crate::widgets::dock::use_edge();
     let controls = use_controls(props);
     let head_us = controls.head_us();
     let ruler = Ruler::new(&controls.scale, head_us, &props.time, flag_percent());

@@ -4,11 +4,13 @@ pub mod prompt;
 pub mod scrollback;
 
 use crate::panels::terminal::prompt::Prompt;
-use crate::panels::terminal::scrollback::{Flood, Newest};
+use crate::panels::terminal::scrollback::Newest;
 use crate::shared::snapshot::Shared;
-use crate::shell::state::terminals::TermTab;
-use crate::shell::tools::Tool;
-use crate::shell::ui::{Act, Done, Make, Once, icon};
+use crate::state::act::{Act, Done, Make, Once};
+use crate::state::terminals::TermTab;
+use crate::state::terminals::scrollback::Flood;
+use crate::state::tools::Tool;
+use crate::widgets::markup::icon;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use vitrine_protocol::model::crowd;
@@ -134,9 +136,9 @@ pub fn Terminal(props: &Props) -> Html {
         let (act, tabs) = (act.clone(), tabs.clone());
         let at = tabs.iter().position(|&tab| tab == n).unwrap_or(0);
         Callback::from(move |e: KeyboardEvent| {
-            if let Some(to) = crate::shell::ui::tab_key(&e, at, tabs.len()).map(|at| tabs[at]) {
+            if let Some(to) = crate::browser::events::tab_key(&e, at, tabs.len()).map(|at| tabs[at]) {
                 act.emit(Act::TermTab(to));
-                crate::shell::ui::focus(&format!("term-tab-{to}"));
+                crate::browser::focus::focus(&format!("term-tab-{to}"));
             }
         })
     };
@@ -149,10 +151,10 @@ pub fn Terminal(props: &Props) -> Html {
     let refocus = {
         let input = input.clone();
         Callback::from(move |_: MouseEvent| {
-            let selected = js_sys::Reflect::get(&crate::shell::browser::window(), &"getSelection".into())
+            let selected = js_sys::Reflect::get(&crate::browser::window(), &"getSelection".into())
                 .ok()
                 .and_then(|f| f.dyn_into::<js_sys::Function>().ok())
-                .and_then(|f| f.call0(&crate::shell::browser::window()).ok())
+                .and_then(|f| f.call0(&crate::browser::window()).ok())
                 .and_then(|s| js_sys::Reflect::get(&s, &"isCollapsed".into()).ok())
                 .and_then(|v| v.as_bool());
             if selected == Some(true)
@@ -182,7 +184,7 @@ pub fn Terminal(props: &Props) -> Html {
                 if tab.entries.is_empty() {
                     <div><span class="note-t">{ about(n, &props.cluster) }</span></div>
                 }
-                if let Some(lines) = flood { <Newest {lines} /> } else { { tab.entries.view(&risk) } }
+                if let Some(lines) = flood { <Newest {lines} /> } else { { scrollback::view(&tab.entries, &risk) } }
             </div></div>
             <Prompt tab={n} {prompt} busy={tab.busy} enabled={props.enabled} history={tab.history.clone()} field={input}
                 act={act.clone()} />

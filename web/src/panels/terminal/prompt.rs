@@ -5,8 +5,9 @@
 //! could come next; an answer to an older line is thrown away.
 
 use super::paste;
-use crate::shell::browser::{Listener, document};
-use crate::shell::ui::{Act, Done, Make, Once, focus};
+use crate::browser::focus::focus;
+use crate::browser::{Listener, document};
+use crate::state::act::{Act, Done, Make, Once};
 use std::cell::RefCell;
 use std::rc::Rc;
 use vitrine_protocol::{Answer, Candidate, Completion, INTERRUPT, Syntax, ToEngine};

@@ -1,22 +1,16 @@
 //! Why something is so: the answer, then what led to it as a nested list, beside the stage. Every instant in it can be gone to, and the list stays.
 
+use crate::browser::events::value_of;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::use_answer;
-use crate::shell::dialog::use_focus_back;
-use crate::shell::ui::{Act, icon, value_of, with_code};
-use vitrine_protocol::model::{Cluster, NodeIndex, Process, TapeMark, Watchers};
+use crate::state::act::Act;
+use crate::state::asking::use_answer;
+use crate::state::why::About;
+use crate::widgets::dialog::use_focus_back;
+use crate::widgets::markup::{icon, with_code};
+use vitrine_protocol::model::{Cluster, NodeIndex};
 use vitrine_protocol::questions::why::{Because, Cause, Fact, Why};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
-
-/// What is asked.
-#[derive(Clone, Debug, PartialEq)]
-pub struct About {
-    pub fact: Fact,
-    pub node: NodeIndex,
-    /// For a mark of the tape, its instant and its text.
-    pub mark: Option<(u64, String)>,
-}
 
 /// What can be asked of a node now: the value of its choice, and its name.
 const FACTS: [(Fact, &str, &str); 6] = [
@@ -36,41 +30,6 @@ fn fits(fact: Fact, cluster: &Cluster, index: NodeIndex) -> bool {
     }
 }
 
-impl About {
-    /// What is most worth asking of a node now.
-    pub fn node(cluster: &Cluster, index: NodeIndex) -> About {
-        use vitrine_protocol::model::Belief;
-        let at = usize::from(index);
-        let suspected =
-            cluster.beliefs.of(at).any(|(_, belief)| matches!(belief, Belief::Pfail | Belief::Fail));
-        let is_missed = |all: Watchers| {
-            all.all.iter().any(|(_, watch)| watch.master == Some(index) && watch.silent_tenths > 0)
-        };
-        let fact = match cluster.nodes.get(at) {
-            _ if Watchers::of(cluster).is_some_and(is_missed) => Fact::Failing,
-            Some(n) if !matches!(n.process, Process::Up | Process::Loading) => Fact::Process,
-            Some(n) if n.is_sentinel() => Fact::Failover,
-            _ if suspected => Fact::Failing,
-            Some(n) if !n.cluster_ok && !n.id.is_empty() => Fact::State,
-            _ => Fact::Role,
-        };
-        About { fact, node: index, mark: None }
-    }
-
-    /// The question that a mark of the tape raises; none for what was done from outside.
-    pub fn mark(node: Option<NodeIndex>, mark: &crate::panels::tape::history::Mark) -> Option<About> {
-        let fact = match mark.mark {
-            TapeMark::Fail => Fact::Failing,
-            TapeMark::Up | TapeMark::DownRole => Fact::Role,
-            TapeMark::Ballot | TapeMark::Vote => Fact::Vote,
-            TapeMark::Elected | TapeMark::GaveUp => Fact::Failover,
-            TapeMark::Restart => Fact::Process,
-            _ => return None,
-        };
-        Some(About { fact, node: node?, mark: Some((mark.at_us, mark.text.clone())) })
-    }
-}
-
 #[derive(PartialEq, Properties)]
 pub struct Props {
     pub about: About,
@@ -81,7 +40,7 @@ pub struct Props {
 #[component]
 pub fn WhyView(props: &Props) -> Html {
     use_focus_back(".why");
-    use_effect_with((), |()| crate::shell::ui::focus("why"));
+    use_effect_with((), |()| crate::browser::focus::focus("why"));
     let act = &props.act;
     let about = props.about.clone();
     let name = props.cluster.nodes.get(usize::from(about.node)).map_or("", |n| &n.name).to_owned();

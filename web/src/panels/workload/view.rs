@@ -1,10 +1,12 @@
 //! Workloads: a form that makes a `workload` line and shows it before it is run, and what those that run come to.
 
 use super::form::{FIELDS, Field, Form, PASSWORD, PRESETS, stop};
+use crate::browser::events::value_of;
+use crate::browser::focus::focus;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::{known, use_answer};
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, focus, run_line, value_of};
+use crate::state::act::Act;
+use crate::state::asking::{known, run_line, use_answer};
+use crate::widgets::select::Select;
 use std::collections::BTreeMap;
 use vitrine_protocol::model::{Cluster, Login};
 use vitrine_protocol::questions::workload::{State, Workload};

@@ -1,10 +1,12 @@
 //! What a row takes, to be changed before it is done. The line that will run is shown, and what the engine thinks of it.
 
-use crate::panels::faults::{On, Row, Subject, Takes};
+use crate::browser::events::value_of;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::use_answer;
-use crate::shell::select::Select;
-use crate::shell::ui::{Act, icon, value_of};
+use crate::state::act::Act;
+use crate::state::asking::use_answer;
+use crate::state::faults::{On, Row, Subject, Takes};
+use crate::widgets::markup::icon;
+use crate::widgets::select::Select;
 use std::collections::BTreeMap;
 use vitrine_protocol::faults::{name_in_line, quote};
 use vitrine_protocol::model::{Boot, Cluster};

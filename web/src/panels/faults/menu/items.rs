@@ -1,13 +1,14 @@
 //! What a menu offers: for a node, a link, the clients of a workload, or a message.
 
-use crate::panels::faults;
-use crate::panels::faults::{Family, On, ROWS, Row, Subject, name_of, rows_of};
-use crate::panels::ledger::view::Tab;
 use crate::panels::messages::view::{arrival, sentence};
 use crate::panels::stage::client_cards::Client;
 use crate::panels::stage::wall;
 use crate::panels::stage::zones::words::title;
-use crate::shell::ui::{Act, MenuTarget, Sheet};
+use crate::state::act::Act;
+use crate::state::faults;
+use crate::state::faults::{Family, On, ROWS, Row, Subject, name_of, rows_of};
+use crate::state::overlays::{MenuTarget, Sheet};
+use crate::state::tray::Tab;
 use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use vitrine_protocol::model::{ActiveFault, Belief, Boot, Cluster, LinkState, Node, NodeIndex, Process};
 use vitrine_protocol::questions::messages::Message;

@@ -1,18 +1,20 @@
 //! The menu of a node, a link, a workload's clients or a message: everything that can happen
 //! to it now. On a phone it is a sheet at the bottom.
 //!
-//! What it offers is made of the rows of [`crate::panels::faults`] ([`items`]). Every entry carries the line that it runs; what an entry
+//! What it offers is made of the rows of [`crate::state::faults`] ([`items`]). Every entry carries the line that it runs; what an entry
 //! takes stands at its right edge and is changed in a small form ([`form`]) before it is done.
 
 pub mod form;
 pub mod items;
 
-use super::Row;
 use crate::panels::faults::menu::items::{Looked, MenuItem, Sub, Todo};
 use crate::panels::stage::client_cards::Client;
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::{known, use_answer};
-use crate::shell::ui::{Act, MenuTarget, icon};
+use crate::state::act::Act;
+use crate::state::asking::{known, use_answer};
+use crate::state::faults::Row;
+use crate::state::overlays::MenuTarget;
+use crate::widgets::markup::icon;
 use vitrine_protocol::model::{Boot, Cluster};
 use vitrine_protocol::questions::messages::UnderWay;
 use vitrine_protocol::questions::stage::Around;
@@ -49,7 +51,7 @@ pub fn by_pointer(act: &Callback<Act>, target: MenuTarget) -> Callback<MouseEven
 
 /// What opens it beside what has the focus: Enter or the space bar on something that is drawn and acts as a button.
 pub fn by_key(act: &Callback<Act>, target: MenuTarget) -> Callback<KeyboardEvent> {
-    crate::shell::ui::pressed(act.reform(move |on: Option<web_sys::EventTarget>| {
+    crate::browser::events::pressed(act.reform(move |on: Option<web_sys::EventTarget>| {
         let (x, y) = beside(on);
         Act::Menu(target, x, y)
     }))
@@ -62,7 +64,7 @@ type Beside = (Sub, i32, i32, i32);
 /// entry, or on itself if it has none.
 pub fn settle(menu: &NodeRef, x: f64, y: f64, left_of: f64) {
     let Some(menu) = menu.cast::<web_sys::HtmlElement>() else { return };
-    let window = crate::shell::browser::window();
+    let window = crate::browser::window();
     let size = |v: Result<wasm_bindgen::JsValue, _>| v.ok().and_then(|v| v.as_f64()).unwrap_or(800.0);
     let (w, h) = (size(window.inner_width()), size(window.inner_height()));
     let wide = f64::from(menu.offset_width());
@@ -75,13 +77,13 @@ pub fn settle(menu: &NodeRef, x: f64, y: f64, left_of: f64) {
         let _ = js_sys::Reflect::set(&style, &"top".into(), &format!("{top}px").into());
     }
     let first = menu.query_selector(".mi, input, select, textarea, [type=submit]").ok().flatten();
-    crate::shell::ui::focus_on(first.as_ref().unwrap_or(&menu));
+    crate::browser::focus::focus_on(first.as_ref().unwrap_or(&menu));
 }
 
 /// The button of the node that a menu is about: to press a node's name or its labels gives nothing the focus.
 fn button_of(target: MenuTarget) -> Option<web_sys::Element> {
     let (MenuTarget::Node(node) | MenuTarget::Link(node, _)) = target else { return None };
-    crate::shell::browser::document().query_selector(&format!("[data-node='{node}'][tabindex]")).ok()?
+    crate::browser::document().query_selector(&format!("[data-node='{node}'][tabindex]")).ok()?
 }
 
 #[component]
@@ -92,11 +94,10 @@ pub fn Menu(props: &Props) -> Html {
     let form = use_state(|| None::<&'static Row>);
     let target = props.target;
     use_effect_with((), move |()| {
-        let nothing =
-            crate::shell::browser::document().active_element().is_none_or(|e| e.tag_name() == "BODY");
-        button_of(target).filter(|_| nothing).iter().for_each(crate::shell::ui::focus_on);
+        let nothing = crate::browser::document().active_element().is_none_or(|e| e.tag_name() == "BODY");
+        button_of(target).filter(|_| nothing).iter().for_each(crate::browser::focus::focus_on);
     });
-    crate::shell::dialog::use_focus_back(".menu");
+    crate::widgets::dialog::use_focus_back(".menu");
     {
         let beside_it = beside_it.clone();
         use_effect_with(*sub, move |sub| {
@@ -179,8 +180,8 @@ pub fn Menu(props: &Props) -> Html {
 fn focus_hovered(e: MouseEvent) {
     let over = e.target().and_then(|t| t.dyn_into::<web_sys::Element>().ok());
     let Some(over) = over.and_then(|e| e.closest(".mi").ok().flatten()) else { return };
-    if crate::shell::browser::document().active_element().as_ref() != Some(&over) {
-        crate::shell::ui::focus_on(&over);
+    if crate::browser::document().active_element().as_ref() != Some(&over) {
+        crate::browser::focus::focus_on(&over);
     }
 }
 
@@ -280,7 +281,7 @@ fn keys(
     let (menu, act) = (menu.clone(), act.clone());
     Callback::from(move |e: KeyboardEvent| {
         let Some(menu) = menu.cast::<web_sys::Element>() else { return };
-        let Some(active) = crate::shell::browser::document().active_element() else { return };
+        let Some(active) = crate::browser::document().active_element() else { return };
         match e.key().as_str() {
             "Tab" => {
                 e.prevent_default();
@@ -290,12 +291,12 @@ fn keys(
                 if let Some(sub) = &sub {
                     e.prevent_default();
                     sub.set(None);
-                    let opener = crate::shell::browser::document()
+                    let opener = crate::browser::document()
                         .query_selector("#menu [aria-expanded=true]")
                         .ok()
                         .flatten();
                     if let Some(opener) = opener {
-                        crate::shell::ui::focus_on(&opener);
+                        crate::browser::focus::focus_on(&opener);
                     }
                 }
             }
@@ -317,8 +318,8 @@ fn keys(
                 let entries: Vec<web_sys::Element> =
                     (0..list.length()).filter_map(|i| list.item(i)?.dyn_into().ok()).collect();
                 let at = entries.iter().position(|entry| *entry == active).unwrap_or(0);
-                if let Some(to) = crate::shell::ui::tab_key(&e, at, entries.len()) {
-                    crate::shell::ui::focus_on(&entries[to]);
+                if let Some(to) = crate::browser::events::tab_key(&e, at, entries.len()) {
+                    crate::browser::focus::focus_on(&entries[to]);
                 }
             }
         }

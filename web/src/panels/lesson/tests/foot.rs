@@ -2,7 +2,7 @@
 
 use crate::panels::lesson::following::following;
 use crate::panels::lesson::spoken::{hints, news};
-use crate::shell::tools::Tool;
+use crate::state::tools::Tool;
 use std::rc::Rc;
 use vitrine_core::sim::setup::Setup;
 use vitrine_protocol::lesson::course::groups;

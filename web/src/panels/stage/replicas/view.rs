@@ -8,7 +8,7 @@ use crate::panels::stage::shown::{Detail, Shown};
 use crate::panels::stage::{Props, links, route_view};
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
-use crate::shell::ui::shard_class;
+use crate::widgets::markup::shard_class;
 use vitrine_protocol::model::{NodeIndex, Process};
 use vitrine_protocol::questions::stage::replicas::Line;
 use vitrine_protocol::shared::words::{amount, bytes, thousands};

@@ -17,8 +17,9 @@ use super::{
 };
 use crate::shared::geometry::{Form, Layout, Point, Seat, Size};
 use crate::shared::snapshot::Shared;
-use crate::shell::asking::{known, use_answer};
-use crate::shell::ui::{Act, with_code};
+use crate::state::act::Act;
+use crate::state::asking::{known, use_answer};
+use crate::widgets::markup::with_code;
 use draw::Line;
 use std::rc::Rc;
 use vitrine_protocol::lesson::text::Task;

@@ -4,7 +4,7 @@
 use super::layout::EYE_SHAPE;
 use crate::panels::stage::scene::draw;
 use crate::shared::geometry::{Point, Seat};
-use crate::shell::ui::shard_class;
+use crate::widgets::markup::shard_class;
 use vitrine_protocol::model::{Cluster, Verdict};
 use yew::prelude::*;
 

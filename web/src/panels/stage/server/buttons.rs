@@ -1,6 +1,6 @@
 //! The two buttons that preview a kill and a power cut: while one is pointed at or has the keyboard's focus, or after it was pressed.
 
-use crate::shell::ui::icon;
+use crate::widgets::markup::icon;
 use vitrine_protocol::model::Cluster;
 use vitrine_protocol::questions::stage::server::Stop;
 use web_sys::Element;

@@ -1,0 +1,41 @@
+//! Putting a text on the clipboard. `navigator.clipboard` exists in a secure context alone (https, or this machine); over plain http the
+//! older way by a selection works.
+
+use crate::browser::{document, window};
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+
+/// Copies a text; `done` learns whether the browser allowed it.
+pub fn copy(text: &str, done: impl FnOnce(bool) + 'static) {
+    let clipboard = js_sys::Reflect::get(&window().navigator(), &"clipboard".into()).ok();
+    let Some(clipboard) = clipboard.filter(JsValue::is_object) else {
+        return done(copy_selection(text).unwrap_or(false));
+    };
+    let clipboard: web_sys::Clipboard = clipboard.unchecked_into();
+    let (written, text) = (clipboard.write_text(text), text.to_owned());
+    spawn_local(async move {
+        let written = JsFuture::from(written).await.is_ok();
+        done(written || copy_selection(&text).unwrap_or(false));
+    });
+}
+
+fn copy_selection(text: &str) -> Option<bool> {
+    let document = document();
+    let field: web_sys::HtmlTextAreaElement = document.create_element("textarea").ok()?.dyn_into().ok()?;
+    field.set_value(text);
+    field.set_class_name("sr");
+    // Into the dialog that is open, if there is one: what is behind it cannot be selected.
+    let focused = document.active_element();
+    let place = focused
+        .as_ref()
+        .and_then(|e| e.closest("[role=dialog]").ok()?)
+        .or_else(|| document.body().map(Into::into))?;
+    place.append_child(&field).ok()?;
+    field.select();
+    let copied = document.dyn_ref::<web_sys::HtmlDocument>()?.exec_command("copy").unwrap_or(false);
+    field.remove();
+    if let Some(focused) = focused {
+        crate::browser::focus::focus_on(&focused);
+    }
+    Some(copied)
+}

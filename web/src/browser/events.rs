@@ -1,0 +1,44 @@
+//! Helpers for input, keyboard and mouse events.
+
+use yew::prelude::*;
+
+/// What a field or a list has as its value when it says that it changed.
+pub fn value_of(event: &web_sys::Event) -> String {
+    let value = event.target().and_then(|t| js_sys::Reflect::get(&t, &"value".into()).ok());
+    value.and_then(|v| v.as_string()).unwrap_or_default()
+}
+
+/// Enter or the space bar on something that is drawn and acts as a button, which is handed on.
+pub fn pressed(then: Callback<Option<web_sys::EventTarget>>) -> Callback<KeyboardEvent> {
+    Callback::from(move |e: KeyboardEvent| {
+        if e.key() == "Enter" || e.key() == " " {
+            e.prevent_default();
+            then.emit(e.target());
+        }
+    })
+}
+
+/// Moves the focus along a row of tabs as the ARIA pattern wants: arrows, Home and End. Gives the tab to choose.
+pub fn tab_key(event: &web_sys::KeyboardEvent, at: usize, of: usize) -> Option<usize> {
+    if of == 0 {
+        return None;
+    }
+    let to = match event.key().as_str() {
+        "ArrowRight" | "ArrowDown" => (at + 1) % of,
+        "ArrowLeft" | "ArrowUp" => (at + of - 1) % of,
+        "Home" => 0,
+        "End" => of - 1,
+        _ => return None,
+    };
+    event.prevent_default();
+    Some(to)
+}
+
+/// A click that is not the second half of a double click, which would land on whatever the first half has brought up.
+pub fn single_click(then: Callback<()>) -> Callback<MouseEvent> {
+    Callback::from(move |event: MouseEvent| {
+        if event.detail() <= 1 {
+            then.emit(());
+        }
+    })
+}

@@ -1,0 +1,57 @@
+//! Texts that lie beside the page.
+
+use crate::browser::{describe, window};
+use wasm_bindgen::JsCast;
+use wasm_bindgen_futures::JsFuture;
+use web_sys::{RequestCache, RequestInit, Response};
+
+/// The text of a file beside the page; none if the server has no such file. The browser asks the server whether its copy is still good, because
+/// these files keep their names when they change.
+///
+/// # Errors
+/// The server does not answer, or answers with something else.
+pub async fn text(path: &str) -> Result<Option<String>, String> {
+    let init = RequestInit::new();
+    init.set_cache(RequestCache::NoCache);
+    let said = |why| format!("Could not load {path}: {}", describe(&why));
+    let response = JsFuture::from(window().fetch_with_str_and_init(path, &init)).await.map_err(|_| {
+        format!("Could not load {path}: the server does not answer. Check the connection, and try again.")
+    })?;
+    let response: Response = response.dyn_into().map_err(said)?;
+    if response.status() == 404 {
+        return Ok(None);
+    }
+    if !response.ok() {
+        return Err(format!("Could not load {path}: the server says {}.", response.status()));
+    }
+    let text = JsFuture::from(response.text().map_err(said)?).await.map_err(said)?;
+    let text = text.as_string().unwrap_or_default();
+    // Some hosts answer with the page itself where there is no such file.
+    let is_page = text.trim_start().to_ascii_lowercase().starts_with("<!doctype");
+    Ok(Some(text).filter(|_| !is_page))
+}
+
+/// A text in the visitor's language: for `lessons/keys.md` it may be `lessons/keys.de.md`.
+///
+/// # Errors
+/// As [`text`].
+pub async fn in_language(path: &str) -> Result<Option<String>, String> {
+    let language = window().navigator().language().unwrap_or_default().to_ascii_lowercase();
+    let language = language.split('-').next().unwrap_or_default().to_owned();
+    let wanted = path.strip_suffix(".md").filter(|_| language != "en" && language.len() == 2);
+    if let Some(stem) = wanted
+        && let Ok(Some(translated)) = text(&format!("{stem}.{language}.md")).await
+    {
+        return Ok(Some(translated));
+    }
+    text(path).await
+}
+
+/// The text of a run's file, given its path or why the address has none that can be used.
+///
+/// # Errors
+/// As [`text`], or there is no such file.
+pub async fn run(path: Result<String, String>) -> Result<String, String> {
+    let path = path?;
+    text(&path).await?.ok_or_else(|| format!("there is no file {path} on this site"))
+}

@@ -1,0 +1,131 @@
+//! Files that are dropped anywhere on the page, or chosen in a field. Without this the browser would leave the page and show the file.
+
+use crate::browser::{describe, window};
+use js_sys::{Array, Function, Promise, Reflect};
+use wasm_bindgen::prelude::*;
+use wasm_bindgen_futures::{JsFuture, spawn_local};
+use web_sys::{
+    DataTransfer, File, FileList, FileSystemDirectoryEntry, FileSystemDirectoryReader, FileSystemEntry,
+    FileSystemFileEntry,
+};
+use yew::prelude::*;
+
+/// The most files that are taken out of folders. Who drops more has dropped the wrong folder.
+const FILES_MAX: usize = 10_000;
+
+/// A file, and its path in the folder that was dropped.
+#[derive(Clone)]
+pub struct PageFile {
+    pub path: String,
+    pub file: File,
+}
+
+impl PageFile {
+    /// A file that a browser has in a list: of a folder if it says so, else by its name.
+    fn new(file: File) -> PageFile {
+        let path = Reflect::get(&file, &"webkitRelativePath".into()).ok().and_then(|path| path.as_string());
+        let path = path.filter(|path| !path.is_empty()).unwrap_or_else(|| file.name());
+        PageFile { path, file }
+    }
+}
+
+/// The files that were chosen in a field.
+pub fn chosen(event: &Event) -> Vec<PageFile> {
+    let input = event.target().and_then(|target| target.dyn_into::<web_sys::HtmlInputElement>().ok());
+    let list: Option<FileList> = input.and_then(|input| input.files());
+    let list = list.iter().flat_map(|list| (0..list.length()).filter_map(|at| list.get(at)));
+    list.map(PageFile::new).collect()
+}
+
+/// What was dropped: a file, or something with files in it.
+enum Dropped {
+    File(File),
+    Entry(FileSystemEntry),
+}
+
+/// The browser forgets what was dropped when the event is over: the entries are taken at once.
+fn dropped(data: &DataTransfer) -> Vec<Dropped> {
+    let items = data.items();
+    let items = (0..items.length()).filter_map(|at| items.get(at)).filter(|item| item.kind() == "file");
+    let found: Vec<Dropped> = items
+        .filter_map(|item| match item.webkit_get_as_entry() {
+            Ok(Some(entry)) if entry.is_directory() => Some(Dropped::Entry(entry)),
+            _ => item.get_as_file().ok().flatten().map(Dropped::File),
+        })
+        .collect();
+    found
+}
+
+/// A promise for what a function of the old kind gives to the first of two callbacks.
+async fn called(call: impl Fn(&Function, &Function)) -> Result<JsValue, String> {
+    let promise = Promise::new(&mut |done, failed| call(&done, &failed));
+    JsFuture::from(promise).await.map_err(|why| describe(&why))
+}
+
+/// All files in what was dropped, folders within folders too.
+async fn collect(dropped: Vec<Dropped>) -> Result<Vec<PageFile>, String> {
+    let (mut files, mut folders) = (Vec::new(), Vec::new());
+    for one in dropped {
+        match one {
+            Dropped::File(file) => files.push(PageFile::new(file)),
+            Dropped::Entry(folder) => folders.push(folder),
+        }
+    }
+    while let Some(folder) = folders.pop() {
+        let reader: FileSystemDirectoryReader =
+            folder.unchecked_into::<FileSystemDirectoryEntry>().create_reader();
+        loop {
+            // It gives some at a time, and none at the end.
+            let some = called(|done, failed| {
+                let _ = reader.read_entries_with_callback_and_callback(done, failed);
+            });
+            let some: Array = some.await?.unchecked_into();
+            if some.length() == 0 {
+                break;
+            }
+            for entry in some.iter().map(JsCast::unchecked_into::<FileSystemEntry>) {
+                if entry.is_directory() {
+                    folders.push(entry);
+                    continue;
+                }
+                let path = entry.full_path();
+                let entry: FileSystemFileEntry = entry.unchecked_into();
+                let file = called(|done, failed| entry.file_with_callback_and_callback(done, failed)).await?;
+                files.push(PageFile { path, file: file.unchecked_into() });
+                if files.len() > FILES_MAX {
+                    return Err(format!(
+                        "This folder has more than {FILES_MAX} files. Drop the one that has the dumps."
+                    ));
+                }
+            }
+        }
+    }
+    Ok(files)
+}
+
+/// Hands on what is dropped for as long as the component is there, or why it cannot be read.
+#[hook]
+pub fn use_file_drop(take: Callback<Result<Vec<PageFile>, String>>) {
+    use_effect_with((), move |()| {
+        let listen = Closure::<dyn FnMut(DragEvent)>::new(move |event: DragEvent| {
+            // Text that is dragged into a field stays the browser's business.
+            let data = event.data_transfer().filter(|data| data.types().includes(&"Files".into(), 0));
+            let Some(data) = data else { return };
+            event.prevent_default();
+            if event.type_() == "drop" {
+                let (dropped, take) = (dropped(&data), take.clone());
+                spawn_local(async move { take.emit(collect(dropped).await) });
+            }
+        });
+        const KINDS: [&str; 2] = ["dragover", "drop"];
+        for kind in KINDS {
+            let _ = window().add_event_listener_with_callback(kind, listen.as_ref().unchecked_ref());
+        }
+        move || {
+            for kind in KINDS {
+                let _ = window().remove_event_listener_with_callback(kind, listen.as_ref().unchecked_ref());
+            }
+            drop(listen);
+        }
+    });
+}

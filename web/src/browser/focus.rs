@@ -1,0 +1,134 @@
+//! The focus stays where the person is.
+//!
+//! When the focused element is removed, hidden or disabled, the browser drops the focus, and a screen reader starts again at the top of
+//! the page. Here the focus goes to the element's successor of the same id, or else to the nearest box around it. It never goes to
+//! another button, because a second Enter would press that. A component that knows a better place moves the focus itself.
+
+use super::{Listener, document};
+use js_sys::{Array, Function, Object, Reflect};
+use std::cell::RefCell;
+use std::rc::{Rc, Weak};
+use wasm_bindgen::prelude::*;
+use web_sys::Element;
+
+/// Where the focus goes when a whole panel is gone: to the first of these that is shown.
+const PANELS: [&str; 7] =
+    [".sheet > div", "#tray-panel", "#card-text", "#term-out", "#inspector", "#code", "#ruler"];
+/// Marks a box that can have the focus only until the focus moves on.
+const STAND_IN: &str = "data-stand-in";
+
+#[wasm_bindgen]
+extern "C" {
+    type MutationObserver;
+    #[wasm_bindgen(constructor)]
+    fn new(changed: &Function) -> MutationObserver;
+    #[wasm_bindgen(method)]
+    fn observe(this: &MutationObserver, target: &Element, options: &Object);
+    #[wasm_bindgen(method)]
+    fn disconnect(this: &MutationObserver);
+
+    /// An element of HTML or SVG.
+    type Focusable;
+    #[wasm_bindgen(method)]
+    fn focus(this: &Focusable, options: &Object);
+}
+
+/// Looks after the focus until the listener is dropped.
+pub fn keep() -> Listener {
+    let keeper = Rc::new_cyclic(|keeper: &Weak<Keeper>| {
+        let keeper = keeper.clone();
+        let changed = Closure::<dyn Fn()>::new(move || {
+            if let Some(keeper) = keeper.upgrade() {
+                keeper.rescue();
+            }
+        });
+        let observer = MutationObserver::new(changed.into_js_value().unchecked_ref());
+        Keeper { observer, trail: RefCell::default() }
+    });
+    Listener::new(&["focusin", "click", "mousedown"], move |event| {
+        // A press beside all controls takes the focus away on purpose.
+        keeper.watch(focused().filter(|_| event.type_() != "mousedown"));
+    })
+}
+
+struct Keeper {
+    observer: MutationObserver,
+    /// The element that has the focus, and the boxes around it from the inside out.
+    trail: RefCell<Vec<Element>>,
+}
+
+impl Keeper {
+    /// Watches only the element and its ancestors: the rest of the page changes with every frame.
+    fn watch(&self, element: Option<Element>) {
+        let trail: Vec<Element> = std::iter::successors(element, |e| e.parent_element()).collect();
+        let attributes = Array::of3(&"disabled".into(), &"class".into(), &"hidden".into());
+        let options = object(&[("childList", true.into()), ("attributeFilter", attributes.into())]);
+        self.observer.disconnect();
+        trail.iter().for_each(|element| self.observer.observe(element, &options));
+        for left in self.trail.replace(trail) {
+            if left.has_attribute(STAND_IN) && focused().as_ref() != Some(&left) {
+                let _ = left.remove_attribute(STAND_IN);
+                let _ = left.remove_attribute("tabindex");
+            }
+        }
+    }
+
+    /// Finds a place for the focus if it has lost its own.
+    fn rescue(&self) {
+        if focused().is_some_and(|element| is_usable(&element)) {
+            return;
+        }
+        let trail = self.trail.borrow().clone();
+        let Some(lost) = trail.first() else { return };
+        let successor = document().get_element_by_id(&lost.id());
+        let in_panel = |element: &&Element| element.matches("#page :not(.app)").unwrap_or(false);
+        let boxes =
+            trail.iter().filter(in_panel).filter(|e| *e == lost || e.has_type::<web_sys::HtmlElement>());
+        let panels = PANELS.iter().filter_map(|panel| document().query_selector(panel).ok()?);
+        let Some(to) = successor.into_iter().chain(boxes.cloned()).chain(panels).find(is_usable) else {
+            return;
+        };
+        if !to.matches("[tabindex], a, button, input, select, textarea, summary").unwrap_or(true) {
+            let _ = to.set_attribute("tabindex", "-1");
+            let _ = to.set_attribute(STAND_IN, "");
+        }
+        to.unchecked_ref::<Focusable>().focus(&object(&[("preventScroll", true.into())]));
+    }
+}
+
+fn focused() -> Option<Element> {
+    document().active_element().filter(|element| element.tag_name() != "BODY")
+}
+
+/// Whether an element is drawn and not disabled.
+pub fn is_usable(element: &Element) -> bool {
+    let rect = element.get_bounding_client_rect();
+    let style = super::window().get_computed_style(element).ok().flatten();
+    let visible =
+        style.is_some_and(|style| style.get_property_value("visibility").is_ok_and(|v| v == "visible"));
+    visible && rect.width() + rect.height() > 0.0 && !element.has_attribute("disabled")
+}
+
+fn object(fields: &[(&str, JsValue)]) -> Object {
+    let object = Object::new();
+    for (name, value) in fields {
+        let _ = Reflect::set(&object, &(*name).into(), value);
+    }
+    object
+}
+
+/// Puts the focus on an element.
+pub fn focus(id: &str) {
+    if let Some(element) = crate::browser::document().get_element_by_id(id) {
+        focus_on(&element);
+    }
+}
+
+/// `focus()` of any element; web-sys knows it for those of HTML alone.
+pub fn focus_on(element: &web_sys::Element) {
+    if let Ok(focus) = js_sys::Reflect::get(element, &"focus".into())
+        && let Ok(focus) = focus.dyn_into::<js_sys::Function>()
+    {
+        let _ = focus.call0(element);
+    }
+}

@@ -1,0 +1,33 @@
+//! Whether a media query holds, for components that are drawn another way then.
+
+use crate::browser;
+use wasm_bindgen::prelude::*;
+use yew::prelude::*;
+
+/// A window that shows one panel at a time: a phone, or a page that is zoomed. The styles have the same query.
+pub const COMPACT: &str = "(max-width: 899px), (max-height: 479px)";
+/// A compact window in which the panel stands beside the stage.
+pub const FLAT: &str = "(min-width: 560px) and (max-height: 479px)";
+/// A compact window that scrolls as one page.
+pub const TINY: &str = "(max-width: 559px) and (max-height: 479px)";
+
+/// Whether a media query holds now.
+pub fn matches(query: &str) -> bool {
+    browser::window().match_media(query).ok().flatten().is_some_and(|m| m.matches())
+}
+
+/// Looks again whenever the window changes its size.
+#[hook]
+pub fn use_media(query: &'static str) -> bool {
+    let holds = use_state_eq(|| matches(query));
+    let state = holds.clone();
+    use_effect_with((), move |()| {
+        let resized = Closure::<dyn FnMut()>::new(move || state.set(matches(query)));
+        let window = browser::window();
+        let _ = window.add_event_listener_with_callback("resize", resized.as_ref().unchecked_ref());
+        move || {
+            let _ = window.remove_event_listener_with_callback("resize", resized.as_ref().unchecked_ref());
+        }
+    });
+    *holds
+}

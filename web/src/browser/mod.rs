@@ -1,0 +1,85 @@
+//! Wrappers for browser APIs. They know nothing of the page's state.
+//!
+//! This file has the window, its document, its clock, its events and its exceptions.
+
+pub mod address;
+pub mod clipboard;
+pub mod download;
+pub mod events;
+pub mod fetch;
+pub mod file_drop;
+pub mod focus;
+pub mod keyboard_room;
+pub mod media;
+pub mod preferences;
+pub mod speaker_window;
+pub mod tab;
+pub mod worker_handle;
+
+use vitrine_files::incoming::Device;
+use wasm_bindgen::prelude::*;
+use web_sys::{Document, Window};
+
+pub fn window() -> Window {
+    web_sys::window().expect("this program runs in a page")
+}
+
+pub fn document() -> Document {
+    window().document().expect("a page has a document")
+}
+
+/// What the page runs on.
+pub fn device() -> Device {
+    let navigator = window().navigator();
+    // By name: web-sys has no stable binding for it, and only Chromium has it.
+    let memory_gib =
+        js_sys::Reflect::get(&navigator, &"deviceMemory".into()).ok().and_then(|gib| gib.as_f64());
+    let touch_points = u32::try_from(navigator.max_touch_points()).unwrap_or(0);
+    Device::of(&navigator.user_agent().unwrap_or_default(), touch_points, memory_gib)
+}
+
+/// Milliseconds on the page's own clock.
+pub fn wall_ms() -> f64 {
+    window().performance().map_or(0.0, |p| p.now())
+}
+
+/// Puts a moment into the browser's performance timeline, where developer tools and benchmarks find it.
+pub fn note_time(name: &str) {
+    if let Some(performance) = window().performance() {
+        let _ = performance.mark(name);
+    }
+}
+
+/// An exception in words.
+pub fn describe(error: &JsValue) -> String {
+    if let Some(error) = error.dyn_ref::<js_sys::Error>() {
+        return String::from(error.message());
+    }
+    error.as_string().unwrap_or_else(|| format!("{error:?}"))
+}
+
+/// Hears events anywhere in the window before their targets do, until it is dropped.
+pub struct Listener {
+    kinds: &'static [&'static str],
+    hear: Closure<dyn Fn(web_sys::Event)>,
+}
+
+impl Listener {
+    pub fn new(kinds: &'static [&'static str], hear: impl Fn(web_sys::Event) + 'static) -> Listener {
+        let hear = Closure::<dyn Fn(web_sys::Event)>::new(hear);
+        for kind in kinds {
+            let _ =
+                window().add_event_listener_with_callback_and_bool(kind, hear.as_ref().unchecked_ref(), true);
+        }
+        Listener { kinds, hear }
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        let hear = self.hear.as_ref().unchecked_ref();
+        for kind in self.kinds {
+            let _ = window().remove_event_listener_with_callback_and_bool(kind, hear, true);
+        }
+    }
+}

@@ -1,0 +1,15 @@
+//! The visitor's choices, kept in the browser's local storage.
+
+use super::window;
+
+/// A remembered choice of this browser, if storage is allowed.
+pub fn remembered(key: &str) -> Option<String> {
+    window().local_storage().ok().flatten()?.get_item(&format!("vitrine.{key}")).ok().flatten()
+}
+
+/// Remembers a choice; that the browser forbids it is no error, the choice then holds until the page closes.
+pub fn remember(key: &str, value: &str) {
+    if let Ok(Some(storage)) = window().local_storage() {
+        let _ = storage.set_item(&format!("vitrine.{key}"), value);
+    }
+}

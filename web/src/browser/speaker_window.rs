@@ -1,0 +1,114 @@
+//! Opens the speaker's window, and hears its keys, clicks and seconds.
+//!
+//! Its events belong to another window, so `instanceof` fails for them. That is why they are heard here and not by Yew, and cast unchecked.
+
+use crate::browser::{document, window};
+use wasm_bindgen::prelude::*;
+use web_sys::{Element, Event, KeyboardEvent, Window};
+
+/// An open window, and the element in it that the page draws into.
+#[derive(Clone, PartialEq)]
+pub struct SpeakerWindow {
+    window: Window,
+    pub host: Element,
+}
+
+/// What happens in the window.
+pub enum Heard {
+    /// The button with this id was pressed, or its key.
+    Press(String),
+    /// A second has passed.
+    Tick,
+    Closed,
+}
+
+impl SpeakerWindow {
+    /// Gives nothing if the browser blocks pop-ups.
+    pub fn open() -> Option<SpeakerWindow> {
+        let opened =
+            window().open_with_url_and_target_and_features("", "_blank", "popup,width=960,height=640");
+        let window = opened.ok()??;
+        let inside = window.document()?;
+        inside.set_title("Speaker · Vitrine");
+        let root = inside.document_element()?;
+        root.set_attribute("lang", "en").ok()?;
+        if let Some(theme) = document().document_element()?.get_attribute("data-theme") {
+            root.set_attribute("data-theme", &theme).ok()?;
+        }
+        // The property has the whole address, which an empty window needs.
+        let styles = document().query_selector("link[rel=stylesheet]").ok()??;
+        let link = inside.create_element("link").ok()?;
+        link.set_attribute("rel", "stylesheet").ok()?;
+        link.set_attribute("href", &js_sys::Reflect::get(&styles, &"href".into()).ok()?.as_string()?).ok()?;
+        root.first_element_child()?.append_child(&link).ok()?;
+        let host = document().create_element("div").ok()?;
+        host.set_class_name("page");
+        inside.body()?.append_child(&host).ok()?;
+        Some(SpeakerWindow { window, host })
+    }
+
+    /// Brings it to the front. Gives false if it was closed.
+    pub fn focus(&self) -> bool {
+        self.window.closed() == Ok(false) && self.window.focus().is_ok()
+    }
+
+    /// Hears the window until the result is dropped, which closes it.
+    pub fn listen(&self, hear: impl Fn(Heard) + 'static) -> Listening {
+        let closure = Closure::<dyn Fn(JsValue)>::new(move |event: JsValue| {
+            let heard = if event.is_object() { heard(event.unchecked_ref()) } else { Some(Heard::Tick) };
+            heard.into_iter().for_each(&hear);
+        });
+        let function = closure.as_ref().unchecked_ref();
+        for kind in KINDS {
+            let _ = self.window.add_event_listener_with_callback(kind, function);
+        }
+        let timer = self.window.set_interval_with_callback_and_timeout_and_arguments_0(function, 1000).ok();
+        // Without the page nothing would draw into it.
+        let opened = self.window.clone();
+        let leaving = crate::browser::Listener::new(&["pagehide"], move |_| drop(opened.close()));
+        Listening { window: self.window.clone(), closure, timer, _leaving: leaving }
+    }
+}
+
+const KINDS: [&str; 3] = ["click", "keydown", "pagehide"];
+
+fn heard(event: &Event) -> Option<Heard> {
+    match event.type_().as_str() {
+        "click" => {
+            let button = event.target()?.unchecked_into::<Element>().closest("button").ok()??;
+            Some(Heard::Press(button.id()))
+        }
+        "keydown" => {
+            let key: &KeyboardEvent = event.unchecked_ref();
+            let id = match key.key().as_str() {
+                _ if key.ctrl_key() || key.meta_key() || key.alt_key() => return None,
+                "ArrowRight" | "PageDown" => "speaker-forward",
+                "ArrowLeft" | "PageUp" => "speaker-back",
+                // Many clickers have a button that sends it, and a reload would empty the window.
+                "F5" => "",
+                _ => return None,
+            };
+            event.prevent_default();
+            Some(Heard::Press(id.into()))
+        }
+        _ => Some(Heard::Closed),
+    }
+}
+
+pub struct Listening {
+    window: Window,
+    closure: Closure<dyn Fn(JsValue)>,
+    timer: Option<i32>,
+    _leaving: crate::browser::Listener,
+}
+
+impl Drop for Listening {
+    fn drop(&mut self) {
+        for kind in KINDS {
+            let _ =
+                self.window.remove_event_listener_with_callback(kind, self.closure.as_ref().unchecked_ref());
+        }
+        self.timer.iter().for_each(|timer| self.window.clear_interval_with_handle(*timer));
+        let _ = self.window.close();
+    }
+}

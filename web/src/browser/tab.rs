@@ -1,0 +1,61 @@
+//! This tab, as the browser's storage knows it, and what the browser is asked for so that the storage lasts.
+
+use crate::browser::preferences::{remember, remembered};
+use crate::browser::window;
+use wasm_bindgen::prelude::*;
+
+/// Where the tab whose page was closed last is remembered.
+const LEFT: &str = "left";
+
+/// A new name for this tab: a random number in hexadecimal. The browser remembers when its page is closed, so that the next one needs
+/// not wait for it.
+pub fn name() -> String {
+    let mut bytes = [0; 8];
+    if getrandom::fill(&mut bytes).is_err() {
+        bytes = js_sys::Math::random().to_bits().to_le_bytes();
+    }
+    let name = format!("{:016x}", u64::from_le_bytes(bytes));
+    let leaving = name.clone();
+    listen("pagehide", move || remember(LEFT, &leaving));
+    // A page that comes back from the browser's cache goes on.
+    let here = name.clone();
+    listen("pageshow", move || {
+        if left().as_ref() == Some(&here) {
+            remember(LEFT, "");
+        }
+    });
+    name
+}
+
+/// The tab whose page was closed last.
+pub fn left() -> Option<String> {
+    remembered(LEFT).filter(|tab| !tab.is_empty())
+}
+
+/// Whether this page was open in this browser before.
+pub fn was_here() -> bool {
+    remembered(LEFT).is_some()
+}
+
+/// Does something whenever the window has such an event.
+pub fn listen(event: &str, then: impl Fn() + 'static) {
+    let then = Closure::<dyn Fn()>::new(then);
+    let _ = window().add_event_listener_with_callback(event, then.as_ref().unchecked_ref());
+    then.forget();
+}
+
+/// Asks the browser not to delete what it keeps when the disk runs full. Firefox asks the visitor, so this is for when there is something to
+/// keep. Missing over plain http.
+pub fn ask_to_persist() {
+    let ask = || -> Result<(), JsValue> {
+        let storage = js_sys::Reflect::get(&window().navigator(), &"storage".into())?;
+        let persist: js_sys::Function = js_sys::Reflect::get(&storage, &"persist".into())?.dyn_into()?;
+        let asked: js_sys::Promise = persist.call0(&storage)?.dyn_into()?;
+        wasm_bindgen_futures::spawn_local(async move {
+            // The answer changes nothing that the page could do.
+            let _ = wasm_bindgen_futures::JsFuture::from(asked).await;
+        });
+        Ok(())
+    };
+    let _ = ask();
+}

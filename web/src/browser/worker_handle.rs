@@ -1,0 +1,132 @@
+//! The page's end of the line to the worker.
+//!
+//! The worker is watched from three sides: `error` events (a script or wasm that does not load), the `Fatal` message (a
+//! panic, sent by the worker's panic hook before the trap), and a ping that must come back. Whatever happens is said.
+
+use crate::browser::{describe, window};
+use js_sys::{Array, ArrayBuffer, Uint8Array};
+use std::cell::Cell;
+use std::rc::Rc;
+use vitrine_protocol::wire;
+use vitrine_protocol::{FromWorker, ToWorker};
+use wasm_bindgen::prelude::*;
+use web_sys::{ErrorEvent, File, MessageEvent, Worker};
+
+#[wasm_bindgen]
+extern "C" {
+    /// A worker that gets its program as soon as that is compiled (static/boot.js).
+    #[wasm_bindgen(catch)]
+    fn engine() -> Result<Worker, JsValue>;
+}
+
+/// What comes from the worker.
+pub enum WorkerEvent {
+    Message(Box<FromWorker>),
+    /// It cannot go on; the cause in words.
+    Died(String),
+}
+
+/// The worker, while this value lives and the visitor is on the page.
+///
+/// A page in the back/forward cache stands still with all that its worker holds: an open transaction, and in WebKit the Web Lock. No other
+/// page could use the storage then, so the worker ends with the visit.
+pub struct WorkerHandle {
+    worker: Worker,
+    ended: Rc<Cell<bool>>,
+    on_leave: Closure<dyn FnMut()>,
+    _on_message: Closure<dyn FnMut(MessageEvent)>,
+    _on_error: Closure<dyn FnMut(ErrorEvent)>,
+}
+
+impl WorkerHandle {
+    /// Starts a worker. `heard` is called for everything that comes from it, the first being `Hello`.
+    pub fn start(heard: impl Fn(WorkerEvent) + Clone + 'static) -> Result<WorkerHandle, String> {
+        let worker = engine().map_err(|e| describe(&e))?;
+        let on_message = {
+            let heard = heard.clone();
+            Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
+                match received(&event.data()) {
+                    Ok(message) => heard(WorkerEvent::Message(Box::new(message))),
+                    Err(error) => {
+                        heard(WorkerEvent::Died(format!("The page does not understand its worker: {error}")));
+                    }
+                }
+            })
+        };
+        let on_error = Closure::<dyn FnMut(ErrorEvent)>::new(move |event: ErrorEvent| {
+            let at = match event.filename().rsplit('/').next() {
+                Some(file) if !file.is_empty() => format!(" ({file}:{})", event.lineno()),
+                _ => String::new(),
+            };
+            let message = event.message();
+            heard(WorkerEvent::Died(if message.is_empty() || message == "undefined" {
+                "The worker's program could not be loaded.".to_owned()
+            } else {
+                format!("{message}{at}")
+            }));
+        });
+        worker.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
+        worker.set_onerror(Some(on_error.as_ref().unchecked_ref()));
+        let ended = Rc::new(Cell::new(false));
+        // In the listener itself: Yew may put off a message until the page stands still.
+        let on_leave = {
+            let (worker, ended) = (worker.clone(), ended.clone());
+            Closure::<dyn FnMut()>::new(move || {
+                worker.terminate();
+                ended.set(true);
+            })
+        };
+        let _ = window().add_event_listener_with_callback("pagehide", on_leave.as_ref().unchecked_ref());
+        Ok(WorkerHandle { worker, ended, on_leave, _on_message: on_message, _on_error: on_error })
+    }
+
+    /// From now on the worker is not ended when the visitor leaves.
+    pub fn outlive_visit(&self) {
+        let _ =
+            window().remove_event_listener_with_callback("pagehide", self.on_leave.as_ref().unchecked_ref());
+    }
+
+    /// Whether the worker was ended because the visitor left.
+    pub fn has_ended(&self) -> bool {
+        self.ended.get()
+    }
+
+    /// Sends a message; a worker that is gone says so by other ways.
+    pub fn send(&self, message: &ToWorker, files: &[File]) {
+        let Ok(bytes) = wire::to_bytes(message) else { return };
+        let buffer = Uint8Array::from(&bytes[..]).buffer();
+        let data = with_files(&buffer, files);
+        let _ = self.worker.post_message_with_transfer(&data, &Array::of1(&buffer));
+    }
+}
+
+impl Drop for WorkerHandle {
+    fn drop(&mut self) {
+        // Removes the listener, whose closure ends here.
+        self.outlive_visit();
+        self.worker.set_onmessage(None);
+        self.worker.set_onerror(None);
+        self.worker.terminate();
+    }
+}
+
+/// What to post for a message's buffer and the files that go with it. The bytes of the files stay where they are.
+fn with_files(buffer: &ArrayBuffer, files: &[File]) -> JsValue {
+    if files.is_empty() {
+        return buffer.into();
+    }
+    let parts = Array::of1(buffer);
+    files.iter().for_each(|file| {
+        parts.push(file);
+    });
+    parts.into()
+}
+
+/// Decodes what the worker posted. A plain string comes from a worker that could not load its program (static/engine.js).
+fn received(data: &JsValue) -> Result<FromWorker, String> {
+    if let Some(cause) = data.as_string() {
+        return Ok(FromWorker::Fatal { cause });
+    }
+    let buffer = data.dyn_ref::<ArrayBuffer>().ok_or("it is no buffer")?;
+    wire::from_bytes(&Uint8Array::new(buffer).to_vec())
+}

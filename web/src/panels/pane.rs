@@ -1,0 +1,53 @@
+//! The panes of the inspector: their input, and which panel draws each.
+
+use super::{beliefs, clients, config, disk, keys, latency, log, memory, replication};
+use crate::shared::snapshot::Shared;
+use crate::state::act::Act;
+use crate::state::selection::Pane;
+use vitrine_protocol::model::{Cluster, Node};
+use yew::prelude::*;
+
+/// The node that is inspected, and what its panes know of the page.
+pub struct Inspected<'a> {
+    /// Its place in the cluster. A pane's component has it as its key, so that what was typed about one node is not said of the next.
+    pub index: usize,
+    pub node: &'a Node,
+    pub cluster: &'a Shared<Cluster>,
+    pub playing: bool,
+    pub beat: u64,
+    pub act: &'a Callback<Act>,
+}
+
+impl Inspected<'_> {
+    /// What most panes need: for their components.
+    pub fn props(&self) -> NodeProps {
+        let (node, act) = (self.node.name.clone(), self.act.clone());
+        NodeProps { node, playing: self.playing, beat: self.beat, act }
+    }
+}
+
+/// What a tab of the inspector needs to ask about its node.
+#[derive(Clone, PartialEq, Properties)]
+pub struct NodeProps {
+    /// The node's name.
+    pub node: String,
+    pub playing: bool,
+    /// Counts while frames come, a few times a second: what panes ask again by.
+    pub beat: u64,
+    pub act: Callback<Act>,
+}
+
+/// Draws a pane for the inspected node.
+pub fn view(pane: Pane, of: &Inspected<'_>) -> Html {
+    match pane {
+        Pane::Keys => keys::view::pane(of),
+        Pane::Beliefs => beliefs::view::pane(of),
+        Pane::Replication => replication::view::pane(of),
+        Pane::Disk => disk::view::pane(of),
+        Pane::Config => config::view::pane(of),
+        Pane::Log => log::view::pane(of),
+        Pane::Latency => latency::view::pane(of),
+        Pane::Memory => memory::view::pane(of),
+        Pane::Clients => clients::view::pane(of),
+    }
+}

@@ -1,0 +1,103 @@
+//! User actions. A view emits an [`Act`], and the shell applies it to the state.
+
+use crate::browser::file_drop::PageFile;
+use crate::state::armed::Armed;
+use crate::state::dead_end::DeadEnd;
+use crate::state::guide::Move;
+use crate::state::lessons::act::LessonAct;
+use crate::state::overlays::{MenuTarget, Sheet};
+use crate::state::selection::Pane;
+use crate::state::tray::Tab;
+use crate::state::view_options::Panel;
+use crate::state::why::About;
+use std::cell::RefCell;
+use std::rc::Rc;
+use vitrine_protocol::model::NodeIndex;
+use vitrine_protocol::{Answer, ToWorker};
+
+/// Makes the question once it has an id.
+pub type Make = Box<dyn FnOnce(u32) -> ToWorker>;
+/// Takes the answer.
+pub type Done = Box<dyn FnOnce(Result<Answer, String>)>;
+
+/// Something that can be taken out once, in a value that has to be `Clone`.
+pub struct Once<T>(Rc<RefCell<Option<T>>>);
+
+impl<T> Once<T> {
+    pub fn new(value: T) -> Once<T> {
+        Once(Rc::new(RefCell::new(Some(value))))
+    }
+    pub fn take(&self) -> Option<T> {
+        self.0.borrow_mut().take()
+    }
+}
+
+/// What the visitor did.
+pub enum Act {
+    Send(ToWorker),
+    /// The slider chose so many virtual seconds per wall second.
+    Speed(f64),
+    /// Lines of the language for scenarios are run in order; the cluster's terminal shows them.
+    Line(String),
+    /// A line about time alone is run, and not shown.
+    Quiet(String),
+    /// Why something is so is asked, or the answer is closed.
+    Why(Option<About>),
+    /// A call is selected in the lanes, or none is.
+    Call(Option<crate::state::overlays::Picked>),
+    /// The comparison of runs opens or closes.
+    Compare(bool),
+    Ask(Once<Make>, Once<Done>),
+    Select(Option<NodeIndex>),
+    /// A node was pressed on the stage.
+    Node(NodeIndex),
+    /// The inspector opens for a node.
+    Details(NodeIndex),
+    ClosePlate,
+    Pane(Pane),
+    Panel(Panel),
+    /// A tool beside a lesson opens or closes.
+    Tool(super::tools::Tool, bool),
+    Menu(MenuTarget, i32, i32),
+    CloseMenu,
+    /// The card Break opens.
+    Break,
+    /// The card Break shows this choice, or closes.
+    Arm(Option<Armed>),
+    Theme,
+    /// Larger text, or the usual size.
+    TextSize,
+    /// Opens or closes the slot map.
+    Slots(bool),
+    /// The heat map or the ring.
+    Heat(bool),
+    Fold(bool),
+    Shortcuts(bool),
+    TermTab(u16),
+    Type(u16, String),
+    ClearTerm(u16),
+    CopySeed,
+    Notice(Option<String>),
+    /// Shows why a link or a lesson cannot be opened, or closes that card.
+    DeadEnd(Option<DeadEnd>),
+    /// Files were dropped or chosen. Those that come while the sheet about files is open belong to the ones before.
+    Bring(Vec<PageFile>),
+    /// Something with the runbook that is checked.
+    Runbook(crate::state::runbook::RunbookAct),
+    Draft(super::drafts::DraftAct),
+    /// A sheet over the page.
+    Dialog(Option<Sheet>),
+    /// What the tray above the ledger shows; the same again closes it.
+    Tray(Option<Tab>),
+    /// Nodes are lit on the stage, by name.
+    Lit(Vec<String>),
+    /// The run is saved as a file.
+    Export,
+    Restart {
+        fresh: bool,
+    },
+    /// A move that the guide of free play offered was made.
+    Guided(Move),
+    /// Something with a lesson.
+    Lesson(LessonAct),
+}

@@ -1,0 +1,219 @@
+//! What can be done to the world from the page: which faults there are, whom they fit, and the lines that do them.
+//!
+//! A [`Row`] is an entry of the card Break and the menus. The engine declares nearly all of them with its faults and actions
+//! (`vitrine_core::sim::scenario::tool`); [`several`] adds those that are several lines. Nothing here checks a line: the engine reads it with
+//! the grammar and says in a sentence what is wrong.
+
+pub mod first;
+mod several;
+
+use std::fmt;
+use std::sync::LazyLock;
+pub use vitrine_core::sim::scenario::tool::Ask;
+pub use vitrine_core::sim::scenario::tool::Family;
+pub use vitrine_core::sim::scenario::tool::Fit;
+pub use vitrine_core::sim::scenario::tool::On;
+pub use vitrine_core::sim::scenario::tool::Takes;
+use vitrine_core::sim::scenario::tool::{Tool, Use};
+use vitrine_core::sim::scenario::{Kind, Verb};
+use vitrine_protocol::faults::{name_in_line, tools};
+use vitrine_protocol::model::{Cluster, Node, NodeIndex, Process};
+
+/// The families that the card Break lists, in its order.
+pub const FAMILIES: [Family; 5] =
+    [Family::Process, Family::Network, Family::Disk, Family::Clock, Family::Compound];
+
+/// The name and the icon of a family.
+pub fn name_of(family: Family) -> (&'static str, &'static str) {
+    match family {
+        Family::Process => ("Process", "i-bolt"),
+        Family::Network => ("Network", "i-wall"),
+        Family::Disk => ("Disk", "i-dslow"),
+        Family::Clock => ("Clock", "i-jump"),
+        Family::Compound => ("Several at once", "i-many"),
+        Family::Message => ("Message", "i-msg"),
+        Family::Heal => ("Heal", "i-check"),
+    }
+}
+
+/// All rows, in the order in which they are shown.
+pub static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
+    tools().map(|(verb, tool)| Row::of(verb, tool)).chain(several::ROWS.iter().cloned()).collect()
+});
+
+/// The rows of a family.
+pub fn rows_of(family: Family) -> impl Iterator<Item = &'static Row> {
+    ROWS.iter().filter(move |row| row.family == family)
+}
+
+/// One thing that can be done.
+#[derive(Clone)]
+pub struct Row {
+    /// The list that it stands in.
+    pub family: Family,
+    /// What it is about.
+    pub on: On,
+    /// Which nodes it fits.
+    pub fit: Fit,
+    /// The symbol in index.html.
+    pub icon: &'static str,
+    /// What it is called.
+    pub name: &'static str,
+    /// What can be changed before it is done.
+    pub asks: &'static [Ask],
+    /// What it does, in a sentence.
+    pub help: &'static str,
+    /// The key that does it to the focused node.
+    pub key: Option<&'static str>,
+    /// Whether it can last for a while and end by itself.
+    pub lasts: bool,
+    lines: LineSource,
+}
+
+/// What makes the lines of a row.
+#[derive(Clone, Copy)]
+enum LineSource {
+    /// A row of the engine's table, by one of its tools.
+    Tool(&'static Verb, &'static Tool),
+    /// The page, for what is several lines.
+    Several(fn(&Cluster, &RowArguments) -> Vec<String>),
+}
+
+/// Rows are the table's: the same one is at the same place.
+impl PartialEq for Row {
+    fn eq(&self, other: &Row) -> bool {
+        std::ptr::eq(self, other)
+    }
+}
+
+impl fmt::Debug for Row {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        f.write_str(self.name)
+    }
+}
+
+/// What a row is done to, as words of a line.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Subject {
+    /// The node, the first end of the link, the nodes that are parted, or the message.
+    pub a: String,
+    /// The other end of the link, or when the message arrives.
+    pub b: String,
+}
+
+/// How a row is done.
+struct RowArguments<'a> {
+    subject: &'a Subject,
+    asked: &'a [String],
+    /// The end of a line that says how long it lasts; empty for until it is ended.
+    lasting: String,
+}
+
+impl RowArguments<'_> {
+    fn asked(&self, number: usize) -> &str {
+        self.asked.get(number).map_or("", |typed| typed.trim())
+    }
+}
+
+impl Row {
+    fn of(verb: &'static Verb, tool: &'static Tool) -> Row {
+        Row {
+            family: verb.family(tool),
+            on: verb.on(tool),
+            fit: tool.fits,
+            icon: tool.icon,
+            name: tool.label,
+            asks: tool.asks,
+            help: verb.about(tool),
+            key: tool.key,
+            lasts: verb.lasts(),
+            lines: LineSource::Tool(verb, tool),
+        }
+    }
+
+    /// What an argument takes, in words.
+    pub fn hint(&self, ask: &Ask) -> String {
+        match self.lines {
+            LineSource::Tool(verb, _) => verb.hint(ask),
+            LineSource::Several(_) => ask.hint.unwrap_or_default().to_owned(),
+        }
+    }
+
+    /// Whether an argument is the text of a redis.conf.
+    pub fn takes_conf(&self, ask: &Ask) -> bool {
+        matches!(self.lines, LineSource::Tool(verb, _) if verb.kind(ask.of) == Some(Kind::Block))
+    }
+
+    /// Its arguments as they are if nobody changes them.
+    pub fn usual(&self) -> Vec<String> {
+        self.asks.iter().map(|ask| ask.usual().to_owned()).collect()
+    }
+
+    /// The arguments as they stand at the edge of a menu.
+    pub fn summary(&self) -> String {
+        let word = |ask: &Ask| match ask.takes {
+            Takes::OneOf(from) if !ask.usual().is_empty() => {
+                from.first().map_or(String::new(), |(_, meaning)| (*meaning).to_owned())
+            }
+            _ if self.takes_conf(ask) => "edit".to_owned(),
+            _ if ask.of == "COUNT" && ask.label == "Next" => format!("next {}", ask.usual()),
+            _ => ask.usual().to_owned(),
+        };
+        let words: Vec<String> =
+            self.asks.iter().map(word).filter(|word| !word.is_empty() && !word.contains('{')).collect();
+        words.join(", ")
+    }
+
+    /// Whether it fits a node.
+    pub fn fits_node(&self, c: &Cluster, node: usize) -> bool {
+        c.nodes.get(node).is_some_and(|n| fits(self.fit, n))
+    }
+
+    /// Its lines for a subject, with these arguments, lasting so long (empty for until it is ended).
+    pub fn lines(&self, c: &Cluster, subject: &Subject, asked: &[String], lasting: &str) -> String {
+        match self.lines {
+            LineSource::Tool(verb, tool) => {
+                verb.fill(tool, Use { a: &subject.a, b: &subject.b, asked, lasting })
+            }
+            LineSource::Several(lines) => {
+                let for_how_long = Some(lasting.trim()).filter(|time| !time.is_empty());
+                let lasting = for_how_long.map_or(String::new(), |time| format!(" for {time}"));
+                lines(c, &RowArguments { subject, asked, lasting }).join("\n")
+            }
+        }
+    }
+
+    /// Its lines for a subject, as they are if nobody changes them.
+    pub fn usual_lines(&self, c: &Cluster, subject: &Subject) -> String {
+        self.lines(c, subject, &self.usual(), "")
+    }
+}
+
+fn fits(fit: Fit, n: &Node) -> bool {
+    let paused = n.process == Process::Paused;
+    match fit {
+        _ if n.process == Process::Removed => false,
+        Fit::Any => true,
+        Fit::Up => n.process.is_up(),
+        Fit::There => n.process.is_up() || paused,
+        Fit::Down => !n.process.is_up() && !paused,
+        Fit::Paused => paused,
+        Fit::Powered => n.process != Process::Crashed,
+        Fit::Reached => !n.isolated,
+        Fit::Master => n.master && n.process.is_up(),
+    }
+}
+
+/// The subject that a node is.
+pub fn of_node(c: &Cluster, node: NodeIndex) -> Subject {
+    let name = c.nodes.get(usize::from(node)).map_or("", |n| n.name.as_str());
+    Subject { a: name_in_line(name), b: "*".to_owned() }
+}
+
+/// The subject that a link is.
+pub fn of_link(c: &Cluster, a: NodeIndex, b: NodeIndex) -> Subject {
+    Subject { a: of_node(c, a).a, b: of_node(c, b).a }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,175 @@
+//! The lesson that is open on the page, and what this browser remembers of lessons.
+
+pub mod act;
+pub mod progress;
+
+use crate::browser::speaker_window::SpeakerWindow;
+use progress::Progress;
+use std::rc::Rc;
+use vitrine_protocol::lesson::LessonState;
+use vitrine_protocol::lesson::next::Next;
+use vitrine_protocol::lesson::text::Lesson;
+
+/// Where a lesson came from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// A file beside the page: its name in `lessons/` without the ending, or its path.
+    Site(String),
+    /// A link, a file of the visitor, or the editor.
+    Text,
+}
+
+impl Source {
+    /// The name of the lesson's file, if it has one beside the page.
+    pub fn name(&self) -> Option<&str> {
+        match self {
+            Source::Site(name) => Some(name),
+            Source::Text => None,
+        }
+    }
+}
+
+/// A text that is a lesson.
+#[derive(Clone)]
+pub struct LessonText {
+    pub source: Source,
+    pub text: Rc<str>,
+    pub lesson: Rc<Lesson>,
+}
+
+impl PartialEq for LessonText {
+    fn eq(&self, other: &LessonText) -> bool {
+        Rc::ptr_eq(&self.lesson, &other.lesson)
+    }
+}
+
+/// The lesson that is open.
+pub struct OpenLesson {
+    pub of: LessonText,
+    /// How far it is; nothing before its world has said so.
+    pub state: Option<Rc<LessonState>>,
+    /// The step that is read.
+    pub shown: usize,
+    /// Whether the hint of that step is open.
+    pub hint: bool,
+}
+
+impl OpenLesson {
+    pub fn new(of: LessonText, step: usize) -> OpenLesson {
+        OpenLesson { shown: step.min(of.lesson.steps.len() - 1), of, state: None, hint: false }
+    }
+
+    /// Turns to a step, or to the last one if there is no such step.
+    pub fn show(&mut self, step: usize) {
+        self.shown = step.min(self.of.lesson.steps.len() - 1);
+        self.hint = false;
+    }
+
+    /// Takes in how far it is. A new step is the one that is read.
+    pub fn follow(&mut self, state: LessonState) {
+        if !state.preparing
+            && self.state.as_ref().is_none_or(|before| before.preparing || before.step != state.step)
+        {
+            self.show(state.step as usize);
+        }
+        self.state = Some(Rc::new(state));
+    }
+
+    pub fn next(&self) -> Next {
+        Next::of(&self.of.lesson, self.state.as_deref(), self.shown, self.hint)
+    }
+
+    /// Whether its last step is done.
+    pub fn is_over(&self) -> bool {
+        let last = self.of.lesson.steps.len() as u32 - 1;
+        self.state.as_ref().is_some_and(|state| state.done && state.step == last)
+    }
+}
+
+/// The lesson of the last visit, while the visitor is asked whether to go on with it.
+#[derive(Clone, PartialEq)]
+pub struct Returning {
+    pub of: LessonText,
+    /// The first step that is not done. After the end it is the number of steps.
+    pub step: usize,
+}
+
+/// The text in the lesson editor, once the author has changed it. Unlike the open lesson's text it may have errors.
+#[derive(Clone)]
+pub struct Typed {
+    pub text: Rc<str>,
+    /// The key of its draft; a blank text has none.
+    pub key: Option<Rc<str>>,
+}
+
+/// What the page knows of lessons.
+#[derive(Default)]
+pub struct Lessons {
+    pub open: Option<OpenLesson>,
+    pub returning: Option<Returning>,
+    /// Whether the text of the first card is being loaded. Its place is kept free, so that free play does not show for a moment.
+    pub loading: bool,
+    /// How many lessons were begun. Each gets a new card.
+    pub begun: u32,
+    /// A lesson that came from outside: its beginning is shown before anything of it runs.
+    pub offered: Option<LessonText>,
+    pub progress: Progress,
+    /// Large text, with the step and the stage only: for a projector.
+    pub talk: bool,
+    /// The speaker's window, while it is open. It outlasts a lesson.
+    pub speaker: Option<SpeakerWindow>,
+    /// Whether the text can be edited beside the lesson.
+    pub edits: bool,
+    pub typed: Option<Typed>,
+    /// Whether the welcome is to open, or has opened, because nobody was here before.
+    pub welcomes: bool,
+    /// Whether it was decided what the page begins with.
+    pub began: bool,
+}
+
+impl Lessons {
+    /// The lesson on the card, and the step that its world has reached.
+    pub fn reached(&self) -> Option<(&LessonText, usize)> {
+        if let Some(Returning { of, step }) = &self.returning {
+            return Some((of, (of.lesson.steps.len() - 1).min(*step)));
+        }
+        let open = self.open.as_ref()?;
+        Some((&open.of, open.state.as_ref().map_or(0, |state| state.step as usize)))
+    }
+
+    /// Returns the text for the editor, if a lesson is open.
+    pub fn editor_text(&self) -> Option<Rc<str>> {
+        let open = self.open.as_ref()?;
+        Some(self.typed.as_ref().map_or(&open.of.text, |typed| &typed.text).clone())
+    }
+
+    /// The lesson that the card is about.
+    pub fn on_card(&self) -> Option<&LessonText> {
+        self.open.as_ref().map(|open| &open.of).or(self.returning.as_ref().map(|returning| &returning.of))
+    }
+
+    /// Whether a lesson's card stands beside the stage, or is about to.
+    pub fn has_card(&self) -> bool {
+        self.loading || self.on_card().is_some()
+    }
+}
+
+/// The lesson that a newcomer finds open.
+pub const WELCOME: &str = "welcome";
+
+/// The path of a lesson's file as the page reaches it.
+pub fn path_of(name: &str) -> String {
+    if name.starts_with('/') { format!("{name}.md") } else { format!("lessons/{name}.md") }
+}
+
+/// A lesson from its text.
+///
+/// # Errors
+/// What is wrong with it, with its line.
+pub fn read(source: Source, text: &str) -> Result<LessonText, String> {
+    let lesson = Lesson::parse(text).map_err(|problem| problem.to_string())?;
+    Ok(LessonText { source, text: text.into(), lesson })
+}
+
+/// The open lesson as the views share it.
+pub type Shown = Rc<LessonState>;

@@ -1,0 +1,91 @@
+//! What this browser remembers of lessons: which were done, with how few actions, and where the visitor is in one.
+
+use crate::browser::{self, address, preferences};
+use crate::state::lessons::LessonText;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// Where what was done is remembered, and in this tab the lesson that is open.
+const DONE: &str = "lessons";
+const OPEN: &str = "vitrine.lesson";
+/// Where the open lesson is remembered for the next visit.
+const PLACE: &str = "place";
+
+/// A lesson that was done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FinishedLesson {
+    /// The fewest actions that it took; counted for challenges.
+    pub fewest: u32,
+}
+
+/// All lessons of the course that were done, by name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress(pub BTreeMap<String, FinishedLesson>);
+
+impl Progress {
+    pub fn remembered() -> Progress {
+        preferences::remembered(DONE).and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
+    }
+
+    /// Whether a lesson was done to its end. A welcome that was only left is noted without a number.
+    pub fn is_done(&self, name: &str) -> bool {
+        self.0.get(name).is_some_and(|done| done.fewest < u32::MAX)
+    }
+
+    /// A lesson was done with so many actions.
+    pub fn note(&mut self, name: &str, actions: u32) {
+        let done = self.0.entry(name.to_owned()).or_insert(FinishedLesson { fewest: actions });
+        done.fewest = done.fewest.min(actions);
+        if let Ok(text) = serde_json::to_string(self) {
+            preferences::remember(DONE, &text);
+        }
+    }
+}
+
+/// The lesson that is open in this tab, for when its page is loaded again.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InThisTab {
+    /// The name or path of its file; none for a text from elsewhere.
+    pub name: Option<String>,
+    /// The text, if it has no file.
+    pub text: Option<String>,
+    pub step: usize,
+    /// Whether it plays in the visitor's own cluster.
+    pub own: bool,
+    /// Whether nothing is left to do in the step.
+    #[serde(default)]
+    pub done: bool,
+    /// The key of the draft in the editor. The field is always written: a place without it is migrated.
+    #[serde(default)]
+    pub draft: Option<String>,
+}
+
+impl InThisTab {
+    /// Whether it is a place in this lesson.
+    pub fn is_in(&self, of: &LessonText) -> bool {
+        self.name.as_deref() == of.source.name() && self.text.as_ref().is_none_or(|text| **text == *of.text)
+    }
+
+    pub fn remembered() -> Option<InThisTab> {
+        let storage = browser::window().session_storage().ok().flatten()?;
+        serde_json::from_str(&storage.get_item(OPEN).ok().flatten()?).ok()
+    }
+
+    /// The lesson that was open last in any tab, and was not left.
+    pub fn of_last_visit() -> Option<InThisTab> {
+        serde_json::from_str(&preferences::remembered(PLACE).filter(|_| !address::is_embedded())?).ok()
+    }
+
+    /// Remembers it, or that there is none. A lesson inside another page is forgotten with its tab.
+    pub fn remember(open: Option<&InThisTab>) {
+        let text = open.and_then(|open| serde_json::to_string(open).ok());
+        if !address::is_embedded() {
+            preferences::remember(PLACE, text.as_deref().unwrap_or_default());
+        }
+        let Ok(Some(storage)) = browser::window().session_storage() else { return };
+        let _ = match text {
+            Some(text) => storage.set_item(OPEN, &text),
+            None => storage.remove_item(OPEN),
+        };
+    }
+}

@@ -1,0 +1,53 @@
+//! The notice that is shown over the stage.
+
+use vitrine_protocol::Storage;
+
+/// Something to say.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Notice {
+    /// A sentence.
+    Said(String),
+    /// The browser does not keep what the page promises.
+    Storage(Storage),
+    /// Another cluster took the place of the one that was kept, which is this.
+    KeptBefore(String),
+}
+
+impl Notice {
+    /// What a visitor is told of the browser's storage: nothing while all is well.
+    pub fn of(storage: &Storage) -> Option<Notice> {
+        (!matches!(storage, Storage::Kept { .. })).then(|| Notice::Storage(storage.clone()))
+    }
+
+    /// After how long it goes by itself, in milliseconds. What asks for a decision stays.
+    pub fn lasts_ms(&self) -> f64 {
+        match self {
+            Notice::Said(_) => 12_000.0,
+            Notice::KeptBefore(_) => 20_000.0,
+            Notice::Storage(_) => f64::INFINITY,
+        }
+    }
+
+    pub fn text(&self) -> String {
+        let storage = match self {
+            Notice::Said(text) => return text.clone(),
+            Notice::KeptBefore(what) => {
+                return format!("Your previous cluster ({what}) is still kept.");
+            }
+            Notice::Storage(storage) => storage,
+        };
+        match storage {
+            Storage::Kept { .. } => String::new(),
+            Storage::OtherTab => "Another tab keeps the cluster in this browser. This cluster is only in memory and is lost when you close this tab.".into(),
+            Storage::TakenOver => "Another tab took over the cluster while this tab was asleep. This copy is only in memory. \
+                Reload the page to get the kept cluster."
+                .into(),
+            Storage::Spared { why } => format!(
+                "The stored cluster was left unchanged: {why}. This one is only in memory and is lost when you close this tab."
+            ),
+            Storage::Failed { why } => {
+                format!("The cluster cannot be kept in this browser: {why}. It is only in memory and is lost when you close this tab.")
+            }
+        }
+    }
+}

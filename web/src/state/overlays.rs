@@ -1,0 +1,139 @@
+//! What lies over the page: menus, windows and sheets, of which Escape closes the topmost.
+
+use crate::browser;
+use crate::state::act::Act;
+use crate::state::notice::Notice;
+use crate::state::tray::Tab;
+use crate::state::why::About;
+use vitrine_protocol::model::NodeIndex;
+
+#[derive(Default)]
+pub struct Overlays {
+    /// The context menu, with the place where it was opened.
+    pub menu: Option<(MenuTarget, i32, i32)>,
+    pub sheet: Option<Sheet>,
+    pub slot_map: bool,
+    pub compare: bool,
+    /// What is asked why.
+    pub why: Option<About>,
+    /// The call that is selected in the lanes.
+    pub call: Option<Picked>,
+    /// The list above the ledger's bar.
+    pub tray: Option<Tab>,
+    /// A remark on the stage.
+    pub notice: Option<Notice>,
+    noticed_ms: f64,
+}
+
+impl Overlays {
+    /// What closes the topmost of those that take the keyboard or the screen.
+    pub fn close_topmost(&self) -> Option<Act> {
+        if self.menu.is_some() {
+            Some(Act::CloseMenu)
+        } else if self.sheet.is_some() {
+            Some(Act::Dialog(None))
+        } else if self.slot_map {
+            Some(Act::Slots(false))
+        } else if self.compare {
+            Some(Act::Compare(false))
+        } else if self.why.is_some() {
+            Some(Act::Why(None))
+        } else {
+            self.call.map(|picked| Act::Call(picked.why.then_some(Picked { why: false, ..picked })))
+        }
+    }
+
+    /// Opens "Why?" of a node in place of a call's, or closes it.
+    pub fn ask_why(&mut self, about: Option<About>) {
+        self.call = self.call.map(|picked| Picked { why: picked.why && about.is_none(), ..picked });
+        self.why = about;
+    }
+
+    /// Selects a call. Its "Why?" takes the place of a node's.
+    pub fn pick_call(&mut self, picked: Option<Picked>) {
+        self.why.take_if(|_| picked.is_some_and(|picked| picked.why));
+        self.call = picked;
+    }
+
+    /// Whether something has the keyboard, so that shortcuts of the page are off.
+    pub fn take_keys(&self) -> bool {
+        self.menu.is_some() || self.compare || self.slot_map || self.sheet.is_some()
+    }
+
+    /// Says something over the stage, or takes it away.
+    pub fn notify(&mut self, notice: Option<Notice>) {
+        self.notice = notice;
+        self.noticed_ms = browser::wall_ms();
+    }
+
+    /// Takes away a remark that was there long enough. Gives whether one went.
+    pub fn fade_notice(&mut self) -> bool {
+        let shown_ms = browser::wall_ms() - self.noticed_ms;
+        self.notice.take_if(|notice| shown_ms > notice.lasts_ms()).is_some()
+    }
+
+    pub fn show_sheet(&mut self, sheet: Option<Sheet>) {
+        self.sheet = sheet;
+        self.menu = None;
+    }
+
+    /// Shows a list above the ledger; the one that is open already closes.
+    pub fn toggle_tray(&mut self, tab: Option<Tab>) {
+        self.tray = tab.filter(|_| tab != self.tray);
+        self.menu = None;
+    }
+}
+
+/// The sheets that can lie over the page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sheet {
+    /// Another world.
+    Topology,
+    /// Files that were brought, and what can be done with them.
+    Files,
+    /// The link to this run, and what can be saved.
+    Share,
+    /// The cluster as real servers.
+    RealServers,
+    /// A runbook, and its check.
+    Runbook,
+    /// More nodes for the world that runs, like the one at this place.
+    AddNodes(Option<NodeIndex>),
+    /// Which node is in which zone.
+    Zones,
+    /// The keys, and what the stage means.
+    Help,
+    /// The list of drafts.
+    Drafts,
+    /// All lessons.
+    Lessons,
+    Teach(crate::state::teaching::TeachSheet),
+}
+
+/// What a context menu is about.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum MenuTarget {
+    Node(NodeIndex),
+    Link(NodeIndex, NodeIndex),
+    /// The clients of a workload, by their host.
+    Client(NodeIndex),
+    /// A zone, by its place among the cluster's.
+    Zone(u16),
+    /// A message under way, by its number.
+    Message(u64),
+    /// All messages under way, as a list.
+    UnderWay,
+    /// What a phone's bars have no room for.
+    More,
+}
+
+/// The call that the visitor has selected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Picked {
+    /// The number of its client in the world.
+    pub client: u32,
+    /// Its number among that client's calls.
+    pub number: u64,
+    /// Whether its "Why?" is open.
+    pub why: bool,
+}

@@ -1,0 +1,79 @@
+//! What the page keeps of a runbook. It outlives the dialog, so that the visitor can watch the run and come back.
+
+pub mod form;
+
+use crate::shared::snapshot::Shared;
+use form::{Form, FormAct};
+use vitrine_files::runbook::{Pace, Progress, Report};
+use yew::AttrValue;
+
+/// The text, and how far its check is.
+#[derive(Clone, Default, PartialEq)]
+pub struct Runbook {
+    pub text: AttrValue,
+    pub pace: Pace,
+    pub form: Form,
+    /// How far the check is, while one runs.
+    pub progress: Option<Progress>,
+    /// The report of this text, while it is shown in place of the text.
+    pub report: Option<Shared<Report>>,
+    /// The inputs were changed after that report.
+    pub is_outdated: bool,
+    /// Its run was put on the stage, and no world without a cover has begun since.
+    pub is_watched: bool,
+    /// Why something could not be done.
+    pub wrong: AttrValue,
+}
+
+/// What happens to it.
+pub enum RunbookAct {
+    /// The text was typed, pasted or dropped.
+    Text(String),
+    Pace(Pace),
+    Form(FormAct),
+    /// A check begins.
+    Begun,
+    /// The check is over.
+    Checked(Result<Box<Report>, String>),
+    /// Back from the report to the text.
+    Edit,
+    /// Its run is put on the stage.
+    Watched,
+    Wrong(String),
+}
+
+impl Runbook {
+    pub fn act(&mut self, act: RunbookAct) {
+        self.wrong = AttrValue::default();
+        match act {
+            RunbookAct::Text(text) => {
+                // An empty field starts another runbook.
+                self.form = if text.is_empty() { Form::default() } else { std::mem::take(&mut self.form) };
+                self.form.forget_lines();
+                (self.text, self.report, self.progress) = (text.into(), None, None);
+            }
+            RunbookAct::Form(act) => {
+                self.form.act(act);
+                self.is_outdated = true;
+            }
+            RunbookAct::Pace(pace) => self.pace = pace,
+            RunbookAct::Begun => (self.report, self.progress) = (None, Some(Progress::default())),
+            // The check of a text that has been replaced.
+            RunbookAct::Checked(_) if self.progress.is_none() => {}
+            RunbookAct::Checked(Ok(report)) => {
+                self.form.follow(&report);
+                self.is_outdated = false;
+                (self.report, self.progress) = (Some(Shared::new(*report)), None)
+            }
+            RunbookAct::Checked(Err(why)) => (self.wrong, self.progress) = (why.into(), None),
+            RunbookAct::Watched => self.is_watched = true,
+            RunbookAct::Edit => self.report = None,
+            RunbookAct::Wrong(why) => self.wrong = why.into(),
+        }
+    }
+
+    /// Takes in how far the worker is. Gives whether the dialog waits for that; a script's check is none of its business.
+    pub fn follow(&mut self, progress: Progress) -> bool {
+        self.progress.as_mut().map(|shown| *shown = progress).is_some()
+    }
+}

@@ -1,0 +1,83 @@
+//! Which nodes are looked at, and what the inspector shows of them.
+
+use crate::shared::snapshot::Shared;
+use vitrine_protocol::model::{Cluster, NodeIndex};
+
+pub struct Selection {
+    pub node: Option<NodeIndex>,
+    /// Whether the plate with its two facts is shown.
+    pub plate: bool,
+    pub pane: Pane,
+    /// Nodes that are lit on the stage.
+    pub lit: Shared<Vec<NodeIndex>>,
+}
+
+impl Default for Selection {
+    fn default() -> Selection {
+        Selection { node: None, plate: false, pane: Pane::Keys, lit: Shared::default() }
+    }
+}
+
+impl Selection {
+    /// Another world begins, of so many nodes.
+    pub fn begin(&mut self, nodes: usize) {
+        self.node = self.node.filter(|&node| usize::from(node) < nodes);
+        self.plate = false;
+        self.lit = Shared::default();
+    }
+
+    /// Lights the nodes with these names; `true` if they are others than before.
+    pub fn light(&mut self, names: &[String], cluster: &Cluster) -> bool {
+        let named = cluster.nodes.iter().enumerate().filter(|(_, node)| names.contains(&node.name));
+        let lit: Vec<NodeIndex> = named.map(|(at, _)| at as NodeIndex).collect();
+        let other = *self.lit != lit;
+        if other {
+            self.lit = Shared::new(lit);
+        }
+        other
+    }
+}
+
+/// A pane of the inspector.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pane {
+    Keys,
+    Beliefs,
+    Replication,
+    Disk,
+    Config,
+    Log,
+    Latency,
+    Memory,
+    Clients,
+}
+
+impl Pane {
+    /// All of them, in the order of their tabs.
+    pub const ALL: &[Pane] = &[
+        Pane::Keys,
+        Pane::Beliefs,
+        Pane::Replication,
+        Pane::Disk,
+        Pane::Config,
+        Pane::Log,
+        Pane::Latency,
+        Pane::Memory,
+        Pane::Clients,
+    ];
+
+    /// The label of its tab.
+    pub fn name(self) -> &'static str {
+        match self {
+            Pane::Keys => "Keys",
+            Pane::Beliefs => "Beliefs",
+            Pane::Replication => "Replication",
+            Pane::Disk => "Disk",
+            Pane::Config => "Config",
+            Pane::Log => "Log",
+            Pane::Latency => "Latency",
+            Pane::Memory => "Memory",
+            Pane::Clients => "Clients",
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The tape's data: what happened in the run, and where in its runs the world is.
+
+pub mod history;
+
+use crate::shared::snapshot::Shared;
+use history::Tape;
+use vitrine_protocol::model::{Frame, Time};
+
+/// How often the tape's head moves while time goes on, in milliseconds.
+const HEAD_MS: f64 = 48.0;
+
+#[derive(Default)]
+pub struct TapeState {
+    pub recorded: Shared<Tape>,
+    /// The tape up to the end of the run, while the world is in its past.
+    pub future: Option<Shared<Tape>>,
+    /// The runs, and where the world is in them.
+    pub time: Shared<Time>,
+    /// The instant that the tape shows: a few times a second while time goes on, because its head moves by less than a point in a
+    /// frame.
+    pub head_us: u64,
+    head_at_ms: f64,
+}
+
+impl TapeState {
+    /// Another world begins.
+    pub fn begin(&mut self, nodes: usize, start_us: u64) {
+        self.recorded = Shared::new(Tape::new(nodes, start_us));
+        self.time = Shared::default();
+        self.future = None;
+        self.head_us = start_us;
+    }
+
+    pub fn apply(&mut self, frame: Frame, wall_ms: f64) {
+        if !frame.playing || frame.tape_reset || wall_ms - self.head_at_ms >= HEAD_MS {
+            (self.head_us, self.head_at_ms) = (frame.now_us, wall_ms);
+        }
+        if let Some(time) = frame.time {
+            self.travel(time);
+        }
+        if frame.tape_reset {
+            self.recorded = Shared::new(Tape::new(self.recorded.lanes.len(), self.recorded.start_us));
+        }
+        if !frame.tape.is_empty() {
+            let mut tape = (*self.recorded).clone();
+            frame.tape.into_iter().for_each(|item| tape.add(item));
+            self.recorded = Shared::new(tape);
+        }
+    }
+
+    /// The world is somewhere else in its runs: what comes after it stays on the tape as its future.
+    fn travel(&mut self, time: Time) {
+        if time.end_us.is_none() || time.run != self.time.run {
+            self.future = None;
+        } else if self.future.is_none() {
+            self.future = Some(self.recorded.clone());
+        }
+        self.time = Shared::new(time);
+    }
+
+    /// How far before the end of its run the world is at this instant, in virtual microseconds; `None` at the end.
+    pub fn back_us(&self, now_us: u64) -> Option<u64> {
+        self.time.end_us.map(|end| end.saturating_sub(now_us))
+    }
+}

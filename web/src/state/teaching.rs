@@ -1,0 +1,38 @@
+//! The sheets for teachers, and their requests to the worker.
+
+use crate::state::act::Act;
+use crate::state::asking;
+use crate::state::overlays::Sheet;
+use serde::de::DeserializeOwned;
+use vitrine_protocol::teach::Teach;
+use vitrine_protocol::{Answer, ToEngine, wire};
+use yew::prelude::*;
+
+/// A sheet for teaching.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TeachSheet {
+    Invite,
+    Handout,
+    HandIn,
+    /// The result that the address holds.
+    Verdict,
+}
+
+impl TeachSheet {
+    pub fn open(self) -> Act {
+        Act::Dialog(Some(Sheet::Teach(self)))
+    }
+}
+
+/// Asks the worker. [`Teach`] says which type each answer has.
+pub fn ask<A: DeserializeOwned>(
+    act: &Callback<Act>,
+    what: Teach,
+    done: impl FnOnce(Result<A, String>) + 'static,
+) {
+    let read = |answer| match answer {
+        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
+        _ => Err("The engine answered something else.".into()),
+    };
+    asking::ask(act, |id| ToEngine::Teach { id, what }, move |answer| done(answer.and_then(read)));
+}

@@ -1,0 +1,118 @@
+//! The terminal's tabs, what was typed there, and the way of the last command over the stage.
+
+pub mod command_route;
+pub mod routes;
+pub mod scrollback;
+
+use crate::browser::preferences;
+use routes::Routes;
+use scrollback::Scrollback;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use vitrine_protocol::shared::words::shortened;
+use vitrine_protocol::{TermEntry, TermKind};
+
+/// The most lines of a tab's history, and how many bytes of it this browser keeps.
+const HISTORY_LINES_MAX: usize = 500;
+const HISTORY_BYTES_KEPT: usize = 32 << 10;
+
+/// One tab of the terminal.
+#[derive(Clone, Default)]
+pub struct TermTab {
+    pub entries: Scrollback,
+    pub prompt: String,
+    pub busy: bool,
+    /// What was typed here, kept over a reload.
+    pub history: Rc<Vec<String>>,
+    /// Whether anything was typed since the page was opened.
+    pub typed: bool,
+}
+
+impl TermTab {
+    /// A tab with the history that this browser remembers of it.
+    fn remembered(tab: u16) -> TermTab {
+        let lines = preferences::remembered(&format!("history-{tab}")).unwrap_or_default();
+        let history = lines.lines().map(str::to_owned).collect::<Vec<_>>();
+        TermTab { history: Rc::new(history), ..TermTab::default() }
+    }
+
+    /// Adds a line to the history, but no password (`isSensitiveCommand`, redis-cli.c 7.0.15).
+    fn remember(&mut self, tab: u16, line: &str) {
+        let lower = line.trim().to_ascii_lowercase();
+        let secret = ["auth ", "requirepass", "masterauth"].iter().any(|word| lower.contains(word));
+        if lower.is_empty() || secret || self.history.last().is_some_and(|last| last == line) {
+            return;
+        }
+        let history = Rc::make_mut(&mut self.history);
+        history.push(line.to_owned());
+        let surplus = history.len().saturating_sub(HISTORY_LINES_MAX);
+        history.drain(..surplus);
+        let mut kept = 0;
+        let fits = |line: &&String| {
+            kept += line.len() + 1;
+            kept <= HISTORY_BYTES_KEPT
+        };
+        let mut lines: Vec<&str> = history.iter().rev().take_while(fits).map(String::as_str).collect();
+        lines.reverse();
+        preferences::remember(&format!("history-{tab}"), &lines.join("\n"));
+    }
+}
+
+/// All tabs: 0 is the cluster's, each node has the one after its number.
+#[derive(Default)]
+pub struct Terminals {
+    pub tabs: BTreeMap<u16, TermTab>,
+    pub current: u16,
+    /// Where the commands went.
+    pub routes: Routes,
+    /// Whether the last lines were left to the next frame. If none comes, the watchdog's tick draws them.
+    pub undrawn: bool,
+}
+
+impl Terminals {
+    /// The beginning of the reply that the cluster's terminal ends with, if it ends with one.
+    pub fn last_reply(&self) -> Option<String> {
+        let last = self
+            .tabs
+            .get(&0)?
+            .entries
+            .last()
+            .filter(|entry| matches!(entry.kind, TermKind::Reply | TermKind::Error))?;
+        last.text.lines().find(|line| !line.starts_with('#')).map(|line| shortened(line, 60))
+    }
+
+    /// Another world begins, of so many nodes.
+    pub fn begin(&mut self, nodes: usize) {
+        self.tabs = (0..=nodes as u16).map(|tab| (tab, TermTab::remembered(tab))).collect();
+        self.routes = Routes::default();
+    }
+
+    /// A line was typed into a tab.
+    pub fn typed(&mut self, tab: u16, line: &str) {
+        self.current = tab;
+        let entry = self.tabs.entry(tab).or_default();
+        entry.typed = true;
+        entry.remember(tab, line);
+    }
+
+    /// Whether these lines are replies that follow a reply, with nothing typed in between.
+    pub fn goes_on(&self, tab: u16, entries: &[TermEntry]) -> bool {
+        let last = self.tabs.get(&tab).and_then(|tab| tab.entries.last()).filter(|_| !entries.is_empty());
+        last.is_some_and(|last| entries.iter().chain([last]).all(|entry| entry.kind == TermKind::Reply))
+    }
+
+    /// The worker printed something in a tab.
+    pub fn printed(&mut self, tab: u16, entries: Vec<TermEntry>, prompt: String, busy: bool) {
+        let tab = self.tabs.entry(tab).or_default();
+        tab.entries.print(entries);
+        (tab.prompt, tab.busy) = (prompt, busy);
+    }
+
+    pub fn clear(&mut self, tab: u16) {
+        self.tabs.entry(tab).or_default().entries.clear();
+    }
+
+    pub fn any_typed(&self) -> bool {
+        self.tabs.values().any(|tab| tab.typed)
+    }
+}

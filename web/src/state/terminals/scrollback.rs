@@ -1,0 +1,167 @@
+//! The lines that a tab keeps.
+//!
+//! MONITOR prints thousands of lines a second. So lines lie in blocks: a new line changes only the last block, old lines go a block at a time,
+//! and neither Yew nor the browser looks into the blocks in between. While lines come faster than anybody reads ([`Flood`]), only the newest are
+//! drawn, on each beat. All are there again when time is held or the flood ends.
+
+use std::collections::VecDeque;
+use std::rc::Rc;
+use vitrine_protocol::{TermEntry, TermKind};
+
+/// How many lines a tab keeps, beside those of the last block.
+const LINES_MAX: usize = 2000;
+
+/// How many lines a full block has.
+pub const BLOCK_LEN: usize = 50;
+
+/// How many lines are drawn of a flood: enough to fill the terminal. One begins with more than these between beats, twice in a row.
+pub const FLOOD_LEN: usize = 64;
+
+/// It ends with fewer lines than these between two beats. Drawing all lines again takes long, so it must not come and go.
+const EBB_LEN: usize = 8;
+
+/// Lines that follow one another. Equal if none was added.
+#[derive(Clone)]
+pub struct Block {
+    /// How many lines the tab had printed before.
+    pub first: usize,
+    pub entries: Rc<Vec<TermEntry>>,
+}
+
+impl PartialEq for Block {
+    fn eq(&self, other: &Block) -> bool {
+        Rc::ptr_eq(&self.entries, &other.entries)
+    }
+}
+
+/// The last lines of a tab. Clones share them.
+#[derive(Clone, Default, PartialEq)]
+pub struct Scrollback {
+    blocks: VecDeque<Block>,
+    printed: usize,
+}
+
+impl Scrollback {
+    /// Adds lines, and drops the oldest ones.
+    pub fn print(&mut self, entries: Vec<TermEntry>) {
+        for entry in entries {
+            match self.blocks.back_mut().filter(|block| block.entries.len() < BLOCK_LEN) {
+                Some(block) => Rc::make_mut(&mut block.entries).push(entry),
+                None => self.blocks.push_back(Block { first: self.printed, entries: Rc::new(vec![entry]) }),
+            }
+            self.printed += 1;
+        }
+        self.blocks.drain(..self.blocks.len().saturating_sub(LINES_MAX / BLOCK_LEN + 1));
+    }
+
+    /// Drops all lines.
+    pub fn clear(&mut self) {
+        self.blocks.clear();
+    }
+
+    /// Whether it has no line.
+    pub fn is_empty(&self) -> bool {
+        self.blocks.is_empty()
+    }
+
+    /// How many lines were printed, also those that are dropped.
+    pub fn printed(&self) -> usize {
+        self.printed
+    }
+
+    /// The newest line.
+    pub fn last(&self) -> Option<&TermEntry> {
+        self.blocks.back()?.entries.last()
+    }
+
+    /// The number of the last reply, if nothing was typed since.
+    pub fn last_reply(&self) -> Option<usize> {
+        self.blocks.iter().rev().find_map(|block| {
+            let at = block.entries.iter().rposition(|entry| entry.kind != TermKind::Note)?;
+            Some((block.entries[at].kind == TermKind::Reply).then_some(block.first + at))
+        })?
+    }
+
+    /// Returns the blocks, oldest first.
+    pub fn blocks(&self) -> &VecDeque<Block> {
+        &self.blocks
+    }
+}
+
+/// Tells when a tab prints faster than anybody reads.
+#[derive(Default)]
+pub struct Flood {
+    /// The tab and the beat that were looked at last.
+    looked: (u16, u64),
+    /// The lines at that beat.
+    lines: Option<Scrollback>,
+    /// Whether many had come since the beat before.
+    many: bool,
+    floods: bool,
+}
+
+impl Flood {
+    /// During a flood, the lines as they were at the last beat. `runs` says whether time goes on.
+    pub fn look(&mut self, tab: u16, beat: u64, lines: &Scrollback, runs: bool) -> Option<Scrollback> {
+        if !runs || tab != self.looked.0 {
+            *self = Flood { looked: (tab, beat), ..Flood::default() };
+        } else if beat != self.looked.1 {
+            let new = self.lines.as_ref().map_or(0, |before| lines.printed.saturating_sub(before.printed));
+            let many = new > FLOOD_LEN;
+            let floods = if self.floods { new >= EBB_LEN } else { many && self.many };
+            *self = Flood { looked: (tab, beat), lines: Some(lines.clone()), many, floods };
+        }
+        self.lines.as_ref().filter(|_| self.floods).cloned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(kind: TermKind, count: usize) -> Vec<TermEntry> {
+        (0..count).map(|n| TermEntry::own(kind, n.to_string())).collect()
+    }
+
+    #[test]
+    fn a_full_tab_changes_only_at_its_ends() {
+        let mut now = Scrollback::default();
+        now.print(lines(TermKind::Reply, 3 * LINES_MAX + 1));
+        for _ in 0..20 {
+            let before = now.clone();
+            now.print(lines(TermKind::Reply, 30));
+            assert!(now != before);
+            assert!(now.blocks.iter().filter(|block| !before.blocks.contains(block)).count() <= 2);
+            let kept: usize = now.blocks.iter().map(|block| block.entries.len()).sum();
+            assert!((LINES_MAX..=LINES_MAX + BLOCK_LEN).contains(&kept), "{kept}");
+        }
+    }
+
+    #[test]
+    fn a_flood_is_drawn_on_beats_until_it_ebbs_or_time_is_held() {
+        let (mut flood, mut tab) = (Flood::default(), Scrollback::default());
+        let mut drawn = |beat, count, runs| {
+            tab.print(lines(TermKind::Reply, count));
+            flood.look(0, beat, &tab, runs).map(|lines| lines.printed())
+        };
+        assert_eq!(drawn(1, 10, true), None);
+        assert_eq!(drawn(2, 990, true), None, "one long answer is no flood");
+        assert_eq!(drawn(3, 300, true), Some(1300));
+        assert_eq!(drawn(3, 30, true), Some(1300), "between two beats nothing is drawn");
+        assert_eq!(drawn(4, 20, true), Some(1350));
+        assert_eq!(drawn(5, 1, true), None);
+        assert_eq!(drawn(6, 300, true), None);
+        assert_eq!(drawn(7, 300, true), Some(1951));
+        assert_eq!(drawn(7, 0, false), None);
+    }
+
+    #[test]
+    fn the_last_reply_is_found_behind_notes_and_not_behind_a_typed_line() {
+        let mut tab = Scrollback::default();
+        tab.print(lines(TermKind::Reply, BLOCK_LEN));
+        tab.print(lines(TermKind::Note, BLOCK_LEN + 1));
+        assert_eq!(tab.last_reply(), Some(BLOCK_LEN - 1));
+        tab.print(lines(TermKind::Typed, 1));
+        assert_eq!(tab.last_reply(), None);
+    }
+}

@@ -1,0 +1,26 @@
+//! The actions that play, pause and step the simulation, and set its speed.
+
+use crate::state::act::Act;
+use yew::prelude::*;
+
+/// The line that lets time go on, or holds it.
+pub fn play_line(playing: bool) -> Act {
+    Act::Line(if playing { "stop" } else { "play" }.into())
+}
+
+/// The line that sets the speed.
+pub fn speed_line(speed: f64) -> Act {
+    Act::Line(format!("speed {speed}x"))
+}
+
+pub fn play_pause(playing: bool, act: &Callback<Act>) -> Callback<MouseEvent> {
+    act.reform(move |_| play_line(playing))
+}
+
+pub fn step(act: &Callback<Act>) -> Callback<MouseEvent> {
+    act.reform(|_| Act::Line("step".into()))
+}
+
+pub fn step_back(act: &Callback<Act>) -> Callback<MouseEvent> {
+    act.reform(|_| Act::Line("back".into()))
+}

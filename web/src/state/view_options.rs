@@ -1,0 +1,97 @@
+//! How the visitor wants the page; some of it is remembered by the browser.
+
+use crate::browser::{self, media, preferences};
+
+pub struct ViewOptions {
+    /// The panel that a phone shows.
+    pub panel: Panel,
+    /// The heat map in place of the ring.
+    pub heat: bool,
+    /// Whether the lesson's card is folded.
+    pub folded: bool,
+    /// In a narrow window the card lies over the stage once it was asked for.
+    pub over: bool,
+    /// Whether single keys do something.
+    pub shortcuts: bool,
+    /// The visitor asked the system for less motion.
+    pub still: bool,
+}
+
+impl ViewOptions {
+    pub fn remembered() -> ViewOptions {
+        ViewOptions {
+            panel: Panel::Lesson,
+            heat: false,
+            folded: preferences::remembered("lesson").as_deref() == Some("folded"),
+            over: false,
+            shortcuts: preferences::remembered("shortcuts").as_deref() != Some("off"),
+            still: media::matches("(prefers-reduced-motion: reduce)"),
+        }
+    }
+
+    pub fn fold(&mut self, folded: bool) {
+        self.folded = folded;
+        self.over = !folded;
+        preferences::remember("lesson", if folded { "folded" } else { "open" });
+    }
+
+    pub fn allow_shortcuts(&mut self, on: bool) {
+        self.shortcuts = on;
+        preferences::remember("shortcuts", if on { "on" } else { "off" });
+    }
+}
+
+/// Changes from the usual size of text to a larger one, for a projector, and back. The page's root element has it, for style.css.
+pub fn switch_text_size() {
+    let root = browser::document().document_element();
+    let large = root.as_ref().is_some_and(|r| r.has_attribute("data-large"));
+    if let Some(root) = root {
+        let _ = root.toggle_attribute("data-large");
+    }
+    preferences::remember("text", if large { "usual" } else { "large" });
+}
+
+/// Changes from the light theme to the dark one and back. The page's root element has it, for style.css.
+pub fn switch_theme() {
+    let root = browser::document().document_element();
+    let light = root.as_ref().and_then(|r| r.get_attribute("data-theme")).as_deref() == Some("light");
+    let theme = if light { "dark" } else { "light" };
+    if let Some(root) = root {
+        let _ = root.set_attribute("data-theme", theme);
+    }
+    preferences::remember("theme", theme);
+}
+
+/// The panels of a phone, of which one shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Panel {
+    Lesson,
+    Term,
+    Insp,
+    Tape,
+    Code,
+}
+
+impl Panel {
+    pub const ALL: [Panel; 5] = [Panel::Lesson, Panel::Term, Panel::Insp, Panel::Tape, Panel::Code];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Panel::Lesson => "Guide",
+            Panel::Term => "Terminal",
+            Panel::Insp => "Inspect",
+            Panel::Tape => "Tape",
+            Panel::Code => "Code",
+        }
+    }
+
+    pub fn class(self) -> &'static str {
+        match self {
+            Panel::Lesson => "m-lesson",
+            Panel::Term => "m-term",
+            Panel::Insp => "m-insp",
+            Panel::Tape => "m-tape",
+            Panel::Code => "m-code",
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! The subject of the open "Why?" panel.
+
+use vitrine_protocol::model::{Cluster, NodeIndex, Process, TapeMark, Watchers};
+use vitrine_protocol::questions::why::Fact;
+
+/// What is asked.
+#[derive(Clone, Debug, PartialEq)]
+pub struct About {
+    pub fact: Fact,
+    pub node: NodeIndex,
+    /// For a mark of the tape, its instant and its text.
+    pub mark: Option<(u64, String)>,
+}
+
+impl About {
+    /// What is most worth asking of a node now.
+    pub fn node(cluster: &Cluster, index: NodeIndex) -> About {
+        use vitrine_protocol::model::Belief;
+        let at = usize::from(index);
+        let suspected =
+            cluster.beliefs.of(at).any(|(_, belief)| matches!(belief, Belief::Pfail | Belief::Fail));
+        let is_missed = |all: Watchers| {
+            all.all.iter().any(|(_, watch)| watch.master == Some(index) && watch.silent_tenths > 0)
+        };
+        let fact = match cluster.nodes.get(at) {
+            _ if Watchers::of(cluster).is_some_and(is_missed) => Fact::Failing,
+            Some(n) if !matches!(n.process, Process::Up | Process::Loading) => Fact::Process,
+            Some(n) if n.is_sentinel() => Fact::Failover,
+            _ if suspected => Fact::Failing,
+            Some(n) if !n.cluster_ok && !n.id.is_empty() => Fact::State,
+            _ => Fact::Role,
+        };
+        About { fact, node: index, mark: None }
+    }
+
+    /// The question that a mark of the tape raises; none for what was done from outside.
+    pub fn mark(node: Option<NodeIndex>, mark: &crate::state::tape::history::Mark) -> Option<About> {
+        let fact = match mark.mark {
+            TapeMark::Fail => Fact::Failing,
+            TapeMark::Up | TapeMark::DownRole => Fact::Role,
+            TapeMark::Ballot | TapeMark::Vote => Fact::Vote,
+            TapeMark::Elected | TapeMark::GaveUp => Fact::Failover,
+            TapeMark::Restart => Fact::Process,
+            _ => return None,
+        };
+        Some(About { fact, node: node?, mark: Some((mark.at_us, mark.text.clone())) })
+    }
+}

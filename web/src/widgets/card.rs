@@ -1,0 +1,134 @@
+//! A card speaks to the visitor: its text stands above, and its foot is the next thing to do.
+//!
+//! The text scrolls and the foot does not, so the foot is in view in every window. The focus stays in the foot when the foot changes.
+
+use crate::browser::focus::focus;
+use crate::browser::{document, media, wall_ms, window};
+use wasm_bindgen::prelude::*;
+use web_sys::{Element, HtmlElement};
+use yew::prelude::*;
+
+/// The id of what the foot offers first: its large button, the first answer, or Skip.
+pub const NEXT: &str = "card-next";
+/// For how long a foot takes no press after a press or a change of its meaning, in milliseconds.
+const GUARD_MS: f64 = 400.0;
+/// The room that is left beside what was scrolled to, in pixels.
+const MARGIN: f64 = 8.0;
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// The card's name for screen readers.
+    pub label: AttrValue,
+    #[prop_or_default]
+    pub class: Classes,
+    /// What stands above the text.
+    #[prop_or_default]
+    pub head: Html,
+    pub foot: Html,
+    /// Any text that changes when a press on the foot would do something else.
+    pub meaning: AttrValue,
+    pub children: Html,
+}
+
+#[component]
+pub fn Card(props: &Props) -> Html {
+    let card = use_node_ref();
+    use_press_guard(&props.meaning);
+    use_kept_focus(&card);
+    use_kept_height(&card, &props.meaning);
+    html! {
+        <aside class={classes!("card", props.class.clone())} id="card" aria-label={props.label.clone()} ref={card}>
+            { props.head.clone() }
+            <div class="card__t" id="card-text" tabindex="0" role="group" aria-label="Text">{ props.children.clone() }</div>
+            // The key makes new buttons, so that a screen reader reads the one that gets the focus.
+            <div class="foot"><div key={props.meaning.as_str()} data-meaning={props.meaning.clone()}>{ props.foot.clone() }</div></div>
+        </aside>
+    }
+}
+
+/// The large button of a foot.
+pub fn large_button(label: Html, onclick: Callback<MouseEvent>) -> Html {
+    html! { <button class="do" id={NEXT} {onclick}>{ label }</button> }
+}
+
+/// Puts the focus on an element once the page is drawn anew.
+pub fn focus_when_drawn(id: &'static str) {
+    let then = Closure::once_into_js(move || focus(id));
+    let _ = window().set_timeout_with_callback(then.unchecked_ref());
+}
+
+/// Scrolls the card's text to its beginning, or to an element: so that this stands `on_top`, or only as far as needed.
+pub fn scroll_text_to(element: Option<&Element>, on_top: bool) {
+    let Some(element) = element else {
+        // In a tiny window the whole page scrolls.
+        let boxes =
+            [".card__t", ".app"].into_iter().filter_map(|css| document().query_selector(css).ok().flatten());
+        return boxes.for_each(|scrolled| scrolled.set_scroll_top(0));
+    };
+    let Ok(Some(text)) = element.closest(".card__t") else { return };
+    let scrolled =
+        if media::matches(media::TINY) { text.closest(".app").ok().flatten() } else { Some(text.clone()) };
+    let (Some(scrolled), Some(foot)) = (scrolled, text.next_element_sibling()) else { return };
+    // Not `scrollIntoView`, which would also scroll a page that embeds this one.
+    let place = element.get_bounding_client_rect();
+    let to_top = place.top() - scrolled.get_bounding_client_rect().top() - MARGIN;
+    let to_foot = place.bottom() - foot.get_bounding_client_rect().top() + MARGIN;
+    scrolled.scroll_by_with_x_and_y(0.0, if on_top { to_top } else { to_foot.max(0.0).min(to_top) });
+}
+
+/// Drops the second half of a double press, which would hit a button that nobody has read. Clicks that a script makes pass.
+#[hook]
+fn use_press_guard(meaning: &AttrValue) {
+    use_effect_with(meaning.clone(), |_| {
+        let mut since_ms = wall_ms();
+        let guard = Closure::<dyn FnMut(Event)>::new(move |event: Event| {
+            let target = event.target().and_then(|target| target.dyn_into::<Element>().ok());
+            let button = target.and_then(|target| target.closest(".card .foot button").ok().flatten());
+            if button.is_none() || !event.is_trusted() {
+                return;
+            }
+            if event.time_stamp() - since_ms < GUARD_MS {
+                event.stop_propagation();
+            } else {
+                since_ms = event.time_stamp();
+            }
+        });
+        // Yew listens on the page's root element. The document captures the click before that.
+        let _ = document().add_event_listener_with_callback_and_bool(
+            "click",
+            guard.as_ref().unchecked_ref(),
+            true,
+        );
+        move || {
+            let guard = guard.as_ref().unchecked_ref();
+            let _ = document().remove_event_listener_with_callback_and_bool("click", guard, true);
+        }
+    });
+}
+
+/// Gives the focus to the foot if drawing the card removes the element that has it.
+#[hook]
+fn use_kept_focus(card: &NodeRef) {
+    let card = card.get();
+    let before =
+        document().active_element().filter(|active| card.is_some_and(|card| card.contains(Some(active))));
+    use_effect(move || {
+        if before.is_some_and(|before| !before.is_connected()) {
+            focus(NEXT);
+        }
+    });
+}
+
+/// Tells card.css how high the card has been below the stage, so that the stage does not grow and shrink with every step.
+#[hook]
+fn use_kept_height(card: &NodeRef, meaning: &AttrValue) {
+    let card = card.clone();
+    use_effect_with(meaning.clone(), move |_| {
+        if let Some(card) = card.cast::<HtmlElement>()
+            && card.matches(".m-lesson > *").unwrap_or(false)
+            && card.parent_element().is_some_and(|app| app.client_width() == card.offset_width())
+        {
+            let _ = card.style().set_property("--was", &format!("{}px", card.offset_height()));
+        }
+    });
+}

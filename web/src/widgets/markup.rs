@@ -1,0 +1,25 @@
+//! Small pieces of markup: icons, shard colours and inline code.
+
+use yew::prelude::*;
+
+/// One of the symbols in index.html, 16 px, unseen by assistive technology.
+pub fn icon(id: &str) -> Html {
+    html! { <svg class="i" aria-hidden="true"><use href={format!("#{id}")} /></svg> }
+}
+
+/// The class that carries a shard's hue.
+pub fn shard_class(shard: u16) -> String {
+    if shard == vitrine_protocol::model::GREY { "sh-grey".into() } else { format!("sh{}", shard % 7) }
+}
+
+/// A text in which what stands between backticks is set as code.
+pub fn with_code(text: &str) -> Html {
+    let part = |(at, part): (usize, &str)| {
+        if at % 2 == 1 {
+            html! { <code>{ part }</code> }
+        } else {
+            Html::from(part)
+        }
+    };
+    text.split('`').enumerate().map(part).collect()
+}

@@ -1,0 +1,12 @@
+//! Components that several panels use. They may emit actions, and know no panel.
+
+pub mod card;
+pub mod dialog;
+pub mod dock;
+pub mod field;
+pub mod markup;
+pub mod notice;
+pub mod run_line;
+pub mod select;
+pub mod table;
+pub mod tip;

@@ -1,0 +1,85 @@
+//! What is said over the stage, with what can be done about it.
+
+use crate::browser::download;
+use crate::state::act::{Act, Done, Make, Once};
+use crate::state::notice::Notice;
+use vitrine_protocol::{Answer, Storage, ToHost};
+use yew::prelude::*;
+
+/// Asks the worker for something; what goes wrong is said here.
+fn asking(
+    act: &Callback<Act>,
+    make: fn(u32) -> ToHost,
+    done: fn(&Callback<Act>, Answer) -> Result<(), String>,
+) -> Callback<MouseEvent> {
+    let said = act.clone();
+    act.reform(move |_| {
+        let said = said.clone();
+        let (make, done): (Make, Done) = (
+            Box::new(move |id| make(id).into()),
+            Box::new(move |answer| {
+                if let Err(why) = answer.and_then(|answer| done(&said, answer)) {
+                    said.emit(Act::Notice(Some(why)));
+                }
+            }),
+        );
+        Act::Ask(Once::new(make), Once::new(done))
+    })
+}
+
+fn close(act: &Callback<Act>, _: Answer) -> Result<(), String> {
+    act.emit(Act::Notice(None));
+    Ok(())
+}
+
+/// Puts the cluster that was kept before this one in its place.
+pub fn bring_back(act: &Callback<Act>) -> Callback<MouseEvent> {
+    asking(
+        act,
+        |id| ToHost::BringBack { id },
+        |act, answer| {
+            act.emit(Act::Dialog(None));
+            close(act, answer)
+        },
+    )
+}
+
+/// Saves what the browser keeps as a file.
+pub fn save_cluster(act: &Callback<Act>) -> Callback<MouseEvent> {
+    asking(
+        act,
+        |id| ToHost::Backup { id },
+        |_, answer| match answer {
+            Answer::Said(text) => download::text("cluster.vitrine.json", &text),
+            _ => Ok(()),
+        },
+    )
+}
+
+/// What can be done about a store that was left as it is.
+fn choices(act: &Callback<Act>) -> Html {
+    let again = act.reform(|_: MouseEvent| Act::Restart { fresh: false });
+    let save = save_cluster(act);
+    let replace = asking(act, |id| ToHost::TakePlace { id }, close);
+    html! { <>
+        <button class="btn btn--sm" id="storage-again" onclick={again}>{ "Try again" }</button>
+        <button class="btn btn--sm" id="storage-save" onclick={save}>{ "Save stored cluster" }</button>
+        <button class="btn btn--sm" id="storage-replace" title="Deletes the stored cluster and keeps this one from now on" onclick={replace}>
+            { "Keep this one instead" }</button>
+    </> }
+}
+
+/// The notice, with its buttons.
+pub fn view(notice: &Notice, act: &Callback<Act>) -> Html {
+    let more = match notice {
+        Notice::Storage(Storage::Spared { .. }) => choices(act),
+        Notice::KeptBefore(_) => html! {
+            <button class="btn btn--sm" id="bring-back" onclick={bring_back(act)}>{ "Bring it back" }</button>
+        },
+        _ => Html::default(),
+    };
+    html! {
+        <div class="banner" role="status">{ notice.text() }{ more }
+        <button class="btn btn--sm btn--quiet" onclick={act.reform(|_| Act::Notice(None))}>{ "Close" }</button></div>
+    }
+}

@@ -1,0 +1,55 @@
+//! A command that a pane types into a node's terminal, shown before it is run, with what became of it.
+
+use crate::state::act::{Act, Done, Make, Once};
+use vitrine_protocol::ToEngine;
+use yew::prelude::*;
+
+/// What became of a line.
+#[derive(Clone, PartialEq)]
+enum Fate {
+    /// No reply has come yet.
+    Waits,
+    /// Why it was refused.
+    Refused(String),
+}
+
+#[derive(PartialEq, Properties)]
+pub struct Props {
+    /// Such as `A1> SET a 1`.
+    pub line: String,
+    /// What stands on the button.
+    pub label: &'static str,
+    #[prop_or_default]
+    pub disabled: bool,
+    /// Whether time is held.
+    pub held: bool,
+    pub act: Callback<Act>,
+}
+
+#[component]
+pub fn RunLine(props: &Props) -> Html {
+    // The line that was run last, if it is not done.
+    let last = use_state(|| None::<(String, Fate)>);
+    let go = {
+        let (line, last) = (props.line.clone(), last.clone());
+        props.act.reform(move |_: MouseEvent| {
+            last.set(Some((line.clone(), Fate::Waits)));
+            let (line, of, last) = (line.clone(), line.clone(), last.clone());
+            let make: Make = Box::new(move |id| ToEngine::Edit { id, line }.into());
+            let done: Done = Box::new(move |reply| last.set(reply.err().map(|why| (of, Fate::Refused(why)))));
+            Act::Ask(Once::new(make), Once::new(done))
+        })
+    };
+    let fate = last.as_ref().filter(|(line, _)| *line == props.line).map(|(_, fate)| fate);
+    html! {
+        <>
+        <div class="runline"><code>{ &props.line }</code>
+            <button class="btn btn--sm" disabled={props.disabled} onclick={go}>{ props.label }</button></div>
+        { match fate {
+            Some(Fate::Waits) if props.held => html! { <p class="empty" role="status">{ "Sent. Time is paused: press play to get the reply." }</p> },
+            Some(Fate::Refused(why)) => html! { <p class="note note--alert refused" role="alert">{ why }</p> },
+            Some(Fate::Waits) | None => Html::default(),
+        } }
+        </>
+    }
+}

@@ -1,0 +1,125 @@
+//! What a word of the page means, beside it: while the pointer rests on it, while it has the focus, or after a tap.
+//!
+//! It listens on the document for what is under the pointer and looks the word up ([`crate::shared::glossary`]), so that no panel has to
+//! mark its words. What explains itself (a title, a cell of the heat map) and what visitors and nodes wrote is left alone; but a title is
+//! shown by the browser to the pointer alone, and here to the keys.
+
+use crate::browser::{self, Listener};
+use crate::shared::glossary::{TERMS, explained};
+use wasm_bindgen::prelude::*;
+use web_sys::Element;
+use yew::prelude::*;
+
+/// A longer text is no label.
+const TEXT_LEN_MAX: usize = 60;
+/// What is left alone, with all that is in it.
+const NOT_IN: &str = "[title], [data-tip], input, textarea, select, .term__o, .compl, .menu, .tip, .card, .sheet p, .sheet dl, #pane td, pre";
+/// The tip's distance from its word and from the edges of the window, in pixels.
+const GAP: f64 = 6.0;
+
+/// Words of a running text that the glossary explains under `term`. A screen reader gets the explanation as their description.
+pub fn explained_word(words: &str, term: &str) -> Html {
+    let Some((term, _)) = explained(term) else { return Html::from(words) };
+    html! { <span class="gloss" role="term" tabindex="0" data-term={term} aria-describedby={meaning_id(term)}>{ words }</span> }
+}
+
+fn meaning_id(term: &str) -> String {
+    format!("means-{}", term.replace(' ', "-"))
+}
+
+/// An explanation that is shown.
+#[derive(Clone, PartialEq)]
+struct Told {
+    /// Empty for a title.
+    word: &'static str,
+    means: AttrValue,
+    beside: Element,
+    /// A marked word was pressed. Its tip shows at once, and a press on the tip closes it and does not reach what lies below.
+    pressed: bool,
+}
+
+fn told(event: &Event) -> Option<Told> {
+    let element: Element = event.target_dyn_into()?;
+    let within = |what: &str| element.closest(what).ok().flatten().is_some();
+    // In a running text, the words that are explained are marked.
+    let marked = element.class_list().contains("gloss");
+    let pressed = marked && event.type_() == "click";
+    let told = |word, means| Some(Told { word, means, beside: element.clone(), pressed });
+    let by_keys = event.type_() == "focusin" && element.matches(":focus-visible").unwrap_or(false);
+    if let Some(title) = element.get_attribute("title").filter(|_| by_keys) {
+        return told("", title.into());
+    }
+    // What is pressed does something; the focus that comes of it says nothing either.
+    let acts = match event.type_().as_str() {
+        "click" => within("button, [role=button], [role=tab]"),
+        "focusin" => !by_keys || element.matches("[tabindex='-1']:not(button, [role])").unwrap_or(false),
+        _ => false,
+    };
+    if acts || (within(NOT_IN) && !marked) {
+        return None;
+    }
+    let text = element.get_attribute("data-term").or_else(|| element.text_content())?;
+    if text.len() > TEXT_LEN_MAX || element.child_element_count() > 3 {
+        return None;
+    }
+    let (word, means) = explained(&text)?;
+    told(word, means.into())
+}
+
+/// Whether an event leaves the tip as it is.
+fn is_ignored(event: &Event) -> bool {
+    match event.type_().as_str() {
+        // A key moves the focus before it is heard of here; only Escape takes the sentence away.
+        "keydown" => event.dyn_ref::<KeyboardEvent>().is_none_or(|e| e.key() != "Escape"),
+        // A finger that comes down may be about to scroll.
+        "pointerover" => event.dyn_ref::<PointerEvent>().is_some_and(|e| e.pointer_type() == "touch"),
+        _ => false,
+    }
+}
+
+/// Puts the tip below its word, or above it if there is no room.
+fn place(tip: &NodeRef, beside: &Element) -> Option<()> {
+    let tip = tip.cast::<web_sys::HtmlElement>()?;
+    let window = browser::document().document_element()?;
+    let word = beside.get_bounding_client_rect();
+    let height = f64::from(tip.offset_height());
+    let left = word.left().min(f64::from(window.client_width() - tip.offset_width()) - GAP);
+    let fits_below = word.bottom() + height + 2.0 * GAP <= f64::from(window.client_height());
+    let top = if fits_below { word.bottom() + GAP } else { word.top() - GAP - height };
+    tip.style().set_property("left", &format!("{}px", left.max(GAP))).ok()?;
+    tip.style().set_property("top", &format!("{}px", top.max(GAP))).ok()
+}
+
+#[component]
+pub fn Tip() -> Html {
+    let shown = use_state_eq(|| None::<Told>);
+    let node = use_node_ref();
+    let setter = shown.setter();
+    use_effect_with((), move |()| {
+        let listener = Listener::new(&["pointerover", "focusin", "click", "keydown"], move |e| {
+            if !is_ignored(&e) {
+                setter.set(if e.type_() == "keydown" { None } else { told(&e) });
+            }
+        });
+        move || drop(listener)
+    });
+    let tip = node.clone();
+    use_effect_with((*shown).clone(), move |shown| {
+        let follows = shown.clone().map(|told| {
+            place(&tip, &told.beside);
+            Listener::new(&["scroll", "resize"], move |_| {
+                place(&tip, &told.beside);
+            })
+        });
+        move || drop(follows)
+    });
+    html! {
+        <>
+        if let Some(Told { word, means, pressed, .. }) = &*shown {
+            <div class={classes!("tip", pressed.then_some("tip--pressed"))} role="tooltip" id="tip" ref={node} key={&**means}>
+                if !word.is_empty() { <b>{ *word }</b> }{ means }</div>
+        }
+        <div hidden=true>{ for TERMS.iter().map(|(term, means)| html! { <span id={meaning_id(term)}>{ *means }</span> }) }</div>
+        </>
+    }
+}
