@@ -27,6 +27,10 @@ const FEW_FRAMES: &str = "{ const next = requestAnimationFrame, steps = new CSSS
     self.requestAnimationFrame = draw => setTimeout(() => next(draw), 90);\
     steps.replaceSync('* { animation-timing-function: steps(4) !important } .repl__flow { animation-play-state: paused !important }');\
     document.adoptedStyleSheets = [steps]; }";
+/// A script that hides service workers from the page, as plain HTTP does.
+const NO_SERVICE_WORKER: &str = "delete Navigator.prototype.serviceWorker";
+/// Makes V8 optimise only the hottest functions. With its default budget of 13 million, optimising costs a short test more than it saves.
+const OPTIMISE_LATE: &str = "--js-flags=--wasm-tiering-budget=500000000";
 /// Parts of Chromium's own window that are web pages, and take it seconds to load at each start.
 const OWN_PAGES: &str =
     "WebUIOmniboxPopup,WebUIOmniboxAimPopup,InitialWebUI,WebUIReloadButton,PreloadTopChromeWebUI";
@@ -68,6 +72,8 @@ pub struct Bench {
     kind: Kind,
     url: String,
     profile: TempDir,
+    /// Whether Chromium lets the page register its service worker.
+    has_service_worker: bool,
 }
 
 /// A driver and the browser that it started, or a browser by itself.
@@ -103,6 +109,8 @@ pub struct Options {
     pub welcome: bool,
     /// Whether Chromium draws as often as for a visitor: for benchmarks, and for tests of what drawing could disturb.
     pub every_frame: bool,
+    /// Whether Chromium optimises WebAssembly as early as for a visitor. `every_frame` implies it.
+    pub optimises_early: bool,
 }
 
 /// A trace of Chromium's: what it keeps, for how long from its start, and the file that it writes then, as JSON. (A driver would hand
@@ -127,6 +135,7 @@ impl Default for Options {
             trace: None,
             welcome: false,
             every_frame: false,
+            optimises_early: false,
         }
     }
 }
@@ -180,6 +189,12 @@ impl Bench {
         Bench::of(Site::new(dist()))
     }
 
+    /// The same for tests of panels, which do not depend on how the page is delivered. It saves decompressing the files and, in Chromium,
+    /// caching them for offline use.
+    pub fn for_panels() -> Bench {
+        Bench { has_service_worker: false, ..Bench::of(Site { codings: &[], ..Site::new(dist()) }) }
+    }
+
     /// The same for another site.
     pub fn of(site: Site) -> Bench {
         Bench::at(site.on_free_port().expect("no loopback port for the page"))
@@ -202,7 +217,8 @@ impl Bench {
 
     /// The same for a page that somebody else serves.
     pub fn at(url: String) -> Bench {
-        Bench { kind: Kind::Chromium, url, profile: TempDir::new().expect("no temporary folder") }
+        let profile = TempDir::new().expect("no temporary folder");
+        Bench { kind: Kind::Chromium, url, profile, has_service_worker: true }
     }
 
     /// The same with this browser in place of Chromium.
@@ -260,8 +276,12 @@ impl Bench {
             page.prelude = webkit::FEW_FRAMES;
             client.set_window_size(options.size.0, options.size.1).await.expect("the window takes its size");
         }
-        if self.kind == Kind::Chromium && !options.every_frame {
-            page.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": FEW_FRAMES })).await;
+        for (is_wanted, source) in
+            [(!options.every_frame, FEW_FRAMES), (!self.has_service_worker, NO_SERVICE_WORKER)]
+        {
+            if is_wanted && self.kind == Kind::Chromium {
+                page.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source })).await;
+            }
         }
         sleep(options.settle).await;
         page.goto(&if options.welcome { self.url.clone() } else { self.free_play() }).await;
@@ -298,6 +318,9 @@ impl Bench {
             format!("--window-size={},{}", options.size.0, options.size.1),
             format!("--user-data-dir={}", self.profile.path().display()),
         ];
+        if !options.every_frame && !options.optimises_early {
+            args.push(OPTIMISE_LATE.to_owned());
+        }
         if let Some(Trace { categories, lasting, file }) = &options.trace {
             args.extend([
                 format!("--trace-startup={categories}"),

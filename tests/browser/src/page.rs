@@ -13,6 +13,9 @@ use tokio::time::{Instant, sleep, timeout};
 /// How long anything on the page may take before a test gives up on it.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
+/// The pause between two polls of the page. It draws no more often than this in tests, and each poll takes about 10 ms of CPU time.
+const POLL_PAUSE: Duration = Duration::from_millis(90);
+
 /// An open page.
 #[derive(Clone)]
 pub struct Page {
@@ -112,7 +115,7 @@ impl Page {
                 return seen;
             }
             assert!(begin.elapsed() < PATIENCE, "never came about: {what}\n{}", self.last_words().await);
-            sleep(Duration::from_millis(50)).await;
+            sleep(POLL_PAUSE).await;
         }
     }
 
@@ -251,9 +254,10 @@ impl Page {
             format!("document.getElementById('term-out').textContent.includes({}) || null", json!(text));
         let begin = Instant::now();
         while self.js(&expression).await.is_null() {
-            let shown = self.text("#term-out").await;
-            assert!(begin.elapsed() < PATIENCE, "the terminal never showed {text:?}; it shows:\n{shown}");
-            sleep(Duration::from_millis(50)).await;
+            if begin.elapsed() >= PATIENCE {
+                panic!("the terminal never showed {text:?}; it shows:\n{}", self.text("#term-out").await);
+            }
+            sleep(POLL_PAUSE).await;
         }
     }
 

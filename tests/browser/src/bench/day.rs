@@ -5,7 +5,7 @@
 
 use serde_json::json;
 use std::time::Instant;
-use vitrine_browser_tests::browser::{Bench, Browser};
+use vitrine_browser_tests::browser::{Bench, Browser, Options};
 use vitrine_browser_tests::processes;
 
 /// What the tab may take, in bytes.
@@ -48,7 +48,7 @@ fn resident(browser: &Browser) -> (u64, u64) {
 /// Prints the curve of so many virtual hours, with or without faults. Gives whether the tab stayed small enough.
 pub async fn measure(hours: f64, has_faults: bool) -> bool {
     let bench = Bench::new().await;
-    let browser = bench.open().await;
+    let browser = bench.open_with(Options { optimises_early: true, ..Options::default() }).await;
     let page = &browser.page;
     page.ready().await;
     // The tests' rule for the animations of all elements makes every style larger, and no visitor has it.

@@ -197,7 +197,7 @@ async fn carry_out(page: &Page, step: &Do) {
 pub async fn look(size: Size, theme: &str, folder: Option<&Path>) -> Vec<String> {
     let Size { width, height, large_text } = size;
     let name = format!("{width}x{height}{}-{theme}", if large_text { "-large" } else { "" });
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { size: (width, height), ..Options::default() }).await;
     let page = &browser.page;
     let metrics = json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });

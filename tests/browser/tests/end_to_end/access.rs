@@ -124,7 +124,7 @@ pub fn axe_source() -> String {
 #[tokio::test]
 async fn nothing_serious_is_found_in_any_panel_and_nothing_scrolls_sideways() {
     let axe = axe_source();
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     for size in SIZES {
@@ -164,7 +164,7 @@ async fn nothing_serious_is_found_in_any_panel_and_nothing_scrolls_sideways() {
 /// Tab never leaves a sheet, Escape closes it, and the focus is again where it was.
 #[tokio::test]
 async fn a_dialog_holds_the_focus_and_gives_it_back() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -194,7 +194,7 @@ async fn a_dialog_holds_the_focus_and_gives_it_back() {
 /// Escape closes the tray wherever the focus is, but what lies on it first; nothing that has the focus lies behind it.
 #[tokio::test]
 async fn escape_closes_the_tray_and_the_focus_goes_back_to_what_opened_it() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -232,7 +232,7 @@ async fn escape_closes_the_tray_and_the_focus_goes_back_to_what_opened_it() {
 /// What a title says to the pointer is said to the keys as well.
 #[tokio::test]
 async fn an_icon_says_its_name_when_it_has_the_focus() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -250,7 +250,7 @@ async fn an_icon_says_its_name_when_it_has_the_focus() {
 /// Rest instead of travel: the marks of messages stand still, and nothing is animated.
 #[tokio::test]
 async fn who_asked_for_less_motion_sees_none() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     emulate(page, (1440, 900), json!([{ "name": "prefers-reduced-motion", "value": "reduce" }])).await;
@@ -273,7 +273,7 @@ async fn who_asked_for_less_motion_sees_none() {
 /// The page is as wide as the window, whatever that is.
 #[tokio::test]
 async fn a_narrow_window_has_its_whole_top_bar() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     for width in [720, 768, 900, 1024, 1280] {
@@ -290,7 +290,7 @@ async fn a_narrow_window_has_its_whole_top_bar() {
 /// On a phone the panels are behind tabs, each as large as a finger.
 #[tokio::test]
 async fn a_phone_has_its_panels_behind_tabs() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     emulate(page, (390, 844), json!([])).await;

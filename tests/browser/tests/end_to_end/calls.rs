@@ -25,7 +25,7 @@ async fn says(page: &Page, css: &str, text: &str) {
 #[tokio::test]
 async fn the_lanes_of_a_counter_through_a_failover_have_the_numbers_of_the_ledger_and_of_monitor() {
     let axe = crate::access::axe_source();
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -20,7 +20,7 @@ fn lines(kind: &str) -> String {
 
 #[tokio::test]
 async fn clients_stand_on_the_stage_and_can_be_cut_off() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

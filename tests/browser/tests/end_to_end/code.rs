@@ -198,7 +198,7 @@ async fn run_to(page: &Page, second: u64) -> Value {
 
 /// Records the minute in Chromium. Gives its hash, its link and its text.
 async fn record_a_minute() -> [String; 3] {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.js("vitrine.open('vitrine 1\\nseed 7\\n').then(() => vitrine.run({ untilUs: 5e6 }))").await;
@@ -267,7 +267,7 @@ async fn the_code_of_a_link_waits_for_run_on_a_phone_too() {
     let code = quote(b"console.log('from a stranger')\nnull.price");
     let scenario = Scenario::parse(&format!("vitrine 1\nseed 7\nat 1s code shop {code}\nrun for 60s\n"))
         .expect("a scenario");
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     resize(page, (390, 844)).await;
@@ -307,7 +307,7 @@ async fn the_code_of_a_link_waits_for_run_on_a_phone_too() {
 
 #[tokio::test]
 async fn a_draft_outlives_an_example_a_travel_and_a_reload() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -347,7 +347,7 @@ async fn a_draft_outlives_an_example_a_travel_and_a_reload() {
 
 #[tokio::test]
 async fn other_code_goes_through_the_same_faults_and_the_runs_are_compared() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.js("vitrine.open('vitrine 1\\nseed 7\\n').then(() => vitrine.run({ untilUs: 5e6 }))").await;
@@ -378,7 +378,7 @@ async fn other_code_goes_through_the_same_faults_and_the_runs_are_compared() {
 
 #[tokio::test]
 async fn the_starting_code_fits_other_worlds() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     open_panel(page).await;

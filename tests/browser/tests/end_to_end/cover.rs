@@ -22,7 +22,7 @@ async fn card_says(page: &Page, text: &str) {
 
 #[tokio::test]
 async fn a_shared_run_leaves_the_own_cluster_alone_until_it_is_taken_over() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     let link = link();

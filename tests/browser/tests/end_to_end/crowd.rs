@@ -14,7 +14,7 @@ async fn marks(page: &Page, class: &str) -> u64 {
 
 #[tokio::test]
 async fn a_failure_spreads_over_a_heat_map_and_a_cell_is_a_node() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.js("vitrine.open('vitrine 1\\nseed 7\\ncluster shards 32 replicas 2 timeout 2s\\n').then(() => vitrine.run())").await;
@@ -90,7 +90,7 @@ async fn a_failure_spreads_over_a_heat_map_and_a_cell_is_a_node() {
 
 #[tokio::test]
 async fn six_nodes_have_a_ring_and_a_heat_map() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -57,7 +57,7 @@ async fn until_faults(page: &Page, count: usize) -> Vec<String> {
 
 #[tokio::test]
 async fn a_fault_of_each_family_is_done_by_mouse_listed_and_ended() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -158,7 +158,7 @@ async fn a_fault_of_each_family_is_done_by_mouse_listed_and_ended() {
 
 #[tokio::test]
 async fn a_node_is_killed_and_started_by_keyboard_alone() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -213,7 +213,7 @@ async fn a_node_is_killed_and_started_by_keyboard_alone() {
 
 #[tokio::test]
 async fn what_is_armed_and_where_a_menu_stands_are_the_same_by_mouse_and_by_keyboard() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -279,7 +279,7 @@ async fn what_is_armed_and_where_a_menu_stands_are_the_same_by_mouse_and_by_keyb
 
 #[tokio::test]
 async fn a_held_finger_opens_a_sheet_of_targets_that_it_can_hit() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { size: (390, 844), ..Options::default() }).await;
     let page = &browser.page;
     let metrics = json!({ "width": 390, "height": 844, "deviceScaleFactor": 1, "mobile": true });
@@ -312,7 +312,7 @@ async fn a_held_finger_opens_a_sheet_of_targets_that_it_can_hit() {
 
 #[tokio::test]
 async fn a_message_under_way_is_chosen_from_a_list_and_lost() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -23,7 +23,7 @@ async fn select_owner(page: &Page, key: &str) -> String {
 
 #[tokio::test]
 async fn keys_of_each_type_are_shown_and_changed() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -106,7 +106,7 @@ async fn keys_of_each_type_are_shown_and_changed() {
 
 #[tokio::test]
 async fn looking_at_every_pane_of_every_node_leaves_no_trace() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -134,7 +134,7 @@ async fn looking_at_every_pane_of_every_node_leaves_no_trace() {
 
 #[tokio::test]
 async fn what_is_done_while_time_is_held_is_shown() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -155,7 +155,7 @@ async fn what_is_done_while_time_is_held_is_shown() {
 
 #[tokio::test]
 async fn cutting_the_power_at_the_pin_keeps_exactly_the_commands_before_it() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -196,7 +196,7 @@ async fn cutting_the_power_at_the_pin_keeps_exactly_the_commands_before_it() {
 
 #[tokio::test]
 async fn slots_move_under_traffic_and_no_key_is_lost() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -242,7 +242,7 @@ async fn slots_move_under_traffic_and_no_key_is_lost() {
 
 #[tokio::test]
 async fn a_rectangle_is_selected_where_it_is_drawn() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -294,7 +294,7 @@ async fn press_key(page: &Page, key: &str) {
 
 #[tokio::test]
 async fn the_value_of_a_key_is_in_view_however_long_the_list_is() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -328,7 +328,7 @@ async fn the_value_of_a_key_is_in_view_however_long_the_list_is() {
 
 #[tokio::test]
 async fn an_edit_sets_what_was_meant_or_says_why_not() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

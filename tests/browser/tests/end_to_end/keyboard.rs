@@ -18,7 +18,7 @@ async fn focus_is(page: &Page, css: &str) {
 
 #[tokio::test]
 async fn keys_and_a_screen_reader_keep_their_place() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

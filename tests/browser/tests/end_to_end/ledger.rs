@@ -6,7 +6,7 @@ use vitrine_browser_tests::browser::Bench;
 
 #[tokio::test]
 async fn a_wall_around_a_master_loses_writes_and_the_ledger_says_which_and_why() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -38,7 +38,7 @@ async fn a_wall_around_a_master_loses_writes_and_the_ledger_says_which_and_why()
 
 #[tokio::test]
 async fn a_workload_of_the_panel_runs_as_the_line_that_it_shows_and_is_charted() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -70,7 +70,7 @@ async fn a_workload_of_the_panel_runs_as_the_line_that_it_shows_and_is_charted()
 
 #[tokio::test]
 async fn seeds_are_edited_while_a_node_does_not_answer() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -97,7 +97,7 @@ async fn seeds_are_edited_while_a_node_does_not_answer() {
 
 #[tokio::test]
 async fn a_field_says_what_is_wrong_with_it_and_the_form_holds_every_word_of_a_line() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -144,7 +144,7 @@ async fn a_field_says_what_is_wrong_with_it_and_the_form_holds_every_word_of_a_l
 
 #[tokio::test]
 async fn a_field_of_free_play_changes_its_own_word_of_the_text() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -182,7 +182,7 @@ async fn a_field_of_free_play_changes_its_own_word_of_the_text() {
 
 #[tokio::test]
 async fn a_master_and_a_replica_with_a_password_are_begun_with_and_survive_a_reload() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -216,7 +216,7 @@ async fn a_master_and_a_replica_with_a_password_are_begun_with_and_survive_a_rel
 
 #[tokio::test]
 async fn a_shared_link_gives_the_same_run_in_a_fresh_browser() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -235,7 +235,7 @@ async fn a_shared_link_gives_the_same_run_in_a_fresh_browser() {
     browser.close().await;
 
     // Another visitor, who has nothing of it.
-    let other = Bench::new().await;
+    let other = Bench::for_panels();
     let browser = other.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -271,7 +271,7 @@ async fn a_shared_link_gives_the_same_run_in_a_fresh_browser() {
 
 #[tokio::test]
 async fn a_scenario_with_a_mistake_is_refused_with_its_place() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -288,7 +288,7 @@ async fn a_scenario_with_a_mistake_is_refused_with_its_place() {
 /// Outside of a cluster as well: the preset's password is in the form, and its clients write to the master.
 #[tokio::test]
 async fn a_master_and_its_replica_take_a_load_behind_their_password() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

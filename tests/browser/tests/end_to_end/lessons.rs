@@ -128,7 +128,7 @@ async fn a_newcomer_sees_a_master_replaced_within_eight_clicks(kind: Kind) {
 
 /// The story, an incident and a challenge. A finger has a phone.
 async fn one_of_each_kind(by: By) {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     if by == By::Touch {
@@ -197,7 +197,7 @@ const SHORT: &str = "# My *first* lesson\n\nIt has <b>one</b> step.\n\n```vitrin
 #[tokio::test]
 async fn a_link_shows_the_beginning_before_anything_runs() {
     for size in [(1440, 900), (500, 844)] {
-        let bench = Bench::new().await;
+        let bench = Bench::for_panels();
         let browser = bench.open_with(Options { size, ..Options::default() }).await;
         let page = &browser.page;
         page.ready().await;
@@ -221,7 +221,7 @@ async fn a_link_shows_the_beginning_before_anything_runs() {
 
 #[tokio::test]
 async fn a_text_is_edited_beside_its_lesson() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -279,7 +279,7 @@ async fn a_text_is_edited_beside_its_lesson() {
 
 #[tokio::test]
 async fn a_talk_is_given_with_the_keys_of_a_clicker() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { size: (1920, 1080), welcome: true, ..Options::default() }).await;
     let page = &browser.page;
     page.ready().await;
@@ -306,7 +306,7 @@ async fn a_talk_is_given_with_the_keys_of_a_clicker() {
 
 #[tokio::test]
 async fn a_lesson_in_another_page_and_in_the_visitors_language() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

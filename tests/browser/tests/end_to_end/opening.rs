@@ -35,7 +35,7 @@ async fn keys(page: &Page) -> i64 {
 
 #[tokio::test]
 async fn a_dump_opens_on_one_node_or_spread_over_a_cluster() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -63,7 +63,7 @@ async fn a_dump_opens_on_one_node_or_spread_over_a_cluster() {
 async fn services_of_docker_become_nodes() {
     let compose = b"services:\n  cache:\n    image: redis:alpine\n    command: redis-server --requirepass pw\n  copy:\n    image: redis:alpine\n    \
         command: redis-server --replicaof cache 6379 --masterauth pw\n  web:\n    image: nginx\n";
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -84,7 +84,7 @@ async fn a_profile_is_chosen_in_the_dialog() {
         b"services:\n  cache: {image: redis}\n  copy:\n    image: redis\n    profiles: [pair]\n    \
         entrypoint: [sh, /start.sh]\n    volumes: ['./start.sh:/start.sh']\n";
     let script = b"#!/bin/sh\nexec redis-server --replicaof cache 6379\n";
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -103,7 +103,7 @@ async fn a_profile_is_chosen_in_the_dialog() {
 
 #[tokio::test]
 async fn what_is_no_file_of_redis_is_named_and_costs_nothing() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

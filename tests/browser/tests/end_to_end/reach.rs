@@ -32,7 +32,7 @@ const MEASURE: &str = "copies.flatMap(([name, copy]) => {
 
 #[tokio::test]
 async fn the_next_thing_is_in_view_in_every_step_of_every_lesson() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     foot::resize(page, (390, 664)).await;
@@ -102,7 +102,7 @@ async fn press_twice(page: &Page) {
 
 #[tokio::test]
 async fn the_story_outlasts_a_double_press_every_panel_and_a_closed_tab() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { welcome: true, ..Options::default() }).await;
     let page = &browser.page;
     foot::offers(page, "Run").await;
@@ -136,7 +136,7 @@ async fn the_story_outlasts_a_double_press_every_panel_and_a_closed_tab() {
 
 #[tokio::test]
 async fn a_return_spares_the_own_cluster_and_keeps_its_place() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { welcome: true, ..Options::default() }).await;
     let page = &browser.page;
     foot::offers(page, "Run").await;

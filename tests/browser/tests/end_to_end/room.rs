@@ -39,7 +39,7 @@ async fn in_all_windows(page: &Page, wrong: &str) {
 
 #[tokio::test]
 async fn a_long_title_pushes_no_button_off_the_screen() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -75,7 +75,7 @@ async fn a_notice_lies_on_no_node() {
     }).map(node => node.id)";
     // The short one about the previous cluster, and a long one about storage.
     for no_storage in [false, true] {
-        let bench = Bench::new().await;
+        let bench = Bench::for_panels();
         let browser = bench.open_with(Options { no_storage, ..Options::default() }).await;
         let page = &browser.page;
         page.ready().await;
@@ -96,7 +96,7 @@ async fn a_notice_lies_on_no_node() {
 
 #[tokio::test]
 async fn the_number_of_clients_stands_apart_from_their_rate() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -9,7 +9,7 @@ const WORKS: &str = "The runbook works. 1 of 1 state-changing command ran.";
 
 #[tokio::test]
 async fn a_dropped_runbook_is_checked_corrected_and_watched() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -64,7 +64,7 @@ async fn a_dropped_runbook_is_checked_corrected_and_watched() {
 
 #[tokio::test]
 async fn a_runbook_gets_its_inputs_from_fields_and_from_options() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -14,7 +14,7 @@ pub const KEEP_SAVED: &str = "(() => {
 
 #[tokio::test]
 async fn the_cluster_is_saved_as_real_servers() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -44,7 +44,7 @@ async fn the_cluster_is_saved_as_real_servers() {
 
 #[tokio::test]
 async fn the_stage_is_a_picture_of_its_own() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

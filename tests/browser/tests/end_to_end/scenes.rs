@@ -25,7 +25,7 @@ async fn says(page: &Page, css: &str, text: &str) {
 #[tokio::test]
 async fn a_server_shows_its_files_and_a_replica_its_place_in_the_backlog() {
     let axe = crate::access::axe_source();
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -53,7 +53,7 @@ async fn a_server_shows_its_files_and_a_replica_its_place_in_the_backlog() {
 #[tokio::test]
 async fn sentinels_replace_a_master_and_know_that_after_a_reload() {
     let axe = crate::access::axe_source();
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -103,7 +103,7 @@ async fn sentinels_replace_a_master_and_know_that_after_a_reload() {
 
 #[tokio::test]
 async fn a_replaced_master_is_not_listed_as_one_and_long_names_stay_whole() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

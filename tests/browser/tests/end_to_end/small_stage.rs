@@ -43,7 +43,7 @@ async fn says(page: &Page, css: &str, text: &str) {
 
 #[tokio::test]
 async fn a_lesson_shows_little_and_answers_to_fingers() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.devtools("Emulation.setTouchEmulationEnabled", json!({ "enabled": true })).await;

@@ -13,7 +13,7 @@ async fn says(page: &Page, text: &str) {
 
 #[tokio::test]
 async fn words_explain_themselves_under_the_pointer_the_focus_and_a_tap() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -45,7 +45,7 @@ async fn words_explain_themselves_under_the_pointer_the_focus_and_a_tap() {
 
 #[tokio::test]
 async fn the_stage_is_looked_at_from_nearer_moved_and_seen_whole_again() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -124,7 +124,7 @@ async fn the_stage_is_looked_at_from_nearer_moved_and_seen_whole_again() {
 /// As a hand does it: a line follows the pointer, and where the node is let go it stands. Its menu does the same.
 #[tokio::test]
 async fn a_node_is_dragged_through_a_wall() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -165,7 +165,7 @@ async fn a_node_is_dragged_through_a_wall() {
 /// Packets of the election that is left behind are not packets of the moment that one goes back to.
 #[tokio::test]
 async fn the_stage_shows_no_packet_of_another_instant() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -187,7 +187,7 @@ async fn the_stage_shows_no_packet_of_another_instant() {
 /// What is wrong stands where it is wrong: on the link, beside the node, on the ring.
 #[tokio::test]
 async fn a_slow_link_a_sick_node_and_a_slot_on_its_way_are_seen_on_the_stage() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -229,7 +229,7 @@ async fn a_slow_link_a_sick_node_and_a_slot_on_its_way_are_seen_on_the_stage() {
 
 #[tokio::test]
 async fn who_has_voted_and_who_has_not_is_read_beside_the_masters() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -268,7 +268,7 @@ async fn who_has_voted_and_who_has_not_is_read_beside_the_masters() {
 /// By the mouse, by the keys, and remembered: the tape gets what the stage gives.
 #[tokio::test]
 async fn the_edge_of_the_dock_drags() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -28,7 +28,7 @@ async fn speaker_reads(page: &Page, words: &str) {
 
 #[tokio::test]
 async fn the_speaker_has_a_window_and_the_audience_large_labels() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { size: (1920, 1080), ..Options::default() }).await;
     let page = &browser.page;
     begin(&bench, page).await;
@@ -62,7 +62,7 @@ async fn the_speaker_has_a_window_and_the_audience_large_labels() {
 
 #[tokio::test]
 async fn a_handout_costs_no_place_and_a_result_proves_itself() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     begin(&bench, page).await;

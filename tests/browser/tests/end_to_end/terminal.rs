@@ -32,7 +32,7 @@ async fn line_is(page: &Page, what: &str, line: &str) {
 
 #[tokio::test]
 async fn lines_are_completed_hinted_and_remembered() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -163,7 +163,7 @@ async fn pasted_lines_run_in_order(page: &Page) {
 
 #[tokio::test]
 async fn what_waits_waits_until_it_is_served_or_interrupted() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -221,7 +221,7 @@ async fn what_waits_waits_until_it_is_served_or_interrupted() {
 
 #[tokio::test]
 async fn the_cluster_manager_checks_and_reshards_under_traffic() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -266,7 +266,7 @@ async fn the_cluster_manager_checks_and_reshards_under_traffic() {
 /// Lines that kept their first elements for hours took the tab past its limit (`cargo xtask bench day`).
 #[tokio::test]
 async fn old_lines_are_drawn_anew_in_silence_and_stay_in_order() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -52,7 +52,7 @@ async fn drag_head(page: &Page, from: f64, to: f64) {
 
 #[tokio::test]
 async fn time_goes_back_by_a_step_and_along_the_tape_and_a_fork_is_shown() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -111,7 +111,7 @@ async fn time_goes_back_by_a_step_and_along_the_tape_and_a_fork_is_shown() {
 
 #[tokio::test]
 async fn time_runs_to_an_event_and_says_why() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -145,7 +145,7 @@ async fn time_runs_to_an_event_and_says_why() {
 
 #[tokio::test]
 async fn two_futures_of_one_seed_stand_side_by_side() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

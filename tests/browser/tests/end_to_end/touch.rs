@@ -59,7 +59,7 @@ async fn swipe(page: &Page, css: &str, (dx, dy): (f64, f64)) {
 
 #[tokio::test]
 async fn a_finger_reaches_everything_in_panels_and_dialogs() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

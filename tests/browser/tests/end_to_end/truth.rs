@@ -56,7 +56,7 @@ async fn agree(page: &Page, when: &str) -> u64 {
 
 #[tokio::test]
 async fn every_place_says_the_same_of_the_slots() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -87,7 +87,7 @@ async fn every_place_says_the_same_of_the_slots() {
 
 #[tokio::test]
 async fn a_wrong_scenario_is_refused_beside_the_button() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { size: (1280, 720), ..Options::default() }).await;
     let page = &browser.page;
     page.ready().await;
@@ -109,7 +109,7 @@ async fn a_wrong_scenario_is_refused_beside_the_button() {
 
 #[tokio::test]
 async fn a_file_can_be_dropped_anywhere() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -136,7 +136,7 @@ async fn a_file_can_be_dropped_anywhere() {
 
 #[tokio::test]
 async fn a_shutdown_ends_and_the_terminal_takes_more() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -150,7 +150,7 @@ async fn a_shutdown_ends_and_the_terminal_takes_more() {
 
 #[tokio::test]
 async fn colours_and_tabs_stay_after_a_failover_and_a_reload() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -173,7 +173,7 @@ async fn colours_and_tabs_stay_after_a_failover_and_a_reload() {
 
 #[tokio::test]
 async fn the_keyboard_comes_to_the_nodes_at_once() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -197,7 +197,7 @@ async fn the_keyboard_comes_to_the_nodes_at_once() {
 
 #[tokio::test]
 async fn the_node_menu_has_the_operations_of_a_cluster() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -231,7 +231,7 @@ async fn the_node_menu_has_the_operations_of_a_cluster() {
 /// What a newcomer finds by clicks alone, with nothing but what the page says.
 #[tokio::test]
 async fn a_newcomer_loses_a_master_and_reads_the_key_again() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -260,7 +260,7 @@ async fn a_newcomer_loses_a_master_and_reads_the_key_again() {
 
 #[tokio::test]
 async fn a_remark_goes_by_itself() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;

@@ -34,7 +34,7 @@ async fn losing(page: &Page, field: &str, within: &str) -> Vec<Value> {
 
 #[tokio::test]
 async fn fields_keep_what_is_typed_while_time_runs() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open_with(Options { every_frame: true, ..Options::default() }).await;
     let page = &browser.page;
     page.ready().await;

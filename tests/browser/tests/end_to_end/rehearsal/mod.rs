@@ -25,7 +25,7 @@ async fn run_until(page: &Page, what: &str, holds: &str) {
 
 #[tokio::test]
 async fn nodes_and_zones_are_set_on_the_page_and_survive_a_reload() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -71,7 +71,7 @@ async fn open_and_hear_no_more(page: &Page, nodes: &str) {
 
 #[tokio::test]
 async fn the_dialog_for_new_nodes_follows_the_cluster_until_something_is_typed() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -92,7 +92,7 @@ async fn the_dialog_for_new_nodes_follows_the_cluster_until_something_is_typed()
 
 #[tokio::test]
 async fn what_happens_behind_a_dialog_is_neither_undone_nor_overlooked() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -130,7 +130,7 @@ async fn what_happens_behind_a_dialog_is_neither_undone_nor_overlooked() {
 
 #[tokio::test]
 async fn a_master_that_has_just_got_its_first_slot_can_get_replicas() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
@@ -153,7 +153,7 @@ async fn a_master_that_has_just_got_its_first_slot_can_get_replicas() {
 
 #[tokio::test]
 async fn a_dropped_dump_restores_a_server_that_runs() {
-    let bench = Bench::new().await;
+    let bench = Bench::for_panels();
     let browser = bench.open().await;
     let page = &browser.page;
     page.ready().await;
