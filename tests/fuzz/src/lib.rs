@@ -1,5 +1,11 @@
 //! A node for the targets, with a disk that holds what they put there and forgets what the node writes.
 
+#[cfg(not(fuzzing))]
+pub mod replay;
+
+#[cfg(fuzzing)]
+pub use libfuzzer_sys::fuzz_target;
+
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use vitrine_node::host::{ConnId, DiskError, DiskReply, DiskRequest, Input, Listener, Now, Output};

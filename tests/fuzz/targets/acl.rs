@@ -1,9 +1,9 @@
 //! Rules of a user, and those that ACL LIST shows. The latter may be refused, as by Redis: a pattern that ends with a bracket ends a selector.
-#![no_main]
+#![cfg_attr(fuzzing, no_main)]
 
 use vitrine_fuzz::Server;
 
-libfuzzer_sys::fuzz_target!(|rules: &[u8]| {
+vitrine_fuzz::fuzz_target!(|rules: &[u8]| {
     Server::ask_again(&[b"ACL", b"DELUSER", b"u"]);
     let mut command: Vec<&[u8]> = vec![b"ACL", b"SETUSER", b"u"];
     command.extend(rules.split(|byte| *byte == b'\n'));

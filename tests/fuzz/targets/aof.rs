@@ -1,11 +1,11 @@
 //! An append-only file.
-#![no_main]
+#![cfg_attr(fuzzing, no_main)]
 
 use vitrine_fuzz::Server;
 
 const MANIFEST: &[u8] = b"file appendonly.aof.1.incr.aof seq 1 type i\n";
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+vitrine_fuzz::fuzz_target!(|bytes: &[u8]| {
     let files = [
         ("appendonlydir/appendonly.aof.manifest", MANIFEST),
         ("appendonlydir/appendonly.aof.1.incr.aof", bytes),

@@ -1,10 +1,10 @@
 //! JSON for cjson. What it writes it reads again.
-#![no_main]
+#![cfg_attr(fuzzing, no_main)]
 
 use vitrine_fuzz::Server;
 
 const SCRIPT: &[u8] = b"local text = cjson.encode(cjson.decode(ARGV[1])) cjson.decode(text) return text";
 
-libfuzzer_sys::fuzz_target!(|text: &[u8]| {
+vitrine_fuzz::fuzz_target!(|text: &[u8]| {
     Server::ask_again(&[b"EVAL", SCRIPT, b"0", text]);
 });

@@ -1,10 +1,10 @@
 //! MessagePack for cmsgpack.
-#![no_main]
+#![cfg_attr(fuzzing, no_main)]
 
 use vitrine_fuzz::Server;
 
 const SCRIPT: &[u8] = b"return cmsgpack.pack(cmsgpack.unpack(ARGV[1]))";
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
+vitrine_fuzz::fuzz_target!(|bytes: &[u8]| {
     Server::ask_again(&[b"EVAL", SCRIPT, b"0", bytes]);
 });

@@ -1,9 +1,9 @@
 //! The text of a script, and of a library with a function.
-#![no_main]
+#![cfg_attr(fuzzing, no_main)]
 
 use vitrine_fuzz::Server;
 
-libfuzzer_sys::fuzz_target!(|text: &[u8]| {
+vitrine_fuzz::fuzz_target!(|text: &[u8]| {
     if let Some(mut server) = Server::start("busy-reply-threshold 1\n", &[]) {
         server.ask(&[b"EVAL", text, b"1", b"key", b"value"]);
         server.ask(&[b"FUNCTION", b"LOAD", &[b"#!lua name=l\n", text].concat()]);

@@ -1,10 +1,10 @@
 //! A Sentinel reads its file, and then commands, among them the hello messages of other Sentinels. A NUL byte parts the two.
-#![no_main]
+#![cfg_attr(fuzzing, no_main)]
 
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::{Setup, World};
 
-libfuzzer_sys::fuzz_target!(|input: &[u8]| {
+vitrine_fuzz::fuzz_target!(|input: &[u8]| {
     let (conf, commands) = input.split_at(input.iter().position(|&byte| byte == 0).unwrap_or(input.len()));
     let mut setup = Setup::with_sentinels(1, 1, 1);
     setup.nodes[2].conf =
