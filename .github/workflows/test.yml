@@ -64,13 +64,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: [browser, firefox, webkit]
+        layers: [browser, git, firefox, webkit]
     runs-on: ubuntu-24.04
     container: *debian
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
-      # All three compile the same test program, so they share a cache.
+      # All of them compile the same test program, so they share a cache.
       - uses: ./.github/actions/setup
       - uses: actions/download-artifact@v8
         with:

@@ -39,7 +39,7 @@ cargo xtask <command>
   test quick            format, clippy and the unit tests; needs nothing but Rust
   test [--all | --rest | layer …] [--reuse]
                         the layers lint, native, wasm, page and browser. --all adds, and --rest runs only:
-                        examples, firefox, webkit, oldest, systems, wine. --reuse skips what passed on the same files
+                        examples, git, firefox, webkit, oldest, systems, wine. --reuse skips what passed on the same files
                         For CI: --strict fails if a step is not run; --prebuilt tests what `package` built earlier
   format                run rustfmt on every source file
   bench engine [--rounds N] [--quick] [--only TEXT] [--server PATH]

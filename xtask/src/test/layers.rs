@@ -1,13 +1,13 @@
 //! The steps of each layer.
 
 use super::in_browser::{webdriver_json, with_browser};
-use super::reuse::Inputs;
+use super::inputs::Inputs;
 use super::steps::Steps;
 use crate::process::{self, Step};
 use crate::setup::{Tools, cross_rust, oldest_rust, wine};
 use crate::{other_systems, package, page, paths, progress};
 use anyhow::Result;
-use std::path::PathBuf;
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
@@ -21,6 +21,8 @@ const IN_FIREFOX: &str = "::firefox::";
 const IN_WEBKIT: &str = "::webkit::";
 /// How the names of the end-to-end tests begin that install an example of docs/TESTING.md in another language than JavaScript.
 const EXAMPLES: &str = "the_example_in_";
+/// The end-to-end test in which npm clones the repository and compiles xtask.
+const FROM_GIT: &str = "package::it_installs_from_git";
 
 /// Modules among the crates' own tests that play whole lessons and runbooks, or need Node.js. The layer `native` runs them, `unit` does not.
 const WHOLE_RUNS: [&str; 5] = [
@@ -30,13 +32,30 @@ const WHOLE_RUNS: [&str; 5] = [
     "same_instant_tests::",
     "runbook::tests::",
 ];
+/// Single tests that run JavaScript in Node.js, outside those modules.
+const NEED_NODE: [&str; 3] = [
+    "readonly_names_the_failover",
+    "node_redis_calls_with_the_same_words_get_their_own_replies",
+    "a_result_with_code_is_judged_although_the_runner_takes_its_time",
+];
 
 impl Steps<'_> {
     pub fn lint(&mut self) {
+        self.format_and_clippy();
+        self.step("docs", |_| {
+            let mut cargo = native_cargo("doc");
+            // Naming an example enables the features of dev-dependencies, as `--all-targets` does for clippy.
+            cargo.args(["--workspace", "--no-deps", "--keep-going", "--lib", "--example", "sweep"]);
+            share_checks_with_clippy(cargo.env("RUSTDOCFLAGS", "-D warnings"));
+            run_step("cargo doc", 30, "Every warning of rustdoc is an error here.", cargo)
+        });
+    }
+
+    pub fn format_and_clippy(&mut self) {
         self.step("format", |_| {
             let mut cargo = native_cargo("fmt");
-            cargo.args(["--all", "--", "--check"]).args(unlisted_sources());
-            let hint = "`cargo xtask format` sets it right.";
+            cargo.args(["--all", "--", "--check"]);
+            let hint = "`cargo fmt --all` fixes it.";
             run_step("rustfmt", 5, hint, cargo)
         });
         self.step("clippy", |_| {
@@ -95,7 +114,7 @@ impl Steps<'_> {
     pub fn wine(&mut self) {
         let name = "tests for Windows under Wine";
         match wine::ensure().and_then(|wine| Ok((cross_rust::ensure()?, wine))) {
-            Ok((rust, wine)) => self.reusable(name, Inputs::WithoutPage, |_| {
+            Ok((rust, wine)) => self.reusable(name, Inputs::Server, |_| {
                 let cargo = other_systems::tests_under_wine(&rust, &wine);
                 wine.stay_up(|| {
                     run_step("cargo test", 30, "`cargo xtask test wine` runs this step alone.", cargo)
@@ -109,8 +128,9 @@ impl Steps<'_> {
     pub fn unit(&mut self) {
         self.step("unit tests", |_| {
             let mut cargo = native_tests();
-            cargo.args(["--lib", "--bins", "--", "--quiet"]);
-            cargo.args(WHOLE_RUNS.iter().flat_map(|module| ["--skip", module]));
+            // The other programs have no unit tests, and would need their libraries compiled a second time.
+            cargo.args(["--lib", "--bin", "xtask", "--", "--quiet"]);
+            cargo.args(WHOLE_RUNS.iter().chain(&NEED_NODE).chain(&[LIVE]).flat_map(|name| ["--skip", name]));
             run_step("cargo test", 30, "`cargo xtask test unit` runs this step alone.", cargo)
         });
     }
@@ -149,11 +169,13 @@ impl Steps<'_> {
             node.args(["--test", file]);
             run_step("node --test", 15, &format!("`node --test {file}` runs this step alone."), node)
         };
-        self.reusable("the runner of code", Inputs::All, |tools| run(tools, "tests/code/runner.test.mjs"));
+        self.reusable("the runner of code", Inputs::CodeRunner, |tools| {
+            run(tools, "tests/code/runner.test.mjs")
+        });
         let name = "the runner of code beside a real redis-server";
         match self.tools.redis.clone() {
             Some(Err(why)) => self.skip(name, &why),
-            _ => self.reusable(name, Inputs::All, |tools| run(tools, "tests/code/live.test.mjs")),
+            _ => self.reusable(name, Inputs::CodeRunner, |tools| run(tools, "tests/code/live.test.mjs")),
         }
     }
 
@@ -169,7 +191,7 @@ impl Steps<'_> {
     }
 
     pub fn wasm(&mut self) {
-        self.reusable("the simulator's tests in Chromium", Inputs::WithoutPage, |tools| {
+        self.reusable("the simulator's tests in Chromium", Inputs::Simulator, |tools| {
             let mut wasm_pack = tools.wasm_command("wasm-pack");
             wasm_pack.args(["test", "--headless", "--chrome", "--mode", "no-install"]);
             if let Some(driver) = &tools.chromedriver {
@@ -199,7 +221,21 @@ impl Steps<'_> {
     }
 
     pub fn chromium(&mut self) {
-        self.end_to_end("Chromium", &["--skip", IN_FIREFOX, "--skip", IN_WEBKIT, "--skip", EXAMPLES]);
+        let elsewhere = [IN_FIREFOX, IN_WEBKIT, EXAMPLES, FROM_GIT].map(|name| ["--skip", name]);
+        self.end_to_end("Chromium", elsewhere.as_flattened());
+    }
+
+    /// Never reused: it tests the last commit, which can differ from the files.
+    pub fn git(&mut self) {
+        let name = "installation from git";
+        if !self.summary.passed("page") {
+            return self.skip(name, "the page was not built");
+        }
+        self.step(name, |tools| {
+            let mut cargo = end_to_end_tests(tools);
+            cargo.args(["--", FROM_GIT]);
+            run_step("cargo test", 30, "`cargo xtask test git` runs this step alone.", cargo)
+        });
     }
 
     pub fn firefox(&mut self) {
@@ -211,7 +247,7 @@ impl Steps<'_> {
     }
 
     pub fn examples(&mut self) {
-        self.reusable("the examples in other languages", Inputs::All, |tools| {
+        self.reusable("the examples in other languages", Inputs::EndToEnd, |tools| {
             let mut cargo = end_to_end_tests(tools);
             cargo.args(["--", EXAMPLES]);
             run_step("cargo test", 40, "`cargo xtask test examples` runs this step alone.", cargo)
@@ -231,7 +267,7 @@ impl Steps<'_> {
         if !self.summary.passed("page") {
             return self.skip(&name, "the page was not built");
         }
-        self.reusable(&name, Inputs::All, |tools| {
+        self.reusable(&name, Inputs::EndToEnd, |tools| {
             let mut cargo = end_to_end_tests(tools);
             cargo.arg("--").args(filter);
             if !matches!(tools.redis, Some(Ok(_))) {
@@ -257,7 +293,7 @@ impl Steps<'_> {
 /// `cargo xtask format`.
 pub fn format() -> Result<()> {
     let mut cargo = native_cargo("fmt");
-    cargo.args(["--all", "--"]).args(unlisted_sources());
+    cargo.args(["--all"]);
     run_step("rustfmt", 5, "What it printed says why.", cargo)
 }
 
@@ -294,14 +330,16 @@ fn native_cargo(subcommand: &str) -> Command {
     cargo
 }
 
-/// What rustfmt does not find by itself: the fuzz targets, which are a workspace of their own.
-fn unlisted_sources() -> Vec<PathBuf> {
-    let in_folder = |folder: &str| {
-        let entries = std::fs::read_dir(paths::root().join(folder)).into_iter().flatten().flatten();
-        entries.map(|entry| entry.path())
-    };
-    let fuzz = in_folder("tests/fuzz/src").chain(in_folder("tests/fuzz/targets"));
-    fuzz.filter(|file| file.is_file()).collect()
+/// Sets the variables that `cargo clippy -- -D warnings` sets, so that cargo finds clippy's results up to date. Without them it would check
+/// every crate of the workspace again.
+fn share_checks_with_clippy(cargo: &mut Command) {
+    let mut rustc = process::command("rustc");
+    rustc.args(["--print", "sysroot"]).current_dir(paths::root());
+    let bin = process::output_of(rustc).map(|sysroot| Path::new(&sysroot).join("bin"));
+    if let Some(driver) = bin.and_then(|bin| process::program_in(&bin, "clippy-driver")) {
+        cargo.env("RUSTC_WORKSPACE_WRAPPER", driver);
+        cargo.env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
+    }
 }
 
 /// The tests of all crates that build natively, but for those that need the page. With the feature `planted` the engine can be given bugs on

@@ -3,6 +3,7 @@
 //! A step that fails does not stop the next ones, unless they need its product, so one run reports every failure.
 
 mod in_browser;
+mod inputs;
 mod layers;
 mod reuse;
 mod steps;
@@ -23,13 +24,15 @@ const QUICK: [&str; 2] = ["lint", "unit"];
 /// Without arguments.
 const USUAL: [&str; 5] = ["lint", "native", "wasm", "page", "browser"];
 /// `--rest`: what `--all` adds. These install other browsers, other compilers and Wine.
-const REST: [&str; 6] = ["examples", "firefox", "webkit", "oldest", "systems", "wine"];
+const REST: [&str; 7] = ["examples", "git", "firefox", "webkit", "oldest", "systems", "wine"];
 
 /// What the command line asks for.
 #[derive(Debug, PartialEq, Eq)]
 struct Plan<'a> {
     layers: BTreeSet<&'a str>,
     reuse: bool,
+    /// Whether `lint` leaves out the docs.
+    quick: bool,
     /// Whether a step that is not run counts as a failure.
     strict: bool,
     /// Whether the page and the npm package are already built.
@@ -38,7 +41,8 @@ struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     fn parse(args: &[&'a str]) -> Result<Plan<'a>> {
-        let mut plan = Plan { layers: BTreeSet::new(), reuse: false, strict: false, prebuilt: false };
+        let quick = args.contains(&"quick") && !args.contains(&"lint") && !args.contains(&"--all");
+        let mut plan = Plan { layers: BTreeSet::new(), quick, reuse: false, strict: false, prebuilt: false };
         let known: BTreeSet<&str> = QUICK.into_iter().chain(USUAL).chain(REST).collect();
         for &arg in args {
             match arg {
@@ -55,10 +59,15 @@ impl<'a> Plan<'a> {
                 ),
             }
         }
+        if plan.reuse && plan.prebuilt {
+            bail!(
+                "--reuse cannot tell which files a prebuilt page was built from: omit --reuse or --prebuilt"
+            );
+        }
         if plan.layers.is_empty() {
             plan.layers.extend(USUAL);
         }
-        if plan.has_any(&["browser", "firefox", "webkit"]) {
+        if plan.has_any(&["browser", "git", "firefox", "webkit"]) {
             plan.layers.insert("page");
         }
         Ok(plan)
@@ -74,7 +83,7 @@ impl<'a> Plan<'a> {
             node: self.has_any(&["page", "native", "examples"]),
             wasm_tests: self.has_any(&["wasm"]),
             // One test in Firefox continues what Chromium saved.
-            browser: self.has_any(&["wasm", "browser", "firefox", "webkit"]),
+            browser: self.has_any(&["wasm", "browser", "git", "firefox", "webkit"]),
             other_browsers: self.has_any(&["firefox", "webkit"]),
             python: self.has_any(&["examples"]),
             redis: self.has_any(&["native", "browser", "firefox"]),
@@ -104,7 +113,8 @@ pub fn run(args: &[&str]) -> Result<()> {
 
     // Compiling one large crate often keeps only one core busy, so layers with different build folders run at the same time.
     let first = |steps: &mut Steps<'_>| {
-        plan.run(steps, &[("lint", Steps::lint), ("unit", Steps::unit), ("native", Steps::native)]);
+        let lint = if plan.quick { Steps::format_and_clippy } else { Steps::lint };
+        plan.run(steps, &[("lint", lint), ("unit", Steps::unit), ("native", Steps::native)]);
         plan.run(
             steps,
             &[("examples", Steps::examples), ("oldest", Steps::oldest), ("systems", Steps::systems)],
@@ -124,7 +134,12 @@ pub fn run(args: &[&str]) -> Result<()> {
     // These have timeouts in real time, so nothing runs beside them.
     plan.run(
         &mut steps,
-        &[("browser", Steps::chromium), ("firefox", Steps::firefox), ("webkit", Steps::webkit)],
+        &[
+            ("browser", Steps::chromium),
+            ("git", Steps::git),
+            ("firefox", Steps::firefox),
+            ("webkit", Steps::webkit),
+        ],
     );
     if plan.has_any(&["browser", "firefox"]) {
         steps.end_to_end_without_redis();
@@ -163,6 +178,16 @@ mod tests {
     fn the_usual_layers_and_the_rest_are_all_layers() {
         assert_eq!(&plan(&["--reuse"]).layers | &plan(&["--rest"]).layers, plan(&["--all"]).layers);
         assert_eq!(Vec::from_iter(plan(&["webkit"]).layers), ["page", "webkit"]);
+    }
+
+    #[test]
+    fn only_quick_leaves_out_the_docs() {
+        assert!(plan(&["quick"]).quick && !plan(&[]).quick && !plan(&["quick", "lint"]).quick);
+    }
+
+    #[test]
+    fn results_for_a_prebuilt_page_are_not_recorded() {
+        assert!(Plan::parse(&["--prebuilt", "--reuse"]).is_err());
     }
 
     #[test]

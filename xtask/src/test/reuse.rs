@@ -3,6 +3,7 @@
 //! A result counts only for the same file contents and the same tool versions. It expires, because some tests install the current versions of
 //! client libraries. Failures are never remembered.
 
+use super::inputs::Inputs;
 use crate::setup::Tools;
 use crate::{paths, process, progress};
 use sha2::{Digest, Sha256};
@@ -10,29 +11,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const AGE_MAX: Duration = Duration::from_secs(24 * 60 * 60);
-
-/// Documents that no build and no test reads. Measured times are written there after a run.
-const NEVER_READ: [&str; 3] = ["ARCHITECTURE.md", "docs/DEVELOPING.md", "docs/PERFORMANCE.md"];
-/// The crates of the page, which the engine, the server and the simulator's tests do not depend on.
-const PAGE: [&str; 6] =
-    ["web/src/", "web/protocol/", "web/session/", "web/worker/", "web/files/", "tests/browser/"];
-
-/// The files that a step's result can depend on.
-#[derive(Clone, Copy, Debug)]
-pub enum Inputs {
-    All,
-    WithoutPage,
-}
-
-impl Inputs {
-    fn contain(self, path: &str) -> bool {
-        let is_page = || PAGE.iter().any(|folder| path.starts_with(folder));
-        !NEVER_READ.contains(&path) && (matches!(self, Inputs::All) || !is_page())
-    }
-}
+/// Prefixes of the environment variables that change what tests do, or how they are compiled.
+const VARIABLES: [&str; 4] = ["VITRINE_", "PROPTEST_", "RUSTFLAGS", "CARGO_PROFILE_"];
 
 /// Each file's path and the hash of its content.
-type Files = Vec<(String, String)>;
+pub(super) type Files = Vec<(String, String)>;
 
 /// The results of earlier runs.
 pub struct Passed {
@@ -83,7 +66,7 @@ fn hash(bytes: &[u8]) -> String {
 }
 
 /// Returns all files that git does not ignore, committed or not.
-fn files_in(root: &Path) -> Option<Files> {
+pub(super) fn files_in(root: &Path) -> Option<Files> {
     let mut git = process::command("git");
     git.args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]).current_dir(root);
     let listed = process::output_of(git)?;
@@ -102,7 +85,8 @@ fn versions(tools: &Tools) -> String {
         program.arg("--version");
         process::output_of(program)
     });
-    let variables = std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("VITRINE_"));
+    let matters = |name: &str| VARIABLES.iter().any(|prefix| name.starts_with(prefix));
+    let variables = std::env::vars_os().filter(|(name, _)| matters(&name.to_string_lossy()));
     let has_redis = matches!(tools.redis, Some(Ok(_)));
     format!(
         "{:?} {:?} {has_redis}",
@@ -132,14 +116,14 @@ mod tests {
         let counts = |step, inputs| open("1").age(step, inputs).is_some();
 
         open("1").record("all", Inputs::All);
-        open("1").record("engine", Inputs::WithoutPage);
+        open("1").record("engine", Inputs::Simulator);
         write("ARCHITECTURE.md", "new");
         assert!(counts("all", Inputs::All) && !counts("other", Inputs::All));
         assert!(open("2").age("all", Inputs::All).is_none());
         write("web/src/lib.rs", "new");
-        assert!(!counts("all", Inputs::All) && counts("engine", Inputs::WithoutPage));
+        assert!(!counts("all", Inputs::All) && counts("engine", Inputs::Simulator));
         write("Cargo.lock", "new");
-        assert!(!counts("engine", Inputs::WithoutPage));
+        assert!(!counts("engine", Inputs::Simulator));
 
         let before_edit = open("1");
         write("Cargo.lock", "edited during the run");

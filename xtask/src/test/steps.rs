@@ -1,6 +1,7 @@
 //! Running steps, one after another or in two lanes, and recording how each ended.
 
-use super::reuse::{Inputs, Passed};
+use super::inputs::Inputs;
+use super::reuse::Passed;
 use crate::paths;
 use crate::progress::{self, Outcome, Summary};
 use crate::setup::Tools;
