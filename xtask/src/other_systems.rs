@@ -74,12 +74,14 @@ mod tests {
     /// Whether a line is compiled for some systems only. With `cfg!` both branches are compiled.
     fn is_for_some_systems(line: &str) -> bool {
         let systems = ["unix", "windows", "target_os", "target_env", "target_vendor"];
-        line.contains("std::os::") || line.contains("cfg(") && systems.iter().any(|word| line.contains(word))
+        let condition = line.split_once("cfg(").map_or("", |(_, rest)| rest);
+        line.contains("std::os::") || systems.iter().any(|word| condition.contains(word))
     }
 
     #[test]
     fn only_the_checked_packages_have_code_for_particular_systems() {
         assert!(is_for_some_systems("#[cfg(not(windows))]") && is_for_some_systems("use std::os::fd::AsFd;"));
+        assert!(!is_for_some_systems(r##"lines.windows(2).any(|pair| pair[0] == "#[cfg(test)]")"##));
         let mut files = vec![paths::root().join("Cargo.toml")];
         for folder in ["core", "web", "tests"] {
             sources(&paths::root().join(folder), &mut files);

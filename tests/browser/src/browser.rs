@@ -1,7 +1,7 @@
 //! One Chromium, Firefox or WebKit under its driver, with a profile folder that outlives it.
 //!
 //! A driver starts the browser in a process group of its own, so ending the driver does not end the browser. Whatever way
-//! a test ends, by a panic too, [`Driver`]'s drop finds every process of the driver and of the profile and kills it.
+//! a test ends, by a panic too, `Driver`'s drop finds every process of the driver and of the profile and kills it.
 
 use crate::line::SlowLine;
 use crate::page::{PATIENCE, Page};

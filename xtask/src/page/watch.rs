@@ -94,7 +94,7 @@ mod tests {
             ("web/src/.view.rs.swp", None),
             ("web/src/view.rs~", None),
             ("core/target/debug/a", None),
-            ("docs/CODE.md", None),
+            ("docs/NOTES.md", None),
         ] {
             write(path);
             assert_eq!(watcher.poll(), BTreeSet::from_iter(part), "{path}");

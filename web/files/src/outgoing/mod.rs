@@ -1,10 +1,10 @@
 //! What people take away: a cluster as files that real servers start from.
 //!
 //! [`real_servers`] makes one zip: a folder for each node with `redis.conf`, `dump.rdb`, `appendonlydir` and `nodes.conf`, and beside them what
-//! starts all of them ([`texts`]). The servers are the same cluster: same keys, roles, slots, epochs and node ids. Only what the simulation
-//! alone has changes: addresses ([`nodes_conf`], [`redis_conf`]), paths, and the date from which keys expire.
+//! starts all of them (`texts`). The servers are the same cluster: same keys, roles, slots, epochs and node ids. Only what the simulation
+//! alone has changes: addresses (`nodes_conf`, `redis_conf`), paths, and the date from which keys expire.
 //!
-//! A Sentinel's folder has its `sentinel.conf` ([`sentinel_conf`]).
+//! A Sentinel's folder has its `sentinel.conf` (`sentinel_conf`).
 //!
 //! [`trace`] gives what happened in a run as JSON Lines, and a [`StandIn`] gives the run without its data and passwords.
 
