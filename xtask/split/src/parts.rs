@@ -89,6 +89,10 @@ const ENGINE: &[Part] = &[
             "serde_json::",
         ],
         except: &[
+            "vitrine_core::sim::ledger::moves::Moves::route",
+            "vitrine_core::sim::ledger::moves::Moves::with_former_names",
+            "vitrine_core::sim::ledger::moves::Route::",
+            "vitrine_core::sim::testbed::command::redirection",
             "vitrine_protocol::questions::AnyQuestion",
             "vitrine_protocol::questions::calls::Callers",
             "vitrine_protocol::questions::ledger::Ledger",
