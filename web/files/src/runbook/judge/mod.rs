@@ -165,7 +165,7 @@ impl Rehearsal {
         timeouts.chain(sentinels).max().unwrap_or(0).clamp(0, 120_000).unsigned_abs() * 1000 + 2 * SECOND_US
     }
 
-    /// Advances time by `least_us`, and then by up to `most_us` more until the servers are stable.
+    /// Advances time by `min_us`, and then by up to `extra_us` more until the servers are stable.
     pub async fn wait_until_stable(&mut self, min_us: u64, extra_us: u64) -> Run<()> {
         self.advance(min_us).await?;
         let until_us = self.now_us() + extra_us;
