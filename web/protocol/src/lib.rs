@@ -67,10 +67,10 @@ pub enum FromWorker {
     /// The cover page of the shared run has changed; `None` once the user has taken over.
     Cover(Option<Box<Cover>>),
     /// A search for the next event found none. Holds the message to show.
-    NothingCame(String),
+    NoEventFound(String),
     /// Time is paused on code that the user has not approved, until [`ToHost::AllowCode`]; `None` once it no
     /// longer is.
-    CodeWaits(Option<WaitingCode>),
+    CodeNeedsApproval(Option<WaitingCode>),
     /// The state of the file import.
     Files(Box<FilesState>),
     /// The progress of a runbook check.
@@ -79,7 +79,7 @@ pub enum FromWorker {
     Storage(Storage),
     /// This cluster replaced the stored one, which is kept as the previous cluster. Holds a short description
     /// of that one.
-    KeptBefore(String),
+    PreviousKept(String),
     /// The engine has failed and cannot continue.
     Fatal { cause: String },
     /// The response to a ping.
@@ -109,7 +109,7 @@ pub enum Answer {
     /// The current state of the world.
     State(Box<State>),
     /// A text result, such as the output of a scenario command; may be empty.
-    Said(String),
+    Text(String),
     /// Completions for a command line.
     Completion(Completion),
     /// The response to [`ToEngine::Ask`]: a serialized [`crate::questions::Question::Answer`].
@@ -239,7 +239,7 @@ pub enum TermKind {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Storage {
     /// Fsynced data is being stored.
-    Kept {
+    Committed {
         /// The virtual time of the latest committed snapshot.
         cut_us: u64,
         /// The total size of its files.
@@ -252,7 +252,7 @@ pub enum Storage {
     /// Another tab took over the storage while this one was suspended; this one continues in memory.
     TakenOver,
     /// The stored data is left untouched until the user decides; the cluster runs in memory.
-    Spared {
+    LeftUntouched {
         /// The reason, for display.
         why: String,
     },

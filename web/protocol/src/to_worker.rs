@@ -36,7 +36,7 @@ pub enum ToWorker {
 
 impl ToWorker {
     /// Marks the message as a call of `window.vitrine`.
-    pub fn of_script(self) -> ToWorker {
+    pub fn into_script_call(self) -> ToWorker {
         match self {
             ToWorker::Engine(message) => ToHost::FromScript(message).into(),
             other => other,
@@ -82,7 +82,7 @@ pub enum ToHost {
     /// Returns to the user's own cluster from a lesson or a shared run.
     LeaveLesson { id: u32 },
     /// Inspects the files attached to this message. Each update is sent as [`super::FromWorker::Files`].
-    Bring {
+    ImportFiles {
         /// The path of each file, relative to the imported folder.
         paths: Vec<String>,
         /// The wall clock, in microseconds since the Unix epoch.
@@ -99,17 +99,17 @@ pub enum ToHost {
     /// Imports the files into the displayed world.
     UseFiles { id: u32, how: Use },
     /// Cancels the import and discards the files.
-    PutFilesAway,
+    CancelImport,
     /// Exports the stored cluster as the text of a file that can be opened again. Returns
-    /// [`super::Answer::Said`].
+    /// [`super::Answer::Text`].
     Backup { id: u32 },
-    /// Describes the previous cluster. Returns [`super::Answer::Said`], empty if there is none.
-    Before { id: u32 },
+    /// Describes the previous cluster. Returns [`super::Answer::Text`], empty if there is none.
+    DescribePrevious { id: u32 },
     /// Restores the previous cluster. The current one becomes the previous one.
-    BringBack { id: u32 },
+    RestorePrevious { id: u32 },
     /// Overwrites the unreadable stored data with this cluster.
-    TakePlace { id: u32 },
-    /// The user has seen the code from [`super::FromWorker::CodeWaits`] and allows it to run.
+    OverwriteStore { id: u32 },
+    /// The user has seen the code from [`super::FromWorker::CodeNeedsApproval`] and allows it to run.
     AllowCode { code: String },
     /// The text of a lesson from the page's own site. Its code may run without approval.
     TrustLesson { text: String },
@@ -121,7 +121,7 @@ pub enum ToHost {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum ToEngine {
     /// Resumes or pauses time.
-    Playing {
+    SetPlaying {
         id: u32,
         /// True to resume.
         playing: bool,
@@ -129,7 +129,7 @@ pub enum ToEngine {
     /// Processes one event, then pauses.
     StepOne { id: u32 },
     /// Sets the simulation speed.
-    Speed {
+    SetSpeed {
         id: u32,
         /// Virtual seconds per wall second, 0.001 to 1000.
         times: f64,
@@ -161,7 +161,7 @@ pub enum ToEngine {
     /// when the move ends, and describes the result.
     Edit { id: u32, line: String },
     /// Runs a time command without showing it. Used while the playhead is dragged or a key is held down.
-    Quiet { id: u32, line: String },
+    SilentLine { id: u32, line: String },
     /// Runs a Redis command for a script, on a separate connection.
     Command {
         id: u32,
@@ -179,7 +179,7 @@ pub enum ToEngine {
         /// The cursor position, in bytes.
         cursor: usize,
     },
-    /// Describes the risk to the last write in a tab. Returns [`super::Answer::Said`], empty if the write is
+    /// Describes the risk to the last write in a tab. Returns [`super::Answer::Text`], empty if the write is
     /// safe or the last command was not a write.
     Risk { id: u32, tab: u16 },
     /// A read-only query from a panel.
@@ -197,7 +197,7 @@ pub enum ToEngine {
         /// Use the user's own cluster instead, if it has the required nodes.
         own: bool,
     },
-    /// Runs a lesson's commands to the end in a background world. Returns [`super::Answer::Said`] with the
+    /// Runs a lesson's commands to the end in a background world. Returns [`super::Answer::Text`] with the
     /// first line that fails, or an empty string.
     Rehearse {
         id: u32,
@@ -208,14 +208,14 @@ pub enum ToEngine {
         may_ask: bool,
     },
     /// Tests a lesson at reading speed, with typed commands, and with commands omitted. Returns
-    /// [`super::Answer::Said`] with one line per finding. The next `Rehearse` cancels it, and it then returns
+    /// [`super::Answer::Text`] with one line per finding. The next `Rehearse` cancels it, and it then returns
     /// an empty string.
     TryLesson {
         id: u32,
         /// The lesson's text.
         text: String,
     },
-    /// Generates the text of a lesson from the run so far. Returns [`super::Answer::Said`].
+    /// Generates the text of a lesson from the run so far. Returns [`super::Answer::Text`].
     WriteLesson {
         id: u32,
         /// Replace the data and passwords with generated ones.
@@ -246,7 +246,7 @@ pub enum ToEngine {
     CheckRunbook { id: u32, text: String, inputs: Box<vitrine_files::runbook::Inputs> },
     /// Stops all runbook checks. Each returns its findings so far.
     StopRunbook,
-    /// Generates an example runbook for this world. Returns [`super::Answer::Said`].
+    /// Generates an example runbook for this world. Returns [`super::Answer::Text`].
     RunbookExample { id: u32 },
     /// Returns the current state without waiting for the next frame.
     State { id: u32 },

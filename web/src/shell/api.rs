@@ -191,7 +191,7 @@ impl Vitrine {
     pub fn run(&self, how: JsValue) -> Promise {
         let number = |name: &str| Reflect::get(&how, &name.into()).ok().and_then(|v| v.as_f64());
         if !how.is_object() {
-            return self.done(|id| ToEngine::Playing { id, playing: true });
+            return self.done(|id| ToEngine::SetPlaying { id, playing: true });
         }
         match (number("untilUs"), number("forUs")) {
             (Some(until), _) => self.done(move |id| ToEngine::RunUntil {
@@ -208,7 +208,7 @@ impl Vitrine {
 
     /// Holds time.
     pub fn pause(&self) -> Promise {
-        self.done(|id| ToEngine::Playing { id, playing: false })
+        self.done(|id| ToEngine::SetPlaying { id, playing: false })
     }
 
     /// Processes one event; time is held then.
@@ -218,7 +218,7 @@ impl Vitrine {
 
     /// Sets the speed, 0.001 to 1000 virtual seconds per second.
     pub fn speed(&self, times: f64) -> Promise {
-        self.done(move |id| ToEngine::Speed { id, times })
+        self.done(move |id| ToEngine::SetSpeed { id, times })
     }
 
     /// `{ nowUs, playing, speed, seed, steps }`.
@@ -383,7 +383,7 @@ impl Vitrine {
 
 fn said(answer: Answer) -> Result<JsValue, JsValue> {
     match answer {
-        Answer::Said(text) => Ok(text.into()),
+        Answer::Text(text) => Ok(text.into()),
         _ => Err(error("The engine answered something else.")),
     }
 }

@@ -196,7 +196,7 @@ impl Component for App {
         };
         if !self.early_calls.is_empty() && (!self.awaits_first_lesson() || !self.connection.is_running()) {
             for (make, done) in std::mem::take(&mut self.early_calls) {
-                self.connection.ask(|id| make(id).of_script(), done);
+                self.connection.ask(|id| make(id).into_script_call(), done);
             }
         }
         // The watchdog's tick comes here too, so what waits is said while time stands still.
@@ -244,16 +244,16 @@ impl App {
             }
             FromWorker::Lesson(state) => self.follow_lesson(state),
             FromWorker::Cover(cover) => self.follow_cover(cover.map(|cover| *cover)),
-            FromWorker::CodeWaits(waits) => self.follow_waiting_code(waits),
-            FromWorker::NothingCame(text) => self.overlays.notify(Some(Notice::Said(text))),
+            FromWorker::CodeNeedsApproval(waits) => self.follow_waiting_code(waits),
+            FromWorker::NoEventFound(text) => self.overlays.notify(Some(Notice::Said(text))),
             FromWorker::Files(state) => self.follow_files(*state),
             FromWorker::Runbook(progress) => return self.runbook.follow(progress),
             FromWorker::Storage(storage) => self.stored(storage),
             // In a lesson it would be about another cluster than the one that is shown.
-            FromWorker::KeptBefore(what) if self.lessons.open.is_none() => {
+            FromWorker::PreviousKept(what) if self.lessons.open.is_none() => {
                 self.overlays.notify(Some(Notice::KeptBefore(what)));
             }
-            FromWorker::KeptBefore(_) => {}
+            FromWorker::PreviousKept(_) => {}
             FromWorker::Fatal { cause } => return self.stop(cause),
             FromWorker::Pong(_) => return self.connection.pong(),
         }
@@ -295,7 +295,7 @@ impl App {
             address::instant().filter(|_| !self.cover.is_shown() && boot.failed_test.is_empty())
         {
             let line = format!("run until {instant}");
-            self.connection.ask(|id| ToEngine::Quiet { id, line }, |_| {});
+            self.connection.ask(|id| ToEngine::SilentLine { id, line }, |_| {});
         }
         self.begin_lessons(&boot);
         // The worker does not say it again if the same code waits in this world too.
@@ -443,7 +443,7 @@ impl App {
                 self.run(ctx, |id| ToEngine::Line { id, line });
             }
             Act::Quiet(line) => {
-                self.run(ctx, |id| ToEngine::Quiet { id, line });
+                self.run(ctx, |id| ToEngine::SilentLine { id, line });
                 return false;
             }
             Act::Ask(make, done) => {
@@ -489,7 +489,7 @@ impl App {
             Act::Dialog(sheet) => {
                 if self.overlays.sheet == Some(Sheet::Files) && sheet != Some(Sheet::Files) {
                     self.files = Files::default();
-                    self.connection.send(ToHost::PutFilesAway);
+                    self.connection.send(ToHost::CancelImport);
                 }
                 self.overlays.show_sheet(sheet);
             }
@@ -517,7 +517,7 @@ impl App {
 
     /// The slider shows the speed at once, before the next frame does.
     fn set_speed(&mut self, times: f64) {
-        self.connection.ask(|id| ToEngine::Speed { id, times }, |_| {});
+        self.connection.ask(|id| ToEngine::SetSpeed { id, times }, |_| {});
         self.clock.speed = times;
     }
 

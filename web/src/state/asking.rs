@@ -85,7 +85,7 @@ pub fn run_line(
     done: impl FnOnce(Result<(), String>) + 'static,
 ) {
     let make: Make = Box::new(move |id| match quiet {
-        true => ToEngine::Quiet { id, line }.into(),
+        true => ToEngine::SilentLine { id, line }.into(),
         false => ToEngine::Line { id, line }.into(),
     });
     let done: Done = Box::new(move |answer| done(answer.map(|_| ())));

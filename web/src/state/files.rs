@@ -23,6 +23,6 @@ impl Files {
         self.brought.retain(|old| files.iter().all(|new| new.path != old.path));
         self.brought.extend(files);
         let (paths, files) = self.brought.iter().map(|file| (file.path.clone(), file.file.clone())).unzip();
-        (ToHost::Bring { paths, wall_us: js_sys::Date::now() * 1000.0 }, files)
+        (ToHost::ImportFiles { paths, wall_us: js_sys::Date::now() * 1000.0 }, files)
     }
 }

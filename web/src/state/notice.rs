@@ -16,7 +16,7 @@ pub enum Notice {
 impl Notice {
     /// What a visitor is told of the browser's storage: nothing while all is well.
     pub fn of(storage: &Storage) -> Option<Notice> {
-        (!matches!(storage, Storage::Kept { .. })).then(|| Notice::Storage(storage.clone()))
+        (!matches!(storage, Storage::Committed { .. })).then(|| Notice::Storage(storage.clone()))
     }
 
     /// After how long it goes by itself, in milliseconds. What asks for a decision stays.
@@ -37,12 +37,12 @@ impl Notice {
             Notice::Storage(storage) => storage,
         };
         match storage {
-            Storage::Kept { .. } => String::new(),
+            Storage::Committed { .. } => String::new(),
             Storage::OtherTab => "Another tab keeps the cluster in this browser. This cluster is only in memory and is lost when you close this tab.".into(),
             Storage::TakenOver => "Another tab took over the cluster while this tab was asleep. This copy is only in memory. \
                 Reload the page to get the kept cluster."
                 .into(),
-            Storage::Spared { why } => format!(
+            Storage::LeftUntouched { why } => format!(
                 "The stored cluster was left unchanged: {why}. This one is only in memory and is lost when you close this tab."
             ),
             Storage::Failed { why } => {

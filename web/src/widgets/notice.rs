@@ -36,7 +36,7 @@ fn close(act: &Callback<Act>, _: Answer) -> Result<(), String> {
 pub fn bring_back(act: &Callback<Act>) -> Callback<MouseEvent> {
     asking(
         act,
-        |id| ToHost::BringBack { id },
+        |id| ToHost::RestorePrevious { id },
         |act, answer| {
             act.emit(Act::Dialog(None));
             close(act, answer)
@@ -50,7 +50,7 @@ pub fn save_cluster(act: &Callback<Act>) -> Callback<MouseEvent> {
         act,
         |id| ToHost::Backup { id },
         |_, answer| match answer {
-            Answer::Said(text) => download::text("cluster.vitrine.json", &text),
+            Answer::Text(text) => download::text("cluster.vitrine.json", &text),
             _ => Ok(()),
         },
     )
@@ -60,7 +60,7 @@ pub fn save_cluster(act: &Callback<Act>) -> Callback<MouseEvent> {
 fn choices(act: &Callback<Act>) -> Html {
     let again = act.reform(|_: MouseEvent| Act::Restart { fresh: false });
     let save = save_cluster(act);
-    let replace = asking(act, |id| ToHost::TakePlace { id }, close);
+    let replace = asking(act, |id| ToHost::OverwriteStore { id }, close);
     html! { <>
         <button class="btn btn--sm" id="storage-again" onclick={again}>{ "Try again" }</button>
         <button class="btn btn--sm" id="storage-save" onclick={save}>{ "Save stored cluster" }</button>
@@ -72,7 +72,7 @@ fn choices(act: &Callback<Act>) -> Html {
 /// The notice, with its buttons.
 pub fn view(notice: &Notice, act: &Callback<Act>) -> Html {
     let more = match notice {
-        Notice::Storage(Storage::Spared { .. }) => choices(act),
+        Notice::Storage(Storage::LeftUntouched { .. }) => choices(act),
         Notice::KeptBefore(_) => html! {
             <button class="btn btn--sm" id="bring-back" onclick={bring_back(act)}>{ "Bring it back" }</button>
         },

@@ -135,7 +135,9 @@ impl Host {
     /// Handles a message from the page, with its attached files.
     pub fn handle(&mut self, message: ToHost, files: Vec<File>) {
         match message {
-            ToHost::Bring { paths, wall_us } => self.start_import(&paths, files, wall_us.max(0.0) as u64),
+            ToHost::ImportFiles { paths, wall_us } => {
+                self.start_import(&paths, files, wall_us.max(0.0) as u64)
+            }
             ToHost::PlanFiles(plan) => {
                 if let Some(files) = &mut self.files {
                     files.plan(plan);
@@ -148,20 +150,20 @@ impl Host {
                     self.refuse_files(id, why);
                 }
             }
-            ToHost::PutFilesAway => self.cancel_import(),
+            ToHost::CancelImport => self.cancel_import(),
             ToHost::Drawn => {
                 self.drawn = true;
                 self.slice(FRAME_SLICE_MS);
                 return;
             }
             ToHost::Backup { id } => self.ask_store(id, |store| async move { save(&store).await }),
-            ToHost::Before { id } => self.ask_store(id, |store| async move {
+            ToHost::DescribePrevious { id } => self.ask_store(id, |store| async move {
                 let meta = store.previous_meta().await?;
                 Ok(meta.map(|meta| meta.describe()).unwrap_or_default())
             }),
-            ToHost::BringBack { id } => self.restore_previous(id),
+            ToHost::RestorePrevious { id } => self.restore_previous(id),
             ToHost::LeaveLesson { id } => self.leave_lesson(id),
-            ToHost::TakePlace { id } => {
+            ToHost::OverwriteStore { id } => {
                 let result = self.keeper.allow_overwrite().map(|()| Answer::Done);
                 post(&FromWorker::Answer { id, result });
             }
@@ -228,7 +230,7 @@ impl Host {
         };
         let asked = what(store);
         spawn_local(async move {
-            let result = asked.await.map(Answer::Said);
+            let result = asked.await.map(Answer::Text);
             post(&FromWorker::Answer { id, result });
         });
     }
@@ -431,7 +433,7 @@ impl Host {
         let waiting = code::take_waiting();
         if waiting != self.waiting_code {
             self.waiting_code.clone_from(&waiting);
-            post(&FromWorker::CodeWaits(waiting));
+            post(&FromWorker::CodeNeedsApproval(waiting));
         }
         match &mut self.own {
             Some(own) => {

@@ -69,16 +69,16 @@ impl Job {
                 }
             },
             JobKind::Trial(trial) => {
-                trial.poll(has_time).then(|| Ok(Answer::Said(trial.findings.join("\n"))))
+                trial.poll(has_time).then(|| Ok(Answer::Text(trial.findings.join("\n"))))
             }
             JobKind::Lesson { engine, cause, may_ask } => loop {
                 if let Some(result) = engine.lesson_setup_result() {
-                    return Some(Ok(Answer::Said(
+                    return Some(Ok(Answer::Text(
                         result.err().map(|why| cause.take().unwrap_or(why)).unwrap_or_default(),
                     )));
                 }
                 if engine.world().events() > LESSON_EVENTS_MAX {
-                    return Some(Ok(Answer::Said(
+                    return Some(Ok(Answer::Text(
                         "This lesson takes too long to be tried to its end.".into(),
                     )));
                 }
@@ -88,7 +88,7 @@ impl Job {
                 if *may_ask {
                     engine.advance_in_background();
                 } else if code::would_ask(|| engine.advance_in_background()) {
-                    return Some(Ok(Answer::Said(String::new())));
+                    return Some(Ok(Answer::Text(String::new())));
                 }
             },
         }
@@ -119,11 +119,11 @@ impl Engine {
             std::mem::take(&mut self.jobs).into_iter().partition(is_lesson);
         self.jobs = others.into();
         for old in olds {
-            self.answer(old.id, Ok(Answer::Said(String::new())));
+            self.answer(old.id, Ok(Answer::Text(String::new())));
         }
         match rehearsal(text, may_ask) {
             Ok(what) => self.jobs.push_back(Job { id, what }),
-            Err(why) => self.answer(id, Ok(Answer::Said(why))),
+            Err(why) => self.answer(id, Ok(Answer::Text(why))),
         }
     }
 
@@ -134,7 +134,7 @@ impl Engine {
                 let trial = Trial::new(lesson.clone(), Strategy::all(&lesson));
                 self.jobs.push_back(Job { id, what: JobKind::Trial(Box::new(trial)) });
             }
-            Err(problem) => self.answer(id, Ok(Answer::Said(problem.to_string()))),
+            Err(problem) => self.answer(id, Ok(Answer::Text(problem.to_string()))),
         }
     }
 
@@ -147,7 +147,7 @@ impl Engine {
     }
 
     pub(super) fn runbook_example(&mut self, id: u32) {
-        self.answer(id, Ok(Answer::Said(runbook::example(self.world()))));
+        self.answer(id, Ok(Answer::Text(runbook::example(self.world()))));
     }
 
     /// Moves scenario jobs to the engine that replaces this one. Runbook checks depend on this world, so it

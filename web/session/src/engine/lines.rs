@@ -77,7 +77,7 @@ impl Engine {
         let result = self.lines(CLUSTER_TAB, lines, false);
         // A command may have taken the ID, in order to respond when it finishes.
         if self.asking.take().is_some() {
-            self.answer(id, result.map(Answer::Said));
+            self.answer(id, result.map(Answer::Text));
         }
     }
 

@@ -239,7 +239,7 @@ impl Engine {
             ToEngine::Learn { id, what } => return self.learn(id, &what),
             ToEngine::Teach { id, what } => self.teach(id, what),
             ToEngine::Watch(what) => self.watch(what),
-            ToEngine::Playing { id, playing } => {
+            ToEngine::SetPlaying { id, playing } => {
                 self.play(playing);
                 self.answer(id, Ok(Answer::Done));
             }
@@ -247,7 +247,7 @@ impl Engine {
                 self.step();
                 self.answer(id, Ok(Answer::Done));
             }
-            ToEngine::Speed { id, times } => {
+            ToEngine::SetSpeed { id, times } => {
                 self.set_speed(times);
                 self.answer(id, Ok(Answer::Done));
             }
@@ -264,9 +264,9 @@ impl Engine {
             }
             ToEngine::Command { id, node, args } => self.command(id, node, args),
             ToEngine::Line { id, line } => self.run_requested_lines(id, &line),
-            ToEngine::Quiet { id, line } => {
+            ToEngine::SilentLine { id, line } => {
                 let result = self.quiet_line(&line);
-                self.answer(id, result.map(Answer::Said));
+                self.answer(id, result.map(Answer::Text));
             }
             ToEngine::Edit { id, line } => self.edit(id, &line),
             ToEngine::Ready { id } => self.answer_when_ready(id),
@@ -280,12 +280,12 @@ impl Engine {
             ToEngine::Rehearse { id, text, may_ask } => self.rehearse(id, &text, may_ask),
             ToEngine::TryLesson { id, text } => self.try_lesson(id, &text),
             ToEngine::WriteLesson { id, generated } => {
-                self.answer(id, self.write_lesson(generated).map(Answer::Said))
+                self.answer(id, self.write_lesson(generated).map(Answer::Text))
             }
             ToEngine::Complete { id, tab, line, cursor } => {
                 self.answer(id, Ok(Answer::Completion(self.complete(tab, &line, cursor))));
             }
-            ToEngine::Risk { id, tab } => self.answer(id, Ok(Answer::Said(self.risk(tab)))),
+            ToEngine::Risk { id, tab } => self.answer(id, Ok(Answer::Text(self.risk(tab)))),
             ToEngine::Ask { id, question } => {
                 let answer = crate::answers::answer(question, self);
                 self.answer(id, answer.map(|bytes| Answer::ToQuestion(bytes.into())));
@@ -299,7 +299,7 @@ impl Engine {
                 self.answer(id, Ok(Answer::State(Box::new(state))));
             }
             ToEngine::Share { id, link, generated } => {
-                self.answer(id, self.share(link, generated).map(Answer::Said))
+                self.answer(id, self.share(link, generated).map(Answer::Text))
             }
         }
         Flow::Done

@@ -41,7 +41,7 @@ impl Engine {
         let (Ok(text) | Err(text)) = &result;
         self.note(CLUSTER_TAB, text.clone());
         if let Some(id) = self.move_shown.asked.take() {
-            self.answer(id, result.map(Answer::Said));
+            self.answer(id, result.map(Answer::Text));
         }
     }
 

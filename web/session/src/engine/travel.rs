@@ -155,7 +155,7 @@ impl Engine {
 
     /// Also shows above the diagram that a search found nothing, because the terminal may be hidden.
     fn report_no_event(&mut self, text: String) -> String {
-        self.out.push(FromWorker::NothingCame(text.clone()));
+        self.out.push(FromWorker::NoEventFound(text.clone()));
         text
     }
 
@@ -168,7 +168,7 @@ impl Engine {
         let Some(forward) = self.fast_forward.take() else { return };
         self.pace.target_us = self.now_us() as f64;
         if let Some(id) = forward.id {
-            self.answer(id, result.clone().map(Answer::Said));
+            self.answer(id, result.clone().map(Answer::Text));
             self.fast_forward_ended = true;
         }
         if let Some(tab) = forward.tab {

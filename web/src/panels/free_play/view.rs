@@ -104,9 +104,9 @@ fn use_before(act: &Callback<Act>) -> UseStateHandle<String> {
     use_effect_with((), move |()| {
         ask(
             &act,
-            |id| ToHost::Before { id },
+            |id| ToHost::DescribePrevious { id },
             move |answer| {
-                if let Ok(Answer::Said(what)) = answer {
+                if let Ok(Answer::Text(what)) = answer {
                     found.set(what);
                 }
             },

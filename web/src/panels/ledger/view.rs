@@ -184,12 +184,14 @@ fn Tray(props: &TrayProps) -> Html {
 fn kept(storage: Option<&Storage>) -> Html {
     let (bold, small, alarm) = match storage {
         None => ("not yet".to_owned(), "kept in this browser".to_owned(), false),
-        Some(Storage::Kept { cut_us, bytes, .. }) => {
+        Some(Storage::Committed { cut_us, bytes, .. }) => {
             (words::bytes(*bytes), format!("kept up to {}", words::clock_short(*cut_us)), false)
         }
         Some(Storage::OtherTab) => ("in memory".into(), "another tab keeps the cluster".into(), true),
         Some(Storage::TakenOver) => ("in memory".into(), "another tab took over the cluster".into(), true),
-        Some(Storage::Spared { .. }) => ("in memory".into(), "the stored cluster is unchanged".into(), true),
+        Some(Storage::LeftUntouched { .. }) => {
+            ("in memory".into(), "the stored cluster is unchanged".into(), true)
+        }
         Some(Storage::Failed { why }) => ("in memory".into(), format!("not kept: {why}"), true),
     };
     html! { <div class="where" id="storage" role={alarm.then_some("alert")}

@@ -18,7 +18,7 @@ const PICTURES_MAX: usize = 50;
 /// The worker's findings, a line for each.
 fn lines(answer: Result<Answer, String>) -> Vec<String> {
     match answer {
-        Ok(Answer::Said(said)) | Err(said) => said.lines().map(str::to_owned).collect(),
+        Ok(Answer::Text(said)) | Err(said) => said.lines().map(str::to_owned).collect(),
         Ok(_) => Vec::new(),
     }
 }

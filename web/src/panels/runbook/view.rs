@@ -76,7 +76,7 @@ fn take_example(act: &Callback<Act>) {
         act,
         |id| ToEngine::RunbookExample { id },
         move |answer| {
-            if let Ok(Answer::Said(text)) = answer {
+            if let Ok(Answer::Text(text)) = answer {
                 done.emit(Act::Runbook(RunbookAct::Text(text)));
                 focus_when_drawn("runbook-check");
             }

@@ -101,7 +101,7 @@ fn save(kind: Saveable, generated: bool, act: &Callback<Act>, done: Callback<Res
         let done = done.clone();
         move |answer: Result<Answer, String>| {
             done.emit(answer.and_then(|answer| match answer {
-                Answer::Said(text) => download::text(name, &text),
+                Answer::Text(text) => download::text(name, &text),
                 _ => Err("The engine answered something else.".to_owned()),
             }));
         }

@@ -41,7 +41,7 @@ pub fn export(act: &Callback<Act>) {
         |id| ToEngine::Share { id, link: false, generated: false },
         move |answer| {
             let text = match answer {
-                Ok(Answer::Said(text)) => download::text("run.vitrine", &text),
+                Ok(Answer::Text(text)) => download::text("run.vitrine", &text),
                 Ok(_) => Ok(()),
                 Err(why) => Err(why),
             };
@@ -60,7 +60,7 @@ pub fn open_as_lesson(act: &Callback<Act>, generated: bool, done: Callback<Resul
         move |id| ToEngine::WriteLesson { id, generated },
         move |answer| {
             let opened = match answer {
-                Ok(Answer::Said(text)) => read(Source::Text, &text),
+                Ok(Answer::Text(text)) => read(Source::Text, &text),
                 Ok(_) => Err("The engine answered something else.".into()),
                 Err(why) => Err(why),
             };
@@ -112,7 +112,7 @@ fn use_link(generated: bool, act: &Callback<Act>) -> UseStateHandle<Option<Resul
         shown.set(None);
         let done = move |answer| {
             shown.set(Some(match answer {
-                Ok(Answer::Said(link)) => Ok(address::of_run(&link)),
+                Ok(Answer::Text(link)) => Ok(address::of_run(&link)),
                 Ok(_) => Err("The engine answered something else.".to_owned()),
                 Err(why) => Err(why),
             }));

@@ -92,7 +92,7 @@ pub fn SlotMap(props: &Props) -> Html {
             let line = line_of(&Action::MoveSlots { slots, to, login: None });
             let make: Make = Box::new(move |id| ToEngine::Edit { id, line }.into());
             let done: Done = Box::new(move |answer| {
-                let said = |answer| if let Answer::Said(text) = answer { text } else { String::new() };
+                let said = |answer| if let Answer::Text(text) = answer { text } else { String::new() };
                 over.set(Move::Ended(answer.map(said)));
             });
             act.emit(Act::Ask(Once::new(make), Once::new(done)));

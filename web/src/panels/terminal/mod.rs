@@ -72,7 +72,7 @@ fn use_risk(tab: u16, news: usize, beat: u64, act: &Callback<Act>) -> Rc<String>
     use_effect_with((tab, news, if unsafe_yet { beat / RISK_BEATS } else { 0 }), move |_| {
         let make: Make = Box::new(move |id| ToEngine::Risk { id, tab }.into());
         let done: Done = Box::new(move |answer| {
-            if let Ok(Answer::Said(text)) = answer {
+            if let Ok(Answer::Text(text)) = answer {
                 state.set(Rc::new(text));
             }
         });

@@ -173,9 +173,9 @@ impl Keeper {
             Err(_) => {}
         }
         self.store = Some(store.clone());
-        claimed.map_err(|why| Storage::Spared { why: why.to_string() })?;
+        claimed.map_err(|why| Storage::LeftUntouched { why: why.to_string() })?;
         let read = |store: Store| async move { store.db().await?.read().await?.into_world() };
-        let world = self.with_retries(&store, read).await.map_err(|why| Storage::Spared { why })?;
+        let world = self.with_retries(&store, read).await.map_err(|why| Storage::LeftUntouched { why })?;
         let meta = world.as_ref().map(|world| world.meta.clone());
         self.disk = Some(OwnedStore::fresh(Expected::World(meta), world.is_some()));
         Ok(world)
@@ -211,7 +211,7 @@ impl Keeper {
     /// Leaves the stored data untouched, and runs in memory until the user decides otherwise.
     pub fn leave_untouched(&mut self, why: String) {
         self.disk = None;
-        self.tell(Storage::Spared { why });
+        self.tell(Storage::LeftUntouched { why });
     }
 
     /// Lets this cluster overwrite the unreadable stored data, at the user's request.
@@ -258,7 +258,7 @@ impl Keeper {
     pub fn report(&mut self) {
         let Some(disk) = self.disk.as_ref().filter(|disk| disk.commits > 0) else { return };
         let (cut_us, bytes, commits) = (disk.committed_us, disk.names.bytes(), disk.commits);
-        self.tell(Storage::Kept { cut_us, bytes, commits });
+        self.tell(Storage::Committed { cut_us, bytes, commits });
     }
 
     /// Releases the replies whose data is committed, and starts the next commit if one is due.
@@ -321,7 +321,7 @@ impl Keeper {
             Some(Ok(())) => {
                 let before = std::mem::replace(&mut disk.expected, Expected::World(Some(commit.meta)));
                 if let (Expected::World(Some(before)), true) = (before, commit.replaced) {
-                    post(&FromWorker::KeptBefore(before.describe()));
+                    post(&FromWorker::PreviousKept(before.describe()));
                 }
                 disk.failed = 0;
                 // A commit of the previous world says nothing about this one.
@@ -360,7 +360,7 @@ impl Keeper {
             }
             SnapshotError::Before(why) => {
                 let why = format!("it could not be kept next to this one because {why}");
-                self.give_up(Storage::Spared { why });
+                self.give_up(Storage::LeftUntouched { why });
             }
             SnapshotError::Snapshot(why) => self.give_up(Storage::Failed { why: why.to_string() }),
         }

@@ -13,7 +13,7 @@ const MASTER_AND_REPLICA: &str = "vitrine 1\nseed 9\nnodes redismaster redisslav
 
 /// Runs an opened world to the end of its scenario, one slice of wall time after another.
 fn played(engine: &mut Engine) {
-    engine.handle(ToEngine::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 0, playing: true });
     let clock = std::cell::Cell::new(0.0);
     for _ in 0..200_000 {
         if !engine.has_script() {
@@ -51,7 +51,7 @@ fn list(engine: &mut Engine, class: Class) -> Vec<Write> {
 
 fn shared(engine: &mut Engine, link: bool) -> Result<String, String> {
     match answer(engine, |id| ToEngine::Share { id, link, generated: false })? {
-        Answer::Said(text) => Ok(text),
+        Answer::Text(text) => Ok(text),
         other => panic!("{other:?}"),
     }
 }
@@ -208,7 +208,7 @@ fn a_replica_without_a_cluster_has_a_replicas_lane() {
         }
         panic!("{states:?}");
     };
-    engine.handle(ToEngine::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 0, playing: true });
     until(&mut engine, [LaneState::Master, LaneState::Replica]);
     line(&mut engine, "redisslave1> AUTH abc123");
     line(&mut engine, "redisslave1> REPLICAOF NO ONE");

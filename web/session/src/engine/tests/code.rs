@@ -44,7 +44,7 @@ fn code_of_a_link_runs_only_once_it_is_allowed() {
     let text = format!("vitrine 1\nnodes A1\ncode shop {}\nrun for 1s\n", quote(b"console.log(6 * 7)"));
     code::ask_first();
     let mut engine = Engine::open_covered(&text).unwrap();
-    engine.handle(ToEngine::Playing { id: 1, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 1, playing: true });
     engine.handle(ToEngine::RunUntil { id: 2, until_us: 1_000_000, relative: true });
     while engine.advance(&|| 0.0, 1.0) {}
     let waiting = code::take_waiting().unwrap();

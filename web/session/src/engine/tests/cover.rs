@@ -50,7 +50,7 @@ fn a_link_tells_its_story_waits_before_its_first_fault_and_plays_the_same_twice(
     let state = engine.state();
     assert!(state.cluster.ok && !state.playing && engine.phase() == Phase::Live);
     assert_eq!((state.now_us, state.cluster.nodes[0].keys), (12_000_000, 1));
-    for press in [ToEngine::Playing { id: 0, playing: true }, ToEngine::Watch(Watch::Again)] {
+    for press in [ToEngine::SetPlaying { id: 0, playing: true }, ToEngine::Watch(Watch::Again)] {
         engine.handle(press);
         assert!(engine.now_us() <= 12_000_000);
         watch_to_end(&mut engine);
@@ -137,7 +137,7 @@ fn scripts_get_the_same_answers_with_and_without_a_cover() {
     let answers = |mut engine: Engine| {
         let calls = [
             ToEngine::Ready { id: 1 },
-            ToEngine::Speed { id: 2, times: 10.0 },
+            ToEngine::SetSpeed { id: 2, times: 10.0 },
             ToEngine::State { id: 3 },
             ToEngine::RunUntil { id: 4, until_us: 2_000_000, relative: true },
             ToEngine::Line { id: 5, line: "A1> SET b 2".into() },

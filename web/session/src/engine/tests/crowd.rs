@@ -58,13 +58,13 @@ fn a_large_cluster_refreshes_periodically_and_immediately_when_paused() {
     let mut engine = crowd();
     let sees = |engine: &mut Engine| engine.frame().and_then(|frame| frame.cluster).is_some();
     assert!(sees(&mut engine));
-    engine.handle(ToEngine::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 0, playing: true });
     line(&mut engine, "crash B1");
     engine.advance(&|| 100.0, 1.0);
     assert!(!sees(&mut engine), "it was looked at 100 ms ago");
     engine.advance(&|| 400.0, 1.0);
     assert!(sees(&mut engine));
-    engine.handle(ToEngine::Playing { id: 0, playing: false });
+    engine.handle(ToEngine::SetPlaying { id: 0, playing: false });
     engine.advance(&|| 410.0, 1.0);
     sees(&mut engine);
     assert!(!sees(&mut engine), "nothing happened");

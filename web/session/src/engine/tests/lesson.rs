@@ -60,7 +60,7 @@ fn a_check_accepts_any_solution() {
 #[test]
 fn time_pauses_while_a_question_is_open() {
     let mut engine = opened(1);
-    engine.handle(ToEngine::Playing { id: 1, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 1, playing: true });
     let asked = state(&mut engine);
     assert_eq!((asked.step, asked.question), (1, Some(0)));
     let now_us = engine.now_us();
@@ -115,7 +115,7 @@ fn a_check_that_cannot_hold_is_found_with_its_line() {
         for _ in 0..100_000 {
             engine.advance(&clock, 8.0);
             let answer = engine.take_out().into_iter().find_map(|message| match message {
-                FromWorker::Answer { id: 9, result: Ok(Answer::Said(said)) } => Some(said),
+                FromWorker::Answer { id: 9, result: Ok(Answer::Text(said)) } => Some(said),
                 _ => None,
             });
             if let Some(answer) = answer {
@@ -152,7 +152,7 @@ fn a_check_that_cannot_hold_is_found_with_its_line() {
 #[test]
 fn a_run_becomes_a_lesson() {
     let mut engine = formed(7);
-    engine.handle(ToEngine::Playing { id: 1, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 1, playing: true });
     assert!(engine.write_lesson(false).unwrap_err().contains("Nothing was done"));
     type_into(&mut engine, 0, "SET color blue");
     wait(&mut engine);

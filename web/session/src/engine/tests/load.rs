@@ -15,7 +15,7 @@ fn loaded() -> Engine {
 
 /// Returns the kinds of packet that are drawn after 20 ms of virtual time at a speed.
 fn packets_at(engine: &mut Engine, times: f64) -> Vec<Kind> {
-    engine.handle(ToEngine::Speed { id: 1, times });
+    engine.handle(ToEngine::SetSpeed { id: 1, times });
     engine.frame();
     pass(engine, 20_000);
     engine.frame().unwrap().messages.iter().map(|message| message.kind).collect()

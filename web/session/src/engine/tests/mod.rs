@@ -108,7 +108,7 @@ fn a_cluster_can_be_restored_right_after_it_has_formed() {
 #[test]
 fn ready_is_answered_while_time_is_paused() {
     let mut engine = formed(4);
-    engine.handle(ToEngine::Playing { id: 0, playing: false });
+    engine.handle(ToEngine::SetPlaying { id: 0, playing: false });
     engine.take_out();
     engine.handle(ToEngine::Ready { id: 9 });
     let out = engine.take_out();
@@ -181,7 +181,7 @@ fn a_command_is_shown_with_its_result_in_any_tab() {
     pass(&mut engine, 3_000_000);
     assert_eq!(engine.state().cluster.nodes[1].process, Process::Up);
     // A redis-cli line appears in its node's tab.
-    assert_eq!(line(&mut engine, "A2> PING"), Ok(Answer::Said("The reply is in A2's tab.".into())));
+    assert_eq!(line(&mut engine, "A2> PING"), Ok(Answer::Text("The reply is in A2's tab.".into())));
     let mut said = Vec::new();
     run_until(&mut engine, "the reply", |engine| {
         said.extend(printed(engine));
@@ -309,7 +309,7 @@ fn a_time_command_can_run_without_output() {
     line(&mut engine, "step").unwrap();
     printed(&mut engine);
     let quiet =
-        |engine: &mut Engine, line: &str| at_once(engine, ToEngine::Quiet { id: 77, line: line.into() });
+        |engine: &mut Engine, line: &str| at_once(engine, ToEngine::SilentLine { id: 77, line: line.into() });
     quiet(&mut engine, "back").unwrap();
     assert_eq!((engine.world().hash(), engine.time.here().step), (hash, step));
     quiet(&mut engine, &format!("goto {}us", now_us - 300_000)).unwrap();
@@ -348,7 +348,7 @@ fn a_resent_timeline_is_in_order_while_a_master_is_partitioned() {
 fn again_is_rejected_without_an_earlier_fault() {
     let mut engine = formed(13);
     pass(&mut engine, 500_000);
-    engine.handle(ToEngine::Playing { id: 0, playing: true });
+    engine.handle(ToEngine::SetPlaying { id: 0, playing: true });
     let why = whole(&mut engine, "again CONFIG SET appendfsync always").unwrap_err();
     assert!(why.contains("There is no fault"), "{why}");
     assert!(!engine.in_the_past());
@@ -555,7 +555,7 @@ fn a_write_is_reported_at_risk_until_it_is_safe() {
     let risk = |engine: &mut Engine| {
         engine.handle(ToEngine::Risk { id: 9, tab: 0 });
         let mut answers = engine.take_out().into_iter().filter_map(|m| match m {
-            FromWorker::Answer { id: 9, result: Ok(Answer::Said(text)) } => Some(text),
+            FromWorker::Answer { id: 9, result: Ok(Answer::Text(text)) } => Some(text),
             _ => None,
         });
         answers.next_back().unwrap()

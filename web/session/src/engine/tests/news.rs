@@ -37,7 +37,7 @@ fn next_says_when_nothing_comes_but_waits_for_the_end_of_a_fault() {
     let before_us = engine.now_us();
     line(&mut engine, "next").unwrap();
     while engine.advance(&|| 0.0, 1.0) {}
-    assert!(engine.take_out().iter().any(|message| matches!(message, FromWorker::NothingCame(_))));
+    assert!(engine.take_out().iter().any(|message| matches!(message, FromWorker::NoEventFound(_))));
     assert_eq!(engine.now_us() - before_us, 60_000_000);
     line(&mut engine, "pause A1 for 200s").unwrap();
     assert!(go(&mut engine, "next").contains("this fault ended"));

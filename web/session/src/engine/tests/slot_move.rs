@@ -64,7 +64,7 @@ fn slots_move_with_their_keys_while_a_client_writes() {
         }
     }
     let said = match done {
-        Some(Ok(Answer::Said(said))) => said,
+        Some(Ok(Answer::Text(said))) => said,
         other => panic!("{other:?}"),
     };
     assert!(said.starts_with("10\u{a0}slots with "), "{said}");
@@ -98,7 +98,7 @@ fn an_interrupted_move_reports_its_state() {
     );
     engine.handle(ToEngine::Edit { id: 8, line: "move-slots 0-9 to B1".into() });
     let said = answered(pass(&mut engine, 3_000_000), 8).unwrap();
-    assert_eq!(said, Ok(Answer::Said("10\u{a0}slots with 0\u{a0}keys moved to B1.".into())));
+    assert_eq!(said, Ok(Answer::Text("10\u{a0}slots with 0\u{a0}keys moved to B1.".into())));
     // A source that lost power does not reply.
     engine.handle(ToEngine::Line { id: 9, line: "crash C1".into() });
     engine.handle(ToEngine::Edit { id: 10, line: "move-slots 16000 to B1".into() });
