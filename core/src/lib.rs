@@ -37,8 +37,6 @@
 //! A test needs nothing else. The other modules of [`sim`] are the simulator, for tools such as the page. The re-exports below are the
 //! engine, which is the crate [`vitrine_node`].
 
-#![warn(clippy::self_named_module_files)]
-
 pub mod sim;
 
 #[doc(inline)]

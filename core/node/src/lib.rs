@@ -7,8 +7,6 @@
 //! To test a program against a cluster, use `vitrine-core`, which re-exports the modules of this crate.
 //! Items marked `#[doc(hidden)]` exist for the simulator and can change in any release.
 
-#![warn(clippy::self_named_module_files)]
-
 mod acl;
 pub mod cluster;
 pub mod command;

@@ -256,7 +256,7 @@ impl Engine {
         };
         match message {
             T::Ready { id } => covered.ready.push(id),
-            T::Speed { .. } | T::Scenario { .. } | T::Playing { playing: false, .. } => {
+            T::SetSpeed { .. } | T::Scenario { .. } | T::SetPlaying { playing: false, .. } => {
                 return self.handle(message);
             }
             _ => {
