@@ -30,6 +30,10 @@ jobs:
           github-token: ${{ github.token }}
       - uses: actions/upload-pages-artifact@v5
         with:
+          # A run keeps the artifacts of earlier attempts, and deploy-pages fails if two have the same name.
+          name: github-pages-${{ github.run_attempt }}
           path: dist
       - id: deploy
         uses: actions/deploy-pages@v5
+        with:
+          artifact_name: github-pages-${{ github.run_attempt }}
