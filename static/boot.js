@@ -34,6 +34,19 @@ const serves = new Promise((resolve) => {
   new PerformanceObserver((marks) => marks.getEntriesByName("vitrine.ready").length > 0 && resolve()).observe({ type: "mark" });
 });
 
+/** Calls `prefetch` once the cluster serves, and again whenever a part that it missed may be available. */
+async function whenPartsAreAvailable(prefetch) {
+  await serves;
+  prefetch();
+  for (const type of ["online", "vitrine.kept"]) addEventListener(type, prefetch);
+}
+
+/** Offers only a reload. The page's own advice for a stopped engine is to restart empty, which would replace a cluster that is intact. */
+function reportMissingPart(message) {
+  document.getElementById("page").inert = true;
+  release.say("The page could not continue", message);
+}
+
 /** A worker that waits for its program. One that cannot load its files says so as a plain string, or by an `error` without a message. */
 function start() {
   const worker = new Worker(`${address(engine)}?app=${encodeURIComponent(address(engineApp))}`, { type: "module" });
@@ -44,6 +57,11 @@ function start() {
       "Your cluster is kept in this browser.";
     release.say("There is a newer version of Vitrine", text);
   };
+  worker.addEventListener("message", (event) => {
+    if (!event.data?.missingPart) return;
+    event.stopImmediatePropagation();
+    reportMissingPart(event.data.missingPart);
+  });
   worker.addEventListener("error", failed);
   worker.addEventListener("message", failed, { once: true });
   return worker;
@@ -78,7 +96,7 @@ self.engine = () => {
   const send = (compiled) => {
     worker.postMessage(compiled, [framePort(worker)]);
     setTimeout(stopWaiting, SERVES_WITHIN_MS);
-    serves.then(() => worker.postMessage("prefetch"));
+    whenPartsAreAvailable(() => worker.postMessage("prefetch"));
   };
   program.then(send, () => {
     program = null;
@@ -120,6 +138,7 @@ async function keepOffline(event) {
   };
   const { isKept, failure } = await ask().catch((cause) => ({ isKept: false, failure: cause.message }));
   document.documentElement.dataset.offline = isKept ? "kept" : "not kept";
+  if (isKept) dispatchEvent(new Event("vitrine.kept"));
   if (failure) console.info(`${isKept ? "Vitrine could not get an update" : "Vitrine will not open offline"}: ${failure}`);
 }
 
@@ -149,11 +168,11 @@ function collectWhileChanging() {
 
 /** Sets up the loader of a program that was split into parts (xtask/split). A part that is needed before it has arrived blocks the page. */
 async function useParts(parts) {
-  parts.onFailure = ({ message }) => release.say("The page could not continue", message);
+  parts.onFailure = ({ message }) => reportMissingPart(message);
   const prefetch = () => parts.prefetch({ compile: true });
   // A link usually opens more than the first screen. A blocking request may also bypass the service worker, and so fail offline.
   if (location.search || location.hash || navigator.serviceWorker?.controller) await prefetch();
-  serves.then(prefetch);
+  whenPartsAreAvailable(prefetch);
 }
 
 // Leaving cancels what is being loaded, so a page that was left before its program ran cannot go on from the back/forward cache.

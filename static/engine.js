@@ -39,14 +39,16 @@ function collectWhileAsked() {
 
 /** Sets up the loader of a program that was split into parts (xtask/split). */
 function useParts(parts) {
+  parts.onDownload = (isBlocked) => self.postMessage(isBlocked);
   parts.onFailure = (error) => {
+    self.postMessage({ missingPart: error.message });
     fatal(error);
     // The program was interrupted in the middle of a call, so nothing may run or be stored after it.
     self.close();
   };
 }
 
-// static/boot.js sends this once the cluster serves. The program must not see it, because it reads every message as its protocol.
+// static/boot.js sends this once the cluster serves, and again to retry. The program must not see it, because it reads every message as its protocol.
 self.addEventListener("message", (event) => {
   if (event.data !== "prefetch") return;
   event.stopImmediatePropagation();

@@ -52,7 +52,8 @@ await writeFile(join(archive, "package.json"), `${JSON.stringify(manifest, null,
 
 // The page as it is published. Its programs are compressed as well as can be, because they are nearly all of the package.
 const pack = promisify(brotliCompress);
-const params = { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
+// The best quality takes a minute and a half, so `cargo xtask test` passes --fast.
+const params = { [constants.BROTLI_PARAM_QUALITY]: process.argv.includes("--fast") ? 4 : 11, [constants.BROTLI_PARAM_LGWIN]: 24 };
 const isEngine = (path) => /^(vitrine-engine_bg|part-vitrine-engine)-.*\.wasm$/.test(path);
 const entries = await readdir(dist, { recursive: true, withFileTypes: true });
 await Promise.all([

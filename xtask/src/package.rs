@@ -27,18 +27,25 @@ pub fn run(args: &[&str]) -> Result<()> {
     }
     let tools = setup::ensure(Needs::PAGE)?;
     page::build(&tools, true)?;
-    put_together(&tools)?;
+    put_together(&tools, Compression::Best)?;
     if archive { pack(&tools) } else { Ok(()) }
 }
 
+/// How the package's programs are compressed.
+#[derive(PartialEq, Eq)]
+pub enum Compression {
+    Best,
+    Fast,
+}
+
 /// Makes package/ of the page in dist/.
-pub fn put_together(tools: &Tools) -> Result<()> {
+pub fn put_together(tools: &Tools, compression: Compression) -> Result<()> {
     let program = paths::wasm_target_dir().join("wasm32-unknown-unknown/web/vitrine-engine.wasm");
     let mut bindgen = tools.wasm_command("wasm-bindgen");
     bindgen.args(["--target", "web", "--out-dir", "web/package/src"]).arg(program);
     run_step("wasm-bindgen", bindgen)?;
     let mut node = tools.wasm_command("node");
-    node.arg("web/package/build.mjs");
+    node.arg("web/package/build.mjs").args((compression == Compression::Fast).then_some("--fast"));
     run_step("web/package/build.mjs", node)
 }
 

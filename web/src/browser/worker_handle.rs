@@ -22,6 +22,8 @@ extern "C" {
 /// What comes from the worker.
 pub enum WorkerEvent {
     Message(Box<FromWorker>),
+    /// Whether it is blocked by the download of a part of its program (static/engine.js).
+    Downloading(bool),
     /// It cannot go on; the cause in words.
     Died(String),
 }
@@ -45,6 +47,9 @@ impl WorkerHandle {
         let on_message = {
             let heard = heard.clone();
             Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
+                if let Some(is_blocked) = event.data().as_bool() {
+                    return heard(WorkerEvent::Downloading(is_blocked));
+                }
                 match received(&event.data()) {
                     Ok(message) => heard(WorkerEvent::Message(Box::new(message))),
                     Err(error) => {

@@ -170,6 +170,10 @@ impl Component for App {
                 self.greet(text.ok());
                 false
             }
+            Msg::Worker(WorkerEvent::Downloading(is_blocked)) => {
+                self.connection.downloading = is_blocked;
+                false
+            }
             Msg::Worker(WorkerEvent::Died(cause)) => self.stop(cause),
             Msg::Act(act) => self.act(ctx, act),
             Msg::Ask(make, done) => {
@@ -418,7 +422,8 @@ impl App {
         }
         let notice_faded = self.overlays.fade_notice();
         let lines_wait = std::mem::take(&mut self.terminals.undrawn);
-        self.connection.ping() || notice_faded || lines_wait
+        let download_changed = self.overlays.show_download(self.connection.downloading);
+        self.connection.ping() || notice_faded || lines_wait || download_changed
     }
 
     pub(crate) fn silent(&self) -> bool {

@@ -23,6 +23,8 @@ pub struct Connection {
     pings_missed: u32,
     /// Whether the worker has not answered for a while.
     pub silent: bool,
+    /// Whether the worker is blocked by a download, which a restart would only repeat.
+    pub downloading: bool,
     /// Why the engine stopped, once it has.
     pub stopped: Option<String>,
 }
@@ -36,6 +38,7 @@ impl Connection {
         self.early.clear();
         self.stopped = None;
         self.silent = false;
+        self.downloading = false;
         self.pings_missed = 0;
         self.worker = Some(WorkerHandle::start(heard)?);
         Ok(())
@@ -115,7 +118,7 @@ impl Connection {
 
     /// Asks the worker whether it is there; `true` if it has just been silent for too long.
     pub fn ping(&mut self) -> bool {
-        self.pings_missed += 1;
+        self.pings_missed += u32::from(!self.downloading);
         if self.greeted {
             self.pings += 1;
             self.send(ToWorker::Ping(self.pings));

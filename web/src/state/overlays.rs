@@ -72,6 +72,22 @@ impl Overlays {
         self.notice.take_if(|notice| shown_ms > notice.lasts_ms()).is_some()
     }
 
+    /// Shows a notice while the engine waits for a download, unless another one is shown. Returns whether the notice changed.
+    pub fn show_download(&mut self, is_downloading: bool) -> bool {
+        const TEXT: &str = "Downloading part of the engine. If this does not finish, reload the page.";
+        if !is_downloading {
+            return self
+                .notice
+                .take_if(|notice| matches!(notice, Notice::Said(text) if text == TEXT))
+                .is_some();
+        }
+        let is_free = self.notice.is_none();
+        if is_free {
+            self.notify(Some(Notice::Said(TEXT.into())));
+        }
+        is_free
+    }
+
     pub fn show_sheet(&mut self, sheet: Option<Sheet>) {
         self.sheet = sheet;
         self.menu = None;

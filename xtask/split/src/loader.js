@@ -12,6 +12,8 @@ export function partsLoader(files, main) {
   const arrived = new Map();
   /** @type {Set<string>} */
   const linked = new Set();
+  /** The last of the queued downloads. */
+  let prefetched = Promise.resolve();
 
   /**
    * Blocks until a file has arrived, because the program is in the middle of a call.
@@ -33,10 +35,18 @@ export function partsLoader(files, main) {
     return new Uint8Array(text.length).map((_, at) => text.charCodeAt(at)).buffer;
   }
 
-  /** @param {string} file */
-  function compileNow(file) {
+  /**
+   * @param {string} file
+   * @param {(isBlocked: boolean) => void} onDownload
+   */
+  function compileNow(file, onDownload) {
     // The npm package has its parts inside the main file.
-    const part = arrived.get(file) ?? WebAssembly.Module.customSections(main().module, file)[0] ?? downloadNow(file);
+    let part = arrived.get(file) ?? WebAssembly.Module.customSections(main().module, file)[0];
+    if (!part) {
+      onDownload(true);
+      part = downloadNow(file);
+      onDownload(false);
+    }
     return part instanceof WebAssembly.Module ? part : new WebAssembly.Module(part);
   }
 
@@ -49,6 +59,13 @@ export function partsLoader(files, main) {
     onFailure() {},
 
     /**
+     * Called before and after the program blocks to download a part.
+     *
+     * @type {(isBlocked: boolean) => void}
+     */
+    onDownload() {},
+
+    /**
      * Instantiates a part. The program calls this when it first needs one of the part's functions.
      *
      * @param {number} number
@@ -56,7 +73,7 @@ export function partsLoader(files, main) {
     load(number) {
       const file = /** @type {string} */ (files[number]);
       try {
-        new WebAssembly.Instance(compileNow(file), { main: main().exports });
+        new WebAssembly.Instance(compileNow(file, this.onDownload), { main: main().exports });
       } catch (cause) {
         const text = "Part of Vitrine could not be loaded. The connection is down, or the server has a newer version. Reload the page.";
         const error = new Error(`${text} (${file}: ${cause instanceof Error ? cause.message : cause})`, { cause });
@@ -68,14 +85,15 @@ export function partsLoader(files, main) {
     },
 
     /**
-     * Downloads the remaining parts, so that the program does not have to wait for them or depend on the network later. `load` retries a part
-     * that fails here.
+     * Downloads the remaining parts, so that the program does not have to wait for them or depend on the network later. `load` and the next
+     * call retry a part that fails here. They are downloaded one at a time, so that a part that the program waits for gets half the bandwidth.
      *
      * @param {{ compile?: boolean }} options
      */
     async prefetch({ compile = false } = {}) {
       const isMissing = (/** @type {string} */ file) => !linked.has(file) && !arrived.has(file);
       const fetchPart = async (/** @type {string} */ file) => {
+        if (!isMissing(file)) return;
         const response = await fetch(file);
         const bytes = await response.arrayBuffer();
         // Networks with a login page answer every request with HTML.
@@ -83,7 +101,9 @@ export function partsLoader(files, main) {
         const part = compile ? await WebAssembly.compile(bytes) : bytes;
         if (isMissing(file)) arrived.set(file, part);
       };
-      await Promise.allSettled(files.filter(isMissing).map(fetchPart));
+      // parts.rs lists the most used part last.
+      for (const file of [...files].reverse()) prefetched = prefetched.then(() => fetchPart(file)).catch(() => {});
+      await prefetched;
     },
   };
 }

@@ -6,7 +6,7 @@
 
 use crate::plan::Part;
 
-/// The name of each program, and its parts. The first part that matches a function gets it.
+/// The name of each program, and its parts. The first part that matches a function gets it, and the last part is downloaded first.
 pub const PROGRAMS: [(&str, &[Part]); 2] = [("vitrine-engine", ENGINE), ("vitrine", PAGE)];
 
 const ENGINE: &[Part] = &[

@@ -210,7 +210,7 @@ impl Steps<'_> {
         self.step("page", |tools| page::build(tools, true));
         if self.summary.passed("page") {
             self.step("npm package", |tools| {
-                package::put_together(tools)?;
+                package::put_together(tools, package::Compression::Fast)?;
                 package::pack(tools)
             });
         }

@@ -1,9 +1,10 @@
 //! The first download stays within its budget, and everything else loads on demand (xtask/split).
 
+use serde_json::json;
 use std::fs;
 use std::path::Path;
 use tempfile::TempDir;
-use vitrine_browser_tests::browser::{Bench, Kind, Options, copy_all, dist};
+use vitrine_browser_tests::browser::{Bench, Kind, Options, copy_all, dist, page_with_script};
 
 /// All that a first visit downloads before the cluster serves, in gzipped bytes.
 const FIRST_VISIT_MAX: u64 = 3_300_000;
@@ -76,6 +77,10 @@ async fn a_missing_part_is_reported_and_loses_nothing() {
     assert_eq!(page.command("cluster", &["SET", "name", "vitrine"]).await, Ok("OK".into()));
     let error = page.command("A1", &["EVAL", "return 1", "0"]).await.unwrap_err();
     assert!(error.contains("could not be loaded") && error.contains("Reload the page"), "{error}");
+    // "Restart empty" would replace the cluster, and "Restart" would drop a link from the address.
+    let buttons =
+        "[...document.querySelectorAll('button')].filter(b => !b.closest('[inert]')).map(b => b.textContent)";
+    assert_eq!(page.js(buttons).await, json!(["Reload"]));
     copy_all(&dist(), site.path());
     page.reload().await;
     page.ready().await;
@@ -85,10 +90,50 @@ async fn a_missing_part_is_reported_and_loses_nothing() {
     browser.close().await;
 }
 
+#[tokio::test]
+async fn a_failed_prefetch_is_retried_when_the_connection_returns() {
+    let site = published_without("part-");
+    let bench = Bench::of_copy(&site);
+    let browser = bench.open_with(Options { welcome: true, ..Options::default() }).await;
+    let page = &browser.page;
+    let requests = |status: u16| {
+        format!(
+            "performance.getEntriesByType('resource')\
+             .filter(entry => entry.name.includes('/part-') && entry.responseStatus === {status}).length >= 2"
+        )
+    };
+    page.until("both parts of the page fail", &requests(404)).await;
+    copy_all(&dist(), site.path());
+    page.js("dispatchEvent(new Event('online'))").await;
+    page.until("both parts arrive", &requests(200)).await;
+    page.close().await;
+}
+
+#[tokio::test]
+async fn a_slow_part_is_not_reported_as_a_hung_engine() {
+    // The page's watchdog speaks after six seconds.
+    let slow = "const { open } = XMLHttpRequest.prototype; self.fetch = () => Promise.reject(); \
+        XMLHttpRequest.prototype.open = function (method, file, ...rest) { \
+            for (const end = Date.now() + (file.includes('-lua-') ? 8000 : 0); Date.now() < end; ); \
+            open.call(this, method, file, ...rest); };";
+    let site = page_with_script("engine", slow);
+    let bench = Bench::of_copy(&site);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    let banners = "(async () => { const seen = new Set(); \
+        const timer = setInterval(() => seen.add(document.querySelector('.banner')?.textContent), 100); \
+        await vitrine.command('A1', ['EVAL', 'return 1', '0']); clearInterval(timer); return [...seen].join(); })()";
+    let banners = page.js(banners).await.to_string();
+    assert!(banners.contains("Downloading part of the engine") && !banners.contains("Restart"), "{banners}");
+    page.until("the notice is gone", "!document.querySelector('.banner')").await;
+    browser.close().await;
+}
+
 vitrine_browser_tests::in_every_browser!(page_and_worker_wait_for_a_part_that_has_not_arrived);
 
 async fn page_and_worker_wait_for_a_part_that_has_not_arrived(kind: Kind) {
-    const PREFETCH: &str = "await Promise.allSettled(files.filter(isMissing).map(fetchPart));";
+    const PREFETCH: &str = ".then(() => fetchPart(file))";
     let site = TempDir::new().unwrap();
     copy_all(&dist(), site.path());
     let mut scripts = 0;
