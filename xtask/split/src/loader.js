@@ -19,11 +19,13 @@ export function partsLoader(files, main) {
    * Blocks until a file has arrived, because the program is in the middle of a call.
    *
    * @param {string} file
+   * @param {boolean} bypassCache
    * @returns {ArrayBuffer}
    */
-  function downloadNow(file) {
+  function downloadNow(file, bypassCache) {
     const request = new XMLHttpRequest();
     request.open("GET", file, false);
+    if (bypassCache) request.setRequestHeader("Cache-Control", "no-cache");
     // Only a worker can ask synchronously for bytes. This character set keeps each byte in the low half of a character.
     const inWorker = !("document" in globalThis);
     if (inWorker) request.responseType = "arraybuffer";
@@ -40,14 +42,22 @@ export function partsLoader(files, main) {
    * @param {(isBlocked: boolean) => void} onDownload
    */
   function compileNow(file, onDownload) {
-    // The npm package has its parts inside the main file.
-    let part = arrived.get(file) ?? WebAssembly.Module.customSections(main().module, file)[0];
-    if (!part) {
+    const download = (/** @type {boolean} */ bypassCache) => {
       onDownload(true);
-      part = downloadNow(file);
+      const bytes = downloadNow(file, bypassCache);
       onDownload(false);
+      return bytes;
+    };
+    // The npm package has its parts inside the main file.
+    const [embedded] = arrived.has(file) ? [] : WebAssembly.Module.customSections(main().module, file);
+    if (embedded) return new WebAssembly.Module(embedded);
+    const part = arrived.get(file) ?? download(false);
+    try {
+      return part instanceof WebAssembly.Module ? part : new WebAssembly.Module(part);
+    } catch {
+      // The HTTP cache would keep a truncated file or a login page for a year.
+      return new WebAssembly.Module(download(true));
     }
-    return part instanceof WebAssembly.Module ? part : new WebAssembly.Module(part);
   }
 
   return {

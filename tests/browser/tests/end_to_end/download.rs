@@ -110,6 +110,25 @@ async fn a_failed_prefetch_is_retried_when_the_connection_returns() {
 }
 
 #[tokio::test]
+async fn a_damaged_part_in_the_http_cache_is_downloaded_again() {
+    let site = TempDir::new().unwrap();
+    copy_all(&dist(), site.path());
+    let mut names = gzipped(site.path()).into_iter().map(|(name, _)| name);
+    let lua = names.find(|name| name.starts_with("part-vitrine-engine-lua-")).unwrap();
+    fs::write(site.path().join(&lua), "<p>Log in to use this network").unwrap();
+    let bench = Bench::of_copy(&site);
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    let size = format!("fetch('{lua}').then(response => response.text()).then(text => text.length)");
+    let damaged = page.js(&size).await;
+    fs::copy(dist().join(&lua), site.path().join(&lua)).unwrap();
+    assert_eq!(page.js(&size).await, damaged, "the cache keeps the damaged file");
+    assert_eq!(page.command("A1", &["EVAL", "return 1", "0"]).await, Ok(1.into()));
+    page.close().await;
+}
+
+#[tokio::test]
 async fn a_slow_part_is_not_reported_as_a_hung_engine() {
     // The page's watchdog speaks after six seconds.
     let slow = "const { open } = XMLHttpRequest.prototype; self.fetch = () => Promise.reject(); \
