@@ -44,7 +44,7 @@ pub use vitrine_node::resp;
 #[doc(no_inline)]
 pub use vitrine_node::{
     cluster, command, command_table, config, cost, event, exec, host, node, persist, planted, pubsub,
-    replication, rng, sentinel, store,
+    replication, rng, sentinel, store, version,
 };
 use vitrine_node::{conns, note};
 

@@ -34,3 +34,4 @@ pub mod sentinel;
 mod start;
 pub mod store;
 mod transaction;
+pub mod version;

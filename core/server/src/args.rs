@@ -3,6 +3,7 @@
 //! Options are nothing but further lines of the configuration file, so they are put together into text.
 
 use vitrine_node::config::text::{quote, split_args};
+use vitrine_node::version::Version;
 
 /// What the command line asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,6 +46,11 @@ pub fn parse_args(args: &[String]) -> Invocation {
         _ => {}
     }
     let bare = rest.is_empty();
+    let (others, version) = match without_compatibility(rest) {
+        Ok(split) => split,
+        Err(why) => return Invocation::Refused(format!("--compatibility: {why}.\n")),
+    };
+    rest = &others;
     let mut file = None;
     if let Some(first) = rest.first()
         && !first.starts_with('-')
@@ -84,7 +90,20 @@ pub fn parse_args(args: &[String]) -> Invocation {
             complete = true;
         }
     }
+    if let Some(version) = version {
+        options.push('\n');
+        options.push_str(&version.mark());
+    }
     Invocation::Serve { file, stdin, options, bare }
+}
+
+/// Takes out `--compatibility NAME`, which is no directive and so may also stand before the file.
+fn without_compatibility(args: &[String]) -> Result<(Vec<String>, Option<Version>), String> {
+    let mut others = args.to_vec();
+    let Some(at) = args.iter().position(|arg| arg == "--compatibility") else { return Ok((others, None)) };
+    let version = args.get(at + 1).map_or("", String::as_str).parse()?;
+    others.drain(at..at + 2);
+    Ok((others, Some(version)))
 }
 
 #[cfg(test)]

@@ -56,6 +56,7 @@ use crate::conns::ConnMap;
 use crate::event::Event;
 use crate::host::{ConnId, LogLevel, Now};
 use crate::rng::Rng;
+use crate::version::{Behavior, Version};
 use cron::Watched;
 use link::{BusLink, Spare};
 use peers::{ClusterNode, IpText, Name, NodeIdx, NodeTable, flag};
@@ -380,6 +381,7 @@ pub struct MessageStats {
 /// One node's part in a cluster (`clusterState`, cluster.h 7.0.15).
 #[derive(Clone, Debug)]
 pub struct Cluster {
+    version: Version,
     myself: NodeIdx,
     nodes: NodeTable,
     slots: SlotTable,
@@ -424,10 +426,11 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    fn empty(me: ClusterNode) -> Cluster {
+    fn empty(version: Version, me: ClusterNode) -> Cluster {
         let mut nodes = NodeTable::default();
         let myself = nodes.add(me).unwrap_or(NodeIdx(0));
         Cluster {
+            version,
             myself,
             nodes,
             slots: SlotTable::default(),
@@ -467,19 +470,32 @@ impl Cluster {
     /// # Errors
     /// The file is corrupt; the log says so and the process is to exit with code 1.
     pub fn start(cx: &mut Cx<'_>, nodes_conf: Option<&[u8]>) -> Result<Cluster, LoadError> {
+        Cluster::start_as(Version::Redis70, cx, nodes_conf)
+    }
+
+    /// As [`Cluster::start`], with the rules of any version.
+    pub(crate) fn start_as(
+        version: Version,
+        cx: &mut Cx<'_>,
+        nodes_conf: Option<&[u8]>,
+    ) -> Result<Cluster, LoadError> {
         let mut cluster = match nodes_conf.filter(|text| !text.is_empty()) {
-            Some(text) => Cluster::load(cx, text)?,
+            Some(text) => Cluster::load(version, cx, text)?,
             None => {
                 let name = Name::random(cx.rng);
                 let me = ClusterNode::new(name, flag::MYSELF | flag::MASTER, cx.now_ms());
                 cx.log(LogLevel::Notice, format_args!("No cluster configuration found, I'm {name}"));
-                let cluster = Cluster::empty(me);
+                let cluster = Cluster::empty(version, me);
                 cluster.save_config_now(cx);
                 cluster
             }
         };
         cluster.config_changed(cx);
         Ok(cluster)
+    }
+
+    fn has(&self, behavior: Behavior) -> bool {
+        self.version.has(behavior)
     }
 
     /// Takes over what CONFIG SET may have changed: flags, ports, address and host name of this node.

@@ -9,6 +9,7 @@ use super::slots::SLOTS;
 use super::{BUS_PORT_OFFSET, Cluster, Cx};
 use crate::host::LogLevel;
 use crate::planted::Bug;
+use crate::version::Version;
 
 /// The file cannot be used; the log says why, and the process exits with code 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,8 +41,8 @@ impl Cluster {
         into_text(out)
     }
 
-    pub(super) fn load(cx: &mut Cx<'_>, text: &[u8]) -> Result<Cluster, LoadError> {
-        let loaded = NodesConfLoader::new(cx.now_ms()).load(cx, text);
+    pub(super) fn load(version: Version, cx: &mut Cx<'_>, text: &[u8]) -> Result<Cluster, LoadError> {
+        let loaded = NodesConfLoader::new(version, cx.now_ms()).load(cx, text);
         let Some(mut cluster) = loaded else {
             cx.log(LogLevel::Warning, format_args!("Unrecoverable error: corrupted cluster config file."));
             return Err(LoadError);
@@ -60,10 +61,10 @@ struct NodesConfLoader {
 }
 
 impl NodesConfLoader {
-    fn new(now_ms: i64) -> NodesConfLoader {
+    fn new(version: Version, now_ms: i64) -> NodesConfLoader {
         // A place holder stands for this node until its line is read; its name cannot be in the file.
         let me = ClusterNode::new(Name::random(&mut crate::rng::Rng::new(0)), 0, now_ms);
-        let mut cluster = Cluster::empty(me);
+        let mut cluster = Cluster::empty(version, me);
         let holder = cluster.myself;
         cluster.nodes.remove(holder);
         NodesConfLoader { cluster, myself: None, now_ms }

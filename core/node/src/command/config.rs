@@ -1,7 +1,7 @@
 //! CONFIG (config.c 7.0.15): a thin layer over [`crate::config`], which knows everything about directives; here changes take effect.
 
 use super::Handlers;
-use crate::config::{self, Applied, Config, Effect, SetContext, SetError};
+use crate::config::{Config, Effect, SetContext, SetError, VersionedConfig};
 use crate::exec::{Done, Error, Exec};
 use crate::host::{ClientPorts, ListenError, LogLevel};
 use crate::node::Node;
@@ -21,7 +21,7 @@ pub(crate) const HANDLERS: Handlers = &[
 
 /// `CONFIG GET pattern …`
 fn get(exec: &mut Exec<'_>) -> Done {
-    let found = config::get(&exec.node.config, &exec.args[2..]);
+    let found = exec.node.config.get(&exec.args[2..]);
     exec.reply.map(found.len());
     for (name, value) in found {
         exec.reply.bulk(&name);
@@ -39,19 +39,23 @@ fn set(exec: &mut Exec<'_>) -> Done {
     let local_client = exec.client().is_some_and(|client| client.is_local());
     let context = SetContext { loading: exec.node.loading(), local_client };
     let refused = |error: SetError| Error::new([&b"-"[..], &error.reply()].concat());
-    let applied = config::set(Rc::make_mut(&mut exec.node.config), &pairs, context).map_err(refused)?;
-    carry_out(exec.node, applied).map_err(refused)?;
+    let before = Rc::clone(&exec.node.config);
+    let effects = Rc::make_mut(&mut exec.node.config).set(&pairs, context).map_err(refused)?;
+    carry_out(exec.node, effects, before).map_err(refused)?;
     exec.reply.ok();
     Ok(())
 }
 
 /// Brings about what changed directives ask for; if one cannot be, all is put back as it was.
-fn carry_out(node: &mut Node, mut applied: Applied) -> Result<(), SetError> {
+fn carry_out(
+    node: &mut Node,
+    mut effects: Vec<(Effect, &'static str)>,
+    before: Rc<VersionedConfig>,
+) -> Result<(), SetError> {
     node.configuration_changed();
-    let before = Rc::new(*applied.before);
     // Redis changes the directory while it reads the new values, so what the others do happens there.
-    applied.effects.sort_by_key(|(effect, _)| *effect != Effect::Dir);
-    for (effect, name) in &applied.effects {
+    effects.sort_by_key(|(effect, _)| *effect != Effect::Dir);
+    for (effect, name) in &effects {
         let Err(reason) = apply(node, *effect, &before) else { continue };
         node.log(
             LogLevel::Warning,
@@ -61,7 +65,7 @@ fn carry_out(node: &mut Node, mut applied: Applied) -> Result<(), SetError> {
         );
         node.config = Rc::clone(&before);
         node.configuration_changed();
-        for (effect, _) in &applied.effects {
+        for (effect, _) in &effects {
             if let Err(reason) = apply(node, *effect, &before) {
                 let text = format!("Failed applying restored failed CONFIG SET command: {reason}");
                 node.log(LogLevel::Warning, text);

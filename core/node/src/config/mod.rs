@@ -9,22 +9,27 @@
 
 mod kinds;
 mod missing;
+mod newer;
 mod rewrite;
 mod set;
 pub mod special;
 pub mod table;
 pub mod text;
+mod versioned;
 
 pub use kinds::{
     AclPubsubDefault, AppendFsync, EndpointType, MaxmemoryPolicy, PropagationError, ProtectedAction,
     ReplDisklessLoad, SanitizeDump, ShutdownFlags, Slot, Supervised, TlsAuthClients, Value, Verbosity,
 };
 pub use missing::Missing;
+#[doc(hidden)]
+pub use newer::NewerConfig;
 pub use rewrite::{REWRITE_SIGNATURE, rewrite};
-pub(crate) use rewrite::{SentinelOption, rewrite_all, rewrite_sentinel};
+pub(crate) use rewrite::{SentinelOption, rewrite_all, rewrite_sentinel, rewrite_versioned};
 pub use set::{Applied, SetContext, SetError, get, set};
 pub use special::{BufferLimits, ReplicaOf, SavePoint, notify};
-pub use table::{Config, Directive, Kind, Unit, directives, lookup};
+pub use table::{Config, Directive, Kind, Unit, directives, directives_of, lookup, lookup_in};
+pub use versioned::VersionedConfig;
 
 use core::fmt;
 use sha2::{Digest, Sha256};
@@ -223,7 +228,7 @@ impl Config {
     /// # Errors
     /// The line, its number and Redis's reason.
     pub fn parse_with(text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
-        Config::default().load(text, files)
+        VersionedConfig::parse_with(text, files).map(VersionedConfig::into_base)
     }
 
     /// Reads the text of a sentinel.conf that includes no other file. What its `sentinel` lines say is checked when the Sentinel starts.
@@ -239,29 +244,7 @@ impl Config {
     /// # Errors
     /// The line, its number and Redis's reason.
     pub fn parse_sentinel_with(text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
-        let usual = Config {
-            port: SENTINEL_PORT,
-            protected_mode: false,
-            sentinel: Some(Vec::new()),
-            ..Config::default()
-        };
-        // A Sentinel has no keys, whatever its file says about them.
-        let config = usual.load(text, files)?;
-        Ok(Config { save: Vec::new(), appendonly: false, replicaof: None, cluster_enabled: false, ..config })
-    }
-
-    fn load(self, text: &str, files: &mut dyn ConfigFiles) -> Result<Config, ConfigError> {
-        let mut loader = ConfLoader { config: self, save_seen: false, files };
-        loader.load(text, 0)?;
-        let mut config = loader.config;
-        let wrong: Vec<Missing> = (0..config.users.len())
-            .filter_map(|at| {
-                let why = missing::why_no_user(&config, at)?;
-                Some(Missing { line: config.users[at].line.clone(), why })
-            })
-            .collect();
-        config.missing.extend(wrong);
-        Ok(config)
+        VersionedConfig::parse_sentinel_with(text, files).map(VersionedConfig::into_base)
     }
 
     /// What INFO, HELLO and the log call this kind of server.
@@ -306,13 +289,31 @@ pub(crate) fn password_hash(password: &[u8]) -> String {
 }
 
 struct ConfLoader<'a> {
-    config: Config,
+    config: VersionedConfig,
     /// The first `save` line replaces the default save points; later ones add to it.
     save_seen: bool,
     files: &'a mut dyn ConfigFiles,
 }
 
 impl ConfLoader<'_> {
+    fn read(
+        defaults: VersionedConfig,
+        text: &str,
+        files: &mut dyn ConfigFiles,
+    ) -> Result<VersionedConfig, ConfigError> {
+        let mut loader = ConfLoader { config: defaults, save_seen: false, files };
+        loader.load(text, 0)?;
+        let mut config = loader.config;
+        let wrong: Vec<Missing> = (0..config.users.len())
+            .filter_map(|at| {
+                let why = missing::why_no_user(&config, at)?;
+                Some(Missing { line: config.users[at].line.clone(), why })
+            })
+            .collect();
+        config.missing.extend(wrong);
+        Ok(config)
+    }
+
     fn load(&mut self, text: &str, depth: u32) -> Result<(), ConfigError> {
         // Redis holds the text as a C string.
         if let Some((read, _)) = text.split_once('\0') {
@@ -337,7 +338,7 @@ impl ConfLoader<'_> {
             if let Some(why) = missing::why(&args) {
                 self.config.missing.push(Missing { line: place(), why });
             }
-            match lookup(&args[0]) {
+            match lookup_in(self.config.version(), &args[0]) {
                 Some((directive, _)) => {
                     self.directive(directive, &args[1..]).map_err(|r| ConfigError::at(place(), r))?
                 }

@@ -6,7 +6,8 @@
 
 use super::set::enum_name;
 use super::text::{format_memory, quote, split_args};
-use super::{Config, Directive, Kind, Unit, Value, directives, lookup, special};
+use super::{Config, Directive, Kind, Unit, Value, VersionedConfig, directives_of, lookup_in, special};
+use crate::version::Version;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// The comment above the lines that CONFIG REWRITE added.
@@ -26,7 +27,7 @@ struct RewrittenFile {
 }
 
 impl RewrittenFile {
-    fn read(old: &str, with_defaults: bool) -> RewrittenFile {
+    fn read(old: &str, version: Version, with_defaults: bool) -> RewrittenFile {
         let mut state = RewrittenFile {
             lines: Vec::new(),
             needs_signature: true,
@@ -44,7 +45,7 @@ impl RewrittenFile {
                 state.lines.push(line.to_string());
                 continue;
             }
-            match option_of(line) {
+            match option_of(version, line) {
                 Some(option) => {
                     state.used.entry(option).or_default().push_back(number);
                     state.lines.push(line.to_string());
@@ -98,10 +99,10 @@ impl RewrittenFile {
 }
 
 /// Which directive a line of the old file has, under its primary name; `None` for one that means nothing.
-fn option_of(line: &str) -> Option<Vec<u8>> {
+fn option_of(version: Version, line: &str) -> Option<Vec<u8>> {
     let args = split_args(line.as_bytes())?;
     let name = args.first()?.to_ascii_lowercase();
-    match lookup(&name) {
+    match lookup_in(version, &name) {
         Some((directive, _)) => Some(directive.name.as_bytes().to_vec()),
         // Each option of a Sentinel keeps its own lines.
         None if name == b"sentinel" && args.len() > 1 => {
@@ -117,12 +118,17 @@ fn option_of(line: &str) -> Option<Vec<u8>> {
 /// The new text of the configuration file. `users` are the users of the ACL, each as the rest of a `user` line; with an
 /// `aclfile` they stay out of the file.
 pub fn rewrite(old: &str, config: &Config, users: &[String]) -> String {
-    rewritten(RewrittenFile::read(old, false), config, users)
+    rewrite_versioned(old, &config.clone().into(), users)
+}
+
+/// As [`rewrite`], with the directives and defaults of any version.
+pub(crate) fn rewrite_versioned(old: &str, config: &VersionedConfig, users: &[String]) -> String {
+    rewritten(RewrittenFile::read(old, config.version(), false), config, users)
 }
 
 /// As [`rewrite`], with a line for every directive (`DEBUG CONFIG-REWRITE-FORCE-ALL`).
-pub(crate) fn rewrite_all(old: &str, config: &Config, users: &[String]) -> String {
-    rewritten(RewrittenFile::read(old, true), config, users)
+pub(crate) fn rewrite_all(old: &str, config: &VersionedConfig, users: &[String]) -> String {
+    rewritten(RewrittenFile::read(old, config.version(), true), config, users)
 }
 
 /// A `sentinel` line that a file is to have.
@@ -136,11 +142,11 @@ pub(crate) struct SentinelOption {
 /// As [`rewrite`], for a Sentinel whose `sentinel` lines are to be these and no others.
 pub(crate) fn rewrite_sentinel(
     old: &str,
-    config: &Config,
+    config: &VersionedConfig,
     users: &[String],
     options: &[SentinelOption],
 ) -> String {
-    let mut state = RewrittenFile::read(old, false);
+    let mut state = RewrittenFile::read(old, config.version(), false);
     write_directives(&mut state, config, users);
     for SentinelOption { name, value, is_needed } in options {
         state.line(&format!("sentinel {name}"), format!("sentinel {name} {value}"), *is_needed);
@@ -151,14 +157,14 @@ pub(crate) fn rewrite_sentinel(
     state.finish()
 }
 
-fn rewritten(mut state: RewrittenFile, config: &Config, users: &[String]) -> String {
+fn rewritten(mut state: RewrittenFile, config: &VersionedConfig, users: &[String]) -> String {
     write_directives(&mut state, config, users);
     state.finish()
 }
 
-fn write_directives(state: &mut RewrittenFile, config: &Config, users: &[String]) {
-    let default = Config::default();
-    for directive in directives() {
+fn write_directives(state: &mut RewrittenFile, config: &VersionedConfig, users: &[String]) {
+    let default = VersionedConfig::new(config.version());
+    for directive in directives_of(config.version()) {
         match directive.kind {
             _ if directive.name == "save" && config.sentinel.is_some() => state.mark("save"),
             _ if IGNORED_BY_SENTINEL.contains(&directive.name) && config.sentinel.is_some() => {}
@@ -194,7 +200,12 @@ fn write_directives(state: &mut RewrittenFile, config: &Config, users: &[String]
     }
 }
 
-fn scalar(state: &mut RewrittenFile, directive: &Directive, config: &Config, default: &Config) {
+fn scalar(
+    state: &mut RewrittenFile,
+    directive: &Directive,
+    config: &VersionedConfig,
+    default: &VersionedConfig,
+) {
     let (now, default) = ((directive.load)(config), (directive.load)(default));
     let shown = match (directive.kind, &now) {
         (_, Value::Str(None)) => {

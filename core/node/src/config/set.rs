@@ -3,7 +3,10 @@
 
 use super::table::{Unit, flags};
 use super::text::{glob_matches, lenient_integer, memory_size, strict_integer};
-use super::{Config, Directive, Effect, Kind, ProtectedAction, Value, directives, lookup, special};
+use super::{
+    Config, Directive, Effect, Kind, ProtectedAction, Value, VersionedConfig, directives_of, lookup_in,
+    special,
+};
 use core::fmt;
 
 /// The bounds within which hz is kept (`CONFIG_MIN_HZ`, `CONFIG_MAX_HZ`, server.h 7.0.15).
@@ -86,11 +89,41 @@ pub struct Applied {
 /// # Errors
 /// What to reply; the configuration is as it was.
 pub fn set(config: &mut Config, pairs: &[(&[u8], &[u8])], context: SetContext) -> Result<Applied, SetError> {
+    let mut changed = VersionedConfig::from(config.clone());
+    let effects = changed.set(pairs, context)?;
+    Ok(Applied { effects, before: Box::new(core::mem::replace(config, changed.into_base())) })
+}
+
+impl VersionedConfig {
+    /// CONFIG SET: sets all pairs of name and value, or none. Returns what has to be done, as [`Applied::effects`] does.
+    ///
+    /// # Errors
+    /// What to reply; the configuration is as it was.
+    pub fn set(
+        &mut self,
+        pairs: &[(&[u8], &[u8])],
+        context: SetContext,
+    ) -> Result<Vec<(Effect, &'static str)>, SetError> {
+        set_all(self, pairs, context)
+    }
+
+    /// CONFIG GET, as [`get`] with the directives of its version.
+    pub fn get(&self, patterns: &[&[u8]]) -> Vec<(Vec<u8>, Vec<u8>)> {
+        matching(self, patterns)
+    }
+}
+
+fn set_all(
+    config: &mut VersionedConfig,
+    pairs: &[(&[u8], &[u8])],
+    context: SetContext,
+) -> Result<Vec<(Effect, &'static str)>, SetError> {
     let mut chosen: Vec<(&'static Directive, bool)> = Vec::with_capacity(pairs.len());
     for (name, _) in pairs {
         let failed =
             |reason: &str| SetError::Failed { argument: name.to_vec(), reason: Some(reason.to_string()) };
-        let (directive, aliased) = lookup(name).ok_or_else(|| SetError::Unknown(name.to_vec()))?;
+        let (directive, aliased) =
+            lookup_in(config.version(), name).ok_or_else(|| SetError::Unknown(name.to_vec()))?;
         if directive.has(flags::IMMUTABLE) {
             return Err(failed("can't set immutable config"));
         }
@@ -107,7 +140,7 @@ pub fn set(config: &mut Config, pairs: &[(&[u8], &[u8])], context: SetContext) -
         }
         chosen.push((directive, aliased));
     }
-    let before = Box::new(config.clone());
+    let before = config.clone();
     let mut effects: Vec<(Effect, &'static str)> = Vec::new();
     for ((directive, aliased), (_, value)) in chosen.into_iter().zip(pairs) {
         let name = if aliased { directive.alias.unwrap_or(directive.name) } else { directive.name };
@@ -126,32 +159,36 @@ pub fn set(config: &mut Config, pairs: &[(&[u8], &[u8])], context: SetContext) -
                 }
             }
             Err(reason) => {
-                *config = *before;
+                *config = before;
                 return Err(SetError::Failed { argument: name.as_bytes().to_vec(), reason: Some(reason) });
             }
         }
     }
     config.hz = clamp_hz(config.hz);
-    Ok(Applied { effects, before })
+    Ok(effects)
 }
 
 /// CONFIG GET: the directives that the patterns name, with their values. Aliases are shown as directives of their own; a
 /// name without wildcards comes back as it was typed. Redis's order is that of a dictionary with a random seed; here it
 /// is that of the table.
 pub fn get(config: &Config, patterns: &[&[u8]]) -> Vec<(Vec<u8>, Vec<u8>)> {
+    matching(&config.clone().into(), patterns)
+}
+
+fn matching(config: &VersionedConfig, patterns: &[&[u8]]) -> Vec<(Vec<u8>, Vec<u8>)> {
     let mut found: Vec<(Vec<u8>, Vec<u8>)> = Vec::new();
     let has =
         |found: &[(Vec<u8>, Vec<u8>)], name: &[u8]| found.iter().any(|(n, _)| n.eq_ignore_ascii_case(name));
     for pattern in patterns {
         if !pattern.iter().any(|b| matches!(b, b'[' | b'*' | b'?')) {
-            if let Some((directive, _)) = lookup(pattern)
+            if let Some((directive, _)) = lookup_in(config.version(), pattern)
                 && !has(&found, pattern)
             {
                 found.push((pattern.to_vec(), show(config, directive)));
             }
             continue;
         }
-        for directive in directives().filter(|d| !d.has(flags::HIDDEN)) {
+        for directive in directives_of(config.version()).filter(|d| !d.has(flags::HIDDEN)) {
             for name in [Some(directive.name), directive.alias].into_iter().flatten() {
                 if glob_matches(pattern, name.as_bytes()) && !has(&found, name.as_bytes()) {
                     found.push((name.as_bytes().to_vec(), show(config, directive)));
@@ -163,7 +200,7 @@ pub fn get(config: &Config, patterns: &[&[u8]]) -> Vec<(Vec<u8>, Vec<u8>)> {
 }
 
 /// A directive's value as CONFIG GET shows it.
-pub fn show(config: &Config, directive: &Directive) -> Vec<u8> {
+pub fn show(config: &VersionedConfig, directive: &Directive) -> Vec<u8> {
     match (directive.kind, (directive.load)(config)) {
         (Kind::Special(special), _) => special::get(config, special).into_bytes(),
         (Kind::Int { unit, unsigned, .. }, Value::Int(v)) => match unit {
@@ -200,7 +237,7 @@ pub(super) fn enum_name(names: &[(&str, i32)], value: i32, multi: bool) -> Strin
 
 /// Sets one directive from its arguments; tells whether its effect is needed.
 pub(super) fn store(
-    config: &mut Config,
+    config: &mut VersionedConfig,
     directive: &Directive,
     args: &[Vec<u8>],
     forget_save: bool,

@@ -7,7 +7,8 @@
 use super::RDB_VERSION_MAX;
 use super::kinds::*;
 use super::special::{self, BufferLimits, LoadModule, ReplicaOf, SavePoint, Special};
-use super::{Effect, Missing, RenamedCommand, UserLine};
+use super::{Effect, Missing, RenamedCommand, UserLine, VersionedConfig, newer};
+use crate::version::{Version, Versions};
 
 /// What a directive's value is and which values it takes.
 #[derive(Clone, Copy)]
@@ -92,8 +93,9 @@ pub struct Directive {
     pub kind: Kind,
     /// What CONFIG SET has to bring about when the value changed.
     pub effect: Option<Effect>,
-    pub(super) load: fn(&Config) -> Value,
-    pub(super) store: fn(&mut Config, Value),
+    pub(super) versions: Versions,
+    pub(super) load: fn(&VersionedConfig) -> Value,
+    pub(super) store: fn(&mut VersionedConfig, Value),
 }
 
 impl Directive {
@@ -113,7 +115,7 @@ const LONG_MAX: i64 = i64::MAX;
 const fn int(min: i64, max: i64) -> Kind {
     Kind::Int { min, max, unit: Unit::Plain, unsigned: false }
 }
-const fn uint(min: i64, max: i64) -> Kind {
+pub(super) const fn uint(min: i64, max: i64) -> Kind {
     Kind::Int { min, max, unit: Unit::Plain, unsigned: true }
 }
 const fn memory(min: i64, max: i64) -> Kind {
@@ -140,7 +142,7 @@ const fn some_of(names: &'static [(&'static str, i32)]) -> Kind {
 
 /// A row: `"what for" field: type = default, "name" | "alias", kind, FLAGS => Effect;`
 ///
-/// A new row has `#[cfg(feature = "unstable")]` before its field, because released programs can name every field of [`Config`].
+/// A new row goes into `newer.rs`, or has `#[cfg(feature = "unstable")]` before its field, because released programs can name every field of [`Config`].
 macro_rules! directives {
     (@flags) => { NONE };
     (@flags $flags:ident) => { $flags };
@@ -209,6 +211,7 @@ macro_rules! directives {
             flags: directives!(@flags $($flags)?),
             kind: $kind,
             effect: directives!(@option $(Effect::$effect)?),
+            versions: Versions::ALL,
             load: |c| c.$field.load(),
             store: |c, v| c.$field.store(v),
         },)*];
@@ -645,19 +648,30 @@ const fn special(
         flags,
         kind: Kind::Special(special),
         effect,
+        versions: Versions::ALL,
         load: |_| Value::Str(None),
         store: |_, _| {},
     }
 }
 
-/// All directives.
+/// All directives of Redis 7.0.
 pub fn directives() -> impl Iterator<Item = &'static Directive> {
-    SCALARS.iter().chain(SPECIALS)
+    directives_of(Version::Redis70)
 }
 
-/// Finds a directive by name or alias, without regard to case; the flag tells that it was the alias.
+/// All directives of a version.
+pub fn directives_of(version: Version) -> impl Iterator<Item = &'static Directive> {
+    SCALARS.iter().chain(SPECIALS).chain(newer::DIRECTIVES).filter(move |d| d.versions.contains(version))
+}
+
+/// Finds a directive of Redis 7.0 by name or alias, without regard to case; the flag tells that it was the alias.
 pub fn lookup(name: &[u8]) -> Option<(&'static Directive, bool)> {
-    directives().find_map(|d| {
+    lookup_in(Version::Redis70, name)
+}
+
+/// As [`lookup`], among the directives of a version.
+pub fn lookup_in(version: Version, name: &[u8]) -> Option<(&'static Directive, bool)> {
+    directives_of(version).find_map(|d| {
         if d.name.as_bytes().eq_ignore_ascii_case(name) {
             Some((d, false))
         } else if d.alias.is_some_and(|a| a.as_bytes().eq_ignore_ascii_case(name)) {

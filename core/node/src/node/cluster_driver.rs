@@ -13,7 +13,7 @@ use crate::cluster::standing::Standing;
 use crate::cluster::view::ClusterView;
 use crate::cluster::{Action, Cluster, ClusterConfig, Cx, EndpointType, Facts, SlotKeys};
 use crate::command_table::{self, CommandId, Resolved, flags};
-use crate::config::{Config, EndpointType as ConfiguredEndpoint};
+use crate::config::{Config, EndpointType as ConfiguredEndpoint, VersionedConfig};
 use crate::cost::Work;
 use crate::exec::Error;
 use crate::host::{ConnId, DiskError, DiskReply, DiskRequest, LogLevel, NetError, OpId, Output, limits};
@@ -47,7 +47,7 @@ pub(crate) struct ClusterPart {
     machine: Option<Cluster>,
     config: Rc<ClusterConfig>,
     /// What `config` was made from; a change of the configuration makes another one.
-    config_source: Rc<Config>,
+    config_source: Rc<VersionedConfig>,
     /// How long the file is, in bytes.
     file_len: usize,
     /// How many of them are text; the rest is newlines.
@@ -274,16 +274,17 @@ impl Node {
         if let Some(part) = &mut self.cluster {
             part.file_len = text.map_or(0, <[u8]>::len);
         }
-        let started = self.with_part(|part, cx| match Cluster::start(cx, text) {
-            Ok(mut machine) => {
-                if let Some(standing) = part.standing.take() {
-                    machine.take_over(cx, &standing);
+        let started =
+            self.with_part(|part, cx| match Cluster::start_as(part.config_source.version(), cx, text) {
+                Ok(mut machine) => {
+                    if let Some(standing) = part.standing.take() {
+                        machine.take_over(cx, &standing);
+                    }
+                    part.machine = Some(machine);
+                    true
                 }
-                part.machine = Some(machine);
-                true
-            }
-            Err(_) => false,
-        });
+                Err(_) => false,
+            });
         if started == Some(true) {
             self.start_loading();
             let early = self.cluster.as_mut().map(|part| std::mem::take(&mut part.early));

@@ -4,7 +4,7 @@
 use super::Node;
 use super::client::{Blocked, ClientId, OwnedArgs};
 use crate::acl::User;
-use crate::config::{rewrite, rewrite_all, rewrite_sentinel};
+use crate::config::{rewrite_all, rewrite_sentinel, rewrite_versioned};
 use crate::exec::Error;
 use crate::host::{DiskError, DiskReply, DiskRequest, LogLevel, OpId};
 use crate::persist::disk::{Sequence, TextFile, replace_file};
@@ -91,7 +91,7 @@ impl Node {
                     Some(Ok(text)) => text,
                 };
                 let users = self.acl.file_lines();
-                let rewrite = if job.with_defaults { rewrite_all } else { rewrite };
+                let rewrite = if job.with_defaults { rewrite_all } else { rewrite_versioned };
                 let old = String::from_utf8_lossy(&old);
                 let new = match self.sentinel() {
                     Some(sentinel) => rewrite_sentinel(&old, &self.config, &users, &sentinel.options()),

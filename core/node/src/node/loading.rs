@@ -160,7 +160,7 @@ impl Node {
             // Keys that have expired since the snapshot are deleted in the stream as well, which replicas will go on with.
             self.repl.make_backlog(config.repl_backlog_size);
         }
-        let loader = Loader::start(self.now, config, self.limits.clone(), is_master, &mut self.out);
+        let loader = Loader::start_as(self.now, config, self.limits.clone(), is_master, &mut self.out);
         self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::Start));
     }
 
@@ -197,10 +197,17 @@ impl Node {
             // The files are asked for, whether or not they are being written to at present.
             let mut config = (*config).clone();
             config.appendonly = true;
-            Loader::start(self.now, Rc::new(config), self.limits.clone(), true, &mut self.out)
+            Loader::start_as(self.now, Rc::new(config), self.limits.clone(), true, &mut self.out)
         } else {
             let path = config.dbfilename.clone();
-            Loader::rdb_file(self.now, config, self.limits.clone(), &path, !self.is_replica(), &mut self.out)
+            Loader::rdb_file_as(
+                self.now,
+                config,
+                self.limits.clone(),
+                &path,
+                !self.is_replica(),
+                &mut self.out,
+            )
         };
         self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::Reload(reload)));
     }
@@ -690,7 +697,7 @@ impl Node {
         self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Loading DB in memory");
         let config = Rc::clone(&self.config);
         let path = config.dbfilename.clone();
-        let loader = Loader::rdb_file(self.now, config, self.limits.clone(), &path, false, &mut self.out);
+        let loader = Loader::rdb_file_as(self.now, config, self.limits.clone(), &path, false, &mut self.out);
         self.scripts.flush_libraries();
         self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::FromMaster));
     }

@@ -45,7 +45,7 @@ mod weight;
 
 use crate::acl::Acl;
 use crate::command_table::{self, CommandId};
-use crate::config::{Config, Missing, Verbosity};
+use crate::config::{Config, Missing, Verbosity, VersionedConfig};
 use crate::conns::ConnMap;
 use crate::cost::{Cpu, CpuCosts, CpuSpeed, WORK_KINDS, Work};
 use crate::event::Event;
@@ -68,6 +68,7 @@ use crate::script::Scripts;
 use crate::store::limits::NodeSize;
 use crate::store::{Db, HashSeed, Limits};
 use crate::transaction::Watchers;
+use crate::version::{Behavior, Version};
 use rename::Renames;
 use stats::Stats;
 use std::rc::Rc;
@@ -126,7 +127,7 @@ pub(crate) struct HostExtras {
 /// One server.
 #[derive(Clone)]
 pub struct Node {
-    pub(crate) config: Rc<Config>,
+    pub(crate) config: Rc<VersionedConfig>,
     pub(crate) options: Rc<NodeOptions>,
     handlers: &'static HandlerTable,
     /// The names of commands where the configuration changes them.
@@ -206,7 +207,8 @@ impl Node {
         tls: Option<TlsLoader>,
         as_sentinel: Option<Rc<dyn SentinelHost>>,
     ) -> Result<Node, String> {
-        let parse = if as_sentinel.is_some() { Config::parse_sentinel } else { Config::parse };
+        let parse =
+            if as_sentinel.is_some() { VersionedConfig::parse_sentinel } else { VersionedConfig::parse };
         let mut config = parse(&options.conf_text).map_err(|error| error.to_string())?;
         if tls.is_some() {
             config.missing.retain(|missing| !missing.needs_tls());
@@ -399,6 +401,24 @@ impl Node {
     #[inline]
     pub fn config(&self) -> &Config {
         &self.config
+    }
+
+    /// The configuration in force, with the directives that came after Redis 7.0.
+    #[inline]
+    pub fn versioned_config(&self) -> &VersionedConfig {
+        &self.config
+    }
+
+    /// The server version that it behaves as.
+    #[inline]
+    pub fn version(&self) -> Version {
+        self.config.version()
+    }
+
+    /// Whether its version has the behavior.
+    #[inline]
+    pub(crate) fn has(&self, behavior: Behavior) -> bool {
+        self.version().has(behavior)
     }
 
     /// The databases in order, for who takes the data elsewhere.

@@ -10,7 +10,7 @@ use super::aof::reader::{Command, ReadError, Reader};
 use super::disk::{DiskResult, Outbox, Sequence, join};
 use super::rdb::reader::{RdbError, RdbItem, RdbReadOptions, RdbReader, RdbReplInfo};
 use super::rdb::{RdbLeftOut, RdbOrigin};
-use crate::config::Config;
+use crate::config::{Config, VersionedConfig};
 use crate::host::limits::DISK_READ_LEN_MAX;
 use crate::host::{DiskError, DiskReply, DiskRequest, LogLevel, Now, OpId};
 use crate::store::Limits;
@@ -150,7 +150,7 @@ enum LoadStage {
 /// Reads a node's RDB file or append-only files, and gives their keys and commands one by one.
 #[derive(Clone)]
 pub struct Loader {
-    config: Rc<Config>,
+    config: Rc<VersionedConfig>,
     limits: Limits,
     drop_expired: bool,
     exits: bool,
@@ -174,6 +174,17 @@ impl Loader {
     /// Starts loading what the configuration says. `limits` decides on encodings; a master leaves expired keys of an RDB
     /// file out.
     pub fn start(now: Now, config: Rc<Config>, limits: Limits, is_master: bool, out: &mut Outbox) -> Loader {
+        Loader::start_as(now, Rc::new(Rc::unwrap_or_clone(config).into()), limits, is_master, out)
+    }
+
+    /// As [`Loader::start`], for any version.
+    pub(crate) fn start_as(
+        now: Now,
+        config: Rc<VersionedConfig>,
+        limits: Limits,
+        is_master: bool,
+        out: &mut Outbox,
+    ) -> Loader {
         let op = out.disk(DiskRequest::List { path: config.appenddirname.as_str().into() });
         Loader::new(now, config, limits, is_master, true, LoadStage::List(op))
     }
@@ -187,13 +198,26 @@ impl Loader {
         drop_expired: bool,
         out: &mut Outbox,
     ) -> Loader {
+        let config = Rc::new(Rc::unwrap_or_clone(config).into());
+        Loader::rdb_file_as(now, config, limits, path, drop_expired, out)
+    }
+
+    /// As [`Loader::rdb_file`], for any version.
+    pub(crate) fn rdb_file_as(
+        now: Now,
+        config: Rc<VersionedConfig>,
+        limits: Limits,
+        path: &str,
+        drop_expired: bool,
+        out: &mut Outbox,
+    ) -> Loader {
         let op = out.disk(DiskRequest::Stat { path: path.into() });
         Loader::new(now, config, limits, drop_expired, false, LoadStage::StatRdb(op, path.into()))
     }
 
     fn new(
         now: Now,
-        config: Rc<Config>,
+        config: Rc<VersionedConfig>,
         limits: Limits,
         drop_expired: bool,
         exits: bool,

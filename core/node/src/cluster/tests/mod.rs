@@ -75,7 +75,10 @@ impl World {
         for node in 0..nodes {
             let config = ClusterConfig { port: 7000 + node as u16, ..config() };
             let rng = Rng::new(seed * 1000 + node as u64);
-            let placeholder = Cluster::empty(ClusterNode::new(Name::random(&mut Rng::new(9)), 0, 0));
+            let placeholder = Cluster::empty(
+                crate::version::Version::Redis70,
+                ClusterNode::new(Name::random(&mut Rng::new(9)), 0, 0),
+            );
             world.machines.push(Machine {
                 cluster: placeholder,
                 config,

@@ -1,0 +1,116 @@
+//! A configuration together with its version. Released programs can name every field of [`Config`], so what is newer is stored beside it.
+
+use super::newer::NewerConfig;
+use super::{ConfLoader, Config, ConfigError, ConfigFiles, ConfigLine, NoFiles, SENTINEL_PORT};
+use crate::version::{Behavior, Version};
+use core::ops::{Deref, DerefMut};
+
+/// The configuration of a node of any [`Version`]. It dereferences to the directives of Redis 7.0.
+#[derive(Clone, Debug, PartialEq)]
+pub struct VersionedConfig {
+    base: Config,
+    version: Version,
+    /// The directives that came after Redis 7.0. Those that this version lacks stay at their defaults.
+    #[doc(hidden)]
+    pub newer: NewerConfig,
+}
+
+impl VersionedConfig {
+    /// What a server of this version starts with when it is given nothing.
+    pub fn new(version: Version) -> VersionedConfig {
+        let mut base = Config::default();
+        if version.has(Behavior::HasLargerBacklog) {
+            base.repl_backlog_size = 10 << 20;
+        }
+        VersionedConfig { base, version, newer: NewerConfig::default() }
+    }
+
+    /// Reads a redis.conf that includes no other file. Its [mark](Version::mark) selects the version.
+    ///
+    /// # Errors
+    /// The line, its number and the server's reason.
+    pub fn parse(text: &str) -> Result<VersionedConfig, ConfigError> {
+        VersionedConfig::parse_with(text, &mut NoFiles)
+    }
+
+    /// The same on a machine with files.
+    ///
+    /// # Errors
+    /// The line, its number and the server's reason.
+    pub fn parse_with(text: &str, files: &mut dyn ConfigFiles) -> Result<VersionedConfig, ConfigError> {
+        ConfLoader::read(VersionedConfig::new(version_of(text)?), text, files)
+    }
+
+    /// Reads a sentinel.conf that includes no other file.
+    ///
+    /// # Errors
+    /// The line, its number and the server's reason.
+    pub fn parse_sentinel(text: &str) -> Result<VersionedConfig, ConfigError> {
+        VersionedConfig::parse_sentinel_with(text, &mut NoFiles)
+    }
+
+    /// The same on a machine with files.
+    ///
+    /// # Errors
+    /// The line, its number and the server's reason.
+    pub fn parse_sentinel_with(
+        text: &str,
+        files: &mut dyn ConfigFiles,
+    ) -> Result<VersionedConfig, ConfigError> {
+        let mut usual = VersionedConfig::new(version_of(text)?);
+        usual.port = SENTINEL_PORT;
+        usual.protected_mode = false;
+        usual.sentinel = Some(Vec::new());
+        let mut config = ConfLoader::read(usual, text, files)?;
+        // A Sentinel has no keys, whatever its file says about them.
+        config.save.clear();
+        config.appendonly = false;
+        config.replicaof = None;
+        config.cluster_enabled = false;
+        Ok(config)
+    }
+
+    /// The version whose directives and defaults it has.
+    #[inline]
+    pub fn version(&self) -> Version {
+        self.version
+    }
+
+    /// The directives of Redis 7.0 alone.
+    pub fn into_base(self) -> Config {
+        self.base
+    }
+}
+
+/// The same directives on Redis 7.0.
+impl From<Config> for VersionedConfig {
+    fn from(base: Config) -> VersionedConfig {
+        VersionedConfig { base, version: Version::Redis70, newer: NewerConfig::default() }
+    }
+}
+
+impl Deref for VersionedConfig {
+    type Target = Config;
+
+    #[inline]
+    fn deref(&self) -> &Config {
+        &self.base
+    }
+}
+
+impl DerefMut for VersionedConfig {
+    #[inline]
+    fn deref_mut(&mut self) -> &mut Config {
+        &mut self.base
+    }
+}
+
+/// A misspelled name is an error: running as another version would give wrong results without a sign.
+fn version_of(text: &str) -> Result<Version, ConfigError> {
+    let marks =
+        text.lines().zip(1..).filter_map(|(line, number)| Some((Version::name_in_mark(line)?, line, number)));
+    let Some((name, line, number)) = marks.last() else { return Ok(Version::default()) };
+    name.parse().map_err(|reason: String| {
+        ConfigError::at(ConfigLine { number, text: line.trim().to_owned() }, reason)
+    })
+}

@@ -1,0 +1,82 @@
+//! Every way in which a version differs from Redis 7.0, except for which commands and directives it has: their tables say that.
+//!
+//! `VITRINE_BLESS=1 cargo test --test versions reference::` writes this table to docs/VERSIONS.md.
+
+use super::Versions;
+
+/// A row of the table, for the manual.
+#[derive(Clone, Copy, Debug)]
+pub struct Row {
+    /// The behavior.
+    pub behavior: Behavior,
+    /// The heading that it is listed under.
+    pub area: &'static str,
+    /// What the versions that have it do, in Markdown.
+    pub about: &'static str,
+}
+
+/// A row: `Name: VERSIONS, "What these versions do.";`
+macro_rules! behaviors {
+    ($($area:literal { $($name:ident: $versions:expr, $about:literal;)* })*) => {
+        /// Something that only some versions do.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Behavior {
+            $($(#[doc = $about] $name,)*)*
+        }
+
+        impl Behavior {
+            /// The whole table.
+            pub const TABLE: &[Row] = &[$($(Row { behavior: Behavior::$name, area: $area, about: $about },)*)*];
+
+            /// The versions that have it.
+            #[inline]
+            pub const fn versions(self) -> Versions {
+                match self {
+                    $($(Behavior::$name => $versions,)*)*
+                }
+            }
+        }
+    };
+}
+
+const SINCE_7_2: Versions = Versions::SINCE_7_2;
+const AFTER_7_2: Versions = Versions::AFTER_7_2;
+const REDIS_8: Versions = Versions::REDIS_8;
+const VALKEY_9: Versions = Versions::VALKEY_9;
+
+behaviors! {
+    "Cluster membership" {
+        GossipsForgottenNodes: SINCE_7_2, "`CLUSTER FORGET` on one node spreads to the others with their pings.";
+    }
+
+    "Cluster failover" {
+        FailsOverOnShutdown: VALKEY_9, "`SHUTDOWN FAILOVER` and `shutdown-on-sigterm failover` promote a replica before the master exits.";
+    }
+
+    "Slot migration" {
+        ReplicatesSetslot: VALKEY_9, "`CLUSTER SETSLOT` reaches the replicas before it takes effect, so an open slot survives a failover.";
+        ImportsSlotsAtomically: REDIS_8, "`CLUSTER MIGRATION IMPORT`, sent to the target, moves whole slots at once.";
+        ExportsSlotsAtomically: VALKEY_9, "`CLUSTER MIGRATESLOTS`, sent to the source, moves whole slots at once.";
+    }
+
+    "Replication" {
+        KeepsDataOnUnreadableSync: VALKEY_9, "A replica keeps its data if it cannot read the RDB version of a full sync.";
+    }
+
+    "Persistence" {
+        ReadsRdb11: SINCE_7_2, "Reads RDB version 11.";
+    }
+
+    "Sentinel" {
+        CoordinatesSentinelFailover: VALKEY_9, "`SENTINEL FAILOVER … COORDINATED` switches roles with `FAILOVER`, and loses no write.";
+    }
+
+    "Configuration and INFO" {
+        HasLargerBacklog: VALKEY_9, "`repl-backlog-size` is 10 MB by default.";
+    }
+
+    "Commands" {
+        ListsHashFieldExpiry: AFTER_7_2, "`COMMAND` lists `HEXPIRE` and the other commands for the TTLs of hash fields.";
+    }
+}

@@ -1,0 +1,1 @@
+//! Choosing and changing the version of a node.

@@ -1,0 +1,1 @@
+//! Elections and manual failovers in a cluster.

@@ -1,0 +1,15 @@
+//! How the versions differ, in the simulator: one test for each rule, with the versions that have it and those that do not.
+#![cfg(not(target_arch = "wasm32"))]
+
+mod choosing;
+mod commands;
+mod common;
+mod configuration;
+mod failover;
+mod membership;
+mod migration;
+mod open_slots;
+mod persistence;
+mod reference;
+mod replication;
+mod sentinel;

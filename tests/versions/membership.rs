@@ -1,0 +1,1 @@
+//! Meeting and forgetting nodes, and shard IDs.

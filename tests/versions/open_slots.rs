@@ -1,0 +1,1 @@
+//! Slots that are moved with CLUSTER SETSLOT.

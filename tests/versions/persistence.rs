@@ -1,0 +1,1 @@
+//! Which version reads whose files.

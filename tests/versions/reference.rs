@@ -1,0 +1,1 @@
+//! docs/VERSIONS.md lists the table of behaviors.

@@ -1,0 +1,1 @@
+//! Replication, within a version and between two.

@@ -1,0 +1,1 @@
+//! The Sentinel of each version.
