@@ -8,6 +8,7 @@ use crate::node::client::{Blocked, SnapshotFilter};
 use crate::replication::failover::FailoverOrder;
 use crate::replication::primary::LinkState;
 use crate::store::num;
+use crate::version::Behavior;
 
 /// The longest address that REPLCONF ip-address may give (`NET_HOST_STR_LEN`).
 const HOST_LEN_MAX: usize = 256;
@@ -172,6 +173,12 @@ fn replconf(exec: &mut Exec<'_>) -> Done {
             if let Some(word) = unknown {
                 return Err(Error::quoting("Unsupported rdb-filter-only option: ", word, ""));
             }
+        } else if exec.arg_is(index, "version") && exec.node.has(Behavior::AnnouncesReplicaVersion) {
+            exec.node.take_replica_release(exec.client, value)?;
+        } else if exec.arg_is(index, "set-cluster-node-id")
+            && exec.node.has(Behavior::AnnouncesReplicaVersion)
+        {
+            exec.node.take_replica_node_id(exec.client, value)?;
         } else {
             return Err(Error::quoting("Unrecognized REPLCONF option: ", exec.args[index], ""));
         }

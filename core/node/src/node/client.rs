@@ -7,6 +7,7 @@ use super::reply_buffer::ReplyBuffer;
 use super::tracking::Tracking;
 use crate::acl::User;
 use crate::host::{ConnId, Listener, ip_of, is_loopback};
+use crate::replication::identity::Identity;
 use crate::replication::primary::ReplicaLink;
 use crate::resp::reply::Reply;
 use crate::resp::request::RequestParser;
@@ -192,6 +193,8 @@ pub struct Client {
     pub pending_write: bool,
     /// REPLCONF values that come before PSYNC makes it a replica.
     pub replconf: Replconf,
+    /// What a Valkey replica has announced about itself.
+    pub(crate) identity: Option<Box<Identity>>,
 }
 
 /// What a replica wants to find in its snapshot (`rdb-filter-only`).
@@ -274,6 +277,7 @@ impl Client {
             write_offset: 0,
             pending_write: false,
             replconf: Replconf::default(),
+            identity: None,
         }
     }
 

@@ -9,6 +9,7 @@
 
 pub mod backlog;
 pub mod failover;
+pub(crate) mod identity;
 pub mod primary;
 pub mod replica;
 mod stream;

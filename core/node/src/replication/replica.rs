@@ -14,6 +14,7 @@ use crate::note::Note;
 use crate::persist::rdb::VERSION_MIN_VALKEY;
 use crate::planted::Bug;
 use crate::resp::encode_command;
+use crate::version::Behavior;
 use std::rc::Rc;
 
 /// So often at most, in milliseconds, the log says that the master's changes cannot be saved.
@@ -111,6 +112,8 @@ pub struct MasterLink {
     announced: Option<(Rc<str>, i64)>,
     /// Why the link stays down, and what to do: the master sent something that this node cannot run.
     pub(crate) stopped: Option<String>,
+    /// The REPLCONF options whose replies are due in [`Awaited::Version`].
+    unanswered: &'static [&'static str],
 }
 
 impl MasterLink {
@@ -129,6 +132,7 @@ impl MasterLink {
             ahead: Vec::new(),
             announced: None,
             stopped: None,
+            unanswered: &[],
         }
     }
 
@@ -443,15 +447,43 @@ impl Node {
             }
             Awaited::Capa => {
                 self.note_refusal("capa", line);
+                if self.has(Behavior::AnnouncesReplicaVersion) {
+                    return self.announce_identity(conn);
+                }
                 if self.host.tells_version && self.config.rdb_version_max >= i32::from(VERSION_MIN_VALKEY) {
                     self.send_command(conn, &[b"REPLCONF", b"version", VALKEY_VERSION]);
                     return self.await_reply(conn, Awaited::Version);
                 }
                 self.send_psync(conn);
             }
-            // Redis answers with an error, which does no harm.
-            Awaited::Version => self.send_psync(conn),
+            Awaited::Version => self.identity_reply(conn, line),
             Awaited::Psync => self.psync_reply(conn, line),
+        }
+    }
+
+    fn announce_identity(&mut self, conn: ConnId) {
+        self.send_command(conn, &[b"REPLCONF", b"version", self.version().release().as_bytes()]);
+        let node_id = self.cluster().map(|cluster| cluster.myself().name);
+        if let Some(node_id) = &node_id {
+            self.send_command(conn, &[b"REPLCONF", b"SET-CLUSTER-NODE-ID", node_id.as_bytes()]);
+        }
+        if let Some(link) = &mut self.repl.master {
+            link.unanswered =
+                if node_id.is_some() { &["VERSION", "SET-CLUSTER-NODE-ID"] } else { &["VERSION"] };
+        }
+        self.await_reply(conn, Awaited::Version);
+    }
+
+    /// Redis answers with an error, which does no harm.
+    fn identity_reply(&mut self, conn: ConnId, line: &str) {
+        let Some(link) = &mut self.repl.master else { return };
+        let option = link.unanswered.split_off_first();
+        let is_last = link.unanswered.is_empty();
+        if let Some(option) = option {
+            self.note_refusal(option, line);
+        }
+        if is_last {
+            self.send_psync(conn);
         }
     }
 

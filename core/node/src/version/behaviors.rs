@@ -61,6 +61,7 @@ behaviors! {
     }
 
     "Replication" {
+        AnnouncesReplicaVersion: VALKEY_9, "A replica tells its master its version and its cluster node ID with `REPLCONF`.";
         KeepsDataOnUnreadableSync: VALKEY_9, "A replica keeps its data if it cannot read the RDB version of a full sync.";
     }
 
