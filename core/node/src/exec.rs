@@ -68,7 +68,7 @@ pub type Done = Result<(), Error>;
 pub type Handler = fn(&mut Exec<'_>) -> Done;
 
 /// The code of each command that a node has, by [`CommandId::index`].
-pub(crate) type HandlerTable = [Option<Handler>; crate::command_table::COUNT];
+pub(crate) type HandlerTable = [Option<Handler>; crate::command_table::ID_COUNT];
 
 /// How the command that runs is to be propagated to the append-only file and the replicas.
 #[derive(Clone, Debug, Default)]

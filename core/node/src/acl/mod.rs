@@ -3,7 +3,7 @@
 mod rules;
 mod selector;
 
-use crate::config::Config;
+use crate::config::VersionedConfig;
 use crate::config::password_hash;
 pub(crate) use rules::{RuleError, User, has_spaces, merge_selectors};
 pub(crate) use selector::{Denied, Selector};
@@ -42,7 +42,7 @@ pub struct Acl {
 
 impl Acl {
     /// The users of a configuration.
-    pub fn new(config: &Config) -> Acl {
+    pub fn new(config: &VersionedConfig) -> Acl {
         let mut acl = Acl { users: BTreeMap::new(), log: VecDeque::new(), requirepass: None };
         acl.users.insert(DEFAULT.to_vec(), Rc::new(User::default_user()));
         acl.follow_requirepass(config);
@@ -85,7 +85,7 @@ impl Acl {
     }
 
     /// `requirepass` is a password of the default user (`ACLUpdateDefaultUserPassword`). Returns whether it has changed.
-    pub fn follow_requirepass(&mut self, config: &Config) -> bool {
+    pub fn follow_requirepass(&mut self, config: &VersionedConfig) -> bool {
         if self.requirepass == config.requirepass {
             return false;
         }
@@ -145,7 +145,7 @@ impl Acl {
     pub fn read_file(
         text: &[u8],
         path: &str,
-        config: &Config,
+        config: &VersionedConfig,
     ) -> Result<BTreeMap<Vec<u8>, Rc<User>>, String> {
         let (mut users, mut errors) = (BTreeMap::new(), String::new());
         for (index, line) in text.split(|byte| *byte == b'\n').enumerate() {

@@ -3,7 +3,7 @@
 use super::selector::{Denied, Selector};
 use crate::command_table::CommandId;
 use crate::config::text::split_args;
-use crate::config::{Config, password_hash};
+use crate::config::{VersionedConfig, password_hash};
 
 /// Why a rule is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +111,7 @@ impl User {
     }
 
     /// A user of a `user` line.
-    pub fn from_rules(name: &[u8], rules: &[Vec<u8>], config: &Config) -> Result<User, RuleError> {
+    pub fn from_rules(name: &[u8], rules: &[Vec<u8>], config: &VersionedConfig) -> Result<User, RuleError> {
         let mut user = User::new(config.allows_all_channels());
         if name == super::DEFAULT {
             // This user is there already, and begins anew.
@@ -123,7 +123,7 @@ impl User {
     }
 
     /// A user of an ACL file, and what is wrong with its rules: every unknown command, and the first other error.
-    pub fn from_file(rules: &[Vec<u8>], config: &Config) -> (User, Vec<(Vec<u8>, RuleError)>) {
+    pub fn from_file(rules: &[Vec<u8>], config: &VersionedConfig) -> (User, Vec<(Vec<u8>, RuleError)>) {
         let (mut user, mut wrong) = (User::new(config.allows_all_channels()), Vec::new());
         for rule in rules {
             if let Err(error) = user.apply(rule, config) {
@@ -137,7 +137,7 @@ impl User {
     }
 
     /// Applies a rule of ACL SETUSER.
-    pub fn apply(&mut self, rule: &[u8], config: &Config) -> Result<(), RuleError> {
+    pub fn apply(&mut self, rule: &[u8], config: &VersionedConfig) -> Result<(), RuleError> {
         match rule.to_ascii_lowercase().as_slice() {
             b"" => {}
             b"on" => self.is_on = true,
@@ -156,6 +156,7 @@ impl User {
                 [b'(', inner @ .., b')'] => {
                     let mut selector = Selector::new(config.allows_all_channels());
                     selector.in_sentinel = config.sentinel.is_some();
+                    selector.version = config.version();
                     for rule in split_args(inner).unwrap_or_default() {
                         selector.apply(&rule)?;
                     }
@@ -163,6 +164,7 @@ impl User {
                 }
                 _ => {
                     self.root.in_sentinel = config.sentinel.is_some();
+                    self.root.version = config.version();
                     self.root.apply(rule)?
                 }
             },

@@ -4,9 +4,10 @@ use super::RuleError;
 use super::rules::has_spaces;
 use crate::command_table::{
     self, CommandId, acl, channel_flags, channels_of, flags, key_flags, keys_and_flags_of, lookup_full,
-    may_have_keys,
+    lookup_full_in, may_have_keys,
 };
 use crate::store::glob::matches;
+use crate::version::Version;
 use std::collections::BTreeMap;
 
 /// A key may be read.
@@ -26,7 +27,7 @@ pub enum Denied {
 /// It reads this one as a first argument of RESET. That allows nothing: RESET takes no argument, and every user may run it anyway.
 const STORED_PREFIX: &[u8] = b"+reset|vitrine-allows-";
 
-const WORDS: usize = command_table::COUNT.div_ceil(64);
+const WORDS: usize = command_table::ID_COUNT.div_ceil(64);
 
 #[derive(Clone, Debug, PartialEq)]
 struct KeyPattern {
@@ -44,6 +45,8 @@ pub struct Selector {
     future_commands: bool,
     /// Whether these are rules of a Sentinel, which has few commands and does not start on a file that names others.
     pub in_sentinel: bool,
+    /// The version whose commands the rules name.
+    pub version: Version,
     /// First arguments with which a command is allowed that is denied otherwise.
     first_args: BTreeMap<usize, Vec<Vec<u8>>>,
     all_keys: bool,
@@ -60,6 +63,7 @@ impl Selector {
             all_commands: false,
             future_commands: false,
             in_sentinel: false,
+            version: Version::default(),
             first_args: BTreeMap::new(),
             all_keys: false,
             keys: Vec::new(),
@@ -87,13 +91,13 @@ impl Selector {
     fn set_command(&mut self, command: CommandId, allow: bool) {
         self.set_bit(command, allow);
         self.first_args.remove(&command.index());
-        for sub in command.subs() {
+        for sub in command.subs_in(self.version) {
             self.set_bit(sub, allow);
         }
     }
 
     fn set_category(&mut self, category: u32, allow: bool) {
-        for command in CommandId::all().filter(|command| command.acl() & category != 0) {
+        for command in CommandId::all_in(self.version).filter(|command| command.acl() & category != 0) {
             self.set_command(command, allow);
         }
     }
@@ -111,7 +115,7 @@ impl Selector {
 
     /// Applies a rule.
     pub fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
-        if command_of(rule).is_some_and(|command| !self.may_name(command)) {
+        if command_of(self.version, rule).is_some_and(|command| !self.may_name(command)) {
             return Err(RuleError::Unknown);
         }
         if let Some(name) = stored_later_name(rule) {
@@ -142,7 +146,9 @@ impl Selector {
                     self.set_category(category, *sign == b'+');
                 }
                 [b'+', name @ ..] => self.allow_command(name)?,
-                [b'-', name @ ..] => self.set_command(lookup_full(name).ok_or(RuleError::Unknown)?, false),
+                [b'-', name @ ..] => {
+                    self.set_command(lookup_full_in(self.version, name).ok_or(RuleError::Unknown)?, false)
+                }
                 _ => return Err(RuleError::Syntax),
             },
         }
@@ -184,10 +190,11 @@ impl Selector {
 
     fn allow_command(&mut self, name: &[u8]) -> Result<(), RuleError> {
         let Some(bar) = name.iter().rposition(|byte| *byte == b'|') else {
-            self.set_command(lookup_full(name).ok_or(RuleError::Unknown)?, true);
+            self.set_command(lookup_full_in(self.version, name).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         };
-        let (outer, first) = (lookup_full(&name[..bar]).ok_or(RuleError::Unknown)?, &name[bar + 1..]);
+        let (outer, first) =
+            (lookup_full_in(self.version, &name[..bar]).ok_or(RuleError::Unknown)?, &name[bar + 1..]);
         if outer.parent().is_some() {
             return Err(RuleError::FirstArgOfSubcommand);
         }
@@ -195,7 +202,7 @@ impl Selector {
             return Err(RuleError::Syntax);
         }
         if outer.is_container() {
-            self.set_command(lookup_full(name).ok_or(RuleError::Unknown)?, true);
+            self.set_command(lookup_full_in(self.version, name).ok_or(RuleError::Unknown)?, true);
             return Ok(());
         }
         let known = self.first_args.entry(outer.index()).or_default();
@@ -289,7 +296,7 @@ impl Selector {
     /// The commands as the shortest list of rules that gives the same (`ACLDescribeSelectorCommandRules`).
     pub fn describe_commands(&self) -> Vec<u8> {
         let adds = !self.future_commands;
-        let mut made = Selector::new(false);
+        let mut made = Selector { version: self.version, ..Selector::new(false) };
         made.set_all(!adds);
         let mut rest = self.clone();
         let mut rules = vec![if adds { "-@all".to_owned() } else { "+@all".to_owned() }];
@@ -299,8 +306,8 @@ impl Selector {
             let mut best: Option<(usize, usize, usize)> = None;
             for (at, (category, _)) in open.iter().enumerate() {
                 // Later commands do not count, so that the rules come out as in 7.0.15.
-                let commands =
-                    CommandId::all().filter(|command| self.may_name(*command) && !command.is_later());
+                let commands = CommandId::all_in(self.version)
+                    .filter(|command| self.may_name(*command) && !command.is_later());
                 let commands = commands.filter(|command| command.acl() & category != 0);
                 let (on, off): (Vec<_>, Vec<_>) = commands.partition(|command| rest.has(*command));
                 let (same, different) = if adds { (on.len(), off.len()) } else { (off.len(), on.len()) };
@@ -319,7 +326,10 @@ impl Selector {
         rules.extend(if self.in_sentinel { self.names_after(made) } else { self.rules_after(&made) });
         let mut text = rules.join(" ").into_bytes();
         for (index, first_args) in &self.first_args {
-            let Some(command) = CommandId::all().find(|command| command.index() == *index) else { continue };
+            let Some(command) = CommandId::all_in(self.version).find(|command| command.index() == *index)
+            else {
+                continue;
+            };
             for first in first_args {
                 text.extend_from_slice(&[b" +", command.name().as_bytes(), b"|", first].concat());
             }
@@ -340,7 +350,7 @@ impl Selector {
                 made.apply(rule.as_bytes()).ok()?;
                 rules.push(rule.to_owned());
             }
-            later()
+            later(self.version)
                 .all(|command| made.has(command) == self.has(command))
                 .then(|| [rules, self.names_after(made)].concat())
         };
@@ -353,7 +363,7 @@ impl Selector {
     /// A rule for each command in which `made` differs.
     fn names_after(&self, mut made: Selector) -> Vec<String> {
         let mut rules = Vec::new();
-        for command in CommandId::all().filter(|command| self.may_name(*command)) {
+        for command in CommandId::all_in(self.version).filter(|command| self.may_name(*command)) {
             let allowed = self.has(command);
             if allowed != made.has(command) {
                 rules.push(format!("{}{}", if allowed { '+' } else { '-' }, command.name()));
@@ -365,8 +375,9 @@ impl Selector {
 
     /// Denies the later commands that no category can allow without allowing more. The rules then name none of them.
     pub fn deny_single_later_commands(&mut self) {
-        for command in later() {
-            let allowed = later().filter(|other| other.acl() == command.acl()).all(|other| self.has(other));
+        for command in later(self.version) {
+            let allowed =
+                later(self.version).filter(|other| other.acl() == command.acl()).all(|other| self.has(other));
             self.set_command(command, allowed);
         }
     }
@@ -376,7 +387,7 @@ impl Selector {
         let mut common = self.clone();
         common.deny_single_later_commands();
         let mut rules = vec![common.describe()];
-        for command in later() {
+        for command in later(self.version) {
             let rule = [STORED_PREFIX, command.name().as_bytes()].concat();
             if self.has(command) && !common.has(command) {
                 rules.push(rule.clone());
@@ -402,14 +413,15 @@ impl Selector {
 }
 
 /// The command that a rule allows or denies by name, with or without a first argument.
-fn command_of(rule: &[u8]) -> Option<CommandId> {
+fn command_of(version: Version, rule: &[u8]) -> Option<CommandId> {
     let [b'+' | b'-', name @ ..] = rule else { return None };
-    lookup_full(name).or_else(|| lookup_full(name.split(|byte| *byte == b'|').next()?))
+    lookup_full_in(version, name)
+        .or_else(|| lookup_full_in(version, name.split(|byte| *byte == b'|').next()?))
 }
 
-/// The commands that came after Redis 7.0.
-fn later() -> impl Iterator<Item = CommandId> {
-    CommandId::top_level().filter(|command| command.is_later())
+/// The commands that a node of this version answers although the real server lacks them.
+fn later(version: Version) -> impl Iterator<Item = CommandId> {
+    CommandId::all_in(version).filter(|command| command.is_later())
 }
 
 /// What a rule with [`STORED_PREFIX`] allows: `hexpire`, or `hexpire|first-argument`.

@@ -35,8 +35,8 @@ fn cat(exec: &mut Exec<'_>) -> Done {
         [_, _, name] => {
             let category = acl::by_name(name);
             let category = category.ok_or_else(|| Error::quoting("Unknown category '", name, "'"))?;
-            let commands =
-                CommandId::all().filter(|&command| !command.is_later() && exec.node.knows(command));
+            let commands = CommandId::all_in(exec.node.config.version())
+                .filter(|&command| !command.is_later() && exec.node.knows(command));
             let commands: Vec<CommandId> = commands.filter(|command| command.acl() & category != 0).collect();
             exec.reply.array(commands.len());
             commands.iter().for_each(|command| exec.reply.bulk_str(command.name()));

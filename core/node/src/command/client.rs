@@ -1,7 +1,7 @@
 //! CLIENT: who is connected, and what a connection may ask for itself (networking.c 7.0.15).
 
 use super::{Handlers, connection};
-use crate::command_table::lookup;
+use crate::command_table::lookup_in;
 use crate::exec::{Done, Error, Exec};
 use crate::node::client::{Blocked, Client, ClientId, ReplyMode};
 use crate::node::client_info::{ClientType, RunningBuffers, describe};
@@ -258,8 +258,11 @@ fn unblock(exec: &mut Exec<'_>) -> Done {
     });
     if waits {
         // Redis counts the command as failed in both cases.
-        let command =
-            exec.node.clients.get(&target).and_then(|client| lookup(client.last_command.as_bytes()));
+        let command = exec
+            .node
+            .clients
+            .get(&target)
+            .and_then(|client| lookup_in(exec.node.config.version(), client.last_command.as_bytes()));
         if let Some(command) = command {
             exec.node.stats.commands[command.index()].failed += 1;
         }

@@ -20,11 +20,13 @@ pub(crate) const HANDLERS: Handlers = &[
 
 /// The commands that clients are told of when they ask for all.
 fn listed(node: &Node) -> Vec<CommandId> {
-    CommandId::top_level().filter(|&id| !id.is_later() && node.knows(id)).collect()
+    CommandId::all_in(node.config.version())
+        .filter(|&id| id.parent().is_none() && !id.is_later() && node.knows(id))
+        .collect()
 }
 
 fn lookup_visible(node: &Node, name: &[u8]) -> Option<CommandId> {
-    command_table::lookup_full(name).filter(|&id| node.knows(id))
+    command_table::lookup_full_in(node.config.version(), name).filter(|&id| node.knows(id))
 }
 
 /// `COMMAND`
@@ -32,7 +34,7 @@ fn all(exec: &mut Exec<'_>) -> Done {
     let listed = listed(exec.node);
     exec.reply.array(listed.len());
     for id in listed {
-        introspect::info(exec.reply, id, &|id| exec.node.knows(id));
+        introspect::info_in(exec.node.config.version(), exec.reply, id, &|id| exec.node.knows(id));
     }
     Ok(())
 }
@@ -52,7 +54,9 @@ fn info(exec: &mut Exec<'_>) -> Done {
     exec.reply.array(names.len());
     for name in names {
         match lookup_visible(exec.node, name) {
-            Some(id) => introspect::info(exec.reply, id, &|id| exec.node.knows(id)),
+            Some(id) => {
+                introspect::info_in(exec.node.config.version(), exec.reply, id, &|id| exec.node.knows(id))
+            }
             None => exec.reply.null(),
         }
     }
@@ -70,7 +74,7 @@ fn docs(exec: &mut Exec<'_>) -> Done {
     exec.reply.map(ids.len());
     for id in ids {
         exec.reply.bulk_str(id.name());
-        introspect::docs(exec.reply, id, &|id| exec.node.knows(id));
+        introspect::docs_in(exec.node.config.version(), exec.reply, id, &|id| exec.node.knows(id));
     }
     Ok(())
 }
@@ -96,13 +100,17 @@ fn list(exec: &mut Exec<'_>) -> Done {
         };
     }
     let listed = |id: CommandId| !id.is_later() && exec.node.knows(id);
-    introspect::list(exec.reply, filter, &listed, &|pattern, name| glob::matches(pattern, name, true));
+    introspect::list_in(exec.node.config.version(), exec.reply, filter, &listed, &|pattern, name| {
+        glob::matches(pattern, name, true)
+    });
     Ok(())
 }
 
 /// `COMMAND GETKEYS command [arg …]`, `COMMAND GETKEYSANDFLAGS command [arg …]`
 fn get_keys(exec: &mut Exec<'_>, with_flags: bool) -> Done {
-    introspect::get_keys(exec.reply, &exec.args[2..], with_flags, &|id| exec.node.knows(id));
+    introspect::get_keys_in(exec.node.config.version(), exec.reply, &exec.args[2..], with_flags, &|id| {
+        exec.node.knows(id)
+    });
     Ok(())
 }
 

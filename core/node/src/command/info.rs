@@ -476,7 +476,7 @@ fn modules(_node: &Node, out: &mut String) {
 
 fn commandstats(node: &Node, out: &mut String) {
     out.push_str("# Commandstats\r\n");
-    for command in CommandId::all() {
+    for command in CommandId::all_in(node.config.version()) {
         let stats = &node.stats.commands[command.index()];
         if stats.calls == 0 && stats.rejected == 0 && stats.failed == 0 {
             continue;
@@ -510,7 +510,7 @@ fn latencystats(node: &Node, out: &mut String) {
     if !node.config.latency_tracking {
         return;
     }
-    for command in CommandId::all() {
+    for command in CommandId::all_in(node.config.version()) {
         let calls = node.stats.commands[command.index()].calls;
         if calls == 0 {
             continue;

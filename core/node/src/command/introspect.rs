@@ -8,6 +8,7 @@ use crate::command_table::{
     self, ArgList, Begin, CommandId, DOC_DEPRECATED, DOC_SYSCMD, Find, KeySpec, acl, flags, key_flags,
 };
 use crate::resp::Reply;
+use crate::version::{Behavior, Version};
 
 /// Whether a command or subcommand has code behind it.
 pub type Visible<'a> = &'a dyn Fn(CommandId) -> bool;
@@ -73,11 +74,20 @@ fn key_spec(reply: &mut Reply, spec: &KeySpec) {
 
 /// One command as COMMAND and COMMAND INFO show it.
 pub fn info(reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
+    info_in(Version::default(), reply, id, visible);
+}
+
+pub(super) fn info_in(version: Version, reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
     let spec = id.spec();
     reply.array(10);
     reply.bulk_str(spec.name);
     reply.integer(spec.arity.into());
-    names(reply, id.flags(), flags::NAMES, "");
+    if id.has(flags::SKIP_SLOWLOG) && version.has(Behavior::NamesCommandlogFlag) {
+        let rename = |&(bit, name)| (bit, if bit == flags::SKIP_SLOWLOG { "skip_commandlog" } else { name });
+        names(reply, id.flags(), &flags::NAMES.iter().map(rename).collect::<Vec<_>>(), "");
+    } else {
+        names(reply, id.flags(), flags::NAMES, "");
+    }
     let (first, last, step) = id.key_range();
     reply.integer(first);
     reply.integer(last);
@@ -88,15 +98,15 @@ pub fn info(reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
     reply.set(spec.keys.len());
     spec.keys.iter().for_each(|spec| key_spec(reply, spec));
     if id.is_container() {
-        let subs: Vec<CommandId> = id.subs().filter(|&sub| visible(sub)).collect();
+        let subs: Vec<CommandId> = id.subs_in(version).filter(|&sub| visible(sub)).collect();
         reply.array(subs.len());
-        subs.iter().for_each(|&sub| info(reply, sub, visible));
+        subs.iter().for_each(|&sub| info_in(version, reply, sub, visible));
     } else {
         reply.set(0);
     }
 }
 
-fn arguments(reply: &mut Reply, args: &[command_table::Arg]) {
+fn arguments(version: Version, reply: &mut Reply, args: &[command_table::Arg]) {
     reply.array(args.len());
     for arg in args {
         let flag_names =
@@ -104,7 +114,9 @@ fn arguments(reply: &mut Reply, args: &[command_table::Arg]) {
         let flags: Vec<&str> = flag_names.iter().filter(|(set, _)| *set).map(|&(_, name)| name).collect();
         let texts = [("token", arg.token), ("since", arg.since), ("deprecated_since", arg.deprecated_since)];
         let is_group = matches!(arg.kind, command_table::ArgType::OneOf | command_table::ArgType::Block);
+        let has_display_text = !is_group && version.has(Behavior::ShowsArgumentDisplayText);
         let fields = 2
+            + usize::from(has_display_text)
             + usize::from(arg.key_spec.is_some())
             + texts.iter().filter(|(_, text)| text.is_some()).count()
             + usize::from(!flags.is_empty())
@@ -114,6 +126,10 @@ fn arguments(reply: &mut Reply, args: &[command_table::Arg]) {
         reply.bulk_str(&arg.name);
         reply.bulk_str("type");
         reply.bulk_str(arg.kind.name());
+        if has_display_text {
+            reply.bulk_str("display_text");
+            reply.bulk_str(&arg.name);
+        }
         if let Some(index) = arg.key_spec {
             reply.bulk_str("key_spec_index");
             reply.integer(index.into());
@@ -131,13 +147,17 @@ fn arguments(reply: &mut Reply, args: &[command_table::Arg]) {
         }
         if is_group {
             reply.bulk_str("arguments");
-            arguments(reply, &arg.args);
+            arguments(version, reply, &arg.args);
         }
     }
 }
 
 /// One command as COMMAND DOCS shows it, without its name.
 pub fn docs(reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
+    docs_in(Version::default(), reply, id, visible);
+}
+
+pub(super) fn docs_in(version: Version, reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
     let spec = id.spec();
     let map = reply.begin();
     let mut fields = 0;
@@ -171,16 +191,16 @@ pub fn docs(reply: &mut Reply, id: CommandId, visible: Visible<'_>) {
     }
     if !spec.args.is_empty() {
         reply.bulk_str("arguments");
-        arguments(reply, &command_table::parse_args(spec.args));
+        arguments(version, reply, &command_table::parse_args(spec.args));
         fields += 1;
     }
     if id.is_container() {
-        let subs: Vec<CommandId> = id.subs().filter(|&sub| visible(sub)).collect();
+        let subs: Vec<CommandId> = id.subs_in(version).filter(|&sub| visible(sub)).collect();
         reply.bulk_str("subcommands");
         reply.map(subs.len());
         for sub in subs {
             reply.bulk_str(sub.name());
-            docs(reply, sub, visible);
+            docs_in(version, reply, sub, visible);
         }
         fields += 1;
     }
@@ -207,6 +227,16 @@ pub fn list(
     visible: Visible<'_>,
     matches: &dyn Fn(&[u8], &[u8]) -> bool,
 ) {
+    list_in(Version::default(), reply, filter, visible, matches);
+}
+
+pub(super) fn list_in(
+    version: Version,
+    reply: &mut Reply,
+    filter: Filter<'_>,
+    visible: Visible<'_>,
+    matches: &dyn Fn(&[u8], &[u8]) -> bool,
+) {
     let accepts = |id: CommandId| match filter {
         Filter::None => true,
         Filter::Module => false,
@@ -215,8 +245,11 @@ pub fn list(
     };
     let begin = reply.begin();
     let mut count = 0;
-    for id in CommandId::top_level().filter(|&id| visible(id)) {
-        for id in std::iter::once(id).chain(id.subs().filter(|&sub| visible(sub))).filter(|&id| accepts(id)) {
+    for id in CommandId::all_in(version).filter(|&id| id.parent().is_none() && visible(id)) {
+        for id in std::iter::once(id)
+            .chain(id.subs_in(version).filter(|&sub| visible(sub)))
+            .filter(|&id| accepts(id))
+        {
             reply.bulk_str(id.name());
             count += 1;
         }
@@ -226,8 +259,18 @@ pub fn list(
 
 /// COMMAND GETKEYS and GETKEYSANDFLAGS; `request` is the request asked about.
 pub fn get_keys<A: ArgList + ?Sized>(reply: &mut Reply, request: &A, with_flags: bool, visible: Visible<'_>) {
+    get_keys_in(Version::default(), reply, request, with_flags, visible);
+}
+
+pub(super) fn get_keys_in<A: ArgList + ?Sized>(
+    version: Version,
+    reply: &mut Reply,
+    request: &A,
+    with_flags: bool,
+    visible: Visible<'_>,
+) {
     let second = (request.argc() > 1).then(|| request.arg(1));
-    let id = match command_table::resolve(request.arg(0), second) {
+    let id = match command_table::resolve_in(version, request.arg(0), second) {
         command_table::Resolved::Command(id) if visible(id) => id,
         _ => return reply.error("Invalid command specified"),
     };

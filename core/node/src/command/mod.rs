@@ -54,6 +54,7 @@ use crate::command_table::{self, CommandId};
 use crate::exec::{Done, Error, Exec, Handler, HandlerTable, notify};
 use crate::resp::reply::printed;
 use crate::store::Object;
+use crate::version::Version;
 use std::sync::OnceLock;
 
 /// Handlers of one group, by full name (`config|get`).
@@ -107,9 +108,9 @@ pub fn handler(command: CommandId) -> Option<Handler> {
 pub(crate) fn handlers() -> &'static HandlerTable {
     static HANDLERS: OnceLock<HandlerTable> = OnceLock::new();
     HANDLERS.get_or_init(|| {
-        let mut handlers = [None; command_table::COUNT];
+        let mut handlers = [None; command_table::ID_COUNT];
         for (name, handler) in GROUPS.iter().flat_map(|group| group.iter()) {
-            if let Some(command) = command_table::lookup_full(name.as_bytes()) {
+            for command in ids_of(name) {
                 handlers[command.index()] = Some(*handler);
             }
         }
@@ -117,13 +118,20 @@ pub(crate) fn handlers() -> &'static HandlerTable {
     })
 }
 
+/// Returns the ID of a command in each version that has it.
+fn ids_of(name: &str) -> impl Iterator<Item = CommandId> {
+    Version::ALL.iter().filter_map(move |version| command_table::lookup_full_in(*version, name.as_bytes()))
+}
+
 /// The code of the commands that a Sentinel has.
 #[doc(hidden)]
 pub fn sentinel_handlers() -> &'static HandlerTable {
     static HANDLERS: OnceLock<HandlerTable> = OnceLock::new();
     HANDLERS.get_or_init(|| {
-        let mut all = [None; command_table::COUNT];
-        for command in CommandId::all().filter(|command| command.has(command_table::flags::SENTINEL)) {
+        let mut all = [None; command_table::ID_COUNT];
+        for command in
+            CommandId::of_all_versions().filter(|command| command.has(command_table::flags::SENTINEL))
+        {
             all[command.index()] = sentinel::handler(command).or(handler(command));
         }
         all
@@ -192,7 +200,7 @@ mod tests {
         let mut names: Vec<&str> =
             GROUPS.iter().flat_map(|group| group.iter()).map(|(name, _)| *name).collect();
         for name in &names {
-            assert!(command_table::lookup_full(name.as_bytes()).is_some(), "{name} is not in the table");
+            assert!(ids_of(name).next().is_some(), "{name} is not in the table");
         }
         names.sort_unstable();
         let count = names.len();

@@ -16,7 +16,13 @@ pub(super) fn handler(command: CommandId) -> Option<Handler> {
 }
 
 fn subcommand(exec: &mut Exec<'_>) -> Done {
-    let name = exec.command.name().trim_start_matches("sentinel|");
+    let name = match exec.command.name().trim_start_matches("sentinel|") {
+        "get-primary-addr-by-name" => "get-master-addr-by-name",
+        "is-primary-down-by-addr" => "is-master-down-by-addr",
+        "primaries" => "masters",
+        "primary" => "master",
+        name => name,
+    };
     let Some(sentinel) = exec.node.sentinel_now() else { return Ok(()) };
     match sentinel.command(name, &exec.args[2..], exec.reply).map_err(Error::new)? {
         Answer::Given => Ok(()),

@@ -359,15 +359,16 @@ fn latency_doctor(exec: &mut Exec<'_>) -> Done {
 
 /// `LATENCY HISTOGRAM [command …]`
 fn latency_histogram(exec: &mut Exec<'_>) -> Done {
+    let version = exec.node.config.version();
     let chosen: Vec<CommandId> = if exec.args.len() == 2 {
-        CommandId::all().collect()
+        CommandId::all_in(version).collect()
     } else {
         let mut chosen = Vec::new();
         for name in &exec.args[2..] {
-            let Some(command) = command_table::lookup_full(name) else { continue };
+            let Some(command) = command_table::lookup_full_in(version, name) else { continue };
             chosen.push(command);
             if command.is_container() {
-                chosen.extend(command.subs());
+                chosen.extend(command.subs_in(version));
             }
         }
         chosen

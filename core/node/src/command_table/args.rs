@@ -240,7 +240,7 @@ mod tests {
 
     #[test]
     fn every_commands_arguments_are_read_to_the_last_character() {
-        for id in CommandId::all() {
+        for id in CommandId::of_all_versions() {
             let text = id.spec().args;
             assert_eq!(write(&parse_args(text), " "), text, "{}", id.name());
         }

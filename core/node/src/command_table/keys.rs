@@ -55,6 +55,9 @@ fn key(index: usize, flags: u16) -> KeyRef {
 /// The request's keys, for routing (`getKeysFromCommand`). Flags are mostly 0. None if the arguments make no sense.
 pub fn keys_of<A: ArgList + ?Sized>(id: CommandId, args: &A) -> KeyRefs {
     match id.spec().get_keys {
+        GetKeys::None if id.is_newer() && id.has(MOVABLE_KEYS) => {
+            keys_by_specs(id.spec(), args).unwrap_or_default()
+        }
         GetKeys::None => keys_in_range(id, args.argc()),
         procedure => keys_by_procedure(procedure, args),
     }
@@ -89,7 +92,8 @@ pub fn may_have_keys(id: CommandId) -> bool {
 pub fn keys_and_flags_of<A: ArgList + ?Sized>(id: CommandId, args: &A) -> KeyRefs {
     let spec = id.spec();
     let has_keys = spec.keys.iter().any(|key| key.flags & NOT_KEY == 0);
-    let has_variable_flags = spec.keys.iter().any(|key| key.flags & VARIABLE_FLAGS != 0);
+    let has_variable_flags =
+        spec.get_keys != GetKeys::None && spec.keys.iter().any(|key| key.flags & VARIABLE_FLAGS != 0);
     if has_keys
         && !has_variable_flags
         && let Some(keys) = keys_by_specs(spec, args)
@@ -126,7 +130,7 @@ fn keys_by_specs<A: ArgList + ?Sized>(spec: &CommandSpec, args: &A) -> Option<Ke
                 let count =
                     crate::store::num::parse_i64(args.arg(at as usize)).filter(|&count| count >= 0)?;
                 first += i64::from(skip);
-                (first.checked_add(count)? - 1, step)
+                (first.checked_add(count.checked_mul(step.into())?)? - 1, step)
             }
             Find::Unknown => return None,
         };

@@ -7,7 +7,7 @@
 //!
 //! All of it is built by the compiler: the flat list `ALL`, the facts that Redis derives at start-up
 //! (`populateCommandStructure`, server.c 7.0.15) and the table behind [`lookup`]. There is nothing to initialise and
-//! nothing to allocate when a command arrives.
+//! nothing to allocate when a command arrives. The tables of other versions are in `newer/`.
 
 mod args;
 mod bitmap;
@@ -20,6 +20,7 @@ mod hyperloglog;
 mod keys;
 mod later;
 mod list;
+mod newer;
 mod pubsub;
 mod scripting;
 mod sentinel;
@@ -35,6 +36,9 @@ pub use keys::{
     ArgList, ChannelRef, KeyRef, KeyRefs, channel_flags, channels_of, keys_and_flags_of, keys_of,
     may_have_keys,
 };
+pub(crate) use newer::{ID_COUNT, id_count};
+#[doc(hidden)]
+pub use newer::{lookup_full_in, lookup_in, resolve_any, resolve_in};
 
 /// Flags of a command (`CMD_…`, server.h 7.0.15), as bits of [`CommandSpec::flags`].
 pub mod flags {
@@ -491,6 +495,7 @@ struct Derived {
     key_step: u8,
     parent: u16,
     first_sub: u16,
+    is_container: bool,
 }
 
 const NO_PARENT: u16 = u16::MAX;
@@ -502,8 +507,16 @@ struct Flat {
 }
 
 const fn flatten() -> Flat {
-    let nothing =
-        Derived { flags: 0, acl: 0, first_key: 0, last_key: 0, key_step: 0, parent: NO_PARENT, first_sub: 0 };
+    let nothing = Derived {
+        flags: 0,
+        acl: 0,
+        first_key: 0,
+        last_key: 0,
+        key_step: 0,
+        parent: NO_PARENT,
+        first_sub: 0,
+        is_container: false,
+    };
     let mut flat = Flat { specs: [&EMPTY; COUNT], derived: [nothing; COUNT] };
     let (mut at, mut sub_at, mut group) = (0, TOP_LEVEL, 0);
     while group < GROUPS.len() {
@@ -595,6 +608,7 @@ const fn derive(spec: &CommandSpec, parent: u16, first_sub: u16) -> Derived {
         key_step: step,
         parent,
         first_sub,
+        is_container: !spec.subs.is_empty(),
     }
 }
 
@@ -615,7 +629,7 @@ impl CommandId {
         (0..TOP_LEVEL as u16).map(CommandId)
     }
 
-    /// Its number, less than [`COUNT`].
+    /// Its number, less than [`COUNT`] for a command of Redis 7.0.
     pub fn index(self) -> usize {
         self.0 as usize
     }
@@ -633,12 +647,20 @@ impl CommandId {
 
     /// Whether redis-server 7.0.15 has it.
     pub fn is_usual(self) -> bool {
-        !self.is_later() && !self.is_only_in_sentinel()
+        !self.is_later() && !self.is_newer() && !self.is_only_in_sentinel()
     }
 
     /// The facts about it.
     pub fn spec(self) -> &'static CommandSpec {
-        FLAT.specs[self.index()]
+        match FLAT.specs.get(self.index()) {
+            Some(spec) => spec,
+            None => &newer::entry(self).spec,
+        }
+    }
+
+    #[inline]
+    fn derived(self) -> &'static Derived {
+        FLAT.derived.get(self.index()).unwrap_or_else(|| &newer::entry(self).derived)
     }
 
     /// Its full name in lower case, such as `config|get`.
@@ -648,7 +670,7 @@ impl CommandId {
 
     /// Its flags, derived ones among them.
     pub fn flags(self) -> u32 {
-        FLAT.derived[self.index()].flags
+        self.derived().flags
     }
 
     /// Whether it has one of these flags.
@@ -658,30 +680,30 @@ impl CommandId {
 
     /// Its ACL categories, implicit ones among them.
     pub fn acl(self) -> u32 {
-        FLAT.derived[self.index()].acl
+        self.derived().acl
     }
 
     /// The first key, the last (if negative, from the end) and the step, as COMMAND shows them; zeros if it has none.
     pub fn key_range(self) -> (i64, i64, i64) {
-        let derived = &FLAT.derived[self.index()];
+        let derived = self.derived();
         (i64::from(derived.first_key), i64::from(derived.last_key), i64::from(derived.key_step))
     }
 
     /// The command that it is a subcommand of.
     pub fn parent(self) -> Option<CommandId> {
-        let parent = FLAT.derived[self.index()].parent;
+        let parent = self.derived().parent;
         (parent != NO_PARENT).then_some(CommandId(parent))
     }
 
     /// Its subcommands.
     pub fn subs(self) -> impl ExactSizeIterator<Item = CommandId> {
-        let first = FLAT.derived[self.index()].first_sub;
+        let first = self.derived().first_sub;
         (first..first + self.spec().subs.len() as u16).map(CommandId)
     }
 
     /// Whether it is called with a subcommand.
     pub fn is_container(self) -> bool {
-        !self.spec().subs.is_empty()
+        self.derived().is_container
     }
 
     /// Whether `argc` arguments, the name counted, are a number it takes.

@@ -2,7 +2,7 @@
 //! refuses to, and a node in the simulator, whose worlds may be older than this list, says so in its log. TLS is a matter of the host: the
 //! native server has it, the simulator does not ([`Missing::needs_tls`]).
 
-use super::{Config, ConfigLine};
+use super::{ConfigLine, VersionedConfig};
 use crate::acl::{RuleError, User, has_spaces};
 
 /// A line that cannot do what it says.
@@ -37,7 +37,7 @@ pub(super) fn why(args: &[Vec<u8>]) -> Option<&'static str> {
 }
 
 /// Why a `user` line cannot be used, if it cannot.
-pub(super) fn why_no_user(config: &Config, at: usize) -> Option<&'static str> {
+pub(super) fn why_no_user(config: &VersionedConfig, at: usize) -> Option<&'static str> {
     let (name, rules) = config.users[at].args.split_first()?;
     if !config.aclfile.is_empty() {
         return Some("users stand either in redis.conf or in the aclfile, not in both");

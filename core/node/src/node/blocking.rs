@@ -9,7 +9,7 @@ use super::Node;
 use super::client::{Blocked, ClientId, ReplyMode, borrow};
 use super::key_map::KeyMap;
 use super::process::CallKind;
-use crate::command_table::{Resolved, lookup};
+use crate::command_table::{Resolved, lookup_in};
 use crate::cost::Work;
 use crate::store::{HashSeed, Object, Str, Stream};
 use std::collections::{BTreeSet, VecDeque};
@@ -243,7 +243,7 @@ impl Node {
         self.work(Work::Arguments, args);
         let cost_ns = self.cpu.spent_ns() - before_ns;
         if cost_ns > 0
-            && let Some(command) = lookup(b"xreadgroup")
+            && let Some(command) = lookup_in(self.config.version(), b"xreadgroup")
         {
             let stats = &mut self.stats.commands[command.index()];
             stats.nsec = stats.nsec.saturating_add(cost_ns);

@@ -15,6 +15,7 @@ use crate::exec::Error;
 use crate::host::LogLevel;
 use crate::persist::rdb::RdbLeftOut;
 use crate::resp::quoting::quote;
+use crate::version::Version;
 
 /// How much of the backlog is logged, in bytes.
 const BACKLOG_SHOWN: i64 = 256;
@@ -51,10 +52,13 @@ const CAUSED_BY_STATE: &[&str] = &[
 ];
 
 /// Whether an error means that a command which may change data is not understood here.
-fn is_not_understood(command: Option<CommandId>, args: &[&[u8]], error: &Error) -> bool {
+fn is_not_understood(version: Version, command: Option<CommandId>, args: &[&[u8]], error: &Error) -> bool {
     let Some(command) = command else {
         // A command of the table is missing only by this node's own `rename-command`.
-        return !matches!(command_table::resolve(args[0], args.get(1).copied()), Resolved::Command(_));
+        return !matches!(
+            command_table::resolve_in(version, args[0], args.get(1).copied()),
+            Resolved::Command(_)
+        );
     };
     // These have no options: what is no number is the key's value.
     let counts = matches!(command.name(), "incr" | "decr" | "incrby" | "decrby" | "incrbyfloat");
@@ -94,7 +98,7 @@ impl Node {
         // A script, which servers before 7.0 pass on as it is, had the same errors where it ran first.
         let stops = self.config.rdb_version_max > RDB_VERSION_7_0
             && !self.scripts.is_calling()
-            && is_not_understood(command, args, error);
+            && is_not_understood(self.config.version(), command, args, error);
         let name = command.map_or("<unknown>", |command| command.name());
         let text = String::from_utf8_lossy(&error.0).into_owned();
         self.stats.unexpected_error_replies += 1;

@@ -2,7 +2,7 @@
 
 use super::Node;
 use crate::acl::Acl;
-use crate::config::Config;
+use crate::config::VersionedConfig;
 use crate::persist::source::DatasetSource;
 use crate::store::Object;
 use std::rc::Rc;
@@ -61,7 +61,9 @@ impl Node {
 
     /// Returns the `user` lines for redis.conf, except those that its other directives imply.
     pub fn explicit_user_lines(&self) -> Vec<String> {
-        let implied = Acl::new(&Config { users: Vec::new(), ..Config::clone(&self.config) }).lines();
+        let mut without_users = VersionedConfig::clone(&self.config);
+        without_users.users.clear();
+        let implied = Acl::new(&without_users).lines();
         self.acl.file_lines().into_iter().filter(|line| !implied.contains(line)).collect()
     }
 

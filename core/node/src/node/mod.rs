@@ -41,6 +41,7 @@ pub mod stats;
 pub mod status;
 pub(crate) mod tracking;
 mod turn;
+mod unsupported;
 mod weight;
 
 use crate::acl::Acl;
@@ -213,7 +214,8 @@ impl Node {
         if tls.is_some() {
             config.missing.retain(|missing| !missing.needs_tls());
         }
-        let renames = Renames::new(&config.rename_commands).map_err(|error| error.to_string())?;
+        let renames =
+            Renames::new(config.version(), &config.rename_commands).map_err(|error| error.to_string())?;
         let mut rng = Rng::new(options.seed);
         let run_id: Rc<str> = rng.hex(40).into();
         let seed = HashSeed::new(rng.next_u64(), rng.next_u64());
@@ -221,6 +223,7 @@ impl Node {
         let limits = store_limits(&config, seed);
         let repl = Replication::new(&mut rng);
         let acl = Acl::new(&config);
+        let command_count = command_table::id_count(config.version());
         let mut node = Node {
             config: Rc::new(config),
             options: Rc::new(options),
@@ -248,7 +251,7 @@ impl Node {
             monitors: Vec::new(),
             readers: tracking::Readers::default(),
             repl,
-            stats: Stats::new(command_table::COUNT),
+            stats: Stats::new(command_count),
             freed_lazily: 0,
             evict: evict::Evictor::default(),
             expiry: expire::Expiry { active: true, ..Default::default() },
@@ -331,7 +334,8 @@ impl Node {
 
     /// Whether it has a command, or some part of one that is a container.
     pub(crate) fn knows(&self, command: CommandId) -> bool {
-        self.handler(command).is_some() || command.subs().any(|sub| self.handler(sub).is_some())
+        self.handler(command).is_some()
+            || command.subs_in(self.config.version()).any(|sub| self.handler(sub).is_some())
     }
 
     /// Counts work of a command.

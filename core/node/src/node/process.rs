@@ -10,6 +10,7 @@ use crate::exec::{Error, Exec, Propagation};
 use crate::propagate::Pending;
 use crate::resp::reply::{Reply, printed};
 use crate::script::flags as script_flags;
+use crate::version::Behavior;
 
 /// Where a call comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -136,7 +137,10 @@ impl Node {
             Resolved::UnknownSub(parent) if self.knows(parent) => {
                 return Err(unknown_subcommand(parent, args));
             }
-            _ => return Err(unknown_command(args)),
+            Resolved::Command(sub) if sub.is_newer() && sub.parent().is_some_and(|it| self.knows(it)) => {
+                return Err(unknown_subcommand(sub.parent().unwrap_or(sub), args));
+            }
+            _ => return Err(self.unknown_command(args)),
         };
         if !command.takes(args.len()) {
             return Err(Error::arity(command.name()));
@@ -379,6 +383,18 @@ impl Node {
             flags |= flags::STALE;
         }
         flags
+    }
+
+    fn unknown_command(&self, args: &[&[u8]]) -> Error {
+        if self.has(Behavior::RefusesUnsupportedCommands)
+            && let Some(error) = super::unsupported::error(args[0])
+        {
+            return error;
+        }
+        if args.len() == 1 && self.has(Behavior::ShortensUnknownCommandError) {
+            return Error::quoting("unknown command '", printed(args[0], 128), "'");
+        }
+        unknown_command(args)
     }
 
     fn check_protected(&self, id: ClientId, command: CommandId) -> Result<(), Error> {

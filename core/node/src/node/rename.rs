@@ -1,16 +1,19 @@
 //! `rename-command`: other names for commands, or none at all, so that not everybody can use them (config.c 7.0.15).
 //!
-//! The command table is data and the same for every node; what a node's configuration changes lies in front of it. Redis
+//! The command table is data and the same for every node of a version; what a node's configuration changes lies in front of it. Redis
 //! looks up everything by the new names, what it reads back from its append-only file included, because that holds
 //! commands as they were sent.
 
 use crate::command_table::{self, CommandId, Resolved};
 use crate::config::{ConfigError, RenamedCommand};
+use crate::version::Version;
 use std::collections::BTreeMap;
 
 /// The names that are not those of the table.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Renames {
+    /// The version whose table it is.
+    version: Version,
     /// In lower case: a new name with its command, an old one without.
     names: BTreeMap<Vec<u8>, Option<CommandId>>,
 }
@@ -20,8 +23,8 @@ impl Renames {
     ///
     /// # Errors
     /// A line names a command that there is not, or gives a name that is taken.
-    pub(crate) fn new(lines: &[RenamedCommand]) -> Result<Renames, ConfigError> {
-        let mut renames = Renames::default();
+    pub(crate) fn new(version: Version, lines: &[RenamedCommand]) -> Result<Renames, ConfigError> {
+        let mut renames = Renames { version, names: BTreeMap::new() };
         for RenamedCommand { from, to, line } in lines {
             let Some(command) = renames.lookup(from) else {
                 return Err(ConfigError::at(line.clone(), "No such command in rename-command"));
@@ -41,7 +44,7 @@ impl Renames {
     fn lookup(&self, name: &[u8]) -> Option<CommandId> {
         match self.names.get(&name.to_ascii_lowercase()) {
             Some(renamed) => *renamed,
-            None => command_table::lookup(name),
+            None => command_table::lookup_in(self.version, name),
         }
     }
 
@@ -49,10 +52,10 @@ impl Renames {
     pub(crate) fn resolve(&self, args: &[&[u8]]) -> Resolved {
         let second = args.get(1).copied();
         if self.names.is_empty() {
-            return command_table::resolve(args[0], second);
+            return command_table::resolve_in(self.version, args[0], second);
         }
         match self.lookup(args[0]) {
-            Some(command) => command_table::resolve(command.name().as_bytes(), second),
+            Some(command) => command_table::resolve_in(self.version, command.name().as_bytes(), second),
             None => Resolved::Unknown,
         }
     }
@@ -65,7 +68,7 @@ mod tests {
 
     fn renames(text: &str) -> Result<Renames, String> {
         let config = Config::parse(text).map_err(|error| error.to_string())?;
-        Renames::new(&config.rename_commands).map_err(|error| error.reason)
+        Renames::new(Version::default(), &config.rename_commands).map_err(|error| error.reason)
     }
 
     #[test]

@@ -78,6 +78,9 @@ behaviors! {
     }
 
     "Commands" {
-        ListsHashFieldExpiry: AFTER_7_2, "`COMMAND` lists `HEXPIRE` and the other commands for the TTLs of hash fields.";
+        RefusesUnsupportedCommands: REDIS_8, "Commands for arrays, vector sets and modules, `HOTKEYS`, `XCFGSET` and `XIDMPRECORD` return an error that says that Vitrine does not support them.";
+        ShortensUnknownCommandError: REDIS_8, "The error for an unknown command without arguments ends after the name.";
+        NamesCommandlogFlag: VALKEY_9, "`COMMAND` shows the flag `skip_slowlog` as `skip_commandlog`.";
+        ShowsArgumentDisplayText: SINCE_7_2, "`COMMAND DOCS` gives each argument a `display_text`.";
     }
 }

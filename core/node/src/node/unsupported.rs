@@ -1,0 +1,29 @@
+//! Commands of Redis 8 that Vitrine does not implement. "Unknown command" would wrongly suggest that the real server lacks them.
+
+use crate::exec::Error;
+use crate::resp::reply::printed;
+
+const FEATURES: &[(&str, &str)] = &[
+    (
+        "arrays",
+        "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring arscan arseek arset",
+    ),
+    (
+        "vector sets",
+        "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim",
+    ),
+    ("modules", "bf. cf. cms. ft. json. tdigest. topk. ts."),
+    ("hot key tracking", "hotkeys"),
+    ("idempotent stream producers", "xcfgset xidmprecord"),
+];
+
+/// Returns the error for a command of an unsupported feature.
+pub(super) fn error(name: &[u8]) -> Option<Error> {
+    let prefix = name.split_inclusive(|byte| *byte == b'.').next()?;
+    let has = |names: &str| names.split(' ').any(|it| it.as_bytes().eq_ignore_ascii_case(prefix));
+    let (feature, _) = FEATURES.iter().find(|(_, names)| has(names))?;
+    let after = format!(
+        "' is not supported by Vitrine, which does not implement {feature}. Use a real Redis 8 server"
+    );
+    Some(Error::quoting("command '", printed(name, 128), &after))
+}
