@@ -5,12 +5,10 @@ use super::bus::{Body, kind};
 use super::gossip::Audience;
 use super::peers::{ClientPort, Name, NodeIdx, flag};
 use super::slots::{SLOTS, SlotSet};
-use super::{
-    Action, BUS_PORT_OFFSET, Cluster, Cx, MANUAL_FAILOVER_TIMEOUT_MS, TODO_FSYNC_CONFIG, TODO_SAVE_CONFIG,
-    TODO_UPDATE_STATE,
-};
+use super::{Action, BUS_PORT_OFFSET, Cluster, Cx, TODO_FSYNC_CONFIG, TODO_SAVE_CONFIG, TODO_UPDATE_STATE};
 use crate::host::LogLevel;
 use crate::resp::reply::printed;
+use crate::version::Behavior;
 
 /// An error reply without the leading `-` and the line end.
 pub type CommandError = Vec<u8>;
@@ -208,6 +206,10 @@ impl Cluster {
     /// # Errors
     /// The node is not known, is this one, or is its master.
     pub fn forget(&mut self, cx: &mut Cx<'_>, name: &[u8]) -> Result<(), CommandError> {
+        let is_gone = self.has(Behavior::GossipsForgottenNodes) && self.find(name).is_none();
+        if is_gone && Name::parse(name).is_some_and(|name| self.is_blacklisted(cx, &name)) {
+            return Ok(());
+        }
         let idx = self.known(name)?;
         if idx == self.myself {
             return Err("ERR I tried hard but I can't forget myself...".into());
@@ -215,7 +217,7 @@ impl Cluster {
         if self.is_replica() && self.myself().slaveof == Some(idx) {
             return Err("ERR Can't forget my master!".into());
         }
-        self.blacklist(cx, self.nodes[idx].name);
+        self.blacklist(cx, self.nodes[idx].name, self.blacklist_ttl_s);
         self.del_node(cx, idx);
         self.drop_lost_channels(cx);
         self.todo |= TODO_UPDATE_STATE | TODO_SAVE_CONFIG;
@@ -288,7 +290,7 @@ impl Cluster {
             return Err("ERR Master is down or failed, please use CLUSTER FAILOVER FORCE".into());
         }
         self.reset_manual_failover(cx);
-        self.manual.end_ms = cx.now_ms() + MANUAL_FAILOVER_TIMEOUT_MS;
+        self.manual.end_ms = cx.now_ms() + self.manual_timeout_ms;
         match how {
             Failover::Takeover => {
                 cx.log(LogLevel::Warning, format_args!("Taking over the master (user request)."));
@@ -365,6 +367,12 @@ impl Cluster {
             let name = Name::random(cx.rng);
             self.nodes.rename(me, name);
             cx.log(LogLevel::Notice, format_args!("Node hard reset, now I'm {name}"));
+        }
+        if self.has(Behavior::GossipsForgottenNodes) {
+            self.blacklist.clear();
+        }
+        if self.has(if hard { Behavior::HasShardIds } else { Behavior::LeavesShardOnReset }) {
+            self.leave_shard(cx);
         }
         self.todo |= TODO_SAVE_CONFIG | TODO_UPDATE_STATE | TODO_FSYNC_CONFIG;
         Ok(())

@@ -9,11 +9,12 @@ use super::peers::{ClusterNode, FETCH_LEN_MAX, IpText, Name, NodeIdx, flag};
 use super::{Cluster, Cx};
 use crate::event::Event;
 use crate::host::{ConnId, LogLevel};
+use crate::version::Behavior;
 use core::net::IpAddr;
 use smallvec::SmallVec;
 
 /// How long a forgotten node is not learnt again, in seconds (`CLUSTER_BLACKLIST_TTL`).
-const BLACKLIST_TTL_S: i64 = 60;
+pub(super) const BLACKLIST_TTL_S: u64 = 60;
 /// How far in the future a gossiped PONG may be, in milliseconds.
 const PONG_FUTURE_MAX_MS: i64 = 500;
 
@@ -35,11 +36,14 @@ impl Cluster {
         }
         self.heartbeats_sent += 1;
         let wanted = (self.nodes.len() / 10).max(3).min(self.nodes.len().saturating_sub(2));
-        let extension_len = bus::hostname_extension_len(self.myself().hostname());
+        let mut extension_len = bus::hostname_extension_len(self.myself().hostname());
+        if self.has(Behavior::HasShardIds) {
+            extension_len += super::extensions::USUAL_LEN;
+        }
         let len_max =
             bus::HEADER_LEN + bus::GOSSIP_LEN * (wanted + self.pfail_nodes as usize) + extension_len;
         self.write_to(conn, kind, len_max, |cluster, out| {
-            cluster.write_heartbeat(cx, kind, wanted, len_max, out);
+            cluster.write_heartbeat(cx, conn, kind, wanted, len_max, out);
         });
     }
 
@@ -52,14 +56,15 @@ impl Cluster {
     fn write_heartbeat(
         &mut self,
         cx: &mut Cx<'_>,
+        conn: ConnId,
         kind: u16,
         wanted: usize,
         len_max: usize,
         out: &mut Vec<u8>,
     ) {
         let at = out.len();
-        let hostname = self.myself().hostname.clone();
-        let mflags = if hostname.is_some() { mflag::EXT_DATA } else { 0 };
+        let is_extended = self.has(Behavior::HasShardIds);
+        let mflags = if is_extended || self.myself().hostname.is_some() { mflag::EXT_DATA } else { 0 };
         self.write_header(cx, kind, len_max, mflags, out);
 
         // Nodes that are not fit to be told of lower the hope of finding others: that ends the search early in a cluster
@@ -112,7 +117,11 @@ impl Cluster {
             }
         }
 
-        bus::write_hostname_extension(hostname.as_deref().unwrap_or(""), out);
+        if is_extended {
+            self.write_extensions(cx, conn, at, out);
+        } else {
+            bus::write_hostname_extension(self.myself().hostname(), out);
+        }
         bus::patch_heartbeat(out, at, count as u16);
     }
 
@@ -164,7 +173,7 @@ impl Cluster {
             let mut node = ClusterNode::new(name, entry.flags & flag::GOSSIPED, cx.now_ms());
             node.ip = IpText::from_wire(entry.ip);
             (node.port, node.pport, node.cport) = (entry.port, entry.pport, entry.cport);
-            self.nodes.add(node);
+            self.add_node(cx, node);
         }
     }
 
@@ -237,6 +246,9 @@ impl Cluster {
 
     /// Takes over the host name that the sender announces; none means that it announces none.
     pub(super) fn process_extensions(&mut self, cx: &mut Cx<'_>, sender: NodeIdx, message: &Message<'_>) {
+        if self.has(Behavior::HasShardIds) {
+            return self.read_extensions(cx, sender, message);
+        }
         let mut hostname = None;
         for extension in message.body.extensions() {
             if extension.kind == bus::EXT_HOSTNAME {
@@ -307,17 +319,17 @@ impl Cluster {
             let flags = flag::HANDSHAKE | flag::MEET;
             let mut node = ClusterNode::new(Name::random(cx.rng), flags, cx.now_ms());
             (node.ip, node.port, node.cport) = (ip, port, cport);
-            self.nodes.add(node);
+            self.add_node(cx, node);
         }
         Ok(())
     }
 
     /// Keeps a forgotten node from being learnt again from others that still know it.
-    pub(super) fn blacklist(&mut self, cx: &Cx<'_>, name: Name) {
-        self.blacklist.insert(name, cx.now.wall_s() + BLACKLIST_TTL_S);
+    pub(super) fn blacklist(&mut self, cx: &Cx<'_>, name: Name, ttl_s: u64) {
+        self.blacklist.insert(name, cx.now.wall_s().saturating_add_unsigned(ttl_s));
     }
 
-    fn is_blacklisted(&mut self, cx: &Cx<'_>, name: &Name) -> bool {
+    pub(super) fn is_blacklisted(&mut self, cx: &Cx<'_>, name: &Name) -> bool {
         let now_s = cx.now.wall_s();
         if !self.blacklist.is_empty() {
             self.blacklist.retain(|_, until| *until >= now_s);

@@ -4,6 +4,7 @@ use super::bus::{self, kind_text};
 use super::peers::{ClientPort, ClusterNode, Name, NodeIdx, flag};
 use super::slots::SLOTS;
 use super::{Cluster, ClusterConfig, EndpointType, Facts};
+use crate::version::Behavior;
 use std::fmt::Write as _;
 use std::io::Write as _;
 
@@ -129,12 +130,12 @@ impl Cluster {
     /// CLUSTER NODES, with the ports of one kind.
     pub fn nodes_text_for(&self, port: ClientPort) -> String {
         let mut out = Vec::new();
-        self.write_nodes(0, port, &mut out);
+        self.write_nodes(0, Some(port), &mut out);
         into_text(out)
     }
 
-    /// Appends a line for each node that has none of the flags in `without`.
-    pub(super) fn write_nodes(&self, without: u16, port: ClientPort, out: &mut Vec<u8>) {
+    /// Appends a line for each node that has none of the flags in `without`. Without `port`, the lines are for nodes.conf.
+    pub(super) fn write_nodes(&self, without: u16, port: Option<ClientPort>, out: &mut Vec<u8>) {
         out.reserve(self.nodes.len() * LINE_LEN);
         for (_, node) in self.nodes.iter().filter(|(_, node)| !node.any(without)) {
             self.write_node(node, port, out);
@@ -149,21 +150,28 @@ impl Cluster {
 
     pub(super) fn node_text_for(&self, idx: NodeIdx, port: ClientPort) -> String {
         let mut out = Vec::new();
-        self.write_node(&self.nodes[idx], port, &mut out);
+        self.write_node(&self.nodes[idx], Some(port), &mut out);
         into_text(out)
     }
 
-    fn write_node(&self, node: &ClusterNode, port: ClientPort, out: &mut Vec<u8>) {
-        out.extend_from_slice(node.name.as_bytes());
-        out.push(b' ');
-        out.extend_from_slice(node.ip.text());
-        for (mark, port) in [(b':', node.port_for(port)), (b'@', node.cport)] {
+    fn write_address(&self, node: &ClusterNode, port: ClientPort, out: &mut Vec<u8>) {
+        out.extend_from_slice(node.client_ip().as_bytes());
+        for (mark, port) in [(b':', self.client_port(node, port)), (b'@', node.cport)] {
             out.push(mark);
             push_number(out, u64::from(port));
         }
         if let Some(hostname) = &node.hostname {
             out.push(b',');
             out.extend_from_slice(hostname.as_bytes());
+        }
+    }
+
+    fn write_node(&self, node: &ClusterNode, port: Option<ClientPort>, out: &mut Vec<u8>) {
+        out.extend_from_slice(node.name.as_bytes());
+        out.push(b' ');
+        match port {
+            None if self.has(Behavior::HasShardIds) => self.write_address_with_aux(node, out),
+            _ => self.write_address(node, port.unwrap_or(ClientPort::Main), out),
         }
         out.push(b' ');
         flag::write_text(node.flags, out);
@@ -195,7 +203,7 @@ impl Cluster {
     /// The host name or address that clients are told of a node (`getPreferredEndpoint`).
     pub fn endpoint<'a>(&self, config: &ClusterConfig, node: &'a ClusterNode) -> &'a str {
         match config.preferred_endpoint_type {
-            EndpointType::Ip => node.ip.as_str(),
+            EndpointType::Ip => node.client_ip(),
             EndpointType::Hostname => node.hostname.as_deref().unwrap_or("?"),
             EndpointType::UnknownEndpoint => "",
         }
@@ -236,6 +244,9 @@ impl Cluster {
 
     /// CLUSTER SHARDS.
     pub fn shards(&self, facts: &Facts) -> Vec<Shard> {
+        if self.has(Behavior::HasShardIds) {
+            return self.shards_by_id(facts);
+        }
         let masters = self.nodes.iter().filter(|(_, node)| node.is_master());
         masters
             .map(|(idx, node)| Shard {
@@ -245,7 +256,7 @@ impl Cluster {
             .collect()
     }
 
-    fn shard_node(&self, facts: &Facts, idx: NodeIdx) -> ShardNode {
+    pub(super) fn shard_node(&self, facts: &Facts, idx: NodeIdx) -> ShardNode {
         let node = &self.nodes[idx];
         let offset = self.offset_of(facts, idx);
         let health = if node.failed() {

@@ -5,11 +5,12 @@
 //! write of many messages, and keeps every message behind the nodes.conf that it depends on.
 
 use super::bus::{self, Body, Header, Message, kind, mflag};
+use super::gossip::Audience;
 use super::peers::{IpText, NodeIdx, flag};
 use super::slots::BITMAP_LEN;
 use super::{
-    Action, Cluster, Cx, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER, TODO_HANDLE_MANUAL_FAILOVER,
-    TODO_SAVE_CONFIG, TODO_UPDATE_STATE,
+    Action, Cluster, Cx, TODO_BROADCAST, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER,
+    TODO_HANDLE_MANUAL_FAILOVER, TODO_SAVE_CONFIG, TODO_UPDATE_STATE,
 };
 use crate::host::{ConnId, LogLevel, NetError, ip_of};
 
@@ -21,6 +22,8 @@ pub(super) struct BusLink {
     pub(super) node: Option<NodeIdx>,
     pub(super) inbound: bool,
     pub(super) connected: bool,
+    /// Whether the peer has set `EXT_DATA` on a message over this connection.
+    pub(super) takes_extensions: bool,
     pub(super) peer_ip: IpText,
     pub(super) local_ip: IpText,
     /// The beginning of a message whose end has not come yet.
@@ -82,6 +85,7 @@ impl BusLink {
             node,
             inbound: node.is_none(),
             connected: node.is_none(),
+            takes_extensions: false,
             peer_ip: IpText::NONE,
             local_ip: IpText::NONE,
             received: Vec::new(),
@@ -424,6 +428,10 @@ impl Cluster {
             self.todo &= !(TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG);
             let text = self.nodes_conf();
             cx.actions.push(Action::SaveConfig { text, fsync: save & TODO_FSYNC_CONFIG != 0 });
+        }
+        if (todo | self.todo) & TODO_BROADCAST != 0 {
+            self.todo &= !TODO_BROADCAST;
+            self.broadcast_pong(cx, Audience::All);
         }
         self.drop_lost_channels(cx);
         self.flush(cx);

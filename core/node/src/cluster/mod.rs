@@ -18,16 +18,19 @@
 //! | `link.rs` | connections, sending, the end of a turn |
 //! | `packet.rs` | what a message changes |
 //! | `gossip.rs` | gossip sections, addresses, handshakes |
+//! | `extensions.rs`, `announced.rs`, `shards.rs` | what heartbeats and nodes.conf carry since Redis 7.2 |
 //! | `fail.rs` | FAIL by agreement, and whether the cluster serves |
 //! | `cron.rs` | what happens ten times a second |
 //! | `election.rs` | votes and takeover; `manual.rs`, `migration.rs` beside it |
 //! | `nodes_conf.rs` | the file |
 //! | `commands.rs`, `info.rs`, `route.rs`, `view.rs` | what CLUSTER commands, clients and observers see |
 
+mod announced;
 pub mod bus;
 mod commands;
 mod cron;
 mod election;
+mod extensions;
 mod fail;
 mod gossip;
 pub mod info;
@@ -38,6 +41,7 @@ mod nodes_conf;
 mod packet;
 pub mod peers;
 pub mod route;
+mod shards;
 pub mod slots;
 pub mod standing;
 #[cfg(test)]
@@ -77,6 +81,7 @@ const TODO_UPDATE_STATE: u8 = 2;
 const TODO_SAVE_CONFIG: u8 = 4;
 const TODO_FSYNC_CONFIG: u8 = 8;
 const TODO_HANDLE_MANUAL_FAILOVER: u8 = 16;
+const TODO_BROADCAST: u8 = 32;
 
 /// What CLUSTER SLOTS and redirections name a node by (`cluster-preferred-endpoint-type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -403,6 +408,12 @@ pub struct Cluster {
     manual: ManualFailover,
     /// Names that are not to be learnt again from gossip before that second.
     blacklist: BTreeMap<Name, i64>,
+    /// `cluster-blacklist-ttl`
+    blacklist_ttl_s: u64,
+    /// `cluster-manual-failover-timeout`
+    manual_timeout_ms: i64,
+    /// [`ClusterConfig::tls`]
+    uses_tls: bool,
     /// Boxed: the table is up to twice as long as what is in it.
     links: ConnMap<Box<BusLink>>,
     /// Links with something to send, in the order in which they got it.
@@ -445,6 +456,9 @@ impl Cluster {
             election: Election::default(),
             manual: NO_MANUAL_FAILOVER,
             blacklist: BTreeMap::new(),
+            blacklist_ttl_s: gossip::BLACKLIST_TTL_S,
+            manual_timeout_ms: MANUAL_FAILOVER_TIMEOUT_MS,
+            uses_tls: false,
             links: ConnMap::default(),
             unsent: Vec::new(),
             lost_channel_slots: Vec::new(),
@@ -483,7 +497,10 @@ impl Cluster {
             Some(text) => Cluster::load(version, cx, text)?,
             None => {
                 let name = Name::random(cx.rng);
-                let me = ClusterNode::new(name, flag::MYSELF | flag::MASTER, cx.now_ms());
+                let mut me = ClusterNode::new(name, flag::MYSELF | flag::MASTER, cx.now_ms());
+                if version.has(Behavior::HasShardIds) {
+                    me.shard_id = Name::random(cx.rng);
+                }
                 cx.log(LogLevel::Notice, format_args!("No cluster configuration found, I'm {name}"));
                 let cluster = Cluster::empty(version, me);
                 cluster.save_config_now(cx);
@@ -500,6 +517,7 @@ impl Cluster {
 
     /// Takes over what CONFIG SET may have changed: flags, ports, address and host name of this node.
     pub fn config_changed(&mut self, cx: &mut Cx<'_>) {
+        self.uses_tls = cx.config.tls;
         let me = &mut self.nodes[self.myself];
         (me.port, me.cport) = cx.config.announced_ports();
         me.pport = cx.config.plain_port;
@@ -727,6 +745,10 @@ impl Cluster {
         }
         self.nodes[me].slaveof = Some(master);
         self.add_slave(master, me);
+        self.set_shard_id(me, self.nodes[master].shard_id);
+        if self.has(Behavior::BroadcastsRole) {
+            self.todo |= TODO_BROADCAST;
+        }
         self.role_event(cx);
         self.replicate_from(cx, master);
         self.reset_manual_failover(cx);

@@ -4,12 +4,13 @@
 //! full therefore stops the start; guessing could make a node vote twice.
 
 use super::info::{into_text, push_number};
-use super::peers::{ClientPort, ClusterNode, IpText, Name, NodeIdx, flag};
+use super::peers::{ClusterNode, IpText, Name, NodeIdx, flag};
+use super::shards::default_shard_id;
 use super::slots::SLOTS;
 use super::{BUS_PORT_OFFSET, Cluster, Cx};
 use crate::host::LogLevel;
 use crate::planted::Bug;
-use crate::version::Version;
+use crate::version::{Behavior, Version};
 
 /// The file cannot be used; the log says why, and the process exits with code 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,7 +31,7 @@ impl Cluster {
     /// The content of the file.
     pub fn nodes_conf(&self) -> String {
         let mut out = Vec::new();
-        self.write_nodes(flag::HANDSHAKE, ClientPort::Main, &mut out);
+        self.write_nodes(flag::HANDSHAKE, None, &mut out);
         for (what, epoch) in
             [("vars currentEpoch ", self.current_epoch), (" lastVoteEpoch ", self.last_vote_epoch)]
         {
@@ -72,6 +73,7 @@ impl NodesConfLoader {
 
     fn load(mut self, cx: &mut Cx<'_>, text: &[u8]) -> Option<Cluster> {
         let text = core::str::from_utf8(text).ok()?;
+        self.cluster.uses_tls = cx.config.tls;
         for line in text.split('\n').filter(|line| !line.is_empty() && !line.starts_with('\0')) {
             // Redis would take quotes off; none of its own lines has any.
             if line.contains(['"', '\'']) {
@@ -85,10 +87,22 @@ impl NodesConfLoader {
             }
         }
         self.cluster.myself = self.myself?;
+        if self.cluster.has(Behavior::HasShardIds) {
+            self.align_shard_ids();
+        }
         if cx.config.planted.is(Bug::TakesMastersId) {
             self.cluster.myself = self.cluster.myself().slaveof.unwrap_or(self.cluster.myself);
         }
         Some(self.cluster)
+    }
+
+    /// A file of Redis 7.0 has no shard IDs, and one from a mixed cluster may have conflicting ones. The master's ID counts.
+    fn align_shard_ids(&mut self) {
+        let nodes = &mut self.cluster.nodes;
+        let replicas: Vec<_> = nodes.iter().filter_map(|(idx, node)| Some((idx, node.slaveof?))).collect();
+        for (replica, master) in replicas {
+            nodes[replica].shard_id = nodes[master].shard_id;
+        }
     }
 
     fn vars(&mut self, cx: &mut Cx<'_>, words: &[&str]) -> Option<()> {
@@ -109,7 +123,13 @@ impl NodesConfLoader {
     fn node_named(&mut self, name: &str) -> Option<NodeIdx> {
         let name = Name::parse(name.as_bytes())?;
         let known = self.cluster.nodes.find(&name);
-        known.or_else(|| self.cluster.nodes.add(ClusterNode::new(name, 0, self.now_ms)))
+        known.or_else(|| {
+            let mut node = ClusterNode::new(name, 0, self.now_ms);
+            if self.cluster.has(Behavior::HasShardIds) {
+                node.shard_id = default_shard_id(&name);
+            }
+            self.cluster.nodes.add(node)
+        })
     }
 
     fn node(&mut self, words: &[&str]) -> Option<()> {
@@ -153,6 +173,9 @@ impl NodesConfLoader {
     fn address(&mut self, idx: NodeIdx, address: &str) -> Option<()> {
         let (address, hostname) =
             address.split_once(',').map_or((address, None), |(address, host)| (address, Some(host)));
+        let with_aux = hostname.filter(|_| self.cluster.has(Behavior::HasShardIds));
+        let with_aux = with_aux.and_then(|rest| rest.split_once(','));
+        let hostname = with_aux.map(|(hostname, _)| hostname).or(hostname);
         let (ip, ports) = address.rsplit_once(':')?;
         let (port, cport) = ports.split_once('@').map_or((ports, None), |(port, cport)| (port, Some(cport)));
         let node = &mut self.cluster.nodes[idx];
@@ -160,7 +183,7 @@ impl NodesConfLoader {
         node.ip = IpText::new(ip);
         node.port = atoi(port) as u16;
         node.cport = cport.map_or(node.port.saturating_add(BUS_PORT_OFFSET), |cport| atoi(cport) as u16);
-        Some(())
+        with_aux.map_or(Some(()), |(_, fields)| self.cluster.read_aux_fields(idx, fields))
     }
 
     /// `7`, `5-9`, `[7->-name]` or `[7-<-name]`.

@@ -5,17 +5,21 @@ use super::bus::{Body, Message, kind, mflag};
 use super::peers::{ClusterNode, Name, NodeIdx, flag};
 use super::slots::slots_of_either;
 use super::{
-    Action, Cluster, Cx, MANUAL_FAILOVER_TIMEOUT_MS, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER,
-    TODO_HANDLE_MANUAL_FAILOVER, TODO_SAVE_CONFIG, TODO_UPDATE_STATE,
+    Action, Cluster, Cx, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER, TODO_HANDLE_MANUAL_FAILOVER,
+    TODO_SAVE_CONFIG, TODO_UPDATE_STATE,
 };
 use crate::event::{Event, Opinion};
 use crate::host::{ConnId, LogLevel};
 use crate::planted::Bug;
+use crate::version::Behavior;
 
 impl Cluster {
     pub(super) fn process_message(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: &Message<'_>) {
         let header = &message.header;
         let sender = self.sender_of(cx, conn, header.sender_name());
+        if self.has(Behavior::HasShardIds) {
+            self.note_features(conn, sender, message);
+        }
         if let Some(idx) = sender {
             self.nodes.clocks_of(idx).data_received_ms = cx.now_ms();
             if !self.nodes[idx].in_handshake() {
@@ -226,7 +230,7 @@ impl Cluster {
         let mut node = ClusterNode::new(Name::random(cx.rng), flag::HANDSHAKE, cx.now_ms());
         node.ip = if header.my_ip.is_empty() { link.peer_ip } else { header.my_ip };
         (node.port, node.pport, node.cport) = (header.port, header.pport, header.cport);
-        self.nodes.add(node);
+        self.add_node(cx, node);
         self.todo |= TODO_SAVE_CONFIG;
     }
 
@@ -252,6 +256,7 @@ impl Cluster {
             }
             self.add_slave(master, sender);
             self.nodes[sender].slaveof = Some(master);
+            self.note_shard_id(sender, None);
             self.todo |= TODO_SAVE_CONFIG;
         }
     }
@@ -353,10 +358,10 @@ impl Cluster {
             return;
         }
         self.reset_manual_failover(cx);
-        self.manual.end_ms = cx.now_ms() + MANUAL_FAILOVER_TIMEOUT_MS;
+        self.manual.end_ms = cx.now_ms() + self.manual_timeout_ms;
         self.manual.slave = Some(sender);
         // Twice the time, so that no write comes in between a failover that just succeeds and the news of it.
-        cx.actions.push(Action::PauseWrites { until_ms: cx.now_ms() + MANUAL_FAILOVER_TIMEOUT_MS * 2 });
+        cx.actions.push(Action::PauseWrites { until_ms: cx.now_ms() + self.manual_timeout_ms * 2 });
         cx.log(
             LogLevel::Warning,
             format_args!("Manual failover requested by replica {}.", self.nodes[sender].name),

@@ -5,6 +5,7 @@
 //! lookup is one hash of 40 bytes into a table of four bytes a name, an iteration follows a plain vector (never the hash map, whose order would not be
 //! ours), and slots are kept as ranges: a master of a large cluster owns one or two ranges, not a bitmap of 2 KiB.
 
+use super::announced::Announced;
 use super::slots::SlotSet;
 use crate::host::ConnId;
 use smallvec::SmallVec;
@@ -167,6 +168,16 @@ pub mod flag {
     pub const MIGRATE_TO: u16 = 256;
     /// A replica that will not try to take over.
     pub const NOFAILOVER: u16 = 512;
+    /// It accepts the heartbeat extensions of Redis 7.2.
+    pub(crate) const EXTENSIONS: u16 = 1 << 10;
+    /// It accepts PUBLISH with a light header.
+    pub(crate) const LIGHT_PUBLISH: u16 = 1 << 11;
+    /// It accepts MEET from a node that it knows. The same bit announces light headers for module messages.
+    pub(crate) const MULTI_MEET: u16 = 1 << 12;
+    /// A replica that has flagged its master FAIL.
+    pub(crate) const MASTER_FAILED: u16 = 1 << 13;
+    /// What Valkey copies from the header of each message.
+    pub(crate) const SELF_REPORTED: u16 = LIGHT_PUBLISH | MULTI_MEET | MASTER_FAILED;
     /// What may be believed of a third node from gossip: all but what only concerns the one who says it.
     pub const GOSSIPED: u16 = MASTER | SLAVE | PFAIL | FAIL | NOADDR | MIGRATE_TO | NOFAILOVER;
 
@@ -323,6 +334,8 @@ pub struct ClusterNode {
     pub repl_offset: i64,
     /// The connection it made to this node.
     pub inbound_link: Option<ConnId>,
+    pub(super) shard_id: Name,
+    pub(super) announced: Option<Rc<Announced>>,
 }
 
 /// Which port of a node clients are told.
@@ -369,6 +382,8 @@ impl ClusterNode {
             fail_reports: FailReports::default(),
             last_in_gossip: 0,
             position: 0,
+            shard_id: name,
+            announced: None,
         }
     }
 

@@ -138,7 +138,7 @@ impl Cluster {
     ) -> Option<String> {
         let to = |word: &str, slot: u16, idx: NodeIdx| {
             let node = &self.nodes[idx];
-            format!("{word} {slot} {}:{}", self.endpoint(config, node), node.port_for(port))
+            format!("{word} {slot} {}:{}", self.endpoint(config, node), self.client_port(node, port))
         };
         Some(match route {
             Route::Local(_) => return None,

@@ -2,13 +2,14 @@
 //! [`crate::cluster`].
 
 use super::{Handlers, bad_subcommand};
-use crate::cluster::peers::{ClientPort, ClusterNode, NodeIdx};
+use crate::cluster::peers::{ClusterNode, NodeIdx};
 use crate::cluster::slots::{SLOTS, key_slot};
 use crate::cluster::{Cluster, ClusterConfig, CommandError, Cx, EndpointType, Failover, SetSlot};
 use crate::exec::{Done, Error, Exec};
 use crate::note::Note;
 use crate::resp::reply::Reply;
 use crate::store::num;
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("cluster|addslots", |exec| add_or_del_slots(exec, false)),
@@ -31,6 +32,7 @@ pub(crate) const HANDLERS: Handlers = &[
     ("cluster|links", links),
     ("cluster|meet", meet),
     ("cluster|myid", myid),
+    ("cluster|myshardid", myshardid),
     ("cluster|nodes", |exec| {
         let port = exec.node.cluster_port_for(exec.client);
         text(exec, |cluster| cluster.nodes_text_for(port))
@@ -129,6 +131,12 @@ fn meet(exec: &mut Exec<'_>) -> Done {
 fn myid(exec: &mut Exec<'_>) -> Done {
     let name = cluster(exec)?.myself().name;
     exec.reply.bulk(name.as_bytes());
+    Ok(())
+}
+
+fn myshardid(exec: &mut Exec<'_>) -> Done {
+    let id = cluster(exec)?.myself().shard_id();
+    exec.reply.bulk(id.as_bytes());
     Ok(())
 }
 
@@ -268,26 +276,34 @@ fn reset(exec: &mut Exec<'_>) -> Done {
 }
 
 /// A node as CLUSTER SLOTS shows it: the preferred endpoint, the port, the name, and what else is known of its address.
-fn endpoint(reply: &mut Reply, config: &ClusterConfig, node: &ClusterNode, port: ClientPort) {
+fn endpoint(reply: &mut Reply, config: &ClusterConfig, node: &ClusterNode, port: u16) {
     let by_ip = config.preferred_endpoint_type == EndpointType::Ip;
     let by_hostname = config.preferred_endpoint_type == EndpointType::Hostname;
     reply.array(4);
     match config.preferred_endpoint_type {
-        EndpointType::Ip => reply.bulk_str(node.ip.as_str()),
+        EndpointType::Ip => reply.bulk_str(node.client_ip()),
         EndpointType::Hostname => reply.bulk_str(node.hostname.as_deref().unwrap_or("?")),
         EndpointType::UnknownEndpoint => reply.null(),
     }
-    reply.integer(i64::from(node.port_for(port)));
+    reply.integer(i64::from(port));
     reply.bulk(node.name.as_bytes());
     let hostname = node.hostname.as_deref().filter(|_| !by_hostname);
-    reply.map(usize::from(!by_ip) + usize::from(hostname.is_some()));
+    reply.map(usize::from(!by_ip) + usize::from(hostname.is_some()) + usize::from(node.zone().is_some()));
     if !by_ip {
         reply.bulk(b"ip");
-        reply.bulk_str(node.ip.as_str());
+        reply.bulk_str(node.client_ip());
     }
     if let Some(hostname) = hostname {
         reply.bulk(b"hostname");
         reply.bulk_str(hostname);
+    }
+    zone(reply, node);
+}
+
+fn zone(reply: &mut Reply, node: &ClusterNode) {
+    if let Some(zone) = node.zone() {
+        reply.bulk(b"availability-zone");
+        reply.bulk_str(zone);
     }
 }
 
@@ -303,7 +319,8 @@ fn slots(exec: &mut Exec<'_>) -> Done {
         exec.reply.integer(i64::from(range.first));
         exec.reply.integer(i64::from(range.last));
         for idx in range.nodes {
-            endpoint(exec.reply, config, &cluster.nodes()[idx], port);
+            let node = node_of(cluster, idx);
+            endpoint(exec.reply, config, node, cluster.client_port(node, port));
         }
     }
     Ok(())
@@ -314,10 +331,13 @@ fn shards(exec: &mut Exec<'_>) -> Done {
         return Err(DISABLED);
     };
     let shards = cluster.shards(&exec.node.cluster_facts());
+    let lists_ids = exec.node.has(Behavior::ListsShardIds);
     let reply = &mut *exec.reply;
     reply.array(shards.len());
     for shard in shards {
-        reply.map(2);
+        let id =
+            shard.nodes.first().filter(|_| lists_ids).map(|first| node_of(cluster, first.idx).shard_id());
+        reply.map(2 + usize::from(id.is_some()));
         reply.bulk(b"slots");
         reply.array(shard.slots.len() * 2);
         for (first, last) in shard.slots {
@@ -335,14 +355,15 @@ fn shards(exec: &mut Exec<'_>) -> Done {
             };
             // A port of 0 is not known yet, or there is none.
             let ports = ports.into_iter().filter(|(_, port)| *port != 0);
-            reply.map(6 + ports.clone().count() + usize::from(node.hostname.is_some()));
+            let optional = usize::from(node.hostname.is_some()) + usize::from(node.zone().is_some());
+            reply.map(6 + ports.clone().count() + optional);
             reply.bulk(b"id");
             reply.bulk(node.name.as_bytes());
             for (field, port) in ports {
                 reply.bulk_str(field);
-                reply.integer(i64::from(port));
+                reply.integer(i64::from(node.client_port_or(port, field == "tls-port")));
             }
-            for (field, value) in [("ip", node.ip.as_str()), ("endpoint", cluster.endpoint(config, node))] {
+            for (field, value) in [("ip", node.client_ip()), ("endpoint", cluster.endpoint(config, node))] {
                 reply.bulk_str(field);
                 reply.bulk_str(value);
             }
@@ -356,6 +377,11 @@ fn shards(exec: &mut Exec<'_>) -> Done {
             reply.integer(shown.offset);
             reply.bulk(b"health");
             reply.bulk_str(shown.health);
+            zone(reply, node);
+        }
+        if let Some(id) = id {
+            reply.bulk(b"id");
+            reply.bulk(id.as_bytes());
         }
     }
     Ok(())

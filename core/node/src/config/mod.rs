@@ -7,6 +7,7 @@
 //!
 //! Messages are those of redis-server 7.0.15, byte for byte: tools and people match on them.
 
+mod announced;
 mod kinds;
 mod missing;
 mod newer;
@@ -17,12 +18,13 @@ pub mod table;
 pub mod text;
 mod versioned;
 
+#[doc(hidden)]
+pub(crate) use announced::is_aux_text;
 pub use kinds::{
     AclPubsubDefault, AppendFsync, EndpointType, MaxmemoryPolicy, PropagationError, ProtectedAction,
     ReplDisklessLoad, SanitizeDump, ShutdownFlags, Slot, Supervised, TlsAuthClients, Value, Verbosity,
 };
 pub use missing::Missing;
-#[doc(hidden)]
 pub use newer::NewerConfig;
 pub use rewrite::{REWRITE_SIGNATURE, rewrite};
 pub(crate) use rewrite::{SentinelOption, rewrite_all, rewrite_sentinel, rewrite_versioned};

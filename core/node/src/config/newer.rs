@@ -1,5 +1,6 @@
 //! The directives that came after Redis 7.0 and have an effect here, as rows like those of `table.rs`.
 
+use super::announced;
 use super::kinds::*;
 use super::table::{Directive, flags, uint};
 use crate::version::Versions;
@@ -43,6 +44,21 @@ directives! {
     // Cluster membership and failover
     "For how many seconds a forgotten node is not added again."
     VALKEY_9, cluster_blacklist_ttl: u64 = 60, "cluster-blacklist-ttl", uint(0, -1);
+    "After how many milliseconds a manual failover is aborted."
+    VALKEY_9, cluster_manual_failover_timeout: i64 = 5000, "cluster-manual-failover-timeout", uint(1, i32::MAX as i64);
+    "The name that other nodes log beside this node's ID."
+    SINCE_7_2, cluster_announce_human_nodename: String = String::new(),
+        "cluster-announce-human-nodename", announced::NODENAME;
+    "The IPv4 address that clients are told instead of the one that nodes use."
+    VALKEY_9, cluster_announce_client_ipv4: String = String::new(), "cluster-announce-client-ipv4", announced::IPV4;
+    "The IPv6 address that other nodes are asked to tell their IPv6 clients."
+    VALKEY_9, cluster_announce_client_ipv6: String = String::new(), "cluster-announce-client-ipv6", announced::IPV6;
+    "The port that clients are told instead of the one that nodes use."
+    VALKEY_9, cluster_announce_client_port: u16 = 0, "cluster-announce-client-port", uint(0, 65535);
+    "The TLS port that clients are told instead of the one that nodes use."
+    VALKEY_9, cluster_announce_client_tls_port: u16 = 0, "cluster-announce-client-tls-port", uint(0, 65535);
+    "The zone that the node reports to clients."
+    VALKEY_9, availability_zone: String = String::new(), "availability-zone", announced::ZONE;
 
     // Slot migration
 

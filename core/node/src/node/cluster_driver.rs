@@ -277,6 +277,7 @@ impl Node {
         let started =
             self.with_part(|part, cx| match Cluster::start_as(part.config_source.version(), cx, text) {
                 Ok(mut machine) => {
+                    machine.configure(&part.config_source.newer);
                     if let Some(standing) = part.standing.take() {
                         machine.take_over(cx, &standing);
                     }
@@ -403,6 +404,7 @@ impl Node {
         };
         if let Some(machine) = part.machine.as_mut().filter(|_| changed) {
             machine.config_changed(&mut cx);
+            machine.configure(&part.config_source.newer);
         }
         let result = call(&mut part, &mut cx);
         self.cluster = Some(part);

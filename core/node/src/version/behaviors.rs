@@ -47,7 +47,15 @@ const VALKEY_9: Versions = Versions::VALKEY_9;
 
 behaviors! {
     "Cluster membership" {
-        GossipsForgottenNodes: SINCE_7_2, "`CLUSTER FORGET` on one node spreads to the others with their pings.";
+        GossipsForgottenNodes: SINCE_7_2, "`CLUSTER FORGET` on one node spreads to the others with their pings, and repeating it during the ban is not an error.";
+        HasShardIds: SINCE_7_2, "A master and its replicas share a shard ID, which nodes.conf stores and by which `CLUSTER SHARDS` groups nodes.";
+        ListsShardIds: VALKEY_9, "`CLUSTER SHARDS` includes each shard's ID.";
+        LeavesShardOnReset: VALKEY_9, "`CLUSTER RESET SOFT` gives the node a new shard ID, as `HARD` does.";
+        LogsNodeNames: SINCE_7_2, "The log shows a node's `cluster-announce-human-nodename` after its ID, and the steps of a failover are notices instead of warnings.";
+        LogsClusterDetails: VALKEY_9, "The log says why the cluster is down, and shows the address of a node that has no name.";
+        AnnouncesClientAddresses: VALKEY_9, "Clients are told a node's `cluster-announce-client-ipv4`, `cluster-announce-client-port` and `availability-zone`.";
+        BroadcastsRole: AFTER_7_2, "A node that gets a new master tells all nodes at once, so a failover can be reversed immediately.";
+        SendsLightHeaders: VALKEY_9, "Pub/Sub messages between nodes that both support it have a header of 16 bytes instead of 2,256.";
     }
 
     "Cluster failover" {
