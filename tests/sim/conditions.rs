@@ -81,6 +81,7 @@ fn kind(line: &str) -> String {
     let Ok(Command::Expect(expect)) = parse_line(line) else { panic!("{line}") };
     match expect.what {
         Condition::Writes { status, .. } => format!("{status:?}"),
+        Condition::Config { directive, .. } if directive == "vitrine-version" => directive,
         other => format!("{other:?}").split(' ').next().unwrap().to_owned(),
     }
 }

@@ -6,7 +6,7 @@ use vitrine_core::version::Version;
 /// Plays a scenario in which every node has this version, and asserts that all that it expects holds.
 #[track_caller]
 pub fn plays_on(version: Version, head: &str, steps: &str) -> World {
-    plays(&format!("{head}\nconf all add \"{}\"\n{steps}", version.mark()))
+    plays(&format!("version {}\n{head}\n{steps}", version.name()))
 }
 
 /// Plays the lines of a scenario, and asserts that all that they expect holds.

@@ -13,6 +13,8 @@ use crate::rng::Rng;
 use crate::sim::disk::same_file;
 use crate::sim::form::Formation;
 use crate::sim::setup::{CONF_PATH, Setup};
+use crate::sim::versions::marked;
+use crate::version::Version;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -62,7 +64,8 @@ impl Formed {
                 let Some(&host) = hosts.get(name.as_str()) else { continue };
                 let node = &setup.nodes[host];
                 let conf = text_of(images, name, CONF_PATH).unwrap_or(Cow::Borrowed(node.conf.as_str()));
-                let Ok(config) = Config::parse(&conf) else { continue };
+                let version = Version::marked_in(&conf).unwrap_or_else(|| node.version());
+                let Ok(config) = Config::parse(&marked(&conf, version)) else { continue };
                 let Ok(bus_port) = u16::try_from(config.bus_port()) else { continue };
                 if !config.cluster_enabled {
                     continue;

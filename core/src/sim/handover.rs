@@ -8,11 +8,13 @@ use super::disk::DiskSetup;
 use super::net::NetSetup;
 use super::process::Process;
 use super::setup::{CONF_PATH, NodeSetup, Setup};
+use super::versions::marked;
 use super::world::World;
-use crate::config::{Config, REWRITE_SIGNATURE, rewrite};
+use crate::config::{Config, REWRITE_SIGNATURE, rewrite_versioned};
 use crate::host::LogLevel;
 use crate::node::Node;
 use crate::persist::source::DatasetSource;
+use crate::version::Version;
 
 /// How long a node may take to read its files, in virtual microseconds: it reads a gigabyte in less.
 const LOADING_US_MAX: u64 = 600_000_000;
@@ -42,6 +44,9 @@ impl World {
             Some(node) if !node.loading() => Node::clone(node),
             _ => from_files(process, &conf, process.clock.now(self.now_us()).wall_us)?,
         };
+        // Another version may be installed for the next start.
+        let is_marked_so = Version::marked_in(&conf).unwrap_or_default() == node.version();
+        let conf = if is_marked_so { conf } else { marked(&conf, node.version()) };
         let here_ms = process.clock.now(self.now_us()).wall_ms();
         node.move_expiries(i64::try_from(wall_us / 1000).unwrap_or(i64::MAX).saturating_sub(here_ms));
         Ok(Handover { node, conf })
@@ -77,6 +82,11 @@ fn from_files(process: &Process, conf: &str, wall_us: u64) -> Result<Node, Strin
 }
 
 impl Handover {
+    /// The version that wrote its files. [`Handover::redis_conf`] has its mark.
+    pub fn version(&self) -> Version {
+        self.node.version()
+    }
+
     /// The configuration in force.
     pub fn config(&self) -> &Config {
         self.node.config()
@@ -99,7 +109,8 @@ impl Handover {
 
     /// redis.conf as CONFIG REWRITE would leave it. Of the users, only those are named whom the rest of it does not imply.
     pub fn redis_conf(&self) -> String {
-        let text = rewrite(&self.conf, self.config(), &self.node.explicit_user_lines());
+        let text =
+            rewrite_versioned(&self.conf, self.node.versioned_config(), &self.node.explicit_user_lines());
         text.trim_end().trim_end_matches(REWRITE_SIGNATURE).to_owned() + "\n"
     }
 

@@ -64,6 +64,7 @@ pub mod timeline;
 pub mod trace;
 mod turn;
 pub mod users;
+pub mod versions;
 pub mod view;
 mod watch;
 mod weight;

@@ -10,6 +10,7 @@ use crate::sim::fault::active::Restart;
 use crate::sim::program::{ProgramKind, Running};
 use crate::sim::setup::{NodeSetup, Setup};
 use crate::sim::trace::Life;
+use crate::version::Version;
 use serde::Serialize;
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
@@ -49,6 +50,10 @@ pub(crate) struct Process {
     pub starts: u32,
     pub pid: u32,
     pub kind: ProgramKind,
+    /// The version of its next start. `None` is the default version, while its configuration has never had a mark.
+    pub installed: Option<Version>,
+    /// The versions that it was started as, each once.
+    pub started_as: Vec<Version>,
     /// `None` while there is no process, and during its turn.
     pub program: Option<Running>,
     /// The node id that it last had in its cluster.
@@ -102,6 +107,8 @@ impl Process {
             starts: 0,
             pid: 0,
             kind: node.program(),
+            installed: Version::marked_in(&node.conf),
+            started_as: Vec::new(),
             program: None,
             last_id: None,
             turn_causes: Vec::new(),

@@ -28,6 +28,7 @@ use crate::sim::recorder::Recording;
 use crate::sim::scenario::line_of;
 use crate::sim::setup::{CONF_PATH, Setup};
 use crate::sim::trace::{self, Life, Tag, Trace, TraceFilter, TraceKind};
+use crate::sim::versions::MarkChange;
 use crate::sim::view::{Tape, TapeKind};
 use crate::sim::watch::Watch;
 use std::collections::BTreeMap;
@@ -208,6 +209,7 @@ impl World {
             if let Some((path, text)) = formed.as_ref().and_then(|formed| formed.nodes_conf(index)) {
                 disk.preload(path, text.as_bytes());
             }
+            process.keep_version(MarkChange::Chosen);
             world.procs.push(process);
         }
         world.origin = Rc::new(Origin { setup: setup.clone(), disks: first_disks });
@@ -469,6 +471,11 @@ impl World {
         self.net.set_power(&mut self.s, index, true);
         self.next_pid += 1;
         let process = &mut self.procs[index as usize];
+        // A CONFIG REWRITE that was in progress during an upgrade has written the old mark.
+        process.keep_version(MarkChange::Incidental);
+        if !process.started_as.contains(&process.version()) {
+            process.started_as.push(process.version());
+        }
         let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();
         let conf_text = String::from_utf8_lossy(&conf).into_owned();
         process.starts += 1;

@@ -52,7 +52,7 @@ export abstract class Lines {
   }
 
   /**
-   * - `restart NODE [conf CONF] [empty-disk]`: Sends SIGTERM, then starts the process again: with another redis.conf, or on an empty disk. Example: `restart A1 empty-disk`
+   * - `restart NODE [as redis-7.0|redis-7.2|redis-8|valkey-9] [conf CONF] [empty-disk]`: Sends SIGTERM, then starts the process again: as another version, with another redis.conf, or on an empty disk. Example: `restart A1 empty-disk`
    */
   restart(...words: Words): Promise<string> {
     return this.line(["restart", ...words].join(" "));

@@ -26,8 +26,10 @@ pub use kinds::{
 };
 pub use missing::Missing;
 pub use newer::NewerConfig;
+#[doc(hidden)]
+pub use rewrite::rewrite_versioned;
 pub use rewrite::{REWRITE_SIGNATURE, rewrite};
-pub(crate) use rewrite::{SentinelOption, rewrite_all, rewrite_sentinel, rewrite_versioned};
+pub(crate) use rewrite::{SentinelOption, rewrite_all, rewrite_sentinel};
 pub use set::{Applied, SetContext, SetError, get, set};
 pub use special::{BufferLimits, ReplicaOf, SavePoint, notify};
 pub use table::{Config, Directive, Kind, Unit, directives, directives_of, lookup, lookup_in};

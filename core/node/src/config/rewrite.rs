@@ -122,7 +122,7 @@ pub fn rewrite(old: &str, config: &Config, users: &[String]) -> String {
 }
 
 /// As [`rewrite`], with the directives and defaults of any version.
-pub(crate) fn rewrite_versioned(old: &str, config: &VersionedConfig, users: &[String]) -> String {
+pub fn rewrite_versioned(old: &str, config: &VersionedConfig, users: &[String]) -> String {
     rewritten(RewrittenFile::read(old, config.version(), false), config, users)
 }
 

@@ -285,6 +285,11 @@ impl World {
     /// A supervisor restarts a node.
     pub(crate) fn begin_restart(&mut self, index: u32, conf: Option<String>, empty_disk: bool) {
         self.forget_downtime(&self.procs[index as usize].name.clone());
+        // As with a package manager, the upgrade stays even if the restart is interrupted.
+        if let Some(version) = conf.as_deref().and_then(crate::version::Version::marked_in) {
+            self.install(index, version);
+        }
+        let conf = crate::sim::versions::own_conf(conf.as_deref()).map(str::to_owned);
         let running = self.procs[index as usize].life.has_process();
         let kill_at_us = running.then(|| self.s.now_us + STOP_TIMEOUT_US);
         self.procs[index as usize].restart = Some(Restart { conf, empty_disk, kill_at_us });

@@ -6,6 +6,7 @@ use crate::sim::fault::{ANY_HOST, Action, Fault, LATENCY_US_MAX, Link, Scope, Ta
 use crate::sim::files::check_path;
 use crate::sim::scenario::{Names, show_name};
 use crate::sim::trace::Life;
+use crate::sim::versions::last_mark;
 use crate::sim::world::World;
 use crate::sim::zones::check_zone_name;
 
@@ -182,9 +183,11 @@ impl World {
                 }
                 Some(index)
             }
-            A::Restart { node, .. } | A::WriteConf { node, .. } | A::SyncDisk { node } => {
+            A::Restart { node, conf, .. } => {
+                conf.as_deref().and_then(last_mark).transpose()?;
                 Some(self.node_named(node)?)
             }
+            A::WriteConf { node, .. } | A::SyncDisk { node } => Some(self.node_named(node)?),
             A::CopyFile { node, path, to, .. } => {
                 let index = self.node_named(node)?;
                 if self.procs[index as usize].disk.read_file(path).is_none() {

@@ -77,7 +77,7 @@ pub enum Action {
     /// redis.conf or on an empty disk if wanted. A process that is not there is started.
     Restart {
         node: String,
-        /// The text of the redis.conf from then on: an upgrade.
+        /// The text of the redis.conf from then on. If it is only a [mark](crate::version::Version::mark), the file stays and the version changes.
         #[serde(default)]
         conf: Option<String>,
         /// Everything but the redis.conf is gone from the disk when it starts.

@@ -190,6 +190,7 @@ impl<'a> Inquiry<'a> {
             End::Removed => "was removed".into(),
             End::Flipped => "had bits flipped on its disk".into(),
             End::Conf => "got a redis.conf that reads other files".into(),
+            End::Installed(version) => format!("was changed to {version}, which does not load its files"),
         }
     }
 
@@ -349,9 +350,14 @@ impl<'a> Inquiry<'a> {
             match (&ended.how, ended.reads, since(trouble.write_failed), since(trouble.fsync_failed)) {
                 (End::Wiped, ..) => (K::WipedDisk, "its disk was wiped".into()),
                 (End::Removed, ..) => (K::WipedDisk, "it was removed with its disk".into()),
-                (End::Copied { .. } | End::Uploaded { .. } | End::Deleted { .. } | End::Conf, ..) => {
-                    (K::OtherFiles, format!("it {}", self.words(&ended.how)))
-                }
+                (
+                    End::Copied { .. }
+                    | End::Uploaded { .. }
+                    | End::Deleted { .. }
+                    | End::Conf
+                    | End::Installed(_),
+                    ..,
+                ) => (K::OtherFiles, format!("it {}", self.words(&ended.how))),
                 (End::Flipped, ..) => (K::DamagedFile, "bits flipped on its disk".into()),
                 (End::Power(_), .., Some(error)) => (
                     K::FailedFsync,

@@ -40,6 +40,8 @@ pub(crate) enum End {
     Flipped,
     /// Somebody wrote a redis.conf that reads other files.
     Conf,
+    /// Another version was installed, which reads the files differently.
+    Installed(crate::version::Version),
 }
 
 impl End {

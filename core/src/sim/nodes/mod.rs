@@ -19,8 +19,10 @@ use crate::sim::program::ProgramKind;
 use crate::sim::scenario::CONF_LEN_MAX;
 use crate::sim::setup::{CONF_PATH, NODES_MAX, NodeSetup, Setup, is_shared};
 use crate::sim::trace::Life;
+use crate::sim::versions::{last_mark, marked, own_conf};
 use crate::sim::world::World;
 use crate::sim::zones::check_zone_name;
+use crate::version::Version;
 use core::net::Ipv4Addr;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -111,7 +113,7 @@ impl World {
 
     /// The node whose configuration a new one copies; none if it has its own.
     fn model_of(&self, new: &NewNode) -> Result<Option<u32>, String> {
-        match (&new.like, &new.conf) {
+        match (&new.like, own_conf(new.conf.as_deref())) {
             (Some(like), _) => self.node_named(like).map(Some),
             (None, Some(_)) => Ok(None),
             (None, None) => {
@@ -139,6 +141,11 @@ impl World {
         });
         if let Some(own) = &new.conf {
             conf.push_str(own);
+            match last_mark(&conf) {
+                Some(Ok(version)) => conf = marked(&conf, version),
+                None if model.is_none() => conf = self.on_usual_version(conf),
+                _ => {}
+            }
             if !conf.is_empty() && !conf.ends_with('\n') {
                 conf.push('\n');
             }
@@ -147,6 +154,16 @@ impl World {
             }
         }
         conf
+    }
+
+    /// Gives a configuration without a mark the version of the first node that runs the same program, or else of the first node.
+    fn on_usual_version(&self, conf: String) -> String {
+        let alike = self.present().find(|(_, process)| process.kind == ProgramKind::of_conf(&conf));
+        let usual = alike.or(self.present().next()).and_then(|(_, process)| process.installed);
+        usual
+            .filter(|&version| version != Version::default())
+            .map(|version| marked(&conf, version))
+            .unwrap_or(conf)
     }
 
     /// The port that all nodes of a kind have, each on its own machine; otherwise the one after the highest.
@@ -232,7 +249,7 @@ impl World {
     fn take_place(&mut self, index: u32, node: &NodeSetup, port: u16) -> u32 {
         self.move_host(index, (node.ip.clone(), port));
         let process = &mut self.procs[index as usize];
-        (process.removed, process.last_id) = (false, None);
+        (process.removed, process.last_id, process.installed) = (false, None, None);
         self.watch.ledger.iter_mut().for_each(|ledger| ledger.replace_node(index));
         Rc::make_mut(&mut self.setup).nodes[index as usize] = node.clone();
         index

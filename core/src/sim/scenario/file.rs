@@ -3,6 +3,7 @@
 use super::carried::Carried;
 use super::error::{ScenarioError, nearest, shown};
 use super::head::{self, Building, Head};
+use super::versions::chosen_by;
 use super::{
     Command, EVERY_US_MIN, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, VERSION, When,
     YEAR_US, parse,
@@ -233,7 +234,9 @@ impl Reader<'_> {
                 self.begin_with(what).map_err(refuse)?;
             }
             Command::Head(head) if is_of_head => {
-                if let Head::Conf { .. } = head {
+                // `version` for all nodes may come before them.
+                let is_for_later_nodes = chosen_by(&head).is_some_and(|(_, nodes)| nodes.is_empty());
+                if matches!(head, Head::Conf { .. }) && !is_for_later_nodes {
                     self.building.need_nodes();
                     self.know_nodes(source, &args.nodes)?;
                 }

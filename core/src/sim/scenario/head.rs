@@ -6,6 +6,7 @@ use super::args::Args;
 use super::error::shown;
 use super::file::TITLE_LEN_MAX;
 use super::grammar::{self, Group, Kind, Part, Verb, render};
+use super::versions::{self, Choices};
 use super::{Command, TIME_US_MAX, WALL_US_MAX, When};
 use crate::config::SENTINEL_PORT;
 use crate::cost::CpuCosts;
@@ -15,6 +16,7 @@ use crate::sim::form::{Formation, Shard};
 use crate::sim::net::NetSetup;
 use crate::sim::sentinels::{CONF_MARK, Monitor, SENTINELS_MAX, default_ip};
 use crate::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup, is_shared};
+use crate::sim::versions::last_mark;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -288,6 +290,10 @@ pub(crate) static ROWS: &[Verb] = &[
 /// The row and the arguments of a line of the head.
 pub(crate) fn line_of_head(head: &Head) -> (&'static str, Args) {
     let args = Args::new();
+    if let Some((version, nodes)) = versions::chosen_by(head) {
+        let args = if nodes.is_empty() { args } else { args.names("NODE", &nodes) };
+        return ("version", args.text("version", version.name()));
+    }
     match head {
         Head::Version { version } => ("vitrine", args.num("VERSION", *version)),
         Head::Engine { hash } => ("engine", args.num("HASH", *hash)),
@@ -395,6 +401,7 @@ pub(crate) struct Building {
     taken: BTreeSet<String>,
     /// The first node that has the address of another, and its line. Later lines decide whether it may: they can add Sentinels, or make a cluster.
     sharing: Option<(u32, String)>,
+    versions: Choices,
 }
 
 impl Default for Building {
@@ -409,6 +416,7 @@ impl Default for Building {
             names: BTreeSet::new(),
             taken: BTreeSet::new(),
             sharing: None,
+            versions: Choices::default(),
         }
     }
 }
@@ -452,6 +460,7 @@ impl Building {
     /// A line, and why it cannot be so.
     pub fn finish(&mut self) -> Result<(), (u32, String)> {
         self.need_nodes();
+        self.versions.apply(&mut self.setup);
         if let Some((line, name)) = self.sharing.take().filter(|_| !self.setup.may_share("")) {
             return Err((line, same_as(&name)));
         }
@@ -492,6 +501,10 @@ impl Building {
     /// # Errors
     /// Why it cannot be so.
     pub fn apply(&mut self, head: Head, line: u32) -> Result<(), String> {
+        if let Some((version, nodes)) = versions::chosen_by(&head) {
+            self.versions.choose(version, nodes);
+            return Ok(());
+        }
         match head {
             Head::Version { .. } => return Err("the version must appear only once, in the first line".into()),
             Head::Engine { hash } => self.engine = Some(hash),
@@ -589,9 +602,11 @@ impl Building {
         self.need_nodes();
         let nodes = &mut self.setup.nodes;
         let mut total: usize = nodes.iter().map(|n| n.conf.len()).sum();
+        let has_mark = last_mark(text).is_some();
         for at in
             nodes.iter_mut().filter(|n| node.map_or_else(|| n.program().holds_data(), |name| name == n.name))
         {
+            self.versions.before_conf(at, add, has_mark);
             if !add {
                 // A Sentinel stays one.
                 let is_marked = at.conf.starts_with(CONF_MARK) && !text.starts_with("#!");
@@ -629,6 +644,8 @@ impl Building {
         names.into_iter().try_for_each(|name| self.add_node(name, None, None, line))?;
         let sentinels: Vec<_> =
             self.setup.nodes.drain(first..).map(|node| (node.name, (node.ip, SENTINEL_PORT))).collect();
+        // The servers' configurations are read next, and may have directives of their versions.
+        self.versions.apply(&mut self.setup);
         self.setup.add_sentinels(&monitor, &sentinels)
     }
 
@@ -737,6 +754,7 @@ fn usual_cluster(setup: &Setup) -> Option<(Head, Setup)> {
 
 /// Writes a setup as lines that give it back exactly.
 pub(crate) fn print(setup: &Setup, out: &mut String) {
+    let (setup, version_lines) = &versions::extract(setup);
     let Setup { seed, wall_us, start_us, nodes, net, disk, cpu, formation } = setup;
     line(out, &Head::Seed { seed: *seed });
     if *wall_us != WALL_US {
@@ -762,6 +780,7 @@ pub(crate) fn print(setup: &Setup, out: &mut String) {
             ((0..nodes.len()).map(default_conf).collect(), formation.as_ref())
         }
     };
+    version_lines.iter().for_each(|head| line(out, head));
     print_confs(nodes, &bases, out);
     for shard in shards.iter().flat_map(|f| &f.shards) {
         line(out, &Head::Shard { nodes: shard.nodes.clone(), slots: Some(shard.slots) });

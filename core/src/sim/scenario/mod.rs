@@ -26,12 +26,14 @@ mod lex;
 mod link;
 mod matcher;
 mod nodes;
+mod other_version;
 pub(crate) mod parts;
 mod play;
 pub mod table;
 pub mod tool;
 mod units;
 mod verbs;
+mod versions;
 mod workload;
 
 #[cfg(test)]
@@ -360,6 +362,7 @@ fn fits(verb: &Verb, live: bool) -> bool {
 /// What a line that is refused live was to be, and what to do instead.
 fn files_alone(verb: &Verb) -> String {
     let instead = match (verb.group, verb.name) {
+        (_, "version") => "use `restart A1 as valkey-9` to change the version of a node",
         (Group::Head, _) => "put it in a scenario file and open that under Free play",
         (_, "every") => "use `workload` to repeat commands, or put it in a scenario file",
         _ => "use `run for 5s` or `run until 60s` first",

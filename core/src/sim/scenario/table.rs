@@ -2,7 +2,7 @@
 
 use super::grammar::{Group, Kind, Part, Verb};
 use super::tool::Tool;
-use super::{carried, code, expect, head, nodes, verbs, workload};
+use super::{carried, code, expect, head, nodes, verbs, versions, workload};
 use crate::sim::fault::DECLARED;
 
 /// The words that stand for themselves where a list of groups is written.
@@ -29,11 +29,13 @@ const NEWER_WORDS: &[&str] = &[
     "text",
     "packed",
     "user",
+    "version",
 ];
 
 /// Whether a word came after a release.
 pub(super) fn is_newer(word: &str) -> bool {
-    NEWER_WORDS.iter().any(|newer| newer.eq_ignore_ascii_case(word))
+    let versions = versions::NAMES.iter().map(|(name, _)| name);
+    NEWER_WORDS.iter().chain(versions).any(|newer| newer.eq_ignore_ascii_case(word))
 }
 
 /// All rows, in the order of the reference.
@@ -49,6 +51,7 @@ pub fn rows() -> impl Iterator<Item = &'static Verb> {
         .chain(workload::ROWS)
         .chain(code::ROWS)
         .chain(conditions)
+        .chain(versions::ROWS)
 }
 
 /// The row with a key.

@@ -6,7 +6,7 @@ use super::args::Args;
 use super::grammar::{self, Group, Kind, Part, Verb};
 use super::parts::*;
 use super::tool::{Ask, Fit, IN_FILE, WAY, WORDS, ask, choose, tool};
-use super::{Command, TimeCommand, Whom};
+use super::{Command, TimeCommand, Whom, versions};
 use crate::sim::fault::{Action, Scope, Target};
 use crate::sim::slot_move::Login;
 use crate::sim::trace::{Channel, TraceClass};
@@ -136,16 +136,18 @@ pub(crate) static ROWS: &[Verb] = &[
         "Restores power to the host if needed, and starts the process.",
         "start A1", |a| act(Action::Start { node: node(a) }))
         .tools(&[tool("Start", "i-play").fits(Fit::Down)]),
-    row(G::Process, "restart", "restart", &[NODE, Opt(&[Word("conf"), Arg("CONF", Kind::Block)]), Opt(&[Word("empty-disk")])],
-        "Sends SIGTERM, then starts the process again: with another redis.conf, or on an empty disk.",
+    row(G::Process, "restart", "restart", &[NODE, versions::AS, Opt(&[Word("conf"), Arg("CONF", Kind::Block)]), Opt(&[Word("empty-disk")])],
+        "Sends SIGTERM, then starts the process again: as another version, with another redis.conf, or on an empty disk.",
         "restart A1 empty-disk", |a| act(Action::Restart {
-            node: node(a), conf: a.maybe_text("CONF"), empty_disk: a.has("empty-disk"),
+            node: node(a), conf: versions::conf_in(a), empty_disk: a.has("empty-disk"),
         }))
         .tools(&[
             tool("Restart", "i-restart").fits(Fit::There).shown().help("Sends SIGTERM, then starts the process again."),
             tool("Restart on an empty disk", "i-empty").given(&[(WORDS, "empty-disk")])
                 .help("Stops the process, deletes everything except its redis.conf, and starts it again."),
             tool("Restart with another redis.conf", "i-conf").asks(&[CONF]).help("Restarts the process with this redis.conf."),
+            tool("Restart as another version", "i-restart").asks(&[choose("version", "Version", versions::NAMES)])
+                .help("Restarts the process as this version. It keeps its files and its redis.conf."),
         ]),
     row(G::Process, "blackout", "blackout", &[Part::Opt(&[Arg("NODE", Kind::NamesTill(&["for"]))]), FOR],
         "These hosts lose power at the same time, as with `crash` for each. Without names, all nodes do.",
@@ -317,7 +319,7 @@ pub(crate) fn line_of_action(action: &Action) -> (&'static str, Args) {
         X::Start { node } => ("start", with_node(node)),
         X::Resume { node } => ("resume", with_node(node)),
         X::Restart { node, conf, empty_disk } => {
-            ("restart", with_node(node).opt_text("CONF", conf.as_ref()).flag("empty-disk", *empty_disk))
+            ("restart", versions::with_conf(with_node(node), conf.as_deref()).flag("empty-disk", *empty_disk))
         }
         X::WipeDisk { node } => ("wipe", with_node(node)),
         X::Readdress { node, ip } => ("readdress", with_node(node).text("IP", ip)),

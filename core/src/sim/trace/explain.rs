@@ -26,7 +26,10 @@ pub fn action_words(action: &Action) -> String {
         },
         A::Start { node } => format!("{node} is started"),
         A::Resume { node } => format!("{node} is resumed"),
-        A::Restart { node, .. } => format!("{node} is restarted"),
+        A::Restart { node, .. } => match action.version() {
+            Some(version) => format!("{node} is restarted as {version}"),
+            None => format!("{node} is restarted"),
+        },
         A::WipeDisk { node } => format!("{node}'s disk is wiped"),
         A::Readdress { node, ip } => format!("{node} gets the address {ip}"),
         A::WriteConf { node, .. } => format!("{node} gets another redis.conf"),

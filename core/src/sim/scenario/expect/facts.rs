@@ -103,10 +103,15 @@ pub(super) fn known_to(world: &World, node: &str) -> Result<u64, String> {
     Ok(knows.count() as u64)
 }
 
-/// A directive, as CONFIG GET gives it.
+/// A directive, as CONFIG GET gives it, or the version of a process.
 pub(super) fn directive(world: &World, node: &str, name: &str) -> Result<String, String> {
+    if name == crate::sim::scenario::versions::DIRECTIVE {
+        let process = process(world, node)?;
+        found(process.life.has_process(), || format!("{node} is not running"))?;
+        return Ok(process.version().name().to_owned());
+    }
     let running = self::node(world, node)?;
-    let found = crate::config::get(running.config(), &[name.as_bytes()]);
+    let found = running.versioned_config().get(&[name.as_bytes()]);
     let (_, value) = found.first().ok_or_else(|| format!("there is no directive `{name}`"))?;
     Ok(String::from_utf8_lossy(value).into_owned())
 }

@@ -17,7 +17,7 @@ pub use kinds::Condition;
 pub(crate) use kinds::ROWS;
 
 use super::args::Args;
-use super::{Console, Whom};
+use super::{Console, Whom, versions};
 use crate::sim::terminal::Answer;
 use crate::sim::world::World;
 use declare::Look;
@@ -42,7 +42,12 @@ pub struct Expect {
 /// The row and the arguments of an expectation.
 pub(crate) fn line_of_expect(expect: &Expect) -> (&'static str, Args) {
     let Expect { what, within_us, for_us } = expect;
-    let (key, args) = what.line();
+    let (key, args) = match versions::expected(what) {
+        Some((node, version)) => {
+            ("expect-version", Args::new().text("NODE", node).text("version", version.name()))
+        }
+        None => what.line(),
+    };
     (key, args.opt_num("WITHIN", *within_us).opt_num("TIME", *for_us))
 }
 
