@@ -44,6 +44,7 @@ impl Node {
         match self.clients.get_mut(&id) {
             Some(client) if client.multi.is_none() => {
                 client.multi = Some(Box::new(Multi::default()));
+                client.extras.queued_db = None;
                 true
             }
             _ => false,

@@ -29,7 +29,11 @@ pub enum Invocation {
 
 /// Reads the command line; the first argument is the program's name.
 pub fn parse_args(args: &[String]) -> Invocation {
-    let mut rest = args.get(1..).unwrap_or(&[]);
+    let (others, version) = match without_compatibility(args.get(1..).unwrap_or(&[])) {
+        Ok(split) => split,
+        Err(why) => return Invocation::Refused(format!("--compatibility: {why}.\n")),
+    };
+    let mut rest = &others[..];
     match rest.first().map(String::as_str) {
         Some("-v" | "--version") => return Invocation::Version,
         Some("-h" | "--help") => return Invocation::Usage,
@@ -46,11 +50,6 @@ pub fn parse_args(args: &[String]) -> Invocation {
         _ => {}
     }
     let bare = rest.is_empty();
-    let (others, version) = match without_compatibility(rest) {
-        Ok(split) => split,
-        Err(why) => return Invocation::Refused(format!("--compatibility: {why}.\n")),
-    };
-    rest = &others;
     let mut file = None;
     if let Some(first) = rest.first()
         && !first.starts_with('-')
@@ -95,6 +94,11 @@ pub fn parse_args(args: &[String]) -> Invocation {
         options.push_str(&version.mark());
     }
     Invocation::Serve { file, stdin, options, bare }
+}
+
+/// The version that `--compatibility` names.
+pub fn compatibility(args: &[String]) -> Option<Version> {
+    without_compatibility(args).ok()?.1
 }
 
 /// Takes out `--compatibility NAME`, which is no directive and so may also stand before the file.

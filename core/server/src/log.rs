@@ -6,7 +6,7 @@ use std::fs::OpenOptions;
 use std::io::Write;
 use std::path::PathBuf;
 use std::rc::Rc;
-use vitrine_node::config::Verbosity;
+use vitrine_node::config::{Verbosity, VersionedConfig};
 use vitrine_node::host::LogLevel;
 
 fn least(verbosity: Verbosity) -> LogLevel {
@@ -23,20 +23,20 @@ fn least(verbosity: Verbosity) -> LogLevel {
 pub struct Log {
     /// The log file; `None` for standard output.
     file: Option<PathBuf>,
-    /// Lines less serious than this are left out. This and `role` are the same for all clones.
-    least: Rc<Cell<LogLevel>>,
+    /// Lines less serious than this are left out; all are if it is `None`. This and `role` are the same for all clones.
+    least: Rc<Cell<Option<LogLevel>>>,
     /// The letter beside the process id: `M`aster, `S`lave (replica), `C`hild, which start-up lines have, or `X` for a Sentinel.
     role: Rc<Cell<char>>,
 }
 
 impl Log {
     pub fn new(file: Option<PathBuf>, verbosity: Verbosity) -> Log {
-        Log { file, least: Rc::new(Cell::new(least(verbosity))), role: Rc::new(Cell::new('C')) }
+        Log { file, least: Rc::new(Cell::new(Some(least(verbosity)))), role: Rc::new(Cell::new('C')) }
     }
 
     /// Takes over `loglevel`.
-    pub fn set_least(&self, verbosity: Verbosity) {
-        self.least.set(least(verbosity));
+    pub fn follow(&self, config: &VersionedConfig) {
+        self.least.set((!config.logs_nothing()).then(|| least(config.loglevel)));
     }
 
     /// The node became a master or a replica.
@@ -53,7 +53,7 @@ impl Log {
 
     /// A line, if it is serious enough.
     pub fn line(&self, level: LogLevel, text: &str) {
-        if level < self.least.get() {
+        if self.least.get().is_none_or(|least| level < least) {
             return;
         }
         let time: DateTime<Local> = Local::now();

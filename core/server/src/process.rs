@@ -1,16 +1,17 @@
 //! The program around the server: what redis-server's `main` does before and after its event loop (server.c 7.0.15).
 
 use crate::allocator;
-use crate::args::{Invocation, parse_args};
-use crate::conf::{Settings, load_sentinel_settings, load_settings, strerror};
+use crate::args::{Invocation, compatibility, parse_args};
+use crate::conf::{Settings, load_sentinel_settings, load_settings, read_text, strerror};
 use crate::log::Log;
 use crate::sentinel;
 use crate::server::Server;
 use crate::system;
 use std::io::{IsTerminal, Read};
 use std::path::PathBuf;
-use vitrine_node::config::{Config, ConfigError, REDIS_VERSION, Verbosity};
+use vitrine_node::config::{Config, ConfigError, Verbosity, VersionedConfig};
 use vitrine_node::host::LogLevel;
+use vitrine_node::version::{Behavior, Version};
 
 const USAGE: &str = "Usage: ./redis-server [/path/to/redis.conf] [options] [-]
        ./redis-server - (read config from stdin)
@@ -28,6 +29,9 @@ Examples:
 
 Sentinel mode:
        ./redis-server /etc/sentinel.conf --sentinel
+
+Another version (redis-7.0, redis-7.2, redis-8 or valkey-9; the default is redis-7.0):
+       ./redis-server /etc/valkey/valkey.conf --compatibility valkey-9
 ";
 
 /// Runs the program with its arguments (the first is its name); gives the exit code.
@@ -46,8 +50,11 @@ pub fn run_command_line(mut args: Vec<String>) -> i32 {
 fn run(args: &[String], output: Option<PathBuf>) -> i32 {
     let (file, stdin, options, bare) = match parse_args(args) {
         Invocation::Version => {
+            let version = compatibility(args).unwrap_or_default();
             println!(
-                "Redis server v={REDIS_VERSION} sha=00000000:0 malloc={} bits={} build=0",
+                "{} server v={} sha=00000000:0 malloc={} bits={} build=0",
+                version.product(),
+                version.release(),
                 allocator::NAME,
                 usize::BITS
             );
@@ -78,12 +85,15 @@ fn run(args: &[String], output: Option<PathBuf>) -> i32 {
     let mut settings = match loaded {
         Ok(settings) => settings,
         Err(error) => {
-            refuse(&error, output);
+            let text = file.and_then(|file| read_text(&start.join(file)).ok()).unwrap_or_default();
+            let texts =
+                [&String::from_utf8_lossy(&text), stdin_text.as_deref().unwrap_or_default(), &options];
+            refuse(&error, &texts.join("\n"), output);
             return 1;
         }
     };
     if is_sentinel && let Err(error) = sentinel::check(&settings) {
-        refuse(&error, output);
+        refuse(&error, &settings.conf_text, output);
         return 1;
     }
     if settings.config.daemonize
@@ -103,13 +113,14 @@ fn read_stdin() -> String {
     String::from_utf8_lossy(&system::to_utf8(bytes)).into_owned()
 }
 
-fn refuse(error: &ConfigError, output: Option<PathBuf>) {
+fn refuse(error: &ConfigError, conf_text: &str, output: Option<PathBuf>) {
+    let text = error.printed_by(Version::marked_in(conf_text).unwrap_or_default());
     if error.unreadable {
         Log::new(output, Verbosity::Notice).line(LogLevel::Warning, &error.reason);
     } else if output.is_some() {
-        Log::new(output, Verbosity::Notice).write(&error.to_string());
+        Log::new(output, Verbosity::Notice).write(&text);
     } else {
-        eprint!("{error}");
+        eprint!("{text}");
     }
 }
 
@@ -121,25 +132,13 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
     if config.sentinel.is_some() {
         log.set_sentinel();
     }
-    log.line(LogLevel::Warning, "oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo");
-    log.line(
-        LogLevel::Warning,
-        &format!(
-            "Redis version={REDIS_VERSION}, bits={}, commit=00000000, modified=0, pid={pid}, just started",
-            usize::BITS
-        ),
-    );
-    log.line(
-        LogLevel::Warning,
-        &if bare {
-            format!(
-                "Warning: no config file specified, using the default config. In order to specify a config file use \
-                 {program} /path/to/redis.conf"
-            )
-        } else {
-            "Configuration loaded".to_string()
-        },
-    );
+    let parse =
+        if config.sentinel.is_some() { VersionedConfig::parse_sentinel } else { VersionedConfig::parse };
+    // If the text does not parse, the node reports that when it starts.
+    let version = parse(&settings.conf_text)
+        .inspect(|config| log.follow(config))
+        .map_or_else(|_| Version::default(), |config| config.version());
+    log_start(&log, version, bare.then_some(program));
     log.set_role(config.replicaof.is_some());
     if !system::raise_file_limit(settings, &log) {
         return 1;
@@ -161,9 +160,9 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
         // Redis goes on without it, too.
         let _ = std::fs::write(path, format!("{pid}\n"));
     }
-    show_logo(&config, &log, pid);
+    show_logo(&config, version, &log, pid);
     if config.sentinel.is_none() {
-        log.line(LogLevel::Warning, "Server initialized");
+        log.line(start_level(version), "Server initialized");
     }
     let code = server.run();
     // The process ends now. Freeing millions of keys one by one would only keep the next one waiting for the port.
@@ -174,14 +173,44 @@ fn serve(settings: &mut Settings, program: &str, bare: bool, output: Option<Path
     code
 }
 
+fn start_level(version: Version) -> LogLevel {
+    if version.has(Behavior::LogsStartAsNotice) { LogLevel::Notice } else { LogLevel::Warning }
+}
+
+/// The first lines of the log. `bare` is the program's name if it was started without arguments.
+fn log_start(log: &Log, version: Version, bare: Option<&str>) {
+    let (level, product, release) = (start_level(version), version.product(), version.release());
+    let (bits, pid) = (usize::BITS, std::process::id());
+    log.line(level, &format!("oO0OoO0OoO0Oo {product} is starting oO0OoO0OoO0Oo"));
+    log.line(
+        level,
+        &format!(
+            "{product} version={release}, bits={bits}, commit=00000000, modified=0, pid={pid}, just started"
+        ),
+    );
+    match bare {
+        Some(program) => log.line(
+            LogLevel::Warning,
+            &format!(
+                "Warning: no config file specified, using the default config. In order to specify a config file use \
+                 {program} /path/to/{}.conf",
+                product.to_ascii_lowercase()
+            ),
+        ),
+        None => log.line(level, "Configuration loaded"),
+    }
+}
+
 /// The lines that a terminal is greeted with; Redis's test suite reads the process id here.
-fn show_logo(config: &Config, log: &Log, pid: u32) {
+fn show_logo(config: &Config, version: Version, log: &Log, pid: u32) {
     let mode = config.mode();
     let port = if config.port != 0 { config.port } else { config.tls_port };
     if config.always_show_logo || (config.logfile.is_empty() && std::io::stdout().is_terminal()) {
         log.write(&format!(
-            "\n   Vitrine, as Redis {REDIS_VERSION} (00000000/0) {} bit\n\n   Running in {mode} mode\n   Port: {port}\n   \
+            "\n   Vitrine, as {} {} (00000000/0) {} bit\n\n   Running in {mode} mode\n   Port: {port}\n   \
              PID: {pid}\n\n",
+            version.product(),
+            version.release(),
             usize::BITS
         ));
     } else {

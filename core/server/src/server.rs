@@ -644,8 +644,8 @@ impl Server {
             }
             Output::Log { level, text } => {
                 // CONFIG SET may have changed it.
-                self.log.set_least(self.node.config().loglevel);
-                self.log.line(level, &text);
+                self.log.follow(self.node.versioned_config());
+                self.log.line(level, &self.node.versioned_config().own_log_line(&text));
             }
             Output::Event(NodeEvent::Role { replica, .. }) => self.log.set_role(replica),
             Output::Event(NodeEvent::Ready { .. }) => supervise::ready(self.node.config(), &self.log),

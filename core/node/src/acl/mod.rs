@@ -1,10 +1,12 @@
 //! Who may do what (acl.c 7.0.15): users, their passwords and rules, and a log of what was denied.
 
+mod databases;
 mod rules;
 mod selector;
 
-use crate::config::VersionedConfig;
-use crate::config::password_hash;
+use crate::config::{VersionedConfig, password_hash};
+use crate::version::Version;
+pub(crate) use databases::Selected;
 pub(crate) use rules::{RuleError, User, has_spaces, merge_selectors};
 pub(crate) use selector::{Denied, Selector};
 use std::collections::{BTreeMap, VecDeque};
@@ -21,7 +23,7 @@ const ENTRIES_COMPARED: usize = 10;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
     pub count: u64,
-    /// `command`, `key`, `channel` or `auth`.
+    /// `command`, `key`, `channel`, `database` or `auth`.
     pub reason: &'static str,
     /// `toplevel`, `multi` or `lua`.
     pub context: &'static str,
@@ -29,6 +31,9 @@ pub struct Entry {
     pub user: Vec<u8>,
     pub at_ms: i64,
     pub client: String,
+    /// Its number, and when it was first denied. [`Acl::note`] sets both.
+    pub id: u64,
+    pub created_ms: i64,
 }
 
 /// All users of a node.
@@ -38,13 +43,24 @@ pub struct Acl {
     log: VecDeque<Entry>,
     /// The `requirepass` that the default user's password comes from.
     requirepass: Option<Vec<u8>>,
+    version: Version,
+    next_entry_id: u64,
+    /// How often each reason of the log has occurred.
+    denials: Vec<(&'static str, u64)>,
 }
 
 impl Acl {
     /// The users of a configuration.
     pub fn new(config: &VersionedConfig) -> Acl {
-        let mut acl = Acl { users: BTreeMap::new(), log: VecDeque::new(), requirepass: None };
-        acl.users.insert(DEFAULT.to_vec(), Rc::new(User::default_user()));
+        let mut acl = Acl {
+            users: BTreeMap::new(),
+            log: VecDeque::new(),
+            requirepass: None,
+            version: config.version(),
+            next_entry_id: 0,
+            denials: Vec::new(),
+        };
+        acl.users.insert(DEFAULT.to_vec(), Rc::new(User::default_user(acl.version)));
         acl.follow_requirepass(config);
         for line in &config.users {
             // Those that cannot be used are reported with the other lines that have no effect.
@@ -80,7 +96,7 @@ impl Acl {
 
     /// Puts other users in the place of all.
     pub fn replace_all(&mut self, mut users: BTreeMap<Vec<u8>, Rc<User>>) {
-        users.entry(DEFAULT.to_vec()).or_insert_with(|| Rc::new(User::default_user()));
+        users.entry(DEFAULT.to_vec()).or_insert_with(|| Rc::new(User::default_user(self.version)));
         self.users = users;
     }
 
@@ -125,6 +141,15 @@ impl Acl {
         self.log.clear();
     }
 
+    /// How often something was denied for one of the log's reasons.
+    pub fn denials(&self, reason: &str) -> u64 {
+        self.denials.iter().find(|(known, _)| *known == reason).map_or(0, |(_, count)| *count)
+    }
+
+    pub fn reset_denials(&mut self) {
+        self.denials.clear();
+    }
+
     /// Notes a denial, with an earlier one if it is the same again.
     pub fn note(&mut self, entry: Entry, max_len: usize) {
         let is_same = |other: &Entry| {
@@ -134,9 +159,16 @@ impl Acl {
                 && other.user == entry.user
         };
         let same = self.log.iter().take(ENTRIES_COMPARED).position(is_same);
-        let count = same.and_then(|at| self.log.remove(at)).map_or(0, |other| other.count);
-        self.log.push_front(Entry { count: count + 1, ..entry });
+        match self.denials.iter_mut().find(|(reason, _)| *reason == entry.reason) {
+            Some((_, count)) => *count += 1,
+            None => self.denials.push((entry.reason, 1)),
+        }
+        let earlier = same.and_then(|at| self.log.remove(at));
+        let (count, id, created_ms) = earlier
+            .map_or((0, self.next_entry_id, entry.at_ms), |other| (other.count, other.id, other.created_ms));
+        self.log.push_front(Entry { count: count + 1, id, created_ms, ..entry });
         if same.is_none() {
+            self.next_entry_id += 1;
             self.log.truncate(max_len);
         }
     }

@@ -1,9 +1,11 @@
 //! Users, and the rules that make them.
 
+use super::Selected;
 use super::selector::{Denied, Selector};
 use crate::command_table::CommandId;
 use crate::config::text::split_args;
 use crate::config::{VersionedConfig, password_hash};
+use crate::version::{Behavior, Version};
 
 /// Why a rule is refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,6 +18,7 @@ pub enum RuleError {
     NoSuchPassword,
     BadHash,
     FirstArgOfSubcommand,
+    BadDatabase,
 }
 
 impl RuleError {
@@ -36,6 +39,7 @@ impl RuleError {
             RuleError::BadHash => {
                 "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"
             }
+            RuleError::BadDatabase => "The provided database ID is out of range",
             RuleError::FirstArgOfSubcommand => "Allowing first-arg of a subcommand is not supported",
         }
     }
@@ -84,25 +88,25 @@ pub struct User {
 impl Default for User {
     /// One who may do nothing.
     fn default() -> User {
-        User::new(false)
+        User::new(false, Version::default())
     }
 }
 
 impl User {
-    pub fn new(all_channels: bool) -> User {
+    pub fn new(all_channels: bool, version: Version) -> User {
         User {
             is_on: false,
             needs_no_password: false,
-            sanitizes: None,
+            sanitizes: version.has(Behavior::ListsAclRulesAsWritten).then_some(true),
             passwords: Vec::new(),
-            root: Selector::new(all_channels),
+            root: Selector::new(all_channels, version),
             selectors: Vec::new(),
         }
     }
 
     /// The user `default` as it is where nothing is said of it: it may do everything.
-    pub fn default_user() -> User {
-        let mut user = User { is_on: true, needs_no_password: true, ..User::new(true) };
+    pub fn default_user(version: Version) -> User {
+        let mut user = User { is_on: true, needs_no_password: true, ..User::new(true, version) };
         for rule in [&b"+@all"[..], b"~*"] {
             // These rules always hold.
             let _ = user.root.apply(rule);
@@ -112,7 +116,7 @@ impl User {
 
     /// A user of a `user` line.
     pub fn from_rules(name: &[u8], rules: &[Vec<u8>], config: &VersionedConfig) -> Result<User, RuleError> {
-        let mut user = User::new(config.allows_all_channels());
+        let mut user = User::new(config.allows_all_channels(), config.version());
         if name == super::DEFAULT {
             // This user is there already, and begins anew.
             user.apply(b"reset", config)?;
@@ -124,7 +128,7 @@ impl User {
 
     /// A user of an ACL file, and what is wrong with its rules: every unknown command, and the first other error.
     pub fn from_file(rules: &[Vec<u8>], config: &VersionedConfig) -> (User, Vec<(Vec<u8>, RuleError)>) {
-        let (mut user, mut wrong) = (User::new(config.allows_all_channels()), Vec::new());
+        let (mut user, mut wrong) = (User::new(config.allows_all_channels(), config.version()), Vec::new());
         for rule in rules {
             if let Err(error) = user.apply(rule, config) {
                 let is_first = wrong.iter().all(|(_, other)| *other == RuleError::Unknown);
@@ -147,16 +151,20 @@ impl User {
             b"nopass" => (self.needs_no_password, self.passwords) = (true, Vec::new()),
             b"resetpass" => (self.needs_no_password, self.passwords) = (false, Vec::new()),
             b"clearselectors" => self.selectors.clear(),
-            b"reset" => *self = User { sanitizes: Some(true), ..User::new(config.allows_all_channels()) },
+            b"reset" => {
+                *self = User {
+                    sanitizes: Some(true),
+                    ..User::new(config.allows_all_channels(), config.version())
+                }
+            }
             _ => match rule {
                 [b'>', password @ ..] => self.add_password(password_hash(password)),
                 [b'#', hash @ ..] => self.add_password(checked_hash(hash)?),
                 [b'<', password @ ..] => self.remove_password(&password_hash(password))?,
                 [b'!', hash @ ..] => self.remove_password(&checked_hash(hash)?)?,
                 [b'(', inner @ .., b')'] => {
-                    let mut selector = Selector::new(config.allows_all_channels());
+                    let mut selector = Selector::new(config.allows_all_channels(), config.version());
                     selector.in_sentinel = config.sentinel.is_some();
-                    selector.version = config.version();
                     for rule in split_args(inner).unwrap_or_default() {
                         selector.apply(&rule)?;
                     }
@@ -164,7 +172,6 @@ impl User {
                 }
                 _ => {
                     self.root.in_sentinel = config.sentinel.is_some();
-                    self.root.version = config.version();
                     self.root.apply(rule)?
                 }
             },
@@ -208,13 +215,13 @@ impl User {
     }
 
     /// Whether the user may run a command with these arguments. Of several denials, that of the last key or channel counts.
-    pub fn check(&self, command: CommandId, args: &[&[u8]]) -> Result<(), Denied> {
+    pub fn check(&self, command: CommandId, args: &[&[u8]], selected: Selected) -> Result<(), Denied> {
         if self.root.allows_all() {
             return Ok(());
         }
-        let mut worst = Denied::Command;
+        let mut worst = Denied::Database(0);
         for selector in std::iter::once(&self.root).chain(&self.selectors) {
-            match selector.check(command, args) {
+            match selector.check(command, args, selected) {
                 Ok(()) => return Ok(()),
                 Err(denied) => worst = worst.max(denied),
             }
@@ -223,9 +230,17 @@ impl User {
     }
 
     /// Whether the user may run a command, and use every key in this way.
-    pub fn allows_with_every_key(&self, command: CommandId, args: &[&[u8]], does: u16) -> bool {
+    pub fn allows_with_every_key(
+        &self,
+        command: CommandId,
+        args: &[&[u8]],
+        selected: Selected,
+        does: u16,
+    ) -> bool {
         let mut selectors = std::iter::once(&self.root).chain(&self.selectors);
-        selectors.any(|selector| selector.check(command, args).is_ok() && selector.allows_every_key(does))
+        selectors.any(|selector| {
+            selector.check(command, args, selected).is_ok() && selector.allows_every_key(does)
+        })
     }
 
     /// Whether the user may use a channel.

@@ -1,13 +1,14 @@
 //! What a set of rules allows: commands, keys and channels.
 
 use super::RuleError;
+use super::databases::{Databases, Selected};
 use super::rules::has_spaces;
 use crate::command_table::{
     self, CommandId, acl, channel_flags, channels_of, flags, key_flags, keys_and_flags_of, lookup_full,
     lookup_full_in, may_have_keys,
 };
 use crate::store::glob::matches;
-use crate::version::Version;
+use crate::version::{Behavior, Version};
 use std::collections::BTreeMap;
 
 /// A key may be read.
@@ -15,12 +16,26 @@ const READ: u8 = 1;
 /// A key may be changed.
 const WRITE: u8 = 2;
 
-/// What was denied: the command, or a key or channel among its arguments.
+/// What was denied: a database, the command, or a key or channel among its arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Denied {
+    Database(usize),
     Command,
     Key(usize),
     Channel(usize),
+}
+
+impl Denied {
+    /// A sentence that says what `subject` may not do, with the name of the command, key, channel or database.
+    pub fn sentence(self, subject: &[u8], command: CommandId, args: &[&[u8]]) -> Vec<u8> {
+        let what: [&[u8]; 3] = match self {
+            Denied::Database(at) => [b"access database ", args[at], b""],
+            Denied::Command => [b"run the '", command.name().as_bytes(), b"' command"],
+            Denied::Key(at) => [b"access the '", args[at], b"' key"],
+            Denied::Channel(at) => [b"access the '", args[at], b"' channel"],
+        };
+        [subject, b" has no permissions to ", &what.concat()].concat()
+    }
 }
 
 /// In a file, `+hexpire` is written as this prefix and `hexpire`, because Redis 7.0 does not start on a rule for a command that it lacks.
@@ -46,35 +61,40 @@ pub struct Selector {
     /// Whether these are rules of a Sentinel, which has few commands and does not start on a file that names others.
     pub in_sentinel: bool,
     /// The version whose commands the rules name.
-    pub version: Version,
+    version: Version,
     /// First arguments with which a command is allowed that is denied otherwise.
     first_args: BTreeMap<usize, Vec<Vec<u8>>>,
     all_keys: bool,
     keys: Vec<KeyPattern>,
     pub all_channels: bool,
     pub channels: Vec<Vec<u8>>,
+    databases: Databases,
+    /// The rules for commands since the last `+@all` or `-@all`, in lowercase. Empty on Redis 7.0, which computes them.
+    written: Vec<Vec<u8>>,
 }
 
 impl Selector {
     /// Nothing is allowed but what `acl-pubsub-default` says of channels.
-    pub fn new(all_channels: bool) -> Selector {
+    pub fn new(all_channels: bool, version: Version) -> Selector {
         Selector {
             commands: [0; WORDS],
             all_commands: false,
             future_commands: false,
             in_sentinel: false,
-            version: Version::default(),
             first_args: BTreeMap::new(),
             all_keys: false,
             keys: Vec::new(),
             all_channels,
             channels: Vec::new(),
+            databases: Databases::default(),
+            version,
+            written: Vec::new(),
         }
     }
 
     /// Whether everything is allowed.
     pub fn allows_all(&self) -> bool {
-        self.all_commands && self.all_keys && self.all_channels
+        self.all_commands && self.all_keys && self.all_channels && self.databases.is_all()
     }
 
     fn has(&self, command: CommandId) -> bool {
@@ -106,6 +126,7 @@ impl Selector {
         self.commands = [if allow { u64::MAX } else { 0 }; WORDS];
         (self.all_commands, self.future_commands) = (allow, allow);
         self.first_args.clear();
+        self.written.clear();
     }
 
     /// Whether a rule may name a command. Neither a server nor a Sentinel starts on a file that names a command of the other.
@@ -115,6 +136,30 @@ impl Selector {
 
     /// Applies a rule.
     pub fn apply(&mut self, rule: &[u8]) -> Result<(), RuleError> {
+        let lowercase = rule.to_ascii_lowercase();
+        if self.version.has(Behavior::LimitsUsersToDatabases)
+            && let Some(databases) = Databases::parse(&lowercase)
+        {
+            self.databases = databases?;
+            return Ok(());
+        }
+        self.apply_to_permissions(rule)?;
+        if let [b'+' | b'-', name @ ..] = &lowercase[..]
+            && name != b"@all"
+            && self.lists_as_written()
+        {
+            // A rule replaces earlier ones for the same command or category, and for the command's subcommands.
+            self.written.retain(|old| !matches!(old[1..].strip_prefix(name), Some([] | [b'|', ..])));
+            self.written.push(lowercase);
+        }
+        Ok(())
+    }
+
+    fn lists_as_written(&self) -> bool {
+        self.version.has(Behavior::ListsAclRulesAsWritten)
+    }
+
+    fn apply_to_permissions(&mut self, rule: &[u8]) -> Result<(), RuleError> {
         if command_of(self.version, rule).is_some_and(|command| !self.may_name(command)) {
             return Err(RuleError::Unknown);
         }
@@ -215,7 +260,8 @@ impl Selector {
     // --- checks ---
 
     /// Whether a command may be run with these arguments.
-    pub fn check(&self, command: CommandId, args: &[&[u8]]) -> Result<(), Denied> {
+    pub fn check(&self, command: CommandId, args: &[&[u8]], selected: Selected) -> Result<(), Denied> {
+        self.databases.check(command, args, selected)?;
         if !self.all_commands && !command.has(flags::NO_AUTH) && !self.has(command) {
             let known = self.first_args.get(&command.index());
             let first = args.get(if command.parent().is_some() { 2 } else { 1 });
@@ -293,10 +339,19 @@ impl Selector {
         self.channels.iter().map(|known| [b"&", &known[..]].concat()).collect::<Vec<_>>().join(&b' ')
     }
 
+    /// The databases as a rule, empty for none; `None` if this version has no such rules.
+    pub fn describe_databases(&self) -> Option<String> {
+        self.version.has(Behavior::LimitsUsersToDatabases).then(|| self.databases.describe())
+    }
+
     /// The commands as the shortest list of rules that gives the same (`ACLDescribeSelectorCommandRules`).
     pub fn describe_commands(&self) -> Vec<u8> {
+        if self.lists_as_written() {
+            let first = if self.future_commands { b"+@all" } else { b"-@all" };
+            return [&[first.to_vec()], &self.written[..]].concat().join(&b' ');
+        }
         let adds = !self.future_commands;
-        let mut made = Selector { version: self.version, ..Selector::new(false) };
+        let mut made = Selector::new(false, self.version);
         made.set_all(!adds);
         let mut rest = self.clone();
         let mut rules = vec![if adds { "-@all".to_owned() } else { "+@all".to_owned() }];
@@ -375,6 +430,9 @@ impl Selector {
 
     /// Denies the later commands that no category can allow without allowing more. The rules then name none of them.
     pub fn deny_single_later_commands(&mut self) {
+        if self.lists_as_written() {
+            return;
+        }
         for command in later(self.version) {
             let allowed =
                 later(self.version).filter(|other| other.acl() == command.acl()).all(|other| self.has(other));
@@ -384,6 +442,9 @@ impl Selector {
 
     /// All rules in one line for a file. They mean the same here, Redis 7.0 reads them, and no server allows more because of them.
     pub fn describe_for_file(&self) -> Vec<u8> {
+        if self.lists_as_written() {
+            return self.describe();
+        }
         let mut common = self.clone();
         common.deny_single_later_commands();
         let mut rules = vec![common.describe()];
@@ -406,6 +467,10 @@ impl Selector {
             parts.push(b"resetchannels".to_vec());
         }
         parts.push(self.describe_channels());
+        let databases = self.describe_databases();
+        parts.extend(
+            databases.map(|rule| if rule.is_empty() { b"resetdbs".to_vec() } else { rule.into_bytes() }),
+        );
         parts.push(self.describe_commands());
         parts.retain(|part| !part.is_empty());
         parts.join(&b' ')

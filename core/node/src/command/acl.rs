@@ -1,12 +1,13 @@
 //! ACL and its subcommands (acl.c 7.0.15). What they change is in [`crate::acl`].
 
 use super::{Handlers, bad_subcommand, help};
-use crate::acl::{Denied, Selector, User, has_spaces, merge_selectors};
+use crate::acl::{Selector, User, has_spaces, merge_selectors};
 use crate::command_table::{CommandId, Resolved, acl};
 use crate::exec::{Done, Error, Exec};
 use crate::node::acl_file::AclTask;
 use crate::resp::reply::Reply;
 use crate::store::float::reply_text;
+use crate::version::Behavior;
 
 pub(super) const HANDLERS: Handlers = &[
     ("acl|cat", cat),
@@ -54,7 +55,7 @@ fn set_user(exec: &mut Exec<'_>) -> Done {
     }
     let config = exec.node.config.clone();
     let known = exec.node.acl.user(name).map(|user| User::clone(user));
-    let mut user = known.unwrap_or_else(|| User::new(config.allows_all_channels()));
+    let mut user = known.unwrap_or_else(|| User::new(config.allows_all_channels(), config.version()));
     let rules: Vec<Vec<u8>> = exec.args[3..].iter().map(|rule| rule.to_vec()).collect();
     let rules = merge_selectors(&rules)
         .map_err(|open| Error::quoting("Unmatched parenthesis in acl selector starting at '", &open, "'."))?;
@@ -85,6 +86,10 @@ fn describe(selector: &Selector, reply: &mut Reply) {
     reply.bulk(&selector.describe_keys());
     reply.bulk_str("channels");
     reply.bulk(&selector.describe_channels());
+    if let Some(databases) = selector.describe_databases() {
+        reply.bulk_str("databases");
+        reply.bulk_str(&databases);
+    }
 }
 
 fn get_user(exec: &mut Exec<'_>) -> Done {
@@ -92,8 +97,9 @@ fn get_user(exec: &mut Exec<'_>) -> Done {
         exec.reply.null();
         return Ok(());
     };
+    let selector_len = 3 + usize::from(exec.node.has(Behavior::LimitsUsersToDatabases));
     let reply = &mut *exec.reply;
-    reply.map(6);
+    reply.map(3 + selector_len);
     reply.bulk_str("flags");
     let flags = user.flags();
     reply.set(flags.len());
@@ -105,7 +111,7 @@ fn get_user(exec: &mut Exec<'_>) -> Done {
     reply.bulk_str("selectors");
     reply.array(user.selectors.len());
     for selector in &user.selectors {
-        reply.map(3);
+        reply.map(selector_len);
         describe(selector, reply);
     }
     Ok(())
@@ -173,10 +179,11 @@ fn log(exec: &mut Exec<'_>) -> Done {
         _ => return Err(bad_subcommand(exec)),
     };
     let now_ms = exec.now_ms();
+    let is_numbered = exec.node.has(Behavior::NamesUserInDenials);
     let (entries, reply) = (exec.node.acl.log(), &mut *exec.reply);
     reply.array(count.min(entries.len()));
     for entry in entries.iter().take(count) {
-        reply.map(7);
+        reply.map(if is_numbered { 10 } else { 7 });
         reply.bulk_str("count");
         reply.integer(entry.count as i64);
         reply.bulk_str("reason");
@@ -191,6 +198,15 @@ fn log(exec: &mut Exec<'_>) -> Done {
         reply.double_text(reply_text((now_ms - entry.at_ms) as f64 / 1000.0).as_bytes());
         reply.bulk_str("client-info");
         reply.bulk_str(&entry.client);
+        let numbers = [
+            ("entry-id", entry.id as i64),
+            ("timestamp-created", entry.created_ms),
+            ("timestamp-last-updated", entry.at_ms),
+        ];
+        for (name, number) in numbers.into_iter().filter(|_| is_numbered) {
+            reply.bulk_str(name);
+            reply.integer(number);
+        }
     }
     Ok(())
 }
@@ -209,19 +225,15 @@ fn dry_run(exec: &mut Exec<'_>) -> Done {
     if !command.takes(args.len()) {
         return Err(Error::arity(command.name()));
     }
-    let Err(denied) = user.check(command, args) else {
+    let Err(denied) = user.check(command, args, exec.node.selected_by(exec.client)) else {
         exec.reply.ok();
         return Ok(());
     };
-    let text = match denied {
-        Denied::Command => {
-            format!("This user has no permissions to run the '{}' command", command.name()).into_bytes()
-        }
-        Denied::Key(at) => [b"This user has no permissions to access the '", args[at], b"' key"].concat(),
-        Denied::Channel(at) => {
-            [b"This user has no permissions to access the '", args[at], b"' channel"].concat()
-        }
+    let subject = match exec.node.has(Behavior::NamesUserInDenials) {
+        true => [b"User ", exec.args[2]].concat(),
+        false => b"This user".to_vec(),
     };
+    let text = denied.sentence(&subject, command, args);
     exec.reply.bulk(&text);
     Ok(())
 }

@@ -39,7 +39,7 @@ fn line(exec: &Exec<'_>, client: &Client) -> String {
         query: exec.node.running.query.0,
         args: exec.args.iter().map(|arg| arg.len()).sum(),
     });
-    describe(client, exec.node.now.wall_s(), running) + "\n"
+    describe(client, exec.node.now.wall_s(), running, exec.node.version(), false) + "\n"
 }
 
 /// `CLIENT ID`

@@ -1,7 +1,6 @@
 //! AUTH, ECHO, HELLO, PING, QUIT, RESET, SELECT (networking.c, server.c, acl.c, db.c 7.0.15).
 
 use super::Handlers;
-use crate::config::REDIS_VERSION;
 use crate::exec::{Done, Error, Exec};
 use crate::node::client::{ClientId, ReplyMode, Role};
 use crate::store::num;
@@ -148,12 +147,14 @@ fn hello(exec: &mut Exec<'_>) -> Done {
     let role =
         exec.node.sentinel().is_none().then(|| if exec.node.is_replica() { "replica" } else { "master" });
     let (proto, id) = (i64::from(exec.reply.proto()), exec.client as i64);
+    let (product, release) = exec.node.config.announced();
+    let zone = &exec.node.config.newer.availability_zone;
     let reply = &mut *exec.reply;
-    reply.map(6 + usize::from(role.is_some()));
+    reply.map(6 + usize::from(role.is_some()) + usize::from(!zone.is_empty()));
     reply.bulk_str("server");
-    reply.bulk_str("redis");
+    reply.bulk_str(&product.to_ascii_lowercase());
     reply.bulk_str("version");
-    reply.bulk_str(REDIS_VERSION);
+    reply.bulk_str(release);
     reply.bulk_str("proto");
     reply.integer(proto);
     reply.bulk_str("id");
@@ -166,6 +167,10 @@ fn hello(exec: &mut Exec<'_>) -> Done {
     }
     reply.bulk_str("modules");
     reply.empty_array();
+    if !zone.is_empty() {
+        reply.bulk_str("availability_zone");
+        reply.bulk_str(zone);
+    }
     Ok(())
 }
 
@@ -188,6 +193,7 @@ fn reset(exec: &mut Exec<'_>) -> Done {
         client.readonly = false;
         client.asking = false;
         client.no_evict = false;
+        client.extras.no_touch = false;
         client.reply_mode = ReplyMode::On;
     }
     exec.reply.status("RESET");

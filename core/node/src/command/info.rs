@@ -3,12 +3,12 @@
 
 use super::Handlers;
 use crate::command_table::CommandId;
-use crate::config::REDIS_VERSION;
 use crate::exec::{Done, Exec};
 use crate::node::Node;
 use crate::node::memory::Memory;
 use crate::replication::primary::LinkState as ReplicaState;
 use crate::replication::replica::LinkState;
+use crate::version::Behavior;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
@@ -39,6 +39,7 @@ macro_rules! lines {
         $(let _ = write!($out, concat!($name, ":{}\r\n"), $value);)*
     };
 }
+pub(super) use lines;
 
 /// `INFO [section …]`
 fn info(exec: &mut Exec<'_>) -> Done {
@@ -100,6 +101,9 @@ fn info_text(node: &mut Node, all: bool, wanted: &BTreeSet<String>) -> String {
                 text.push_str("\r\n");
             }
             write(node, &mut text);
+            if node.has(Behavior::ReportsDenialsAndListeners) {
+                super::info_newer::append(node, names[0], &mut text);
+            }
         }
     }
     text
@@ -123,17 +127,23 @@ fn server(node: &Node, out: &mut String) {
     let config = &node.config;
     let uptime_s = node.now.mono_us.saturating_sub(node.started.mono_us) / 1_000_000;
     out.push_str("# Server\r\n");
+    lines!(out, "redis_version": config.redis_version());
+    if node.has(Behavior::CallsItselfValkey) {
+        lines!(out, "server_name": "valkey", "valkey_version": node.version().release(), "valkey_release_stage": "ga");
+    }
+    lines!(out, "redis_git_sha1": "00000000", "redis_git_dirty": 0, "redis_build_id": "0");
+    out.push_str(if config.replies_as_valkey() { "server" } else { "redis" });
     lines!(out,
-        "redis_version": REDIS_VERSION,
-        "redis_git_sha1": "00000000",
-        "redis_git_dirty": 0,
-        "redis_build_id": "0",
-        "redis_mode": config.mode(),
+        "_mode": config.mode(),
         "os": node.options.os,
         "arch_bits": 64,
         "monotonic_clock": "POSIX clock_gettime",
         "multiplexing_api": multiplexing_api(node),
-        "atomicvar_api": "c11-builtin",
+    );
+    if !node.has(Behavior::CallsItselfValkey) {
+        lines!(out, "atomicvar_api": "c11-builtin");
+    }
+    lines!(out,
         "gcc_version": "0.0.0",
         "process_id": node.options.pid,
         "process_supervised": "no",
@@ -227,7 +237,7 @@ fn memory(node: &Node, out: &mut String) {
         "used_memory_scripts_human": human(scripts + library_bytes),
         "maxmemory": limit,
         "maxmemory_human": human(limit),
-        "maxmemory_policy": node.config.maxmemory_policy.name(),
+        "maxmemory_policy": node.config.value_of("maxmemory-policy"),
         "allocator_frag_ratio": "1.00",
         "allocator_frag_bytes": 0,
         "allocator_rss_ratio": "1.00",
@@ -377,7 +387,9 @@ fn stats(node: &Node, out: &mut String) {
         "reply_buffer_shrinks": stats.reply_buffer_shrinks,
         "reply_buffer_expands": stats.reply_buffer_expands,
     );
-    if stats.expired_fields > 0 {
+    if node.has(Behavior::ReportsVolatileItems)
+        || stats.expired_fields > 0 && !node.has(Behavior::ReportsSubexpiry)
+    {
         lines!(out, "expired_fields": stats.expired_fields);
     }
 }
@@ -536,7 +548,13 @@ fn keyspace(node: &Node, out: &mut String) {
     for (index, db) in node.dbs.iter().enumerate() {
         if !db.is_empty() {
             let (keys, expires, ttl_ms) = (db.len(), db.expires_len(), db.average_ttl_ms);
-            let _ = write!(out, "db{index}:keys={keys},expires={expires},avg_ttl={ttl_ms}\r\n");
+            let _ = write!(out, "db{index}:keys={keys},expires={expires},avg_ttl={ttl_ms}");
+            if node.has(Behavior::ReportsSubexpiry) {
+                let _ = write!(out, ",subexpiry={}", db.expiring_hashes());
+            } else if node.has(Behavior::ReportsVolatileItems) {
+                let _ = write!(out, ",keys_with_volatile_items={}", db.expiring_hashes());
+            }
+            out.push_str("\r\n");
         }
     }
 }

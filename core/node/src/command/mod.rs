@@ -22,6 +22,7 @@ mod hash;
 mod hash_expiry;
 mod hyperloglog;
 mod info;
+mod info_newer;
 mod list;
 mod memory;
 mod migrate;

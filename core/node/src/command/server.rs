@@ -3,7 +3,7 @@
 
 use super::Handlers;
 use crate::command_table::{self, CommandId};
-use crate::config::{REDIS_VERSION, ShutdownFlags};
+use crate::config::ShutdownFlags;
 use crate::exec::{Done, Error, Exec};
 use crate::node::client::Blocked;
 use crate::node::observe::{SlowEntry, Spikes};
@@ -113,7 +113,8 @@ fn time(exec: &mut Exec<'_>) -> Done {
 
 /// `LOLWUT [VERSION version] …`: the version, which is what tests look for; the art is Redis's own.
 fn lolwut(exec: &mut Exec<'_>) -> Done {
-    exec.reply.verbatim(b"txt", format!("Redis ver. {REDIS_VERSION}\n").as_bytes());
+    let (product, release) = exec.node.config.announced();
+    exec.reply.verbatim(b"txt", format!("{product} ver. {release}\n").as_bytes());
     Ok(())
 }
 

@@ -2,7 +2,8 @@
 //! refuses to, and a node in the simulator, whose worlds may be older than this list, says so in its log. TLS is a matter of the host: the
 //! native server has it, the simulator does not ([`Missing::needs_tls`]).
 
-use super::{ConfigLine, VersionedConfig};
+use super::kept::ONLY_DEFAULT;
+use super::{ConfigLine, Directive, VersionedConfig};
 use crate::acl::{RuleError, User, has_spaces};
 
 /// A line that cannot do what it says.
@@ -34,6 +35,15 @@ pub(super) fn why(args: &[Vec<u8>]) -> Option<&'static str> {
         name if name.contains(&b'.') => Some("modules are not supported, and this line configures one"),
         _ => None,
     }
+}
+
+/// Why a directive without an effect here cannot have its present value, if it cannot.
+pub(super) fn why_not_kept(config: &VersionedConfig, directive: &Directive) -> Option<&'static str> {
+    let is_changed = || (directive.load)(config) != (directive.load)(&VersionedConfig::new(config.version()));
+    (directive.has(ONLY_DEFAULT) && is_changed()).then_some(match directive.name {
+        "cluster-databases" => "a cluster with more than one database is not supported. Use database 0 only",
+        _ => "only the default value of this directive is supported",
+    })
 }
 
 /// Why a `user` line cannot be used, if it cannot.

@@ -8,6 +8,8 @@
 //! Messages are those of redis-server 7.0.15, byte for byte: tools and people match on them.
 
 mod announced;
+mod identity;
+mod kept;
 mod kinds;
 mod missing;
 mod newer;
@@ -16,6 +18,7 @@ mod set;
 pub mod special;
 pub mod table;
 pub mod text;
+mod variants;
 mod versioned;
 
 #[doc(hidden)]
@@ -35,6 +38,7 @@ pub use special::{BufferLimits, ReplicaOf, SavePoint, notify};
 pub use table::{Config, Directive, Kind, Unit, directives, directives_of, lookup, lookup_in};
 pub use versioned::VersionedConfig;
 
+use crate::version::{Behavior, Version};
 use core::fmt;
 use sha2::{Digest, Sha256};
 
@@ -157,19 +161,23 @@ impl ConfigError {
         let reason = format!("Fatal error, can't open config file '{path}': {strerror}");
         ConfigError { line: None, reason, unreadable: true }
     }
+
+    /// What a server of this version prints.
+    pub fn printed_by(&self, version: Version) -> String {
+        if self.unreadable {
+            return format!("{}\n", self.reason);
+        }
+        let name = if version.has(Behavior::CallsItselfValkey) { "Version" } else { version.product() };
+        let place = self.line.as_ref().map_or_else(String::new, |ConfigLine { number, text }| {
+            format!("Reading the configuration file, at line {number}\n>>> '{text}'\n")
+        });
+        format!("\n*** FATAL CONFIG FILE ERROR ({name} {}) ***\n{place}{}\n", version.release(), self.reason)
+    }
 }
 
 impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.unreadable {
-            return writeln!(f, "{}", self.reason);
-        }
-        writeln!(f, "\n*** FATAL CONFIG FILE ERROR (Redis {REDIS_VERSION}) ***")?;
-        if let Some(line) = &self.line {
-            writeln!(f, "Reading the configuration file, at line {}", line.number)?;
-            writeln!(f, ">>> '{}'", line.text)?;
-        }
-        writeln!(f, "{}", self.reason)
+        f.write_str(&self.printed_by(Version::default()))
     }
 }
 
@@ -344,7 +352,10 @@ impl ConfLoader<'_> {
             }
             match lookup_in(self.config.version(), &args[0]) {
                 Some((directive, _)) => {
-                    self.directive(directive, &args[1..]).map_err(|r| ConfigError::at(place(), r))?
+                    self.directive(directive, &args[1..]).map_err(|r| ConfigError::at(place(), r))?;
+                    if let Some(why) = missing::why_not_kept(&self.config, directive) {
+                        self.config.missing.push(Missing { line: place(), why });
+                    }
                 }
                 None => self.statement(args, &place, depth)?,
             }
@@ -399,6 +410,10 @@ impl ConfLoader<'_> {
         let name = args[0].clone();
         match name.as_slice() {
             name if DEPRECATED.contains(&name) && count == 2 => {}
+            // A directive of Redis 7.0 gets here only if this version has removed it.
+            name if lookup(name).is_some() && count == 2 => {}
+            b"events-per-io-thread"
+                if count == 2 && self.config.version().has(Behavior::CallsItselfValkey) => {}
             b"include" if count == 2 => {
                 let path = String::from_utf8_lossy(&args[1]).into_owned();
                 if depth >= INCLUDE_DEPTH_MAX {

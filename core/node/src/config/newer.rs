@@ -2,7 +2,7 @@
 
 use super::announced;
 use super::kinds::*;
-use super::table::{Directive, flags, uint};
+use super::table::*;
 use crate::version::Versions;
 
 /// A row: `"what for" VERSIONS, field: type = default, "name" | "alias", kind, FLAGS;`
@@ -67,4 +67,20 @@ directives! {
     // Commands and data types
 
     // Other
+    "Whether HELLO, INFO and error replies say Redis instead of Valkey."
+    VALKEY_9, extended_redis_compatibility: bool = false, "extended-redis-compatibility", BOOL;
+    "Whether the log leaves out commands' arguments and the names of clients and users."
+    AFTER_7_2, hide_user_data_from_log: bool = false, "hide-user-data-from-log", BOOL;
+    "How many arguments of a command the slow log keeps."
+    REDIS_8, slowlog_entry_max_argc: i32 = 32, "slowlog-entry-max-argc", int(2, INT_MAX);
+    "How many bytes of an argument the slow log keeps."
+    REDIS_8, slowlog_entry_max_string_len: i64 = 128, "slowlog-entry-max-string-len", int(1, LONG_MAX);
+    "The size in bytes from which COMMANDLOG records a request; -1 for never."
+    VALKEY_9, commandlog_request_larger_than: i64 = 1 << 20, "commandlog-request-larger-than", int(-1, LONG_MAX);
+    "The size in bytes from which COMMANDLOG records a reply; -1 for never."
+    VALKEY_9, commandlog_reply_larger_than: i64 = 1 << 20, "commandlog-reply-larger-than", int(-1, LONG_MAX);
+    "How many large requests COMMANDLOG keeps."
+    VALKEY_9, commandlog_large_request_max_len: u64 = 128, "commandlog-large-request-max-len", int(0, LONG_MAX);
+    "How many large replies COMMANDLOG keeps."
+    VALKEY_9, commandlog_large_reply_max_len: u64 = 128, "commandlog-large-reply-max-len", int(0, LONG_MAX);
 }

@@ -217,6 +217,9 @@ fn scalar(
         (Kind::Enum { names, multi }, Value::Enum(v)) => enum_name(names, *v, multi),
         (Kind::Int { unit, .. }, Value::Int(v)) => match unit {
             Unit::MemoryOrPercent if *v < 0 => format!("{}%", -v),
+            Unit::Memory if *v == -1 && matches!(directive.kind, Kind::Int { unsigned: false, .. }) => {
+                v.to_string()
+            }
             Unit::Memory | Unit::MemoryOrPercent => format_memory(*v),
             Unit::Octal => format!("{v:o}"),
             Unit::Plain => v.to_string(),

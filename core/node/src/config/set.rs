@@ -5,8 +5,9 @@ use super::table::{Unit, flags};
 use super::text::{glob_matches, lenient_integer, memory_size, strict_integer};
 use super::{
     Config, Directive, Effect, Kind, ProtectedAction, Value, VersionedConfig, directives_of, lookup_in,
-    special,
+    missing, special,
 };
+use crate::version::Behavior;
 use core::fmt;
 
 /// The bounds within which hz is kept (`CONFIG_MIN_HZ`, `CONFIG_MAX_HZ`, server.h 7.0.15).
@@ -111,6 +112,12 @@ impl VersionedConfig {
     pub fn get(&self, patterns: &[&[u8]]) -> Vec<(Vec<u8>, Vec<u8>)> {
         matching(self, patterns)
     }
+
+    /// One directive's value as CONFIG GET shows it; empty if this version lacks the directive.
+    pub fn value_of(&self, name: &str) -> String {
+        let value = lookup_in(self.version(), name.as_bytes()).map(|(directive, _)| show(self, directive));
+        String::from_utf8_lossy(&value.unwrap_or_default()).into_owned()
+    }
 }
 
 fn set_all(
@@ -149,7 +156,8 @@ fn set_all(
             true => value.split(|&b| b == b' ').map(<[u8]>::to_vec).collect(),
             false => vec![value.to_vec()],
         };
-        match store(config, directive, &args, true) {
+        let stored = store(config, directive, &args, true);
+        match missing::why_not_kept(config, directive).map_or(stored, |why| Err(why.to_owned())) {
             Ok(changed) => {
                 if let Some(effect) = directive.effect
                     && (changed || directive.has(flags::VOLATILE))
@@ -205,6 +213,7 @@ pub fn show(config: &VersionedConfig, directive: &Directive) -> Vec<u8> {
         (Kind::Special(special), _) => special::get(config, special).into_bytes(),
         (Kind::Int { unit, unsigned, .. }, Value::Int(v)) => match unit {
             Unit::MemoryOrPercent if v < 0 => format!("{}%", -v),
+            Unit::Memory if !unsigned => v.to_string(),
             Unit::Memory | Unit::MemoryOrPercent => (v as u64).to_string(),
             Unit::Octal => format!("{v:o}"),
             Unit::Plain if unsigned => (v as u64).to_string(),
@@ -257,11 +266,14 @@ pub(super) fn store(
             if let Some(check) = check {
                 check(first)?;
             }
-            Value::Str(Some(first.clone()))
+            Value::Str(Some(args.join(&b' ')))
         }
         Kind::Enum { names, multi } => Value::Enum(enumeration(args, names, multi)?),
     };
-    if directive.name == "activedefrag" && value == Value::Bool(true) {
+    if directive.name == "activedefrag"
+        && value == Value::Bool(true)
+        && !config.version().has(Behavior::AcceptsActiveDefrag)
+    {
         return Err(
             "Active defragmentation cannot be enabled: it requires a Redis server compiled with a modified \
                     Jemalloc like the one shipped by default with the Redis source distribution"
@@ -282,6 +294,7 @@ fn integer(text: &[u8], min: i64, max: i64, unit: Unit, unsigned: bool) -> Resul
     let parsed = match unit {
         Unit::Plain => strict_integer(text),
         Unit::Octal => lenient_integer(text, 8),
+        Unit::Memory if min < 0 && !unsigned => strict_integer(text).or(memory_size(text).map(|v| v as i64)),
         Unit::Memory => memory_size(text).map(|v| v as i64),
         Unit::MemoryOrPercent => memory_size(text).map(|v| v as i64).or_else(|| {
             let number = text.strip_suffix(b"%")?;

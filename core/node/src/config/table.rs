@@ -7,8 +7,9 @@
 use super::RDB_VERSION_MAX;
 use super::kinds::*;
 use super::special::{self, BufferLimits, LoadModule, ReplicaOf, SavePoint, Special};
-use super::{Effect, Missing, RenamedCommand, UserLine, VersionedConfig, newer};
+use super::{Effect, Missing, RenamedCommand, UserLine, VersionedConfig, kept, newer, variants};
 use crate::version::{Version, Versions};
+use std::sync::OnceLock;
 
 /// What a directive's value is and which values it takes.
 #[derive(Clone, Copy)]
@@ -105,23 +106,23 @@ impl Directive {
     }
 }
 
-const BOOL: Kind = Kind::Bool;
-const TEXT: Kind = Kind::Str { check: None };
+pub(super) const BOOL: Kind = Kind::Bool;
+pub(super) const TEXT: Kind = Kind::Str { check: None };
 const INT_MIN: i64 = i32::MIN as i64;
-const INT_MAX: i64 = i32::MAX as i64;
+pub(super) const INT_MAX: i64 = i32::MAX as i64;
 const UINT_MAX: i64 = u32::MAX as i64;
-const LONG_MAX: i64 = i64::MAX;
+pub(super) const LONG_MAX: i64 = i64::MAX;
 
-const fn int(min: i64, max: i64) -> Kind {
+pub(super) const fn int(min: i64, max: i64) -> Kind {
     Kind::Int { min, max, unit: Unit::Plain, unsigned: false }
 }
 pub(super) const fn uint(min: i64, max: i64) -> Kind {
     Kind::Int { min, max, unit: Unit::Plain, unsigned: true }
 }
-const fn memory(min: i64, max: i64) -> Kind {
+pub(super) const fn memory(min: i64, max: i64) -> Kind {
     Kind::Int { min, max, unit: Unit::Memory, unsigned: false }
 }
-const fn umemory(min: i64, max: i64) -> Kind {
+pub(super) const fn umemory(min: i64, max: i64) -> Kind {
     Kind::Int { min, max, unit: Unit::Memory, unsigned: true }
 }
 const fn memory_or_percent(min: i64, max: i64) -> Kind {
@@ -133,10 +134,10 @@ const fn octal(min: i64, max: i64) -> Kind {
 const fn checked(check: Check) -> Kind {
     Kind::Str { check: Some(check) }
 }
-const fn one_of(names: &'static [(&'static str, i32)]) -> Kind {
+pub(super) const fn one_of(names: &'static [(&'static str, i32)]) -> Kind {
     Kind::Enum { names, multi: false }
 }
-const fn some_of(names: &'static [(&'static str, i32)]) -> Kind {
+pub(super) const fn some_of(names: &'static [(&'static str, i32)]) -> Kind {
     Kind::Enum { names, multi: true }
 }
 
@@ -661,7 +662,32 @@ pub fn directives() -> impl Iterator<Item = &'static Directive> {
 
 /// All directives of a version.
 pub fn directives_of(version: Version) -> impl Iterator<Item = &'static Directive> {
-    SCALARS.iter().chain(SPECIALS).chain(newer::DIRECTIVES).filter(move |d| d.versions.contains(version))
+    static TABLES: [OnceLock<Vec<&Directive>>; Version::ALL.len()] =
+        [const { OnceLock::new() }; Version::ALL.len()];
+    TABLES[version as usize].get_or_init(|| merged(version)).iter().copied()
+}
+
+/// The rows of a version. A row of a later table replaces the row that has its name or its alias.
+fn merged(version: Version) -> Vec<&'static Directive> {
+    let is_removed = |name| variants::REMOVED.iter().any(|row| row.0.contains(version) && row.1 == name);
+    let mut rows: Vec<&Directive> = SCALARS.iter().chain(SPECIALS).filter(|d| !is_removed(d.name)).collect();
+    let later = kept::DIRECTIVES.iter().chain(variants::DIRECTIVES).chain(newer::DIRECTIVES);
+    for row in later.filter(|d| d.versions.contains(version)) {
+        match rows.iter_mut().find(|old| old.name == row.name || Some(old.name) == row.alias) {
+            Some(old) => *old = row,
+            None => rows.push(row),
+        }
+    }
+    rows
+}
+
+/// The row of Redis 7.0 that a variant is made from. An unknown name fails the build.
+pub(super) const fn scalar(name: &str) -> &'static Directive {
+    let mut at = 0;
+    while !SCALARS[at].name.as_bytes().eq_ignore_ascii_case(name.as_bytes()) {
+        at += 1;
+    }
+    &SCALARS[at]
 }
 
 /// Finds a directive of Redis 7.0 by name or alias, without regard to case; the flag tells that it was the alias.

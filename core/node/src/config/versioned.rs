@@ -1,7 +1,7 @@
 //! A configuration together with its version. Released programs can name every field of [`Config`], so what is newer is stored beside it.
 
 use super::newer::NewerConfig;
-use super::{ConfLoader, Config, ConfigError, ConfigFiles, ConfigLine, NoFiles, SENTINEL_PORT};
+use super::{ConfLoader, Config, ConfigError, ConfigFiles, ConfigLine, NoFiles, SENTINEL_PORT, Value};
 use crate::version::{Behavior, Version};
 use core::ops::{Deref, DerefMut};
 
@@ -13,16 +13,34 @@ pub struct VersionedConfig {
     /// The directives that came after Redis 7.0. Those that this version lacks stay at their defaults.
     #[doc(hidden)]
     pub newer: NewerConfig,
+    /// The values that were given to directives of `kept.rs`.
+    pub(super) kept: Vec<(&'static str, Value)>,
+    /// `loglevel nothing`, which `Verbosity` cannot express.
+    pub(crate) logs_nothing: bool,
+    /// Whether `maxmemory-policy` is `volatile-lrm` or `allkeys-lrm`. `MaxmemoryPolicy` then has the LRU policy.
+    pub(crate) evicts_by_modification: bool,
 }
 
 impl VersionedConfig {
     /// What a server of this version starts with when it is given nothing.
     pub fn new(version: Version) -> VersionedConfig {
-        let mut base = Config::default();
+        let mut config = VersionedConfig { version, ..Config::default().into() };
         if version.has(Behavior::HasLargerBacklog) {
-            base.repl_backlog_size = 10 << 20;
+            config.repl_backlog_size = 10 << 20;
         }
-        VersionedConfig { base, version, newer: NewerConfig::default() }
+        if version.has(Behavior::FreesLazilyByDefault) {
+            config.lazyfree_lazy_eviction = true;
+            config.lazyfree_lazy_expire = true;
+            config.lazyfree_lazy_server_del = true;
+            config.lazyfree_lazy_user_del = true;
+            config.lazyfree_lazy_user_flush = true;
+            config.replica_lazy_flush = true;
+        }
+        if version.has(Behavior::CallsItselfValkey) {
+            config.syslog_ident = version.product().to_ascii_lowercase();
+        }
+        config.newer.hide_user_data_from_log = version.has(Behavior::HidesUserDataByDefault);
+        config
     }
 
     /// Reads a redis.conf that includes no other file. Its [mark](Version::mark) selects the version.
@@ -85,7 +103,14 @@ impl VersionedConfig {
 /// The same directives on Redis 7.0.
 impl From<Config> for VersionedConfig {
     fn from(base: Config) -> VersionedConfig {
-        VersionedConfig { base, version: Version::Redis70, newer: NewerConfig::default() }
+        VersionedConfig {
+            base,
+            version: Version::Redis70,
+            newer: NewerConfig::default(),
+            kept: Vec::new(),
+            logs_nothing: false,
+            evicts_by_modification: false,
+        }
     }
 }
 

@@ -40,6 +40,11 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
+    /// Whether a client waits for a consumer group, and so is woken if the key is deleted.
+    pub fn has_readers(&self) -> bool {
+        self.readers > 0
+    }
+
     fn push(&mut self, waiter: KeyWaiter) {
         match self.waiters.back() {
             // A command may name a key twice.

@@ -195,6 +195,26 @@ pub struct Client {
     pub replconf: Replconf,
     /// What a Valkey replica has announced about itself.
     pub(crate) identity: Option<Box<Identity>>,
+    pub(crate) extras: ClientExtras,
+}
+
+/// What versions after Redis 7.0 know of a client in addition.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ClientExtras {
+    /// CLIENT SETINFO LIB-NAME.
+    pub lib_name: Box<[u8]>,
+    /// CLIENT SETINFO LIB-VER.
+    pub lib_version: Box<[u8]>,
+    /// CLIENT NO-TOUCH.
+    pub no_touch: bool,
+    /// CLIENT CAPA REDIRECT.
+    pub accepts_redirects: bool,
+    /// The database of the last SELECT that its open transaction has queued.
+    pub queued_db: Option<usize>,
+    /// Bytes received from it.
+    pub input_bytes: u64,
+    /// Bytes of replies sent to it.
+    pub output_bytes: u64,
 }
 
 /// What a replica wants to find in its snapshot (`rdb-filter-only`).
@@ -278,6 +298,7 @@ impl Client {
             pending_write: false,
             replconf: Replconf::default(),
             identity: None,
+            extras: ClientExtras::default(),
         }
     }
 

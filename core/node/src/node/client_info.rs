@@ -4,6 +4,7 @@ use super::Node;
 use super::client::{Client, ClientId, Role};
 use super::tracking::Mode;
 use crate::resp::reply::Reply;
+use crate::version::{Behavior, Version};
 
 /// What Redis counts for the struct of a client.
 const CLIENT_BASE_LEN: usize = 1800;
@@ -50,7 +51,7 @@ pub(crate) fn client_memory(client: &Client) -> usize {
 }
 
 /// The letters that say what a client is and does.
-fn flag_letters(client: &Client) -> String {
+pub(crate) fn flag_letters(client: &Client) -> String {
     let is = |condition: bool, letter: char| condition.then_some(letter);
     let letters: String = [
         is(client.monitor, 'O'),
@@ -68,6 +69,7 @@ fn flag_letters(client: &Client) -> String {
         is(client.listener == crate::host::Listener::Unix, 'U'),
         is(client.readonly, 'r'),
         is(client.no_evict, 'e'),
+        is(client.extras.no_touch, 'T'),
     ]
     .into_iter()
     .flatten()
@@ -85,7 +87,17 @@ pub(crate) struct RunningBuffers<'a> {
 }
 
 /// A client in one line (`catClientInfoString`). `now_s` is the wall clock in seconds.
-pub(crate) fn describe(client: &Client, now_s: i64, running: Option<RunningBuffers<'_>>) -> String {
+pub(crate) fn describe(
+    client: &Client,
+    now_s: i64,
+    running: Option<RunningBuffers<'_>>,
+    version: Version,
+    hides_names: bool,
+) -> String {
+    let shown = |name: &[u8]| {
+        if hides_names { "*redacted*".into() } else { String::from_utf8_lossy(name).into_owned() }
+    };
+    let [capa, watch, last] = newer_fields(client, running.is_some(), version);
     let reply = running.as_ref().map_or(&client.reply, |running| running.reply);
     let query = client.query.len() + running.as_ref().map_or(0, |running| running.query);
     let in_buffer = reply.len().min(client.reply_buffer.len);
@@ -93,14 +105,14 @@ pub(crate) fn describe(client: &Client, now_s: i64, running: Option<RunningBuffe
     let multi = client.multi.as_ref().map_or(-1, |multi| multi.commands.len() as i64);
     let multi_memory = client.multi.as_ref().map_or(0, |multi| multi.memory);
     format!(
-        "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={multi} \
+        "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={}{capa} db={} sub={} psub={} ssub={} multi={multi}{watch} \
          qbuf={} qbuf-free={} argv-mem={} multi-mem={multi_memory} rbs={} rbp={} \
-         obl={in_buffer} oll={blocks} omem={overflow} tot-mem={} events={} cmd={} user={} redir={} resp={}",
+         obl={in_buffer} oll={blocks} omem={overflow} tot-mem={} events={} cmd={} user={} redir={} resp={}{last}",
         client.id,
         client.peer,
         client.local,
         client.id + 7,
-        String::from_utf8_lossy(&client.name),
+        shown(&client.name),
         now_s - client.created_s,
         now_s - client.last_interaction_s,
         flag_letters(client),
@@ -116,10 +128,33 @@ pub(crate) fn describe(client: &Client, now_s: i64, running: Option<RunningBuffe
         client_memory(client) + client.stream_waiting() + running.as_ref().map_or(0, |running| running.query),
         if client.in_flight > 0 { "rw" } else { "r" },
         client.last_command,
-        client.user.as_ref().map_or("(superuser)".into(), |(name, _)| String::from_utf8_lossy(name)),
+        client.user.as_ref().map_or("(superuser)".into(), |(name, _)| shown(name)),
         client.tracking.as_ref().map_or(-1, |tracking| tracking.redirect as i64),
         reply.proto(),
     )
+}
+
+/// What newer versions add to a client's line: after its flags, after `multi`, and at the end.
+fn newer_fields(client: &Client, is_running: bool, version: Version) -> [String; 3] {
+    let extras = &client.extras;
+    let [mut capa, mut watch, mut last] = <[String; 3]>::default();
+    if version.has(Behavior::FiltersClientsByAnything) {
+        capa = format!(" capa={}", if extras.accepts_redirects { "r" } else { "" });
+    }
+    if version.has(Behavior::ListsClientLibraries) {
+        let [name, release] =
+            [&extras.lib_name, &extras.lib_version].map(|text| String::from_utf8_lossy(text));
+        last = format!(" lib-name={name} lib-ver={release}");
+    }
+    if version.has(Behavior::ReportsWatchersAndDisconnections) {
+        watch = format!(" watch={}", client.watched.len());
+        let finished = client.requests.saturating_sub(u64::from(is_running || client.blocked.is_some()));
+        last += &format!(
+            " tot-net-in={} tot-net-out={} tot-cmds={finished}",
+            extras.input_bytes, extras.output_bytes
+        );
+    }
+    [capa, watch, last]
 }
 
 impl Node {
@@ -128,8 +163,14 @@ impl Node {
         self.repl.replicas.iter().filter_map(|id| self.clients.get(id))
     }
 
-    /// A client in one line, as CLIENT LIST and the log show it; empty if there is no such client.
+    /// A client in one line, as the log shows it; empty if there is no such client.
     pub(crate) fn describe_client(&self, id: ClientId) -> String {
-        self.clients.get(&id).map_or_else(String::new, |client| describe(client, self.now.wall_s(), None))
+        self.client_line(id, self.config.newer.hide_user_data_from_log)
+    }
+
+    /// The same, with or without the names of the client and its user.
+    pub(super) fn client_line(&self, id: ClientId, hides_names: bool) -> String {
+        let line = |client| describe(client, self.now.wall_s(), None, self.version(), hides_names);
+        self.clients.get(&id).map_or_else(String::new, line)
     }
 }

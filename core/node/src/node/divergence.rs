@@ -106,7 +106,9 @@ impl Node {
             "== CRITICAL == This {from} is sending an error to its {to}: '{text}' after processing the command '{name}'"
         );
         self.log(LogLevel::Warning, said);
-        if let Some(backlog) = self.repl.backlog.as_ref().filter(|_| from_master) {
+        let hides = self.config.newer.hide_user_data_from_log;
+        let args = if hides { &args[..1] } else { args };
+        if let Some(backlog) = self.repl.backlog.as_ref().filter(|_| from_master && !hides) {
             let end = backlog.first_offset() + backlog.len() as i64;
             let shown = quote(&backlog.from(backlog.first_offset().max(end - BACKLOG_SHOWN)));
             self.log(LogLevel::Warning, format!("Latest backlog is: '{shown}'"));

@@ -42,6 +42,11 @@ impl<V: Clone + Default> KeyMap<V> {
         }
     }
 
+    /// The values of all databases.
+    pub fn values(&self) -> impl Iterator<Item = &V> {
+        self.dbs.values().flat_map(|keys| keys.iter().map(|(_, value)| value))
+    }
+
     /// The keys of a database, in the order of the hash table.
     pub fn keys(&self, db: usize) -> impl Iterator<Item = &Str> {
         self.dbs.get(&db).into_iter().flat_map(|keys| keys.iter().map(|(key, _)| key))

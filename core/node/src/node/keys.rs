@@ -111,7 +111,7 @@ impl Node {
             self.expiry.seen_without_late_fields = Some(object);
             return self.expiry.seen_without_late_fields.as_ref();
         }
-        let access = self.access();
+        let access = if self.config.evicts_by_modification { None } else { self.access() };
         let found = find(&mut self.dbs[db], key, access);
         if found.is_some() {
             self.stats.keyspace_hits += 1;
@@ -183,7 +183,7 @@ impl Node {
     /// What an access does to a key's clock. While a snapshot is being written the clocks stand still, so that reading
     /// does not make copies of what the snapshot shares.
     fn access(&mut self) -> Option<Access> {
-        if self.snapshot_running() {
+        if self.snapshot_running() || self.running.no_touch {
             return None;
         }
         Some(if self.config.maxmemory_policy.is_lfu() {

@@ -541,7 +541,7 @@ impl Node {
         }
         let keys = self.dbs.iter().map(|db| db.len() as u64).sum();
         self.cluster_data_loaded();
-        self.log(LogLevel::Notice, "Ready to accept connections");
+        self.log_readiness();
         if is_master {
             self.note(|_| Note::StartedAsMaster);
         }

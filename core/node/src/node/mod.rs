@@ -19,6 +19,7 @@ mod expire;
 mod fields;
 mod handover;
 mod held;
+mod identity;
 mod inspect;
 pub(crate) mod key_map;
 pub(crate) mod keys;
@@ -46,7 +47,7 @@ mod weight;
 
 use crate::acl::Acl;
 use crate::command_table::{self, CommandId};
-use crate::config::{Config, Missing, Verbosity, VersionedConfig};
+use crate::config::{Config, ConfigError, Missing, Verbosity, VersionedConfig};
 use crate::conns::ConnMap;
 use crate::cost::{Cpu, CpuCosts, CpuSpeed, WORK_KINDS, Work};
 use crate::event::Event;
@@ -210,12 +211,13 @@ impl Node {
     ) -> Result<Node, String> {
         let parse =
             if as_sentinel.is_some() { VersionedConfig::parse_sentinel } else { VersionedConfig::parse };
-        let mut config = parse(&options.conf_text).map_err(|error| error.to_string())?;
+        let printed =
+            |error: ConfigError| error.printed_by(Version::marked_in(&options.conf_text).unwrap_or_default());
+        let mut config = parse(&options.conf_text).map_err(printed)?;
         if tls.is_some() {
             config.missing.retain(|missing| !missing.needs_tls());
         }
-        let renames =
-            Renames::new(config.version(), &config.rename_commands).map_err(|error| error.to_string())?;
+        let renames = Renames::new(config.version(), &config.rename_commands).map_err(printed)?;
         let mut rng = Rng::new(options.seed);
         let run_id: Rc<str> = rng.hex(40).into();
         let seed = HashSeed::new(rng.next_u64(), rng.next_u64());

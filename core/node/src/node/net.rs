@@ -40,7 +40,7 @@ impl Node {
         let guarded =
             self.host.guarded && self.config.protected_mode && self.acl.default_user().needs_no_password;
         if guarded && listener != Listener::Unix && !is_loopback(&peer) {
-            self.emit(Output::Send { conn, bytes: PROTECTED_MODE.to_vec() });
+            self.emit(Output::Send { conn, bytes: self.own_denial(PROTECTED_MODE) });
             self.emit(Output::Close { conn, flush: true });
             self.stats.rejected_connections += 1;
             return;
@@ -142,6 +142,7 @@ impl Node {
             self.stats.net_input_bytes += bytes.len() as u64;
         }
         client.last_interaction_s = now_s;
+        client.extras.input_bytes += bytes.len() as u64;
         if client.query.is_empty() {
             client.query = bytes;
         } else {
@@ -332,6 +333,7 @@ impl Node {
                 self.stats.writes_processed += 1;
                 self.cpu.work(Work::Writes, 1);
                 client.in_flight += bytes.len();
+                client.extras.output_bytes += bytes.len() as u64;
                 self.out.outputs.push_back(Output::Send { conn: client.conn, bytes });
             }
             if client.close_after_reply {

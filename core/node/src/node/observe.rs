@@ -9,12 +9,9 @@ use super::client::ClientId;
 use super::redact::redacted;
 use super::reply_buffer::ReplyBufferSwitches;
 use crate::command_table::CommandId;
+use crate::config::NewerConfig;
 use std::collections::{BTreeMap, VecDeque};
 
-/// How many arguments of a command the slow log keeps (`SLOWLOG_ENTRY_MAX_ARGC`).
-const SLOWLOG_ARGS_MAX: usize = 32;
-/// How many bytes of an argument (`SLOWLOG_ENTRY_MAX_STRING`).
-const SLOWLOG_STRING_MAX: usize = 128;
 /// How many samples an event of the latency monitor keeps (`LATENCY_TS_LEN`).
 const LATENCY_SAMPLES: usize = 160;
 
@@ -191,7 +188,7 @@ impl Node {
                 id: self.slowlog.next_id,
                 time_s: self.now.wall_s(),
                 duration_us,
-                args: shortened(&redacted(args)),
+                args: shortened(&redacted(args), &self.config.newer),
                 peer: client.peer.clone(),
                 name: client.name.clone(),
             };
@@ -204,16 +201,18 @@ impl Node {
 }
 
 /// A command as the slow log keeps it.
-fn shortened(args: &[&[u8]]) -> Vec<Vec<u8>> {
-    let keep = if args.len() > SLOWLOG_ARGS_MAX { SLOWLOG_ARGS_MAX - 1 } else { args.len() };
+fn shortened(args: &[&[u8]], config: &NewerConfig) -> Vec<Vec<u8>> {
+    let args_max = config.slowlog_entry_max_argc as usize;
+    let len_max = usize::try_from(config.slowlog_entry_max_string_len).unwrap_or(usize::MAX);
+    let keep = if args.len() > args_max { args_max - 1 } else { args.len() };
     let mut kept: Vec<Vec<u8>> = args[..keep]
         .iter()
         .map(|arg| {
-            if arg.len() <= SLOWLOG_STRING_MAX {
+            if arg.len() <= len_max {
                 return arg.to_vec();
             }
-            let more = arg.len() - SLOWLOG_STRING_MAX;
-            [&arg[..SLOWLOG_STRING_MAX], format!("... ({more} more bytes)").as_bytes()].concat()
+            let more = arg.len() - len_max;
+            [&arg[..len_max], format!("... ({more} more bytes)").as_bytes()].concat()
         })
         .collect();
     if keep < args.len() {
@@ -230,7 +229,7 @@ mod tests {
     fn long_commands_are_shortened() {
         let long = [b'x'; 200];
         let args: Vec<&[u8]> = std::iter::repeat_n(&long[..], 40).collect();
-        let kept = shortened(&args);
+        let kept = shortened(&args, &NewerConfig::default());
         assert_eq!(kept.len(), 32);
         assert!(kept[0].ends_with(b"x... (72 more bytes)"));
         assert_eq!(kept[31], b"... (9 more arguments)");

@@ -76,6 +76,23 @@ impl Node {
             >= if may_replicate { Reach::Writes } else { Reach::Everything }
     }
 
+    /// INFO's words for the strictest pause and for what it holds back, and the milliseconds that are left.
+    pub(crate) fn strictest_pause(&self) -> Option<(&'static str, &'static str, i64)> {
+        let reasons =
+            ["client_pause", "shutdown_in_progress", "failover_in_progress", "slot_migration_in_progress"];
+        let now_ms = self.now.wall_ms();
+        let running =
+            self.pauses.running.iter().zip(reasons).filter_map(|(pause, reason)| Some(((*pause)?, reason)));
+        let (pause, reason) = running
+            .filter(|(pause, _)| now_ms <= pause.until_ms)
+            .max_by_key(|(pause, _)| (pause.reach, pause.until_ms))?;
+        Some((
+            reason,
+            if pause.reach == Reach::Everything { "all" } else { "write" },
+            pause.until_ms - now_ms,
+        ))
+    }
+
     /// Holds a client's command back.
     pub(super) fn hold_back(&mut self, id: ClientId, args: &[&[u8]]) {
         self.block(id, Blocked::Paused { args: own(args) });

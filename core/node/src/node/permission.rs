@@ -2,9 +2,10 @@
 
 use super::Node;
 use super::client::{ClientId, Role};
-use crate::acl::{Denied, Entry, User};
+use crate::acl::{Denied, Entry, Selected, User};
 use crate::command_table::CommandId;
 use crate::exec::Error;
+use crate::version::Behavior;
 use std::rc::Rc;
 
 /// The reply to somebody who is not who he says.
@@ -43,7 +44,39 @@ impl Node {
     fn denied(&self, id: ClientId, command: CommandId, args: &[&[u8]]) -> Option<Denied> {
         let client = self.clients.get(&id)?;
         let (_, user) = client.user.as_ref()?;
-        user.check(command, args).err()
+        if user.root.allows_all() {
+            return None;
+        }
+        user.check(command, args, self.selected_by(id)).err()
+    }
+
+    /// The database in which a client's next command runs. In an open transaction that is the one of the last queued SELECT.
+    pub(crate) fn selected_by(&self, id: ClientId) -> Selected {
+        let db = self.clients.get(&id).map_or(0, |client| {
+            let is_queuing = client.multi.is_some() && !self.running.in_exec;
+            client.extras.queued_db.filter(|_| is_queuing).unwrap_or(client.db)
+        });
+        Selected { db, count: if self.config.cluster_enabled { 1 } else { self.dbs.len() } }
+    }
+
+    /// Follows the SELECTs of a transaction while it is queued.
+    pub(super) fn note_queued(&mut self, id: ClientId, command: CommandId, args: &[&[u8]]) {
+        let selected = self.selected_by(id);
+        if let (Some(client), "select", [_, db]) = (self.clients.get_mut(&id), command.name(), args) {
+            client.extras.queued_db = selected.named(db).or(client.extras.queued_db);
+        }
+    }
+
+    /// The denial as versions since 7.2 word it. It does not name keys or channels.
+    fn newer_denial(&self, id: ClientId, denied: Denied, command: CommandId) -> Option<Vec<u8>> {
+        let (name, _) =
+            self.clients.get(&id)?.user.as_ref().filter(|_| self.has(Behavior::NamesUserInDenials))?;
+        Some(match denied {
+            Denied::Command => denied.sentence(&[b"User ", &name[..]].concat(), command, &[]),
+            Denied::Database(_) => b"No permissions to access database".to_vec(),
+            Denied::Key(_) => b"No permissions to access a key".to_vec(),
+            Denied::Channel(_) => b"No permissions to access a channel".to_vec(),
+        })
     }
 
     /// Whether a client may run a command, for `redis.acl_check_cmd`.
@@ -60,7 +93,7 @@ impl Node {
         does: u16,
     ) -> bool {
         let user = self.clients.get(&id).and_then(|client| client.user.as_ref());
-        user.is_none_or(|(_, user)| user.allows_with_every_key(command, args, does))
+        user.is_none_or(|(_, user)| user.allows_with_every_key(command, args, self.selected_by(id), does))
     }
 
     /// Refuses what a client may not do, and notes it.
@@ -71,8 +104,11 @@ impl Node {
         args: &[&[u8]],
     ) -> Result<(), Error> {
         let Some(denied) = self.denied_and_noted(id, command, args) else { return Ok(()) };
+        if let Some(text) = self.newer_denial(id, denied, command) {
+            return Err(Error::new([b"-NOPERM ", &text[..]].concat()));
+        }
         Err(match denied {
-            Denied::Command => Error::new(format!(
+            Denied::Command | Denied::Database(_) => Error::new(format!(
                 "-NOPERM this user has no permissions to run the '{}' command",
                 command.name()
             )),
@@ -94,6 +130,7 @@ impl Node {
     ) -> Result<(), Error> {
         let Some(denied) = self.denied_and_noted(id, command, args) else { return Ok(()) };
         let why = match denied {
+            Denied::Database(_) => "no permission",
             Denied::Command => "no permission to execute the command or subcommand",
             Denied::Key(_) => "no permission to touch the specified keys",
             Denied::Channel(_) => "no permission to access one of the channels used as arguments",
@@ -112,8 +149,11 @@ impl Node {
         args: &[&[u8]],
     ) -> Result<(), Vec<u8>> {
         let Some(denied) = self.denied_and_noted(id, command, args) else { return Ok(()) };
+        if let Some(text) = self.newer_denial(id, denied, command) {
+            return Err([b"ACL failure in script: ", &text[..]].concat());
+        }
         let why = match denied {
-            Denied::Command => "can't run this command or subcommand",
+            Denied::Command | Denied::Database(_) => "can't run this command or subcommand",
             Denied::Key(_) => "can't access at least one of the keys mentioned in the command arguments",
             Denied::Channel(_) => "can't publish to the channel mentioned in the command",
         };
@@ -125,6 +165,8 @@ impl Node {
         let denied = self.denied(id, command, args)?;
         let (reason, object) = match denied {
             Denied::Command => ("command", command.name().as_bytes()),
+            Denied::Database(0) => ("database", command.name().as_bytes()),
+            Denied::Database(at) => ("database", args[at]),
             Denied::Key(at) => ("key", args[at]),
             Denied::Channel(at) => ("channel", args[at]),
         };
@@ -151,7 +193,9 @@ impl Node {
             object: object.to_vec(),
             user: user.to_vec(),
             at_ms: self.now.wall_ms(),
-            client: self.describe_client(id),
+            client: self.client_line(id, false),
+            id: 0,
+            created_ms: 0,
         };
         let max_len = usize::try_from(self.config.acllog_max_len).unwrap_or(usize::MAX);
         self.acl.note(entry, max_len);
@@ -205,7 +249,7 @@ impl Node {
         }
     }
 
-    /// Takes the users of an ACL file. Clients are closed unless they are the default user's, as by Redis; `asking`, who has given the
+    /// Takes the users of an ACL file. Up to Redis 7.2, clients are closed unless they are the default user's; `asking`, who has given the
     /// command, gets his reply first.
     pub(crate) fn replace_users(
         &mut self,
@@ -216,8 +260,9 @@ impl Node {
         self.acl.replace_all(users);
         let outer = std::mem::replace(&mut self.running.client, asking);
         for name in before {
-            if name == crate::acl::DEFAULT {
-                let user = User::clone(&self.acl.default_user());
+            let stays = name == crate::acl::DEFAULT || self.has(Behavior::KeepsClientsOnAclLoad);
+            if let Some(user) = self.acl.user(&name).filter(|_| stays) {
+                let user = User::clone(user);
                 self.change_user(&name, user);
             } else {
                 self.close_clients_of(&name);

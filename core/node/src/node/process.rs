@@ -37,6 +37,8 @@ pub(crate) struct RunningCommand {
     /// How many commands run inside each other, as in EXEC and scripts.
     pub depth: u32,
     pub in_exec: bool,
+    /// Whether it leaves the access clocks of keys alone (CLIENT NO-TOUCH).
+    pub no_touch: bool,
     /// What is propagated when the outermost command ends.
     pub pending: Vec<Pending>,
 }
@@ -100,7 +102,8 @@ impl Node {
         }
         if in_exec_call {
             self.discard_transaction(id);
-            let text = error.0.strip_prefix(b"-").unwrap_or(&error.0);
+            let text = self.config.own_error(&error.0);
+            let text = text.strip_prefix(b"-").unwrap_or(&text);
             self.stats.count_error(b"EXECABORT");
             reply.error_bytes(&[b"-EXECABORT Transaction discarded because of: ", text].concat());
             return;
@@ -124,7 +127,7 @@ impl Node {
             Some(text) => self.stats.count_error(text),
             None => self.stats.count_error(b"ERR"),
         }
-        reply.error_bytes(&error.0);
+        reply.error_bytes(&self.config.own_error(&error.0));
     }
 
     fn check_and_run(&mut self, id: ClientId, args: &[&[u8]], reply: &mut Reply) -> Result<(), Error> {
@@ -249,6 +252,9 @@ impl Node {
             return Ok(());
         }
         if in_multi && !runs_inside_multi(command.name()) {
+            if self.has(Behavior::LimitsUsersToDatabases) {
+                self.note_queued(id, command, args);
+            }
             self.queue_command(id, command_flags, args);
             reply.status("QUEUED");
             return Ok(());
@@ -274,7 +280,9 @@ impl Node {
         let dirty_before = self.dirty;
         let (spent_before, reply_before) = (self.cpu.spent_ns(), reply.len());
         let measured_before = self.stopwatch_ns();
-        let db = self.clients.get(&id).map_or(0, |client| client.db);
+        let (db, no_touch) =
+            self.clients.get(&id).map_or((0, false), |client| (client.db, client.extras.no_touch));
+        self.running.no_touch = no_touch && command.name() != "touch";
         if self.observed.is_some() {
             self.look_before(id, command, db, args);
         }

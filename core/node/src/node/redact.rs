@@ -1,6 +1,7 @@
 //! What MONITOR and SLOWLOG must not show: passwords (`redactClientCommandArgument`, networking.c 7.0.15).
 
-use crate::config::{lookup, table::flags::SENSITIVE};
+use crate::config::{lookup_in, table::flags::SENSITIVE};
+use crate::version::Version;
 
 /// What stands in place of a password.
 const REDACTED: &[u8] = b"(redacted)";
@@ -32,7 +33,8 @@ pub(super) fn redacted<'a>(args: &[&'a [u8]]) -> Vec<&'a [u8]> {
         }
     } else if is(0, "config") && is(1, "set") {
         for at in (2..args.len()).step_by(2) {
-            if lookup(&args[at].to_ascii_lowercase()).is_some_and(|(directive, _)| directive.has(SENSITIVE)) {
+            let mut named = Version::ALL.iter().filter_map(|version| lookup_in(*version, args[at]));
+            if named.any(|(directive, _)| directive.has(SENSITIVE)) {
                 hide(at + 1, at + 2);
             }
         }

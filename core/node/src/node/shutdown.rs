@@ -216,7 +216,7 @@ impl Node {
     }
 
     fn exit_in_order(&mut self) {
-        let name = if self.sentinel().is_some() { "Sentinel" } else { "Redis" };
+        let name = if self.sentinel().is_some() { "Sentinel" } else { self.version().product() };
         self.log(LogLevel::Warning, format!("{name} is now ready to exit, bye bye..."));
         if self.runs_in_real_time() {
             self.take_last_of_stream();

@@ -85,14 +85,25 @@ impl Node {
     /// The next thing the node wants done. When there is none left, the turn of the event loop ends (Redis's
     /// `beforeSleep`), which may give more.
     pub fn poll_output(&mut self, now: Now) -> Option<Output> {
-        if let Some(output) = self.out.take_output() {
+        if let Some(output) = self.take_output() {
             return Some(output);
         }
         self.set_now(now);
         if self.turn.open {
             self.end_turn();
         }
-        self.out.take_output()
+        self.take_output()
+    }
+
+    /// Many parts write to the log, so `loglevel nothing` is applied here.
+    #[inline]
+    fn take_output(&mut self) -> Option<Output> {
+        loop {
+            match self.out.take_output() {
+                Some(Output::Log { .. }) if self.config.logs_nothing => {}
+                output => return output,
+            }
+        }
     }
 
     /// There is something to do before the node waits again, though no input has begun a turn.

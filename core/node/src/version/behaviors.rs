@@ -83,6 +83,23 @@ behaviors! {
 
     "Configuration and INFO" {
         HasLargerBacklog: VALKEY_9, "`repl-backlog-size` is 10 MB by default.";
+        FreesLazilyByDefault: VALKEY_9, "All `lazyfree-*` directives and `replica-lazy-flush` are on by default, so expiry and eviction reach replicas as `UNLINK`.";
+        HidesUserDataByDefault: VALKEY_9, "`hide-user-data-from-log` is on by default.";
+        AcceptsActiveDefrag: SINCE_7_2, "`activedefrag yes` is accepted. It has no effect here.";
+        CallsItselfValkey: VALKEY_9, "`INFO` has `valkey_version`, `server_mode` instead of `redis_mode`, and `redis_version:7.2.4`. `HELLO` and error replies say Valkey, unless `extended-redis-compatibility` is on.";
+        LogsPrimary: VALKEY_9, "The log of `vitrine-server` says \"primary\" for \"master\". A simulated node's log does not.";
+        LogsStartAsNotice: SINCE_7_2, "The start-up lines of the log are notices, not warnings.";
+        ReportsDenialsAndListeners: SINCE_7_2, "`INFO` lists the listeners, and counts ACL denials and the keys that clients block on.";
+        ReportsWatchersAndDisconnections: AFTER_7_2, "`INFO` counts subscribers, watching clients, and clients that were closed at a buffer limit. `CLIENT LIST` has `watch` and each client's totals.";
+        ReportsSubexpiry: REDIS_8, "`INFO` counts expired hash fields as `expired_subkeys`, and hashes with a field TTL as `subexpiry`.";
+        ReportsVolatileItems: VALKEY_9, "`INFO` counts expired hash fields as `expired_fields`, and hashes with a field TTL as `keys_with_volatile_items`.";
+        ReportsPauses: VALKEY_9, "`INFO` says why clients are paused, and for how long.";
+        ListsClientLibraries: SINCE_7_2, "`CLIENT LIST` has `lib-name` and `lib-ver`.";
+        FiltersClientsByAnything: VALKEY_9, "`CLIENT LIST` has `capa`.";
+        ListsAclRulesAsWritten: SINCE_7_2, "`ACL LIST`, `ACL GETUSER` and saved files have a user's command rules in the order in which they were given.";
+        NamesUserInDenials: SINCE_7_2, "`NOPERM` errors name the user, and `ACL LOG` entries have an ID and timestamps.";
+        KeepsClientsOnAclLoad: AFTER_7_2, "`ACL LOAD` closes only the clients whose user is gone.";
+        LimitsUsersToDatabases: VALKEY_9, "The ACL rules `db=0,1`, `alldbs` and `resetdbs` limit a user to some databases.";
     }
 
     "Commands" {

@@ -1,0 +1,78 @@
+//! Directives of Redis 7.0 that a newer version renamed or gave other values. Each row replaces that of `table.rs` for its versions.
+
+use super::kinds::{MaxmemoryPolicy, Slot, Value, Verbosity};
+use super::table::{Directive, flags, int, one_of, scalar};
+use crate::version::Versions;
+
+/// Directives that these versions no longer have. They still accept them in a file.
+pub(super) const REMOVED: &[(Versions, &str)] =
+    &[(Versions::AFTER_7_2, "io-threads-do-reads"), (Versions::VALKEY_9, "dynamic-hz")];
+
+const LOG_NOTHING: i32 = 4;
+const LOG_LEVELS: &[(&str, i32)] =
+    &[("debug", 0), ("verbose", 1), ("notice", 2), ("warning", 3), ("nothing", LOG_NOTHING)];
+
+/// Added to the number of an LRU policy: reads do not count as a use.
+const BY_MODIFICATION: i32 = 8;
+const POLICIES: &[(&str, i32)] = &[
+    MaxmemoryPolicy::NAMES[0],
+    MaxmemoryPolicy::NAMES[1],
+    MaxmemoryPolicy::NAMES[2],
+    MaxmemoryPolicy::NAMES[3],
+    ("volatile-lrm", MaxmemoryPolicy::VolatileLru as i32 | BY_MODIFICATION),
+    MaxmemoryPolicy::NAMES[4],
+    MaxmemoryPolicy::NAMES[5],
+    MaxmemoryPolicy::NAMES[6],
+    ("allkeys-lrm", MaxmemoryPolicy::AllkeysLru as i32 | BY_MODIFICATION),
+    MaxmemoryPolicy::NAMES[7],
+];
+
+/// The old name stays as an alias.
+const fn renamed(versions: Versions, old: &'static str, name: &'static str) -> Directive {
+    Directive { versions, name, alias: Some(old), ..*scalar(old) }
+}
+
+pub(super) const DIRECTIVES: &[Directive] = &[
+    renamed(Versions::AFTER_7_2, "server_cpulist", "server-cpulist"),
+    renamed(Versions::AFTER_7_2, "bio_cpulist", "bio-cpulist"),
+    renamed(Versions::AFTER_7_2, "aof_rewrite_cpulist", "aof-rewrite-cpulist"),
+    renamed(Versions::AFTER_7_2, "bgsave_cpulist", "bgsave-cpulist"),
+    renamed(Versions::VALKEY_9, "masteruser", "primaryuser"),
+    renamed(Versions::VALKEY_9, "masterauth", "primaryauth"),
+    renamed(Versions::VALKEY_9, "slowlog-max-len", "commandlog-slow-execution-max-len"),
+    renamed(Versions::VALKEY_9, "slowlog-log-slower-than", "commandlog-execution-slower-than"),
+    Directive { versions: Versions::SINCE_7_2, flags: flags::HIDDEN, ..*scalar("aof-disable-auto-gc") },
+    Directive { versions: Versions::AFTER_7_2, kind: int(1, 64), ..*scalar("maxmemory-samples") },
+    Directive {
+        versions: Versions::VALKEY_9,
+        flags: flags::NONE,
+        kind: int(1, 256),
+        ..*scalar("io-threads")
+    },
+    Directive {
+        versions: Versions::SINCE_7_2,
+        kind: one_of(LOG_LEVELS),
+        load: |c| if c.logs_nothing { Value::Enum(LOG_NOTHING) } else { c.loglevel.load() },
+        store: |c, value| {
+            c.logs_nothing = value == Value::Enum(LOG_NOTHING);
+            c.loglevel = Verbosity::Warning;
+            c.loglevel.store(value);
+        },
+        ..*scalar("loglevel")
+    },
+    Directive {
+        versions: Versions::REDIS_8,
+        kind: one_of(POLICIES),
+        load: |c| {
+            Value::Enum(
+                c.maxmemory_policy as i32 | if c.evicts_by_modification { BY_MODIFICATION } else { 0 },
+            )
+        },
+        store: |c, value| {
+            let Value::Enum(number) = value else { return };
+            c.evicts_by_modification = number & BY_MODIFICATION != 0;
+            c.maxmemory_policy.store(Value::Enum(number & !BY_MODIFICATION));
+        },
+        ..*scalar("maxmemory-policy")
+    },
+];
