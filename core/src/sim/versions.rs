@@ -169,12 +169,14 @@ impl Process {
     /// Makes its configuration file and the installed version agree.
     pub fn keep_version(&mut self, change: MarkChange) {
         let Some(conf) = self.disk.read_file(CONF_PATH) else { return };
-        match (last_mark(&String::from_utf8_lossy(&conf)), self.installed) {
+        let conf = String::from_utf8_lossy(&conf);
+        match (last_mark(&conf), self.installed) {
             (None, None) => {}
             (Some(Ok(named)), _) if change == MarkChange::Chosen => self.installed = Some(named),
-            (Some(Ok(named)), installed) if named == installed.unwrap_or_default() => {}
+            (Some(Ok(named)), Some(installed)) if named == installed => {}
             (Some(Err(_)), installed) if change != MarkChange::Damaged || installed.is_none() => {}
-            (_, installed) => write_mark(&mut self.disk, installed.unwrap_or_default()),
+            (_, Some(installed)) => write_mark(&mut self.disk, installed),
+            (_, None) => self.disk.preload(CONF_PATH, without_marks(&conf).as_bytes()),
         }
     }
 }
@@ -204,7 +206,7 @@ impl World {
 
     /// Installs another version on a host. A process that is running continues as the old one.
     pub(crate) fn install(&mut self, index: u32, version: Version) {
-        if self.procs[index as usize].installed.unwrap_or_default() != version {
+        if self.procs[index as usize].installed != Some(version) {
             self.change_disk(index, End::Installed(version), |disk, _| write_mark(disk, version));
         }
     }

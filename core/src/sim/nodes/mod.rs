@@ -22,7 +22,6 @@ use crate::sim::trace::Life;
 use crate::sim::versions::{last_mark, marked, own_conf};
 use crate::sim::world::World;
 use crate::sim::zones::check_zone_name;
-use crate::version::Version;
 use core::net::Ipv4Addr;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
@@ -160,10 +159,7 @@ impl World {
     fn on_usual_version(&self, conf: String) -> String {
         let alike = self.present().find(|(_, process)| process.kind == ProgramKind::of_conf(&conf));
         let usual = alike.or(self.present().next()).and_then(|(_, process)| process.installed);
-        usual
-            .filter(|&version| version != Version::default())
-            .map(|version| marked(&conf, version))
-            .unwrap_or(conf)
+        usual.map(|version| marked(&conf, version)).unwrap_or(conf)
     }
 
     /// The port that all nodes of a kind have, each on its own machine; otherwise the one after the highest.

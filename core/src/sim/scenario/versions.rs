@@ -112,7 +112,7 @@ impl Choices {
     pub fn apply(&self, setup: &mut Setup) {
         for node in &mut setup.nodes {
             if let Some(version) = self.of_node.get(&node.name).copied().unwrap_or(self.all) {
-                node.set_version(version);
+                node.conf = marked(&node.conf, version);
             }
         }
     }
@@ -124,7 +124,6 @@ pub(super) fn extract(setup: &Setup) -> (Setup, Vec<Head>) {
     let mut chosen = Vec::new();
     for node in &mut plain.nodes {
         if let Some(Ok(version)) = last_mark(&node.conf)
-            && version != Version::default()
             && marked(&node.conf, version) == node.conf
         {
             node.conf = without_marks(&node.conf);
