@@ -8,6 +8,7 @@ use vitrine_core::config::text::split_args;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::terminal::help;
 use vitrine_core::sim::world::World;
+use vitrine_core::version::Version;
 use vitrine_protocol::{Candidate, Completion, Syntax};
 
 /// The maximum number of candidates.
@@ -113,14 +114,14 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
     if !word.is_empty() {
         all.push(word.as_bytes().to_vec());
     }
-    if let Some(text) = help::hint(&all, word.is_empty() && !line.is_empty()) {
+    if let Some(text) = help::hint_in(version_at(world, node), &all, word.is_empty() && !line.is_empty()) {
         hint = match &found.list[..] {
             [due] if due.text.is_empty() => due.help.clone(),
             _ => text,
         };
         // A fully typed command name also shows its syntax.
         if syntax.is_none() {
-            syntax = syntax_of(&all, 0);
+            syntax = syntax_of(version_at(world, node), &all, 0);
         }
     }
     Completion { start, candidates: found.list, hint, syntax }
@@ -129,7 +130,12 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
 /// The commands that the node of a tab has. A Sentinel has few, and only it has SENTINEL.
 fn commands(world: &World, node: Option<&str>) -> Vec<CommandId> {
     let is_sentinel = world.sentinels().any(|index| Some(world.name_of_host(index)) == node);
-    if is_sentinel { help::sentinel_commands() } else { help::commands() }
+    help::commands_in(version_at(world, node), is_sentinel)
+}
+
+/// Returns the version of a terminal's node. The cluster's terminal may reach any node, so it gets the last of their versions.
+fn version_at(world: &World, node: Option<&str>) -> Version {
+    node.and_then(|name| world.version_of(name)).or_else(|| world.versions().pop()).unwrap_or_default()
 }
 
 /// The names of the masters that a Sentinel watches.
@@ -159,8 +165,8 @@ fn word_start(line: &str) -> usize {
 
 /// Returns the command's syntax, split around the argument at the cursor, and its summary. `typed` is the
 /// number of arguments before the cursor.
-fn syntax_of(args: &[Vec<u8>], typed: usize) -> Option<Syntax> {
-    let (id, _) = help::command_of(args)?;
+fn syntax_of(version: Version, args: &[Vec<u8>], typed: usize) -> Option<Syntax> {
+    let (id, _) = help::command_in(version, args)?;
     let pieces = help::pieces(id);
     let spec = parse_args(id.spec().args);
     // A repeatable argument consumes all the rest, and optional ones cannot be told apart.
@@ -201,7 +207,8 @@ fn value_of<'a>(args: &'a [Arg], token: &[u8]) -> Option<&'a str> {
 }
 
 fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mut Matches) -> Option<Syntax> {
-    let (id, words) = help::command_of(args)?;
+    let version = version_at(world, node);
+    let (id, words) = help::command_in(version, args)?;
     let typed = args.len() - words;
     if id.is_container() && typed == 0 {
         for sub in commands(world, node).into_iter().filter(|sub| sub.parent() == Some(id)) {
@@ -209,7 +216,7 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
             let name = name.split_once(' ').map_or(name.as_str(), |(_, sub)| sub).to_string();
             found.add(name, help::params(sub), format!("{}.", sub.spec().summary));
         }
-        return syntax_of(args, 0);
+        return syntax_of(version, args, 0);
     }
     let spec = parse_args(id.spec().args);
     let mut request = args.to_vec();
@@ -244,12 +251,12 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
     });
     if let Some((at, due)) = due {
         found.add("", "", due);
-        return syntax_of(args, at);
+        return syntax_of(version, args, at);
     }
     if typed >= required {
         tokens(&spec[required.min(spec.len())..], found);
     }
-    syntax_of(args, typed)
+    syntax_of(version, args, typed)
 }
 
 fn parameters(found: &mut Matches) {

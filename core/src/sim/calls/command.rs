@@ -1,6 +1,6 @@
 //! What the words of a command say about it, and replies in short.
 
-use crate::command_table::{Resolved, flags, keys_of, resolve};
+use crate::command_table::{Resolved, flags, keys_of, resolve_any};
 use crate::resp::{Value, encode_command, show_requests};
 use crate::sim::trace::TraceHash;
 use crate::store::slot::key_slot;
@@ -30,14 +30,14 @@ pub(super) struct Command {
 
 impl Command {
     pub fn of(args: &[Vec<u8>]) -> Command {
-        let id = match args.first().map(|name| resolve(name, args.get(1).map(Vec::as_slice))) {
+        let id = match args.first().map(|name| resolve_any(name, args.get(1).map(Vec::as_slice))) {
             Some(Resolved::Command(id)) => Some(id),
             _ => None,
         };
         let (name, has) = (id.map_or("", |id| id.name()), |flags| id.is_some_and(|id| id.has(flags)));
         let key =
             id.filter(|id| id.takes(args.len())).and_then(|id| args.get(keys_of(id, args).first()?.index));
-        let may_write = matches!(name, "eval" | "evalsha" | "fcall" | "multi" | "exec" | "wait");
+        let may_write = matches!(name, "eval" | "evalsha" | "fcall" | "multi" | "exec" | "wait" | "waitaof");
         let writes = may_write || has(flags::WRITE) || (has(flags::MAY_REPLICATE) && !has(flags::READONLY));
         let is_told_to = || args.iter().any(|arg| arg.eq_ignore_ascii_case(b"block"));
         Command {

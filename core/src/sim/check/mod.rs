@@ -55,7 +55,7 @@ use crate::sentinel::view::Place;
 use crate::sim::disk::{Completion, Disk};
 use crate::sim::process::Process;
 use crate::sim::program::ProgramKind;
-use crate::sim::trace::BusKind;
+use crate::sim::trace::{BusKind, has_light_header};
 use crate::store::digest::dataset_digest;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -384,7 +384,16 @@ impl Checker {
         let number = |bytes: &[u8], at: usize| {
             bytes.get(at..at + 8).and_then(|b| b.try_into().ok()).map_or(0, u64::from_be_bytes)
         };
-        while let Some(kind) = BusKind::of(bytes).filter(|_| bytes.len() >= BUS_HEADER_LEN) {
+        while let Some(kind) = BusKind::of(bytes) {
+            let len = u32::from_be_bytes([bytes[4], bytes[5], bytes[6], bytes[7]]) as usize;
+            // A light header has no epochs.
+            if len > 0 && has_light_header(bytes) {
+                bytes = bytes.get(len..).unwrap_or(&[]);
+                continue;
+            }
+            if bytes.len() < BUS_HEADER_LEN {
+                break;
+            }
             let (current, config) = (number(bytes, 16), number(bytes, 24));
             let seen = &mut self.nodes[index as usize];
             if seen.elected != 0 && config == seen.elected {
@@ -406,7 +415,6 @@ impl Checker {
                     self.broken(Rule::Votes, procs, index, text);
                 }
             }
-            let len = u32::from_be_bytes([bytes[4], bytes[5], bytes[6], bytes[7]]) as usize;
             bytes = bytes.get(len.max(BUS_HEADER_LEN)..).unwrap_or(&[]);
         }
     }

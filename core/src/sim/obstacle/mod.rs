@@ -167,10 +167,10 @@ impl World {
         let asked =
             own.filter(|change| matches!(change.what, TapeKind::Node { event: Event::Candidate { .. } }));
         let asked_us = asked.last()?.at_us;
-        let start = format!("Failover auth denied to {}: ", node.cluster()?.myself().name);
+        let start = format!("Failover auth denied to {}", node.cluster()?.myself().name);
         self.procs.iter().find_map(|voter| {
             let mut lines = voter.log.iter().filter(|line| line.at_us >= asked_us);
-            let why = lines.find_map(|line| line.text.strip_prefix(&start))?;
+            let why = lines.find_map(|line| Some(line.text.strip_prefix(&start)?.split_once(": ")?.1))?;
             Some(format!(" ({} refused with “{why}”)", voter.name))
         })
     }

@@ -2,7 +2,8 @@
 //! redis-cli.c 7.0.15). It makes both of COMMAND DOCS; here they come straight from the table that COMMAND DOCS is made of.
 
 use crate::command::{handler, sentinel_handlers};
-use crate::command_table::{Arg, ArgType, CommandId, lookup, parse_args};
+use crate::command_table::{Arg, ArgType, CommandId, lookup_in, parse_args};
+use crate::version::Version;
 
 /// What `help` alone says.
 const GENERIC: &str = "redis-cli 7.0.15
@@ -18,17 +19,20 @@ Also here:
 
 /// The commands and subcommands that have code, by their full names.
 pub fn commands() -> Vec<CommandId> {
-    commands_with(|id| handler(id).is_some())
+    commands_in(Version::default(), false)
 }
 
 /// The same of a Sentinel.
 pub fn sentinel_commands() -> Vec<CommandId> {
-    commands_with(|id| sentinel_handlers()[id.index()].is_some())
+    commands_in(Version::default(), true)
 }
 
-fn commands_with(has_code: fn(CommandId) -> bool) -> Vec<CommandId> {
-    let is_there = |id: &CommandId| has_code(*id) || id.subs().any(has_code);
-    let mut all: Vec<CommandId> = CommandId::all().filter(is_there).collect();
+/// The same of a server or a Sentinel of any version.
+pub fn commands_in(version: Version, is_sentinel: bool) -> Vec<CommandId> {
+    let has_code =
+        |id: CommandId| if is_sentinel { sentinel_handlers()[id.index()] } else { handler(id) }.is_some();
+    let is_there = |id: &CommandId| has_code(*id) || id.subs_in(version).any(has_code);
+    let mut all: Vec<CommandId> = CommandId::all_in(version).filter(is_there).collect();
     // A blank comes before all letters, `|` after them.
     all.sort_by_key(|id| id.name().replace('|', " "));
     all
@@ -131,9 +135,14 @@ pub(super) fn help_on(commands: Vec<CommandId>, args: &[Vec<u8>]) -> String {
 
 /// The command that a line begins with, as far as it is typed, and how many of its arguments are its name.
 pub fn command_of(args: &[Vec<u8>]) -> Option<(CommandId, usize)> {
-    let id = lookup(args.first()?)?;
+    command_in(Version::default(), args)
+}
+
+/// The same in any version.
+pub fn command_in(version: Version, args: &[Vec<u8>]) -> Option<(CommandId, usize)> {
+    let id = lookup_in(version, args.first()?)?;
     let sub = args.get(1).and_then(|word| {
-        id.subs().find(|sub| {
+        id.subs_in(version).find(|sub| {
             sub.name().split_once('|').is_some_and(|(_, name)| name.as_bytes().eq_ignore_ascii_case(word))
         })
     });
@@ -143,7 +152,12 @@ pub fn command_of(args: &[Vec<u8>]) -> Option<(CommandId, usize)> {
 /// What redis-cli shows in grey behind a line: the arguments of its command that are not typed yet. `args` are those of the line, and
 /// `ends_in_blank` says whether the last one is complete.
 pub fn hint(args: &[Vec<u8>], ends_in_blank: bool) -> Option<String> {
-    let (id, words) = command_of(args)?;
+    hint_in(Version::default(), args, ends_in_blank)
+}
+
+/// The same in any version.
+pub fn hint_in(version: Version, args: &[Vec<u8>], ends_in_blank: bool) -> Option<String> {
+    let (id, words) = command_in(version, args)?;
     let params = params(id);
     let mut rest = params.as_str();
     for _ in words..args.len() {
@@ -163,6 +177,7 @@ pub fn hint(args: &[Vec<u8>], ends_in_blank: bool) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command_table::lookup;
     use crate::config::text::split_args;
 
     fn hint_of(line: &str) -> Option<String> {

@@ -27,6 +27,7 @@ use crate::sim::client::{ClientEvent, Io};
 use crate::sim::named_masters;
 use crate::sim::process::Process;
 use crate::sim::program::ProgramKind;
+use crate::version::Version;
 use print::{may_run_twice, prints_raw, waits_by_design};
 use serde::Serialize;
 use session::Session;
@@ -146,6 +147,8 @@ pub(crate) struct Terminal {
     session: Option<Session>,
     /// Whether its address is a Sentinel's.
     at_sentinel: bool,
+    /// The version of the node at its address.
+    version: Version,
     ip: String,
     port: u16,
     up: bool,
@@ -187,6 +190,7 @@ impl Terminal {
             new_master: None,
             session: None,
             at_sentinel: false,
+            version: Version::default(),
             ip,
             port,
             up: false,
@@ -224,6 +228,8 @@ impl Terminal {
     /// Looks where the Sentinels are, and which master they name.
     pub fn look_up(&mut self, procs: &[Process]) {
         let is_here = |process: &Process| process.ip == self.ip && process.port == self.port;
+        self.version =
+            procs.iter().find(|process| is_here(process)).map(Process::version).unwrap_or_default();
         self.at_sentinel =
             procs.iter().any(|process| process.kind == ProgramKind::Sentinel && is_here(process));
         if !self.cluster || procs.iter().any(|process| process.last_id.is_some() && !process.removed) {
@@ -442,7 +448,7 @@ impl Terminal {
 
     /// redis-cli knows the commands of the server that it is connected to.
     fn help(&mut self, now_us: u64, args: &[Vec<u8>]) {
-        let commands = if self.at_sentinel { help::sentinel_commands() } else { help::commands() };
+        let commands = help::commands_in(self.version, self.at_sentinel);
         self.print(now_us, TermKind::Info, help::help_on(commands, args));
     }
 

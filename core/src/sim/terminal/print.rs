@@ -114,7 +114,7 @@ pub(super) fn prints_raw(args: &[Vec<u8>]) -> bool {
 /// Whether nothing is changed if two nodes run a command: it only reads.
 pub(super) fn may_run_twice(args: &[Vec<u8>]) -> bool {
     const CHANGES: u32 = flags::WRITE | flags::ADMIN | flags::MAY_REPLICATE | flags::PUBSUB | flags::BLOCKING;
-    match command_table::resolve(&args[0], args.get(1).map(Vec::as_slice)) {
+    match command_table::resolve_any(&args[0], args.get(1).map(Vec::as_slice)) {
         Resolved::Command(command) => !command.has(CHANGES),
         Resolved::Unknown | Resolved::UnknownSub(_) => true,
     }
@@ -122,7 +122,7 @@ pub(super) fn may_run_twice(args: &[Vec<u8>]) -> bool {
 
 /// Commands that may take long because they are made to.
 pub(super) fn waits_by_design(args: &[Vec<u8>]) -> bool {
-    const WAITING: [&str; 23] = [
+    const WAITING: [&str; 24] = [
         "blpop",
         "brpop",
         "brpoplpush",
@@ -132,6 +132,7 @@ pub(super) fn waits_by_design(args: &[Vec<u8>]) -> bool {
         "bzpopmax",
         "bzmpop",
         "wait",
+        "waitaof",
         "subscribe",
         "psubscribe",
         "ssubscribe",

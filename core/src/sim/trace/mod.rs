@@ -63,13 +63,21 @@ pub enum BusKind {
     Unknown,
 }
 
+/// The bit in the first byte of a message's type that marks Valkey's header of 16 bytes.
+const LIGHT_HEADER: u8 = 0x80;
+
+/// Returns true if a bus message has that header.
+pub(crate) fn has_light_header(message: &[u8]) -> bool {
+    message.get(12).is_some_and(|byte| byte & LIGHT_HEADER != 0)
+}
+
 impl BusKind {
     /// Reads the type out of the first bytes of a message; `None` if it is no bus message.
     pub fn of(bytes: &[u8]) -> Option<BusKind> {
         if bytes.len() < 16 || !bytes.starts_with(b"RCmb") {
             return None;
         }
-        Some(BusKind::from_number(u16::from_be_bytes([bytes[12], bytes[13]])))
+        Some(BusKind::from_number(u16::from_be_bytes([bytes[12] & !LIGHT_HEADER, bytes[13]])))
     }
 
     /// The most telling of the messages in these bytes: several that leave together go in one segment.
