@@ -31,6 +31,14 @@ test("what is no option is refused", async () => {
   assert.throws(() => Vitrine.test(async () => {}), /takes an options object as its first argument/);
 });
 
+test("the version applies to servers and Sentinels, and a failure names it", async () => {
+  await assert.rejects(Vitrine.server({ version: "valkey-8" }), /'version' is one of redis-7.0, /);
+  const servers = await Vitrine.sentinel({ version: "valkey-9" });
+  assert.deepEqual([await servers.line("version master"), await servers.line("version S1")], ["valkey-9", "valkey-9"]);
+  await assert.rejects(servers.line("expect role master replica"), /The servers ran as Valkey 9\.1\./);
+  await servers.close();
+});
+
 test("the defaults are those that the docs state", async () => {
   const docs = readFileSync("TESTING.md", "utf8");
   for (const kind of ["cluster", "replicated", "server"]) {

@@ -3,8 +3,9 @@
 use crate::common::plays;
 use vitrine_core::sim::scenario::{Names, complete, parse_line};
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::testbed::{Options, Shape, Testbed};
 use vitrine_core::sim::versions::phrase;
-use vitrine_core::sim::{Action, Scenario, Setup, World};
+use vitrine_core::sim::{Action, Scenario, Setup, Target, World};
 use vitrine_core::version::Version::{self, Redis8, Redis70, Redis72, Valkey9};
 
 fn scenario(lines: &str) -> Scenario {
@@ -32,7 +33,6 @@ fn the_header_chooses_versions_in_any_order() {
     let own_mark = format!("version valkey-9\nnodes a b\nconf a add \"{}\"", Redis8.mark());
     assert_eq!(first_versions(&own_mark), [Redis8, Valkey9]);
     assert_eq!(first_versions(&format!("{own_mark}\nconf a \"port 1\"")), [Redis8, Valkey9]);
-    assert_eq!(scenario("version redis-7.0\ncluster").setup, Setup::six_nodes(1));
     assert_eq!(Setup::six_nodes(1).with_version(Valkey9).with_version(Redis70), Setup::six_nodes(1));
 }
 
@@ -41,7 +41,7 @@ fn the_syntax_is_printed_as_it_was_written() {
     let cluster = "vitrine 1\nseed 1\ncluster shards 3 replicas 1 timeout 5s\n";
     for rest in [
         "version valkey-9\nconf all add <<END\nsave 60 1\nEND\n",
-        "version redis-7.2 A1 A2\nversion valkey-9 C2\n",
+        "version redis-7.0 B1\nversion redis-7.2 A1 A2\nversion valkey-9 C2\n",
         "\nrestart A1 as valkey-9\nrestart A1 as redis-7.0 conf \"\" empty-disk\nrestart zone a as redis-8\n",
         "\nadd-node D1 like A1 as redis-8 conf \"save 60 1\"\nexpect version D1 redis-8 within 5s\n",
     ] {
@@ -188,4 +188,46 @@ fn a_run_is_repeated_on_another_version() {
     assert_eq!(again.version_phrase(), "Redis 7.0 and Valkey 9.1");
     let expects = scenario("nodes a\nexpect version a redis-7.0").on_version(Redis8);
     assert_eq!(expects, scenario("version redis-8\nnodes a\nexpect version a redis-8"));
+}
+
+#[test]
+fn test_servers_have_the_version_of_their_options_and_failures_name_it() {
+    let mut testbed = Testbed::new(&Options::new(Shape::sentinel(1, 1)).with_version(Redis72)).unwrap();
+    assert_eq!(testbed.line("version S1").as_deref(), Ok("redis-7.2"));
+    assert_eq!(testbed.findings(), ["The servers ran as Redis 7.2."]);
+    testbed.line("restart replica1 as valkey-9").unwrap();
+    testbed.until("version replica1 valkey-9").unwrap();
+    assert_eq!(testbed.findings(), ["The servers ran as Redis 7.2 and Valkey 9.1."]);
+    assert!(testbed.line("version nobody").unwrap_err().contains("there is no node"));
+    assert!(Testbed::new(&Options::new(Shape::Single)).unwrap().findings().is_empty());
+}
+
+#[test]
+fn the_terminal_has_help_for_the_version_of_its_node() {
+    let help_on = |version: Version| {
+        let mut world = plays(&format!("version {}\nnodes a", version.name()));
+        let terminal = world.terminal(Target::Node("a".into())).unwrap();
+        world.type_line(terminal, "help cluster myshardid").unwrap();
+        world.run_for(100_000);
+        world.take_terminal_output(terminal).into_iter().map(|line| line.text).collect::<String>()
+    };
+    assert!(help_on(Redis72).contains("CLUSTER MYSHARDID"));
+    assert!(!help_on(Redis70).contains("MYSHARDID"));
+}
+
+#[test]
+fn a_formed_cluster_of_all_versions_is_resharded() {
+    let mut world = plays(
+        "cluster shards 4 replicas 1 timeout 1s\nformed\nconf all add \"repl-diskless-sync-delay 0\"
+         version redis-7.2 B1 B2\nversion redis-8 C1 C2\nversion valkey-9 D1 D2
+         expect whole within 5s\ncluster> SET b 1\nexpect ok
+         cluster> redis-cli --cluster reshard $addr(D1) --cluster-from $id(D1) --cluster-to $id(B1) --cluster-slots 2 --cluster-yes
+         expect slots B1 4098 within 5s
+         move-slots 3300 to D1\nexpect moved within 5s\nexpect value b 1 on D1\nrun for 2s
+         cluster> redis-cli --cluster check $addr(C1)\nexpect reply like \"*All nodes agree*All 16384 slots covered*\"",
+    );
+    world.run_for(1_000_000);
+    let shard_of = |node| world.peek(node, &[vec!["CLUSTER", "MYSHARDID"]]).unwrap();
+    assert_eq!([shard_of("B1"), shard_of("D1")], [shard_of("B2"), shard_of("D2")]);
+    assert_ne!(shard_of("B1"), shard_of("D1"));
 }

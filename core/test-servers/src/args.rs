@@ -10,6 +10,7 @@ use vitrine_core::sim::testbed::{Listen, Options, Shape, Time};
 pub fn parse(arguments: Vec<OsString>) -> Result<Option<(Options, Listen)>, lexopt::Error> {
     let (mut shards, mut replicas, mut sentinels) = (None, None, None);
     let (mut options, mut listen) = (Options::new(Shape::Single), Listen::default());
+    let mut version = None;
     let mut parser = Parser::from_args(arguments);
     while let Some(arg) = parser.next()? {
         match arg {
@@ -19,6 +20,10 @@ pub fn parse(arguments: Vec<OsString>) -> Result<Option<(Options, Listen)>, lexo
             Long("port") => listen.port = Some(number(&mut parser, "port")?),
             Long("seed") => options.seed = number(&mut parser, "seed")?,
             Long("conf") => options.conf += &(parser.value()?.string()? + "\n"),
+            Long("compatibility") => {
+                let name = parser.value()?.string()?;
+                version = Some(name.parse().map_err(|why: String| format!("--compatibility: {why}"))?);
+            }
             Long("time") => {
                 listen.time = match parser.value()?.string()?.as_str() {
                     "real" => Time::Real,
@@ -39,6 +44,9 @@ pub fn parse(arguments: Vec<OsString>) -> Result<Option<(Options, Listen)>, lexo
         (_, Some(sentinels)) => Shape::sentinel(replicas.unwrap_or(2), sentinels),
         (_, None) => Shape::of(shards.unwrap_or(3), replicas.unwrap_or(1)),
     };
+    if let Some(version) = version {
+        options = options.with_version(version);
+    }
     Ok(Some((Options { shape, ..options }, listen)))
 }
 

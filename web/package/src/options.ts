@@ -8,8 +8,16 @@
  */
 export type Time = "real" | "manual";
 
+/** A server version. See docs/VERSIONS.md. */
+export type Version = "redis-7.0" | "redis-7.2" | "redis-8" | "valkey-9";
+
+/** The names of all versions. */
+export const VERSIONS: readonly Version[] = ["redis-7.0", "redis-7.2", "redis-8", "valkey-9"];
+
 /** Options for every kind of setup. */
 export interface Options {
+  /** The version of all servers and Sentinels. Default: `"redis-7.0"`. */
+  version?: Version;
   /** The random seed. Default: 1. */
   seed?: number;
   /**
@@ -68,6 +76,7 @@ const whole = (least: number, most: number): Rule => [
 const isDirective = (value: unknown) => typeof value === "string" || typeof value === "number";
 
 const RULES: Record<keyof TestOptions, Rule> = {
+  version: [`one of ${VERSIONS.join(", ")}`, (value) => VERSIONS.includes(value as Version)],
   seed: whole(0, 2 ** 32 - 1),
   conf: [
     'lines of redis.conf, or an object of strings and numbers such as { appendonly: "yes" }',
@@ -87,7 +96,7 @@ const RULES: Record<keyof TestOptions, Rule> = {
 /** Refuses options that `call` does not have, and values that they cannot have. `more` are those that it has beyond `Options`. */
 export function check(call: string, options: unknown, more: (keyof TestOptions)[]): void {
   if (typeof options !== "object" || options === null) throw new TypeError(`${call} takes an options object as its first argument, such as {}.`);
-  const known: string[] = [...more, "seed", "conf", "port", "time", "now", "listen"];
+  const known: string[] = [...more, "seed", "conf", "port", "time", "now", "listen", "version"];
   for (const [name, value] of Object.entries(options)) {
     if (!known.includes(name)) {
       throw new TypeError(`${call} has no option '${name}'. Valid options: ${known.join(", ")}. Put redis.conf directives in 'conf'.`);
@@ -110,5 +119,5 @@ export function engineOptions(shards: number, replicas: number, options: Sentine
   const conf = confText(options.conf);
   const sentinels = options.sentinels ?? 0;
   const quorum = options.quorum ?? Math.floor(sentinels / 2) + 1;
-  return { shards, replicas, sentinels, quorum, seed: options.seed ?? 1, firstPort, conf, wallMs: Number(now) };
+  return { shards, replicas, sentinels, quorum, seed: options.seed ?? 1, firstPort, conf, version: options.version ?? undefined, wallMs: Number(now) };
 }

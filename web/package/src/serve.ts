@@ -12,6 +12,7 @@ import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import HELP from "../../../core/test-servers/src/help.txt";
 import { type TestOptions, Vitrine } from "./node.js";
+import { VERSIONS } from "./options.js";
 
 /** The longest line, in bytes. */
 const LINE_LEN_MAX = 2 << 20;
@@ -24,7 +25,7 @@ type Answer = { ok: boolean } & Record<string, unknown>;
 function optionsOf(args: string[]): TestOptions | undefined {
   const text = { type: "string" } as const;
   const options = { shards: text, replicas: text, sentinels: text, port: text, seed: text, time: text } as const;
-  const more = { conf: { type: "string", multiple: true }, help: { type: "boolean", short: "h" } } as const;
+  const more = { compatibility: text, conf: { type: "string", multiple: true }, help: { type: "boolean", short: "h" } } as const;
   const { values } = parseArgs({ args, options: { ...options, ...more } });
   if (values.help) return undefined;
   const number = (name: keyof typeof options) => {
@@ -34,8 +35,12 @@ function optionsOf(args: string[]): TestOptions | undefined {
   };
   const { time = "real", conf = [] } = values;
   if (time !== "real" && time !== "manual") throw new Error(`--time: '${time}' is invalid; expected real or manual`);
+  const version = VERSIONS.find((name) => name === values.compatibility?.toLowerCase());
+  if (values.compatibility !== undefined && !version) {
+    throw new Error(`--compatibility: \`${values.compatibility}\` is not a supported version. Use one of ${VERSIONS.join(", ")}`);
+  }
   const numbers = (["shards", "replicas", "sentinels", "port", "seed"] as const).map((name) => [name, number(name)]).filter(([, n]) => n !== undefined);
-  return { ...Object.fromEntries(numbers), time, conf: conf.join("\n") };
+  return { ...Object.fromEntries(numbers), time, version, conf: conf.join("\n") };
 }
 
 /** Carries out a line, and says what came of it and what is lost. */

@@ -5,7 +5,7 @@
 import type { Testbed } from "./vitrine-engine.js";
 import { Caller, addTo, placeOf } from "./errors.js";
 import { Lines, type Words } from "./lines.js";
-import { type ClusterOptions, type Options, type ReplicatedOptions, type SentinelOptions, type TestOptions, type Time, check } from "./options.js";
+import { type ClusterOptions, type Options, type ReplicatedOptions, type SentinelOptions, type TestOptions, type Time, type Version, check } from "./options.js";
 import { type Runner, runnerOf, watchJest } from "./runners.js";
 import { clearTimeout, performance, setTimeout, soon } from "./timers.js";
 
@@ -508,4 +508,4 @@ export class Servers extends Lines {
   }
 }
 
-export type { ClusterOptions, Options, ReplicatedOptions, SentinelOptions, TestOptions, Time, Words };
+export type { ClusterOptions, Options, ReplicatedOptions, SentinelOptions, TestOptions, Time, Version, Words };

@@ -3,6 +3,7 @@
 use super::Testbed;
 use crate::sim::ledger::Loss;
 use crate::sim::scenario::{Scenario, TITLE_LEN_MAX};
+use crate::version::Version;
 
 /// How the title of a failed test's run begins. The page opens such a run at its end. The title's first line goes on with the name of the test,
 /// and the further lines say where and why it failed.
@@ -56,7 +57,7 @@ impl Testbed {
     }
 
     /// What is wrong now, in sentences: lost writes, servers that are down, replicas that do not take over, Sentinels that do not fail over, and
-    /// clients that wait.
+    /// clients that wait. The last sentence names the versions, unless all servers have always been Redis 7.0.
     pub fn findings(&self) -> Vec<String> {
         let world = &self.world;
         let nodes = || 0..world.procs.len() as u32;
@@ -77,7 +78,9 @@ impl Testbed {
         });
         let kinds =
             [self.losses().1, down.collect(), stuck.collect(), idle.collect(), self.waiting_clients()];
-        kinds.into_iter().flat_map(|sentences| sentences.into_iter().take(SAID_MAX)).collect()
+        let versions = (world.versions_so_far() != [Version::default()])
+            .then(|| format!("The servers ran as {}.", world.version_phrase()));
+        kinds.into_iter().flat_map(|sentences| sentences.into_iter().take(SAID_MAX)).chain(versions).collect()
     }
 
     /// The run so far with the failure as its title.

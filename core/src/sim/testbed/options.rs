@@ -4,6 +4,8 @@ use crate::config::Config;
 use crate::resp::quoting::quote;
 use crate::sim::sentinels::{MASTER_NAME, Monitor, SENTINELS_MAX};
 use crate::sim::setup::{NODES_MAX, NodeSetup, Setup};
+use crate::sim::versions::marked;
+use crate::version::Version;
 
 /// Which servers there are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,7 +85,20 @@ impl Options {
         Options { shape, seed: usual.seed, first_port: 7001, conf: String::new(), wall_us: usual.wall_us }
     }
 
+    /// The same with all servers and Sentinels on this version. It is stored as a comment in `conf`, so call this after setting that.
+    pub fn with_version(self, version: Version) -> Options {
+        Options { conf: marked(&self.conf, version), ..self }
+    }
+
     pub(super) fn setup(&self) -> Result<Setup, String> {
+        let mut setup = self.nodes()?;
+        if let Some(version) = Version::marked_in(&self.conf) {
+            setup.nodes.iter_mut().for_each(|node| node.conf = marked(&node.conf, version));
+        }
+        Ok(setup)
+    }
+
+    fn nodes(&self) -> Result<Setup, String> {
         let count = self.shape.count();
         if count == 0 || count > NODES_MAX {
             return Err(format!("there can be 1 to {NODES_MAX} servers, not {count}"));
@@ -147,7 +162,7 @@ impl Options {
         let (theirs, of_servers): (Vec<&str>, Vec<&str>) = self.conf.lines().partition(is_for_sentinels);
         let servers =
             Options { shape: Shape::Replicated { replicas }, conf: of_servers.join("\n"), ..self.clone() };
-        let mut setup = servers.setup()?;
+        let mut setup = servers.nodes()?;
         let port = |index: usize| self.first_port + (replicas + 1 + index) as u16;
         let place = |index: usize| (format!("S{}", index + 1), ("127.0.0.1".to_owned(), port(index)));
         setup

@@ -1,4 +1,4 @@
-//! Lines that a test runs: those of the language for scenarios, and three that only make sense here.
+//! Lines that a test runs: those of the language for scenarios, and four that only make sense here.
 
 use super::{LOOK_US, REPLY_WITHIN_US, Testbed};
 use crate::resp::quoting::split_args;
@@ -29,6 +29,9 @@ enum Stage {
     Replica {
         master: String,
     },
+    Version {
+        node: String,
+    },
     Run {
         until_us: u64,
     },
@@ -49,6 +52,7 @@ impl Task {
     /// - `until CONDITION`: see [`Testbed::until`]
     /// - `owner KEY`: see [`Testbed::owner`]
     /// - `replica MASTER`: see [`Testbed::replica_of`]
+    /// - `version NODE`: the name of its [version](crate::sim::World::version_of)
     ///
     /// # Errors
     /// What is wrong with it.
@@ -63,6 +67,7 @@ impl Task {
             "until" => return Task::until(rest),
             "owner" => return Ok(Task(Stage::Owner { key: word("color")? })),
             "replica" => return Ok(Task(Stage::Replica { master: word("A1")? })),
+            "version" => return Ok(Task(Stage::Version { node: word("A1")? })),
             _ => {}
         }
         match parse(line)? {
@@ -92,7 +97,7 @@ fn parse(line: &str) -> Result<Command, String> {
 
 impl Testbed {
     /// Carries out a line of the language for scenarios (docs/SCENARIO.md), such as `crash A1` or `A1> CLUSTER FAILOVER`, with as much time as
-    /// it takes. Gives what redis-cli printed, if the line is for redis-cli. [`Task::of_line`] names three more lines.
+    /// it takes. Gives what redis-cli printed, if the line is for redis-cli. [`Task::of_line`] names four more lines.
     ///
     /// # Errors
     /// What is wrong with the line, why it cannot be done, or what is so instead of what was expected.
@@ -139,6 +144,12 @@ impl Testbed {
                 Stage::Line(line) => self.begin(line).unwrap_or_else(|why| Stage::Over(Err(why))),
                 Stage::Owner { key } => Stage::Over(self.owner(key)),
                 Stage::Replica { master } => Stage::Over(self.replica_of(master)),
+                Stage::Version { node } => {
+                    let index = self.world.node_named(node);
+                    Stage::Over(
+                        index.map(|index| self.world.procs[index as usize].version().name().to_owned()),
+                    )
+                }
                 Stage::Run { until_us } => {
                     self.world.run_until(end_us.min(*until_us));
                     return (self.now_us() >= *until_us).then(|| Ok(String::new()));

@@ -19,6 +19,7 @@ struct JsOptions {
     seed: u32,
     first_port: u16,
     conf: String,
+    version: Option<String>,
     wall_ms: f64,
 }
 
@@ -48,7 +49,7 @@ impl JsTestbed {
     /// Starts servers.
     #[wasm_bindgen(constructor)]
     pub fn new(options: JsValue) -> Result<JsTestbed, JsError> {
-        let JsOptions { shards, replicas, sentinels, quorum, seed, first_port, conf, wall_ms } =
+        let JsOptions { shards, replicas, sentinels, quorum, seed, first_port, conf, version, wall_ms } =
             serde_wasm_bindgen::from_value(options)?;
         let shape = if sentinels > 0 {
             Shape::Sentinel { replicas, sentinels, quorum }
@@ -56,7 +57,10 @@ impl JsTestbed {
             Shape::of(shards, replicas)
         };
         let wall_us = (wall_ms * 1000.0) as u64;
-        let options = Options { shape, seed: seed.into(), first_port, conf, wall_us };
+        let mut options = Options { shape, seed: seed.into(), first_port, conf, wall_us };
+        if let Some(name) = version {
+            options = options.with_version(name.parse().map_err(error)?);
+        }
         Ok(JsTestbed { testbed: Testbed::new(&options).map_err(error)?, task: None })
     }
 
