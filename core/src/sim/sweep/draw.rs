@@ -4,7 +4,7 @@
 //! this file stays as it is. What was thought of later is drawn from others (`operator_actions.rs`, `later.rs`).
 
 use super::dice::{Dice, Die, SECOND_US};
-use super::{Case, Deed, FIRST_SENTINEL_SEED, membership, with_sentinels};
+use super::{Case, Deed, FIRST_SENTINEL_SEED, membership, upgrades, with_sentinels};
 use crate::rng::Rng;
 use crate::sim::check::Checks;
 use crate::sim::workload::{Distribution, Keys, Mix, Pace, Sizes, Wait, Workload};
@@ -115,8 +115,8 @@ pub(super) fn checks() -> Checks {
 
 /// Draws the case of a seed, with so many virtual minutes from the first client to the end of the last fault.
 pub fn draw(seed: u64, minutes: u64) -> Case {
-    let has_sentinels =
-        if membership::SEEDS.contains(&seed) { seed % 2 == 1 } else { seed >= FIRST_SENTINEL_SEED };
+    let alternates = membership::SEEDS.contains(&seed) || upgrades::SEEDS.contains(&seed);
+    let has_sentinels = if alternates { seed % 2 == 1 } else { seed >= FIRST_SENTINEL_SEED };
     if has_sentinels { with_sentinels::draw(seed, minutes) } else { cluster(seed, minutes) }
 }
 

@@ -39,6 +39,8 @@ pub(super) fn add(case: &mut Case, seed: u64) {
         super::by_hand::add(case, seed, begin_us);
     } else if super::membership::SEEDS.contains(&seed) {
         super::membership::add(case, seed, begin_us);
+    } else if super::upgrades::SEEDS.contains(&seed) {
+        super::upgrades::add(case, seed, begin_us);
     }
     // Those of one instant stay in the order in which they were drawn.
     case.deeds.sort_by_key(|deed| deed.at_us);

@@ -18,6 +18,7 @@ mod later;
 mod membership;
 mod operator_actions;
 pub mod shrink;
+mod upgrades;
 mod with_sentinels;
 
 pub use help::Help;
@@ -300,6 +301,9 @@ impl Case {
         let _ = world.act(Action::Heal { scope: Scope::Everything });
         for name in world.workloads() {
             let _ = world.act(Action::StopWorkload { name });
+        }
+        if upgrades::SEEDS.contains(&self.setup.seed) {
+            upgrades::complete(self, world);
         }
         self.start_all(world);
     }

@@ -7,7 +7,7 @@ use crate::rng::Rng;
 use crate::sim::sentinels::{MASTER_NAME, Monitor, default_ip};
 use crate::sim::{Action, Fault, Link, Setup};
 
-/// The seeds from this one on draw such cases. From 30,000,000 to 40,000,000 only the odd ones do, and nodes come and go.
+/// The seeds from this one on draw such cases. From 30,000,000 to 50,000,000 only the odd ones do.
 pub const FIRST_SEED: u64 = 20_000_000;
 /// What the seed of this generator differs by.
 const STREAM: u64 = 0x7365_6e74_696e_656c;
