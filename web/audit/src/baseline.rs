@@ -2,11 +2,12 @@
 
 use crate::SECOND_US;
 use crate::cause::Cause;
-use crate::health::{Problem, is_about_auth, problems};
+use crate::health::{Aspect, Problem, is_about_auth, problems};
 use crate::lab::{Lab, Step, yield_now};
 use crate::layout::{Layout, TIMEOUT_US_MAX, settings_of};
 use crate::measurement::Symptom;
 use crate::probe::{Probe, Session};
+use crate::{connections, idle};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -128,6 +129,18 @@ pub fn sync_disks(lab: &mut Lab) -> Step {
     Ok(())
 }
 
+/// Returns the name or address of a master that has slots, and that a cluster node considers down.
+fn failed_master(world: &World, observer: &str) -> Option<String> {
+    let replies = world.peek(observer, &[vec!["CLUSTER", "NODES"]]).ok()?;
+    String::from_utf8_lossy(replies.first()?.as_bytes()?).lines().find_map(|line| {
+        let [id, address, flags, _, _, _, _, _, _slots, ..] = line.split(' ').collect::<Vec<_>>()[..] else {
+            return None;
+        };
+        let name = world.node_of_id(id).map(|node| world.name_of_host(node)).or(address.split('@').next());
+        name.filter(|_| flags.contains("fail")).map(str::to_owned)
+    })
+}
+
 impl Baseline {
     /// Puts a settled world under load, and checks that it works.
     pub async fn measure(mut lab: Lab) -> Step<Baseline> {
@@ -142,7 +155,10 @@ impl Baseline {
         while !session.is_steady() && session.lab.now_us() < start_us + 4 * WARM_UP_US {
             session.advance(SECOND_US).await?;
         }
-        session.probes.iter_mut().for_each(Probe::forget_gaps);
+        for probe in &mut session.probes {
+            probe.forget_gaps();
+            probe.could_read = probe.read_back(&session.lab.world).is_none();
+        }
         let world = &session.lab.world;
         let mut settings = Vec::new();
         for node in 0..layout.ips.len() as u32 {
@@ -167,6 +183,12 @@ impl Baseline {
         };
         baseline.judge_nodes();
         baseline.judge_writes();
+        if let Some(full) = connections::symptom(baseline.world(), baseline.world(), &baseline.layout) {
+            connections::blame(&mut baseline.symptoms, full);
+        }
+        if baseline.obstacle.is_none() {
+            baseline.symptoms.extend(idle::symptom(&baseline.session, &baseline.layout).await?);
+        }
         Ok(baseline)
     }
 
@@ -186,6 +208,9 @@ impl Baseline {
 
     fn judge_nodes(&mut self) {
         let now_us = self.world().now_us();
+        // A finding quotes the first symptom, and a node that is down explains those of the others.
+        self.problems
+            .sort_by_key(|problem| (problem.aspect != Aspect::Process, problem.aspect == Aspect::Cluster));
         for problem in &self.problems {
             let has_exited = problem.cause == Cause::DoesNotStart && problem.proof.ends_with("ended");
             let cause = if problem.cause == Cause::NoRecovery || has_exited {
@@ -226,10 +251,15 @@ impl Baseline {
                     ));
                     return;
                 }
-                let why = format!(
-                    "Writes to {master} still fail with `{error}` after {}.",
-                    time(now_us - self.start_us)
-                );
+                let why = match failed_master(world, master).filter(|_| error == "CLUSTERDOWN") {
+                    Some(failed) => {
+                        format!("The cluster is down, because no running node serves the slots of {failed}.")
+                    }
+                    None => format!(
+                        "Writes to {master} still fail with `{error}` after {}.",
+                        time(now_us - self.start_us)
+                    ),
+                };
                 Symptom {
                     shard: Some(shard),
                     proof: vec![probe.proof(world)],

@@ -29,6 +29,7 @@ macro_rules! causes {
 }
 
 causes! {
+    MaxClients: Flaw, "maxclients", "configuration", "A node refuses connections";
     WritesFail: Flaw, "writes-fail", "application", "Writes fail before any failure";
     Degraded: Flaw, "degraded", "one-shard-down", "The setup is already degraded";
     NoReplica: Flaw, "no-replica", "one-shard-down", "A master has no replica";
@@ -44,10 +45,13 @@ causes! {
     VotersTogether: Flaw, "majority-in-one-place", "two-masters-gone", "One host or zone holds too many votes";
     MasterAuth: Flaw, "masterauth", "master-replica", "A replica cannot authenticate";
     SentinelAuth: Flaw, "sentinel-auth", "sentinel", "A Sentinel cannot authenticate";
+    SentinelRejected: Flaw, "sentinel-rejected", "sentinel", "A server rejects a Sentinel's commands";
     ClientAuth: Flaw, "client-auth", "master-replica", "Clients cannot authenticate";
     MasterRefuses: Flaw, "master-refuses-writes", "configuration", "The new master refuses writes";
+    Unreadable: Flaw, "unreadable", "configuration", "Acknowledged writes cannot be read";
     Eviction: Flaw, "eviction", "memory-full", "The new master evicts most keys";
     DoesNotStart: Flaw, "does-not-start", "configuration", "A node does not start again";
+    UnsavedVitalConfig: Flaw, "unsaved-vital-config", "configuration", "A restart changes the configuration of logins, roles or durability";
     UnsavedConfig: Flaw, "unsaved-config", "configuration", "A restart changes the configuration";
     NoPersistence: Flaw, "no-persistence", "empty-master", "A master restarts empty";
     SnapshotsOnly: Flaw, "snapshots-only", "snapshots", "A restart loses all writes since the last snapshot";
@@ -58,6 +62,7 @@ causes! {
     MinReplicas: Flaw, "min-replicas", "wrong-side", "One failure blocks a master's writes";
     SlowDetection: Flaw, "slow-detection", "failover", "A failure is detected too late";
     LongOutage: Flaw, "long-outage", "failover", "Writes resume only after a long time";
+    IdleTimeout: Flaw, "idle-timeout", "master-replica", "Replication times out while idle";
     NoRecovery: Flaw, "no-recovery", "master-replica", "Redundancy does not return";
     UnexplainedOutage: Flaw, "unexplained-outage", "application", "Writes fail for an unknown reason";
     UnexplainedLoss: Flaw, "unexplained-loss", "lost-in-failover", "Data is lost for another reason";

@@ -6,9 +6,9 @@ use crate::{Cell, Failure, Finding, Level, Outcome, Report, SECOND_US, TargetKin
 use vitrine_files::numbers::{count, thousands, time};
 
 /// A cell without the name of its target, which a failover changes.
-type Slot = (TargetKind, Failure);
+pub type Slot = (TargetKind, Failure);
 
-fn slot(report: &Report, cell: &Cell) -> Slot {
+pub fn slot(report: &Report, cell: &Cell) -> Slot {
     (report.targets[cell.target as usize].kind, cell.failure)
 }
 

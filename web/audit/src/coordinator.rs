@@ -8,7 +8,7 @@ use crate::compare::{costs, gains};
 use crate::grid::{Grid, headline};
 use crate::plan::Plan;
 use crate::runner::{Candidate, Job, Output};
-use crate::{Fix, Level, Options, Progress, Report, Verdict};
+use crate::{Failure, Fix, Level, Options, Progress, Report, Verdict};
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
 
@@ -49,16 +49,22 @@ pub struct Coordinator {
 }
 
 fn runs(grid: &Grid, fix: Option<Candidate>, seeds: Range<u32>) -> Vec<Job> {
-    let of_seed = |seed| {
-        grid.cases_to_run().map(move |at| Job::Run { fix, at, case: grid.plan.cases[at].clone(), seed })
-    };
+    let mut cases: Vec<usize> = grid.cases_to_run().collect();
+    // The last node is usually a replica or a Sentinel. Its quick restart waits for no timeout, so the grid soon
+    // has a result.
+    let is_short = |&at: &usize| grid.plan.cases[at].failure == Failure::QuickRestart;
+    if let Some(last) = cases.iter().rposition(is_short) {
+        cases[..=last].rotate_right(1);
+    }
+    let of_seed =
+        |seed| cases.iter().map(move |&at| Job::Run { fix, at, case: grid.plan.cases[at].clone(), seed });
     seeds.flat_map(of_seed).collect()
 }
 
 impl Coordinator {
     /// Starts an audit. The report shows `outline` until the real plan is known.
     pub fn new(outline: Plan, options: Options) -> Coordinator {
-        let total = outline.cases.len() as u32 * options.seeds + 2;
+        let total = outline.cases.len() as u32 * options.seeds + 1;
         Coordinator {
             options,
             phase: Phase::Plan,
@@ -94,8 +100,13 @@ impl Coordinator {
     /// Takes in the output of a job.
     pub fn finish_job(&mut self, output: Output) {
         match self.phase {
-            Phase::Plan | Phase::Runs => self.grid_progress.done += 1,
-            Phase::Scenarios => {}
+            // The plan is no step. The page limits its updates, so one without a result would delay the first.
+            Phase::Plan | Phase::Scenarios => {}
+            Phase::Runs => {
+                self.grid_progress.done += 1;
+                // The scenarios count as one step.
+                self.grid_progress.total = self.grid_progress.done + self.unfinished as u32;
+            }
             _ => self.fix_jobs_done += 1,
         }
         match output {
@@ -124,18 +135,14 @@ impl Coordinator {
     fn next_batch(&mut self) -> (Phase, Vec<Job>) {
         let seeds = self.options.seeds;
         match self.phase {
-            Phase::Plan => {
-                let jobs = runs(&self.grid, None, 0..seeds);
-                // The plan and the scenarios count as one step each.
-                self.grid_progress.total = jobs.len() as u32 + 2;
-                (Phase::Runs, jobs)
-            }
+            Phase::Plan => (Phase::Runs, runs(&self.grid, None, 0..seeds)),
             Phase::Runs => (
                 Phase::Scenarios,
                 self.grid.evidence().iter().map(|it| Job::Scenario(it.witness())).collect(),
             ),
             Phase::Scenarios => {
                 self.grid_progress.done += 1;
+                self.grid_progress.total = self.grid_progress.done;
                 let causes = self.grid.evidence().into_iter().map(|evidence| evidence.cause);
                 let fixable = causes.filter(|cause| self.options.fixes && cause.level() != Level::Inherent);
                 self.candidates =
@@ -226,6 +233,9 @@ impl Coordinator {
         }
         report.ok = report.verdict == Verdict::Passed;
         report.headline = headline(&report);
+        if report.ok && self.grid.plan.is_one_machine {
+            report.headline += " The nodes share one machine, whose loss was not tried.";
+        }
         report
     }
 }

@@ -58,6 +58,10 @@ impl Grid {
         self.runs.insert((case, seed), run);
     }
 
+    pub fn has(&self, case: usize, seed: u32) -> bool {
+        self.runs.contains_key(&(case, seed))
+    }
+
     fn runs_of(&self, case: usize) -> impl Iterator<Item = &Step<Measurement>> {
         let case = self.plan.cases[case].same_as.unwrap_or(case);
         self.runs.range((case, 0)..(case + 1, 0)).map(|(_, run)| run)

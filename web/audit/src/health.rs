@@ -33,6 +33,8 @@ pub enum Aspect {
 #[derive(Clone, Debug)]
 pub struct Problem {
     pub node: u32,
+    /// The node that is out of service: `node`, or the server that rejects it.
+    pub about: u32,
     pub aspect: Aspect,
     pub cause: Cause,
     /// A clause that describes it.
@@ -45,7 +47,7 @@ pub struct Problem {
 
 impl Problem {
     fn new(node: u32, aspect: Aspect, text: String, proof: String) -> Problem {
-        Problem { node, aspect, cause: Cause::NoRecovery, text, proof, is_transient: false }
+        Problem { node, about: node, aspect, cause: Cause::NoRecovery, text, proof, is_transient: false }
     }
 }
 
@@ -159,7 +161,21 @@ fn server_problem(world: &World, node: u32, shard: Option<(&Shard, u32)>) -> Opt
     // If the shard's last master has stepped down, this node has replaced it.
     world.node_at(master).filter(|server| !server.is_replica())?;
     let text = format!("{name} is a master, and does not replicate {}", world.name_of_host(master));
-    Some(Problem::new(node, Aspect::Role, text, format!("role {shown} master")))
+    let mut problem = Problem::new(node, Aspect::Role, text, format!("role {shown} master"));
+    if let Some(rejection) = shard.and_then(|(shard, _)| rejected_order(world, shard, node)) {
+        problem.cause = Cause::SentinelRejected;
+        problem.text = format!("The Sentinels cannot make {name} a replica: {}", redacted(&rejection));
+    }
+    Some(problem)
+}
+
+/// Returns why a server has not executed a Sentinel's last `REPLICAOF`.
+fn rejected_order(world: &World, shard: &Shard, node: u32) -> Option<String> {
+    shard.sentinels.iter().find_map(|&sentinel| {
+        let view = world.sentinel_belief(sentinel, Some(&shard.group))?;
+        let replica = view.replicas.iter().find(|it| node_at(world, sentinel, &it.address) == Some(node))?;
+        world.order_rejection(sentinel, &view, &replica.address)
+    })
 }
 
 fn link_problem(world: &World, node: u32) -> Option<Problem> {
@@ -179,8 +195,9 @@ fn link_problem(world: &World, node: u32) -> Option<Problem> {
         problem.cause = Cause::MasterAuth;
         let reason = match world.node_at(node)?.config().masteruser {
             _ if line.contains("NOPERM") => "whose ACL does not permit that",
+            // Without a password, a replica sends no `AUTH` at all.
+            _ if world.node_at(node)?.config().masterauth.is_none() => "because it has no `masterauth`",
             Some(_) => "which does not accept its `masteruser` and `masterauth`",
-            None if world.node_at(node)?.config().masterauth.is_none() => "because it has no `masterauth`",
             None => "which does not accept its `masterauth`",
         };
         problem.text += &format!(", {reason}: “{}”", redacted(line));
@@ -210,14 +227,18 @@ fn sentinel_problem(world: &World, sentinel: u32, view: &MasterView) -> Option<P
     for place in places {
         let Some(error) = world.ping_error(sentinel, view, place) else { continue };
         let other = world.name_at_place(place);
-        let text = match () {
-            () if error.starts_with("DENIED") => {
-                format!("{other} rejects {name} because of `protected-mode yes`")
+        let (cause, text) = match () {
+            () if error.starts_with("DENIED") => (
+                Cause::SentinelRejected,
+                format!("{other} rejects {name} because of `protected-mode yes` without a password"),
+            ),
+            () if is_about_auth(&error) => {
+                (Cause::SentinelAuth, format!("{other} replies to {name} with “{}”", redacted(&error)))
             }
-            () if is_about_auth(&error) => format!("{other} replies to {name} with “{}”", redacted(&error)),
             () => continue,
         };
-        return Some(Problem { cause: Cause::SentinelAuth, ..problem(text, state) });
+        let about = node_at(world, sentinel, place).unwrap_or(sentinel);
+        return Some(Problem { cause, about, ..problem(text, state) });
     }
     if view.failover.is_some() {
         return Some(Problem {

@@ -12,10 +12,12 @@
 mod baseline;
 mod cause;
 mod compare;
+mod connections;
 mod coordinator;
 mod diagnose;
 mod grid;
 mod health;
+mod idle;
 mod lab;
 mod layout;
 mod measurement;
@@ -127,7 +129,7 @@ impl Audit {
         self.coordinator.stop();
     }
 
-    /// Returns the progress. The report changes only when this does, or when the audit is stopped.
+    /// Returns the progress. A cell gets a result only when this changes.
     pub fn progress(&self) -> Progress {
         self.coordinator.progress()
     }

@@ -1,7 +1,7 @@
 //! Which failures an audit tries.
 
 use crate::baseline::Baseline;
-use crate::layout::{Layout, config_of, is_loopback, is_sentinel};
+use crate::layout::{Layout, Shard, config_of, is_loopback, is_sentinel};
 use crate::measurement::Symptom;
 use crate::promotion::differing_replicas;
 use crate::symmetry::{classes, signature};
@@ -43,6 +43,8 @@ pub struct Plan {
     pub symptoms: Vec<Symptom>,
     /// Why no failure can be measured.
     pub obstacle: Option<String>,
+    /// Several nodes are on loopback addresses, which the runs treat as separate hosts.
+    pub is_one_machine: bool,
     pub not_tried: Vec<String>,
     pub remarks: Vec<String>,
 }
@@ -111,6 +113,26 @@ impl Plan {
         self.add(Target { name, kind: TargetKind::Pair, detail }, &[a, b], &[Failure::PowerLoss]);
     }
 
+    /// Adds a row for a master together with the Sentinels of each other host or zone that has several.
+    fn add_shared_sentinels(&mut self, world: &World, shard: &Shard) {
+        let places = self.cases.iter().filter(|case| {
+            matches!(case.kind, TargetKind::Host | TargetKind::Zone)
+                && case.failure == Failure::PowerLoss
+                && !case.nodes.contains(&shard.master)
+        });
+        let places: Vec<Case> = places.cloned().collect();
+        for Case { target, mut nodes, .. } in places {
+            nodes.retain(|node| shard.sentinels.contains(node));
+            if nodes.len() > 1 {
+                let master = world.name_of_host(shard.master);
+                let name = format!("{master} + Sentinels of {}", self.targets[target].name);
+                let detail = names(&nodes.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>());
+                nodes.push(shard.master);
+                self.add(Target { name, kind: TargetKind::Pair, detail }, &nodes, &[Failure::PowerLoss]);
+            }
+        }
+    }
+
     /// Adds the rows that depend on the roles in the baseline.
     fn add_role_cases(&mut self, baseline: &Baseline, options: &Options) {
         let (world, layout) = (baseline.world(), &baseline.layout);
@@ -129,6 +151,7 @@ impl Plan {
         for shard in layout.shards.iter().filter(|_| !options.pairs) {
             shard.sentinels.iter().for_each(|&sentinel| self.add_pair(world, layout, shard.master, sentinel));
         }
+        layout.shards.iter().for_each(|shard| self.add_shared_sentinels(world, shard));
         // The rows are in the order of their kinds.
         let mut order: Vec<usize> = (0..self.targets.len()).collect();
         order.sort_by_key(|&at| self.targets[at].kind);
@@ -177,6 +200,8 @@ impl Plan {
                 });
             }
         }
+        plan.is_one_machine =
+            layout.nodes.iter().filter(|&&it| is_loopback(&layout.ips[it as usize])).count() > 1;
         plan.list_omissions(baseline, options);
         plan.describe_method(baseline, options);
         plan
@@ -190,6 +215,11 @@ impl Plan {
         let has = |kind| self.targets.iter().any(|target| target.kind == kind);
         let mut configs = layout.shards.iter().filter_map(|shard| config_of(world, shard.master));
         let omissions = [
+            (
+                self.is_one_machine,
+                "The loss of the machine that the nodes on loopback share, which takes all of them down. The runs treat \
+                 them as separate hosts.",
+            ),
             (self.cases.iter().any(|case| case.is_skipped), "Failures of nodes that are not running."),
             (
                 !options.pairs && layout.nodes.len() > 1,
@@ -198,10 +228,6 @@ impl Plan {
             (
                 !has(TargetKind::Zone) && layout.nodes.len() > 1,
                 "The loss of a zone: none is declared, as in `zone a A1 B2`.",
-            ),
-            (
-                layout.ips.iter().filter(|ip| is_loopback(ip)).count() > 1,
-                "The loss of the host that all nodes on a loopback address share. It would take all of them down.",
             ),
             (
                 configs.any(|config| !config.save.is_empty() && !config.appendonly),
@@ -213,10 +239,22 @@ impl Plan {
             ),
             (
                 true,
-                "Reads, idle periods, slow disks and networks, corrupt files, clock jumps, and running out of memory.",
+                "Reads during a failure or from replicas, slow disks and networks, corrupt files, clock jumps, and running out of memory.",
             ),
         ];
         self.not_tried = omissions.iter().filter(|it| it.0).map(|it| it.1.to_owned()).collect();
+        let unread = baseline
+            .session
+            .probes
+            .iter()
+            .filter(|probe| !probe.could_read)
+            .find_map(|it| it.read_back(world));
+        self.not_tried
+            .extend(unread.map(|(_, why)| format!("Reading back the writes: {why} even without a failure.")));
+        let timeout = world.nodes().flatten().map(|node| node.config().timeout).find(|&seconds| seconds > 0);
+        self.not_tried.extend(timeout.map(|seconds| {
+            format!("Whether your clients reconnect when `timeout {seconds}` closes their idle connections.")
+        }));
     }
 
     fn describe_method(&mut self, baseline: &Baseline, options: &Options) {

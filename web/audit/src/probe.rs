@@ -2,15 +2,17 @@
 //! gaps between its acknowledged writes are the shard's outages.
 
 use crate::SECOND_US;
+use crate::cause::Cause;
 use crate::lab::{Lab, Step};
 use crate::layout::{Layout, Shard, config_of};
+use crate::redact::redacted;
 use std::rc::Rc;
 use vitrine_core::config::Config;
+use vitrine_core::resp::Value;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Distribution, Keys, Pace, Sizes};
 use vitrine_core::sim::{Action, Workload, World};
-use vitrine_core::store::slot::key_slot;
 use vitrine_files::login::{Login, logins_of};
 
 /// The number of writes in the burst around a failure.
@@ -43,6 +45,10 @@ pub struct Probe {
     think_us: u64,
     /// The node that acknowledged its last write.
     pub master: u32,
+    /// The key of that write.
+    key: Rc<str>,
+    /// It could read that key back before any failure.
+    pub could_read: bool,
     /// When its last write was acknowledged, or when it started.
     acknowledged_us: u64,
     /// The last error since then.
@@ -147,6 +153,8 @@ impl Probe {
             client,
             think_us: think_ms * 1000,
             master: shard.master,
+            key: "".into(),
+            could_read: false,
             acknowledged_us: now_us,
             error: None,
             steady_since_us: now_us,
@@ -189,6 +197,7 @@ impl Probe {
                     }
                 }
                 (self.acknowledged_us, self.error) = (operation.completed_us, None);
+                self.key = operation.key.clone();
                 let address = operation.node.as_deref().and_then(|address| address.rsplit_once(':'));
                 let node = address.and_then(|(ip, port)| world.node_of_address(ip, port.parse().ok()?));
                 self.master = node.unwrap_or(self.master);
@@ -225,14 +234,34 @@ impl Probe {
 
     /// Returns the whole error that a node would reply to the probe's write. A workload keeps only its first word.
     pub fn full_error(&self, world: &World, node: &str) -> Option<String> {
-        let tag = match self.workload.keys.distribution {
-            Distribution::HotSlot { slot, .. } => {
-                (0..1_000_000).find(|tag: &u32| key_slot(tag.to_string().as_bytes()) == slot)?
-            }
-            _ => 0,
-        };
-        let replies = world.peek(node, &[vec!["SET", &tag.to_string(), "1"]]).ok()?;
+        let replies = world.peek(node, &[vec!["SET", &self.key, "1"]]).ok()?;
         Some(String::from_utf8_lossy(replies.first()?.as_error()?).into_owned())
+    }
+
+    /// Logs in at the master, and reads the last acknowledged key. Returns a cause and a clause if that fails.
+    /// A workload continues after a failed `AUTH`, which most client libraries do not.
+    pub fn read_back(&self, world: &World) -> Option<(Cause, String)> {
+        let Workload { user, password, .. } = &self.workload;
+        let auth = match (user.as_str(), password.as_str()) {
+            // A new connection is logged in as this user, which then takes any password.
+            ("", "") => vec!["AUTH", "default", "any"],
+            ("", password) => vec!["AUTH", password],
+            (user, password) => vec!["AUTH", user, password],
+        };
+        let name = world.name_of_host(self.master);
+        let replies = world.peek(name, &[auth, vec!["GET", &self.key]]).ok()?;
+        let clause = |command: &str, error: &[u8]| {
+            let error = redacted(&String::from_utf8_lossy(error));
+            format!("{name} replies to the client's `{command}` with “{error}”")
+        };
+        match (replies.first()?.as_error().filter(|_| !password.is_empty()), replies.get(1)?) {
+            (Some(error), _) => Some((Cause::ClientAuth, clause("AUTH", error))),
+            (_, Value::Error(error)) => Some((Cause::Unreadable, clause("GET", error))),
+            (_, Value::Null) => {
+                Some((Cause::Unreadable, format!("{name} lacks a key that it has just acknowledged")))
+            }
+            _ => None,
+        }
     }
 
     pub fn forget_gaps(&mut self) {

@@ -69,7 +69,7 @@ pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
         datasets: layout.shards.iter().map(|it| Dataset::of(world, it.master).unwrap_or_default()).collect(),
         lost_before_us: world.now_us(),
         problems: left,
-        symptoms: Vec::new(),
+        symptoms: crate::idle::symptom(&session, &layout).await?.into_iter().collect(),
         obstacle: None,
         settings: baseline.settings.clone(),
         start_us: baseline.start_us,

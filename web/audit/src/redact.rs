@@ -7,6 +7,7 @@ use vitrine_core::sim::scenario::{Command, Head};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::{Action, Scenario};
 use vitrine_core::{command_table, config};
+use vitrine_files::incoming::redacted_line;
 
 /// The options of a `sentinel` line.
 const SENTINEL_OPTIONS: &str = "monitor down-after-milliseconds failover-timeout parallel-syncs notification-script \
@@ -21,25 +22,18 @@ fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
 }
 
-/// Returns only the directive of an invalid line. A line of one word may itself be a password.
-pub fn directive_of(line: &str) -> &str {
-    let line = line.trim();
-    let end = line.find(|c: char| !c.is_ascii_alphabetic() && c != '-');
-    end.filter(|&end| end > 0 && line[end..].starts_with([' ', '\t', '=', ':']))
-        .map_or("invalid-line", |end| &line[..end])
-}
-
 /// Removes the arguments of every line that Redis rejects. Such a line stays invalid.
 fn hide_in_conf(conf: &mut String) {
     let parse = if conf.starts_with(CONF_MARK) { Config::parse_sentinel } else { Config::parse };
     let is_valid = parse(conf).is_ok();
     let lines = conf.lines().map(|line| {
+        let redacted = redacted_line(line);
         let shown = match line.split_whitespace().collect::<Vec<_>>()[..] {
             [first, option, ..] if first.eq_ignore_ascii_case("sentinel") => {
                 if is_among(SENTINEL_OPTIONS, option) { line } else { "sentinel invalid-option" }
             }
             _ if is_valid || parse(line).is_ok() => line,
-            _ => directive_of(line),
+            _ => redacted.split(' ').next().unwrap_or_default(),
         };
         hide_in_rules(shown) + "\n"
     });

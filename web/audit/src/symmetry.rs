@@ -5,6 +5,7 @@
 //! neighbors in their shard, host and zone (color refinement). Any doubt puts a node in a class of its own.
 
 use crate::baseline::Baseline;
+use crate::cause::Cause;
 use crate::lab::yield_now;
 use crate::layout::{Layout, conf_on_disk, config_of};
 use std::collections::{BTreeMap, BTreeSet};
@@ -119,9 +120,10 @@ fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
 pub async fn classes(baseline: &Baseline) -> Vec<usize> {
     let (world, layout) = (baseline.world(), &baseline.layout);
     let (all, tampered) = (0..layout.ips.len() as u32, tampered(world));
+    let is_degraded = baseline.symptoms.iter().any(|symptom| symptom.cause != Cause::IdleTimeout);
     let mut fingerprints = Vec::new();
     for node in all.clone() {
-        let is_plain = baseline.symptoms.is_empty() && !tampered.contains(world.name_of_host(node));
+        let is_plain = !is_degraded && !tampered.contains(world.name_of_host(node));
         fingerprints.push(is_plain.then(|| fingerprint(baseline, node)).flatten().ok_or(node));
         yield_now().await;
     }

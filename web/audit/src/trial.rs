@@ -58,6 +58,11 @@ pub async fn run(baseline: &Baseline, case: &Case, seed: u32, options: &Options)
         exited: Vec::new(),
         problems: Vec::new(),
     };
+    if case.is_promoted && case.failure == Failure::Kill {
+        // This run also reports the idle period, whose scenario must end before the failure.
+        let idle_until_us = baseline.symptoms.first().map_or(0, |symptom| symptom.at_us);
+        trial.session.advance(idle_until_us.saturating_sub(trial.now_us())).await?;
+    }
     // Each seed meets the timers of the nodes in another phase.
     trial.session.advance(u64::from(seed) * 370_000).await?;
     match case.failure {

@@ -115,10 +115,28 @@ fn a_password_rotation_passes_only_if_it_includes_the_sentinels() {
 }
 
 #[test]
-fn two_masters_in_one_zone_are_a_warning() {
-    let text = corpus("latent/zones.sh");
-    let report = assert_flaw(&world(SIX), &text, Level::Warning, "cluster failover", "zone b");
-    assert_eq!((report.ok, report.verdict), (true, Verdict::Warnings));
+fn two_masters_in_one_zone_are_an_error() {
+    assert_flaw(&world(SIX), &corpus("latent/zones.sh"), Level::Error, "cluster failover", "zone b");
+}
+
+#[test]
+fn a_quorum_of_all_sentinels_is_an_error() {
+    let text = corpus("latent/quorum.sh").replace("quorum 4", "quorum 3");
+    assert_flaw(&group("sentinel-group"), &text, Level::Error, "quorum 3", "the quorum is 3");
+}
+
+#[test]
+fn a_node_that_stays_down_is_an_error() {
+    let lines = "nodes M R S\nconf all add \"appendonly yes\\nrepl-diskless-sync-delay 0\"\n\
+                 conf R add \"replicaof M 7001\"\nconf S add \"replicaof M 7001\"\nworkload app seeds M rate 50";
+    assert_flaw(&world(lines), "ssh S systemctl stop redis", Level::Error, "stop", "degraded");
+}
+
+#[test]
+fn a_repair_does_not_excuse_another_flaw_of_the_same_failure() {
+    let world = world(&format!("{ONE}\nrun for 1s\nA1> CONFIG SET hz 20"));
+    let text = "redis-cli -h A1 config rewrite\nredis-cli -h A1 acl setuser app on nopass allkeys +get";
+    assert_flaw(&world, text, Level::Error, "setuser", "A restart changes the configuration");
 }
 
 #[test]
@@ -224,12 +242,13 @@ fn has_finding(report: &Report, level: Level, words: &str) -> bool {
 }
 
 #[test]
-fn flaws_after_a_repair_are_warnings() {
+fn after_a_repair_flaws_are_compared_with_the_first_working_state() {
     let world = world("nodes A1\nconf all add \"appendonly yes\\nmin-replicas-to-write 1\"");
     let text = "redis-cli -h A1 config set min-replicas-to-write 0\nredis-cli -h A1 config rewrite\n\
                 ssh A1 'echo maxmemroy 1gb >> /etc/redis/redis.conf'";
     let report = check(&world, text);
-    assert!(has_finding(&report, Level::Warning, "does not start") && !has_remark(&report, "no worse"));
+    assert!(has_finding(&report, Level::Error, "does not start") && !has_remark(&report, "no worse"));
+    assert!(has_finding(&report, Level::Warning, "no replica"));
 }
 
 #[test]

@@ -1,18 +1,14 @@
 //! Explains why a shard still refuses writes after the time that a failover needs.
 
-use super::timeout_of;
+use super::failover::no_failover;
 use crate::cause::Cause;
-use crate::health::is_about_auth;
-use crate::layout::{Shard, TIMEOUT_US_MAX, config_of};
+use crate::health::{Problem, is_about_auth};
+use crate::layout::{Shard, config_of};
 use crate::measurement::Symptom;
 use crate::redact::redacted;
 use crate::trial::Trial;
 use crate::{Failure, TargetKind};
-use vitrine_core::cluster::waits::TakeoverWait;
-use vitrine_core::sentinel::Unfit;
-use vitrine_core::sim::obstacle::sentinel::FailoverWait;
 use vitrine_core::sim::scenario::show_name;
-use vitrine_files::numbers::names;
 
 /// What blocks the writes of a shard.
 pub struct Blockage {
@@ -20,9 +16,6 @@ pub struct Blockage {
     /// Another election may still end it.
     pub is_transient: bool,
 }
-
-/// A cause, its sentence, and whether it is transient.
-type Reason = (Cause, String, bool);
 
 /// Returns what blocks the shards that refuse writes, once for each cause.
 pub fn blockages(trial: &Trial) -> Vec<Blockage> {
@@ -64,19 +57,51 @@ pub fn unexplained(trial: &Trial, shard: usize) -> Symptom {
     symptom(trial, shard, Cause::UnexplainedOutage, why)
 }
 
+/// Returns the replicas of a shard that replicate another replica. Their master does not count them.
+fn chained_replicas<'a>(trial: &'a Trial, shard: &'a Shard) -> impl Iterator<Item = u32> + 'a {
+    let is_chained = |&node: &u32| trial.baseline.world().master_followed_by(node) != Some(shard.master);
+    shard.replicas.iter().copied().filter(is_chained)
+}
+
+fn required_replicas(trial: &Trial, master: u32) -> usize {
+    config_of(trial.baseline.world(), master).map_or(0, |config| config.min_replicas_to_write as usize)
+}
+
+/// Returns whether a shard's master has more replicas of its own than it requires.
+pub fn has_spare_replica(trial: &Trial, at: usize) -> bool {
+    let shard = &trial.baseline.layout.shards[at];
+    shard.replicas.len() - chained_replicas(trial, shard).count() > required_replicas(trial, shard.master)
+}
+
+/// Explains why a master replies with `NOREPLICAS`.
+pub fn too_few_replicas(trial: &Trial, at: usize, master: u32) -> (Cause, String) {
+    let (world, shard) = (trial.baseline.world(), &trial.baseline.layout.shards[at]);
+    let required = required_replicas(trial, master);
+    let left: Vec<u32> = shard.members().filter(|&node| node != master && !trial.hits(node)).collect();
+    // The setting is not at fault if a replica that would satisfy it was broken from the start.
+    if let Some(problem) = broken(trial, &left).filter(|_| left.len() >= required) {
+        return (problem.cause, format!("{}.", problem.text));
+    }
+    let name = world.name_of_host(master);
+    let mut why = format!("{name} has fewer replicas than its `min-replicas-to-write {required}` requires.");
+    if let Some(node) = chained_replicas(trial, shard).find(|node| left.contains(node)) {
+        why += &format!(" {} replicates another replica, and so does not count.", world.name_of_host(node));
+    }
+    (Cause::MinReplicas, why)
+}
+
+/// Returns a problem with a known cause that one of some nodes had before the failure.
+pub fn broken<'a>(trial: &'a Trial, nodes: &[u32]) -> Option<&'a Problem> {
+    trial.baseline.problems.iter().find(|it| nodes.contains(&it.about) && it.cause != Cause::NoRecovery)
+}
+
 /// Explains failing writes by the error that the shard's probe receives.
 pub fn by_error(trial: &Trial, shard: usize) -> Symptom {
     let (world, probe) = (trial.baseline.world(), &trial.session.probes[shard]);
     let (master, current) = (world.name_of_host(probe.master), current_master(trial, shard));
     let name = world.name_of_host(current);
     let (cause, why) = match probe.error.as_deref().unwrap_or_default() {
-        "NOREPLICAS" => {
-            let required = config_of(world, current).map_or(0, |config| config.min_replicas_to_write);
-            (
-                Cause::MinReplicas,
-                format!("{name} has fewer replicas than its `min-replicas-to-write {required}` requires."),
-            )
-        }
+        "NOREPLICAS" => too_few_replicas(trial, shard, current),
         code @ ("OOM" | "ERR") => {
             let error = probe.full_error(trial.world(), name).filter(|error| error.starts_with(code));
             (
@@ -125,132 +150,13 @@ fn blockage(trial: &Trial, at: usize) -> Blockage {
     // A sound group of Sentinels can lose one of them together with the master.
     let has_sentinel = shard.sentinels.iter().any(|&node| trial.hits(node));
     if trial.case.kind == TargetKind::Pair && needs_redundancy && !has_sentinel {
+        let pair: Vec<&str> = trial.case.nodes.iter().map(|&node| trial.world().name_of_host(node)).collect();
         found.symptom.cause = Cause::DoubleFailure;
+        found.symptom.why = format!(
+            "Two failures can leave too few replicas or votes. One example is {}. {}",
+            pair.join(" + "),
+            found.symptom.why
+        );
     }
     found
-}
-
-/// Explains why no replica has replaced a failed master.
-fn no_failover(trial: &Trial, shard: &Shard) -> Option<Reason> {
-    let world = trial.world();
-    let master = world.name_of_host(shard.master);
-    let list = |nodes: &[u32]| names(&nodes.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>());
-    let left: Vec<u32> = shard.replicas.iter().copied().filter(|&node| !trial.hits(node)).collect();
-    let (cause, why) = if shard.replicas.is_empty() {
-        (Cause::NoReplica, format!("{master} has no replica that could take over."))
-    } else if shard.slot.is_none() && shard.sentinels.is_empty() {
-        let why = format!(
-            "Without Sentinel or cluster mode, nothing promotes {} when {master} fails.",
-            list(&shard.replicas)
-        );
-        (Cause::NoPromotion, why)
-    } else if left.is_empty() {
-        (
-            Cause::SharedFate,
-            format!("{master} fails together with {}, so no replica is left.", list(&shard.replicas)),
-        )
-    } else if left.iter().all(|&node| trial.baseline.world().trouble_of(node).is_some()) {
-        (Cause::Degraded, format!("{master} has no running replica."))
-    } else if trial.baseline.layout.detection_us > TIMEOUT_US_MAX {
-        let timeout = timeout_of(trial.baseline.world(), shard);
-        (Cause::SlowDetection, format!("{master} counts as down only after {timeout}."))
-    } else {
-        let (cause, why, is_transient) = if shard.slot.is_some() {
-            in_cluster(trial, shard, &left)?
-        } else {
-            with_sentinels(trial, shard, &left)?
-        };
-        // A replica that was broken from the start has its own finding.
-        let broken = trial
-            .baseline
-            .problems
-            .iter()
-            .find(|it| left.contains(&it.node) && it.cause != Cause::NoRecovery);
-        return Some(match broken.filter(|_| cause == Cause::NoEligibleReplica) {
-            Some(problem) => (problem.cause, format!("{}.", problem.text), false),
-            None => (cause, why, is_transient),
-        });
-    };
-    Some((cause, why, false))
-}
-
-/// Returns whether the failure takes several nodes because they share a host or zone.
-fn is_shared(trial: &Trial) -> bool {
-    matches!(trial.case.kind, TargetKind::Host | TargetKind::Zone) && trial.case.nodes.len() > 1
-}
-
-fn in_cluster(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
-    let world = trial.world();
-    let masters = trial.baseline.world().node_at(shard.master)?.cluster()?.masters() as usize;
-    let shards = trial.baseline.layout.shards.iter().filter(|shard| shard.slot.is_some());
-    let (left, needed) = (shards.filter(|shard| !trial.hits(shard.master)).count(), masters / 2 + 1);
-    if left < needed {
-        let cause =
-            if is_shared(trial) && masters > 2 { Cause::VotersTogether } else { Cause::TooFewMasters };
-        return Some((
-            cause,
-            format!("An election needs {needed} of the {masters} masters, and the failure leaves {left}."),
-            false,
-        ));
-    }
-    let reasons = replicas.iter().filter_map(|&replica| {
-        let (cause, is_transient) = match world.node_at(replica)?.takeover_wait(world.clocks_of(replica))? {
-            TakeoverWait::Forbidden => (Cause::FailoverForbidden, false),
-            TakeoverWait::DataTooOld => (Cause::NoEligibleReplica, false),
-            _ => (Cause::FailoverFails, true),
-        };
-        let why = format!(
-            "{} does not take over: {}.",
-            world.name_of_host(replica),
-            world.takeover_obstacle(replica)?
-        );
-        Some((cause, why, is_transient))
-    });
-    reasons.max_by_key(|reason| reason.2)
-}
-
-fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
-    let world = trial.world();
-    let left: Vec<u32> = shard.sentinels.iter().copied().filter(|&node| !trial.hits(node)).collect();
-    let is_placement = is_shared(trial) && left.len() < shard.sentinels.len() && shard.sentinels.len() > 2;
-    let lacking = |cause| if is_placement { Cause::VotersTogether } else { cause };
-    if left.is_empty() {
-        let quorum = trial.baseline.world().sentinel_belief(shard.sentinels[0], Some(&shard.group))?.quorum;
-        let cause =
-            if quorum > shard.sentinels.len() as i64 { Cause::Quorum } else { lacking(Cause::Majority) };
-        return Some((cause, "No Sentinel is left to promote a replica.".into(), false));
-    }
-    let reasons = left.iter().filter_map(|&sentinel| {
-        let (name, view) =
-            (world.name_of_host(sentinel), world.sentinel_belief(sentinel, Some(&shard.group))?);
-        let Some((wait, clause)) = world.failover_wait(sentinel, &view) else {
-            let why = format!("The failover that {name} leads does not finish.");
-            return view.failover.map(|_| (1, (Cause::FailoverFails, why, true)));
-        };
-        let has_priority_zero =
-            view.replicas.iter().any(|replica| replica.unfit == Some(Unfit::PriorityZero));
-        let is_unreachable = view.quorum > view.sentinels.len() as i64;
-        // The Sentinel that got furthest knows best what stops the failover.
-        let (rank, cause, is_transient) = match wait {
-            _ if is_about_auth(&clause) => (0, Cause::SentinelAuth, false),
-            FailoverWait::Promotion => (0, Cause::FailoverFails, false),
-            FailoverWait::Votes | FailoverWait::Retry | FailoverWait::Tilt => (1, Cause::FailoverFails, true),
-            FailoverWait::NoReplica if has_priority_zero => (2, Cause::PriorityZero, false),
-            FailoverWait::NoReplica => (2, Cause::NoEligibleReplica, false),
-            FailoverWait::Majority => (3, lacking(Cause::Majority), false),
-            FailoverWait::Quorum if is_unreachable && left.len() == shard.sentinels.len() => {
-                (4, Cause::Quorum, false)
-            }
-            FailoverWait::Quorum if view.quorum as usize > view.sentinels.len().div_ceil(2) + 1 => {
-                (4, Cause::Quorum, false)
-            }
-            FailoverWait::Quorum if shard.sentinels.len() == 2 => (4, Cause::Majority, false),
-            FailoverWait::Quorum => (4, lacking(Cause::Quorum), false),
-            FailoverWait::DownAfter => (5, Cause::SlowDetection, false),
-        };
-        Some((rank, (cause, format!("{name} cannot fail over: {}.", redacted(&clause)), is_transient)))
-    });
-    let is_promoted =
-        replicas.iter().any(|&node| world.node_at(node).is_some_and(|server| !server.is_replica()));
-    reasons.min_by_key(|(rank, _)| *rank).map(|(_, reason)| reason).filter(|reason| !is_promoted || reason.2)
 }

@@ -201,17 +201,20 @@ fn explain(trial: &Trial, loss: &Loss, shard: usize, changed: &BTreeSet<String>)
         ),
         K::RefusedWrite if trial.case.failure == Failure::FullDisk => (Cause::FullDisk, told),
         K::NoFiles | K::OldSnapshot | K::IdleAof if changed.contains("appendonly") => {
-            (Cause::UnsavedConfig, told)
+            (Cause::UnsavedVitalConfig, told)
         }
         K::NoFiles | K::OldSnapshot => {
             let name = world.name_of_host(node);
             let has_replicas = !trial.baseline.layout.shards[shard].replicas.is_empty();
             let replicas = if has_replicas { ", and its replicas copy that state" } else { "" };
+            // A full sync writes a snapshot even without a save point.
+            let rest =
+                if loss.cause.kind == K::OldSnapshot { " (an old snapshot is all that it has)" } else { "" };
             match config_of(world, node).is_some_and(|config| config.save.is_empty()) {
                 true => (
                     Cause::NoPersistence,
                     format!(
-                        "With `save \"\"` and `appendonly no`, {name} restarts without its data{replicas}."
+                        "With `save \"\"` and `appendonly no`, {name} restarts without its data{rest}{replicas}."
                     ),
                 ),
                 false => (

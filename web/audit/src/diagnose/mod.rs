@@ -1,24 +1,22 @@
 //! Explains what a run has shown. A setting is only ever named as the reason for something that happened.
 
+mod access;
 mod blockage;
+mod drift;
+mod failover;
 mod loss;
 mod outvoted;
 
 pub use blockage::{Blockage, blockages};
 
-use crate::baseline::{ACL, state_of};
 use crate::cause::Cause;
 use crate::health::{Aspect, is_about_auth};
-use crate::lab::yield_now;
-use crate::layout::{Shard, config_of};
+use crate::layout::Shard;
 use crate::measurement::{Harm, Measurement, Symptom};
 use crate::trial::Trial;
-use crate::{Failure, Level, Options, SECOND_US};
-use std::collections::BTreeSet;
-use vitrine_core::config::lookup;
-use vitrine_core::sim::World;
-use vitrine_core::sim::scenario::{quote, show_name};
-use vitrine_core::sim::users::UserView;
+use crate::{Failure, Level, Options, SECOND_US, connections};
+use drift::{Drift, LOGINS, ROLES};
+use vitrine_core::sim::scenario::show_name;
 use vitrine_files::numbers::{count, names, time};
 
 /// A failure detection that takes longer than Sentinel's default is a flaw.
@@ -29,134 +27,67 @@ const RETRY_US_MAX: u64 = 360 * SECOND_US;
 const STALL_US_MAX: u64 = 2 * SECOND_US;
 
 /// Returns the directive that decides when a shard's master counts as down, with its value.
-fn timeout_of(world: &World, shard: &Shard) -> String {
-    let of = |&node: &u32| {
-        Some((world.sentinel_belief(node, Some(&shard.group))?.down_after_ms, world.name_of_host(node)))
+fn timeout_of(trial: &Trial, shard: &Shard) -> String {
+    let world = trial.baseline.world();
+    let belief = |node: u32| world.sentinel_belief(node, Some(&shard.group));
+    let of_sentinel = |&node: &u32| Some((belief(node)?.down_after_ms, node));
+    let of_master = |it: &Shard| Some((world.node_at(it.master)?.config().cluster_node_timeout, it.master));
+    let shards = &trial.baseline.layout.shards;
+    let (directive, mut all, needed): (_, Vec<(i64, u32)>, _) = match shard.sentinels.first() {
+        Some(&first) => {
+            let quorum = belief(first).map_or(1, |view| view.quorum as usize);
+            ("down-after-milliseconds", shard.sentinels.iter().filter_map(of_sentinel).collect(), quorum)
+        }
+        None => ("cluster-node-timeout", shards.iter().filter_map(of_master).collect(), shards.len() / 2 + 1),
     };
-    let of_sentinels: Vec<(i64, &str)> = shard.sentinels.iter().filter_map(of).collect();
-    let servers = (0..)
-        .zip(world.nodes())
-        .filter_map(|(at, node)| Some((node?.config().cluster_node_timeout, world.name_of_host(at))));
-    let (directive, all) = match of_sentinels.is_empty() {
-        true => ("cluster-node-timeout", servers.collect()),
-        false => ("down-after-milliseconds", of_sentinels),
-    };
-    let ms = all.iter().map(|it| it.0).max().unwrap_or(0);
-    let slowest: Vec<&str> = all.iter().filter(|it| it.0 == ms).map(|it| it.1).collect();
-    let place = if slowest.len() < all.len() { format!(" (on {})", names(&slowest)) } else { String::new() };
+    if all.iter().any(|it| !trial.hits(it.1)) {
+        all.retain(|it| !trial.hits(it.1));
+    }
+    // The last voter that the quorum needs decides, not the slowest.
+    all.sort();
+    let ms = all.iter().take(needed).next_back().map_or(0, |it| it.0);
+    let own: Vec<&str> = all.iter().filter(|it| it.0 == ms).map(|it| world.name_of_host(it.1)).collect();
+    let place = if own.len() < all.len() { format!(" (on {})", names(&own)) } else { String::new() };
     format!("`{directive} {ms}`{place}")
-}
-
-/// Finds an ACL user that worked on a shard's master, but not on the node that has replaced it.
-fn lost_user(trial: &Trial) -> Option<Symptom> {
-    let (before, world) = (trial.baseline.world(), trial.world());
-    let shards = trial.baseline.layout.shards.iter().zip(&trial.session.probes).enumerate();
-    shards.filter(|(_, (shard, probe))| shard.master != probe.master).find_map(|(at, (shard, probe))| {
-        let (old, new) = (before.name_of_host(shard.master), world.name_of_host(probe.master));
-        let users = world.users(new)?;
-        let works = |old: &UserView| {
-            users.iter().find(|new| new.name == old.name && new.is_on).is_some_and(|new| {
-                let mut hashes = old.line.split(' ').filter(|word| word.starts_with('#'));
-                let has_login = new.needs_no_password || (!old.needs_no_password && hashes.all(|it| new.line.contains(it)));
-                has_login && (new.allows == old.allows || new.allows.iter().any(|it| it.commands == "+@all" && it.keys == "~*"))
-            })
-        };
-        // A user without keys and channels is for monitoring or replication. The recovery shows if a node needs it.
-        let is_client = |user: &UserView| {
-            user.is_on && user.allows.iter().any(|it| !it.keys.is_empty() || !it.channels.is_empty())
-        };
-        let user = before.users(old)?.into_iter().find(|user| is_client(user) && !works(user))?.name;
-        let why = format!("The user `{user}` of {old} is missing on its successor {new}, or has other passwords or rules there.");
-        Some(Symptom {
-            harm: Harm { needs_operator: true, ..Harm::default() },
-            shard: Some(at),
-            proof: vec![format!("role {} master", show_name(new))],
-            ..Symptom::new(Cause::ClientAuth, why, trial.now_us())
-        })
-    })
 }
 
 /// Turns a finished trial into a measurement.
 pub async fn judge(trial: &Trial<'_>, options: &Options) -> Measurement {
-    let (drift, changed) = drift(trial).await.unzip();
-    let changed = changed.unwrap_or_default();
-    let recovery = recovery(trial, &changed);
-    let outages = outages(trial, recovery.first().or(drift.as_ref()));
-    let losses = loss::losses(trial, &changed, recovery.first());
+    let drift = drift::drift(trial).await;
+    let recovery = recovery(trial, &drift);
+    // A setting whose loss stops the writes is vital, whichever it is.
+    let unsaved = drift.symptoms.first().map(|it| Symptom { cause: Cause::UnsavedVitalConfig, ..it.clone() });
+    let outages = outages(trial, recovery.first().or(unsaved.as_ref()));
+    let losses = loss::losses(trial, &drift.directives, recovery.first());
     let lost = losses.iter().map(|symptom| symptom.harm.lost).sum();
     let limits = [outage_limit(trial, &outages, options), loss_limit(&losses, lost, options)];
-    let mut symptoms = [outages, losses, recovery].concat();
-    symptoms.extend(
-        drift
-            .into_iter()
-            .chain(lost_user(trial))
-            .chain(outvoted::symptom(trial))
-            .chain(disk_aftermath(trial))
-            .chain(limits.into_iter().flatten()),
-    );
+    let failed_read = access::failed_read(trial).filter(|_| !drift.has_any(&LOGINS));
+    let mut symptoms = [outages, losses, recovery, drift.symptoms].concat();
+    let others = [failed_read, access::lost_user(trial), outvoted::symptom(trial), disk_aftermath(trial)];
+    symptoms.extend(others.into_iter().chain(limits).flatten());
+    if trial.case.is_promoted && trial.case.failure == Failure::Kill {
+        symptoms.extend(trial.baseline.symptoms.iter().cloned());
+    }
+    if let Some(full) = connections::symptom(trial.baseline.world(), trial.world(), &trial.baseline.layout) {
+        connections::blame(&mut symptoms, full);
+    }
     let harm = symptoms.iter().fold(Harm { lost, ..Harm::default() }, |all, symptom| all.worst(symptom.harm));
     Measurement { harm, symptoms, script: Vec::new() }
 }
 
-/// Finds settings that a restart has changed. Returns the symptom, and the names of all such directives.
-async fn drift(trial: &Trial<'_>) -> Option<(Symptom, BTreeSet<String>)> {
-    let (world, layout) = (trial.world(), &trial.baseline.layout);
-    let (mut first, mut all) = (None, BTreeSet::new());
-    for &node in &trial.case.nodes {
-        let starts = |world: &World| world.node_entry(node).map(|entry| entry.starts);
-        if starts(world) == starts(trial.baseline.world()) {
-            continue;
-        }
-        yield_now().await;
-        // A failover changes `replicaof` on purpose.
-        let shard = layout.shard_of(node).map(|at| &layout.shards[at]);
-        let has_fixed_role = shard.is_some_and(|shard| shard.slot.is_none() && shard.sentinels.is_empty());
-        let is_primary =
-            |name: &str| lookup(name.as_bytes()).is_none_or(|(directive, _)| directive.name == name);
-        let pairs = state_of(world, node).into_iter().zip(&trial.baseline.settings[node as usize]);
-        let changed: Vec<(String, String)> = pairs
-            .filter(|(now, before)| {
-                now != *before && is_primary(&now.0) && (has_fixed_role || now.0 != "replicaof")
-            })
-            .map(|(now, _)| now)
-            .collect();
-        all.extend(changed.iter().map(|it| it.0.clone()));
-        first = first.or((!changed.is_empty()).then_some((node, changed)));
-    }
-    let (node, changed) = first?;
-    let name = world.name_of_host(node);
-    let directives: Vec<String> = changed.iter().map(|it| format!("`{}`", it.0)).collect();
-    let why = format!("{name} was running with other values than its files have for {}.", names(&directives));
-    let is_public = |name: &str| name != ACL && !name.contains("pass") && !name.contains("auth");
-    let proof = match changed.iter().find(|it| is_public(&it.0)).filter(|_| world.node_at(node).is_some()) {
-        Some((directive, value)) => {
-            format!("config {} {directive} {}", show_name(name), quote(value.as_bytes()))
-        }
-        None => format!("process {} running", show_name(name)),
-    };
-    let harm = Harm { needs_operator: true, ..Harm::default() };
-    Some((
-        Symptom { harm, proof: vec![proof], ..Symptom::new(Cause::UnsavedConfig, why, trial.now_us()) },
-        all,
-    ))
-}
-
-/// Reports the nodes that did not recover. `changed` has the directives that a restart has changed.
-fn recovery(trial: &Trial, changed: &BTreeSet<String>) -> Vec<Symptom> {
+/// Reports the nodes that did not recover.
+fn recovery(trial: &Trial, drift: &Drift) -> Vec<Symptom> {
     // With an empty disk, a shard that did not fail over stays down, and its blockage is the cause.
     if trial.case.failure == Failure::LostDisk && !trial.blockages.is_empty() && !trial.session.is_steady() {
         return Vec::new();
     }
-    let has_changed = |names: &[&str]| names.iter().any(|name| changed.contains(*name));
     // Problems with a known cause come first. The others are usually their consequences.
     let is_any_explained = trial.problems.iter().any(|problem| problem.cause != Cause::NoRecovery);
     let problems = trial.problems.iter().filter(|it| !is_any_explained || it.cause != Cause::NoRecovery);
     let symptoms = problems.filter_map(|problem| {
         let is_drift = match problem.cause {
-            Cause::MasterAuth | Cause::SentinelAuth => {
-                has_changed(&["masterauth", "masteruser", "requirepass", ACL])
-            }
-            _ => problem.aspect != Aspect::Process && has_changed(&["replicaof", "port", "cluster-enabled"]),
+            Cause::MasterAuth | Cause::SentinelAuth => drift.has_any(&LOGINS),
+            _ => problem.aspect != Aspect::Process && drift.has_any(&ROLES),
         };
         let harm = Harm { needs_operator: true, ..Harm::default() };
         let symptom = Symptom::new(problem.cause, format!("{}.", problem.text), trial.now_us());
@@ -178,7 +109,8 @@ fn disk_aftermath(trial: &Trial) -> Option<Symptom> {
     }
     let name = world.name_of_host(*trial.case.nodes.iter().find(|&&node| trial.has_new_id(node))?);
     let why = format!(
-        "Without its nodes.conf, {name} has a new ID, and needs `CLUSTER MEET` and `CLUSTER REPLICATE`."
+        "Without its nodes.conf, {name} has a new ID, and needs `CLUSTER MEET` and `CLUSTER REPLICATE`. The others \
+         need `CLUSTER FORGET` for its old ID."
     );
     Some(Symptom {
         harm: Harm { needs_operator: true, ..Harm::default() },
@@ -231,15 +163,11 @@ fn closed_outage(trial: &Trial, shard: usize, outage_us: u64, error: Option<&str
     let (world, layout) = (trial.baseline.world(), &trial.baseline.layout);
     let hit = layout.shards.iter().find(|shard| trial.hits(shard.master));
     let master = world.name_of_host(hit.unwrap_or(&layout.shards[shard]).master);
-    let timeout = timeout_of(world, hit.unwrap_or(&layout.shards[shard]));
-    let required =
-        config_of(world, layout.shards[shard].master).map_or(0, |config| config.min_replicas_to_write);
+    let timeout = timeout_of(trial, hit.unwrap_or(&layout.shards[shard]));
+    let shortage = blockage::too_few_replicas(trial, shard, layout.shards[shard].master);
     let retry_us = if trial.was_election_repeated { layout.retry_us.min(RETRY_US_MAX) } else { 0 };
     match error {
-        Some("NOREPLICAS") if hit.is_none() && layout.shards[shard].replicas.len() as i32 <= required => (
-            Cause::MinReplicas,
-            format!("With `min-replicas-to-write {required}`, {master} needs all of its replicas."),
-        ),
+        Some("NOREPLICAS") if hit.is_none() && !blockage::has_spare_replica(trial, shard) => shortage,
         Some(error) if is_about_auth(error) => {
             (Cause::ClientAuth, format!("A server rejected the login that {master} accepts, with `{error}`."))
         }
@@ -255,6 +183,9 @@ fn closed_outage(trial: &Trial, shard: usize, outage_us: u64, error: Option<&str
         }
         _ if outage_us > layout.patience_us() + DETECTION_US_MAX + retry_us => {
             let reason = match trial.was_election_repeated {
+                true if layout.shards[shard].slot.is_some() => {
+                    "a failed election is repeated only after four times `cluster-node-timeout`".to_owned()
+                }
                 true => "the next election after a tie waits for twice `failover-timeout`".to_owned(),
                 false => format!("the last error was `{}`", error.unwrap_or("timeout")),
             };

@@ -162,6 +162,14 @@ impl Advisor<'_> {
         })
     }
 
+    /// Restores the defaults under which a master pings its replicas well within their timeout.
+    pub fn keep_links_alive(&self) -> Remedy {
+        let is_rare = |config: &Config| config.repl_ping_replica_period > 10;
+        let pings = self.set("ping the replicas more often", "repl-ping-replica-period", "10", is_rare);
+        pings
+            .and(self.set("wait longer for a silent master", "repl-timeout", "60", |it| it.repl_timeout < 60))
+    }
+
     pub fn remove_invalid_lines(&self) -> Remedy {
         let edit =
             |&node: &u32| Some(Edit::RemoveLine { node, number: conf_error(self.world, node)?.line?.number });

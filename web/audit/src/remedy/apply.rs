@@ -3,13 +3,13 @@
 use super::{Edit, Remedy};
 use crate::lab::{Lab, Step};
 use crate::layout::{conf_on_disk, is_loopback, is_sentinel};
-use crate::redact::directive_of;
 use crate::{Diff, Fix, SECOND_US};
 use vitrine_core::config::lookup;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::{Action, Target, World};
+use vitrine_files::incoming::redacted_line;
 use vitrine_files::login::logins_of;
 use vitrine_files::numbers::names;
 use vitrine_files::secrets::{Secret, secrets};
@@ -170,8 +170,11 @@ async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
             if lab.world.trouble_of(node).is_some() {
                 lab.act(Action::Start { node: lab.name(node) })?;
             }
-            let directive = directive_of(before.lines().nth(number as usize - 1).unwrap_or_default());
-            (Some(node), (vec![format!("{directive} …")], Vec::new()))
+            let line = redacted_line(before.lines().nth(number as usize - 1).unwrap_or_default());
+            (
+                Some(node),
+                (vec![format!("{} …", line.split([' ', '…']).next().unwrap_or_default())], Vec::new()),
+            )
         }
         Edit::Move { node, zone } => {
             let (name, old) = (lab.name(node), lab.world.zone_of(node).unwrap_or_default().to_owned());
@@ -189,7 +192,7 @@ fn unmeasured_cost(edit: &Edit) -> Option<String> {
         Edit::Set { directive: "cluster-node-timeout", value, .. }
         | Edit::SentinelSet { option: "down-after-milliseconds", value, .. } => {
             format!(
-                "a stall of over {value} ms, such as a fork or a slow command, now causes a failover (not measured)"
+                "a stall of over {value} ms, such as a fork or a slow command, can now cause a failover (not measured)"
             )
         }
         Edit::Set { directive: "appendfsync", value, .. } if value == "always" => {

@@ -121,7 +121,11 @@ pub fn candidates(baseline: &Baseline, cause: Cause, options: &Options) -> Vec<R
                 |it| !it.aof_load_truncated,
             ),
         ],
-        Cause::UnsavedConfig => vec![it.rewrite(baseline)],
+        Cause::UnsavedConfig | Cause::UnsavedVitalConfig => vec![it.rewrite(baseline)],
+        Cause::IdleTimeout => vec![it.keep_links_alive()],
+        Cause::MaxClients => {
+            vec![it.set("allow more connections", "maxclients", "10000", |it| it.maxclients < 10_000)]
+        }
         _ => Vec::new(),
     };
     all.retain(|remedy| !remedy.edits.is_empty());

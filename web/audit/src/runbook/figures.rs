@@ -1,8 +1,7 @@
 //! Outages and losses that a runbook makes larger without causing a flaw.
 
 use super::survey::Survey;
-use super::worse::{Slot, slot};
-use crate::compare::{is_longer, loses_more};
+use crate::compare::{Slot, is_longer, loses_more, slot};
 use crate::lab::Step;
 use crate::layout::Layout;
 use crate::{Failure, Report, TargetKind};

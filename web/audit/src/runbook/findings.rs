@@ -1,14 +1,15 @@
 //! The findings and remarks that the audits add to a runbook's report.
 
-use super::worse::{Regression, flaws, has_flaw};
+use super::worse::{flaws, has_flaw};
 use crate::Outcome;
-use crate::baseline::ACL;
 use crate::cause::Cause;
 use vitrine_files::numbers::{count, names};
 use vitrine_files::runbook::{Finding, Level, Report, Topic};
 
+const SAVE: &str =
+    "Save a running value with `CONFIG REWRITE` or `ACL SAVE`. Apply an edited one with a restart.";
 /// What to do about a flaw, where that does not depend on the setup.
-const ADVICE: [(Cause, &str); 8] = [
+const ADVICE: [(Cause, &str); 9] = [
     (Cause::MasterAuth, "Set `masterauth` to the new password on every server, masters too, and save it."),
     (Cause::SentinelAuth, "Send `SENTINEL SET NAME auth-pass PASSWORD` to every Sentinel."),
     (Cause::NoReplica, "Give the master a replica that is in sync before the runbook ends."),
@@ -17,10 +18,8 @@ const ADVICE: [(Cause, &str); 8] = [
         Cause::Quorum,
         "Monitor the master from every Sentinel, with a quorum that the others reach if one fails.",
     ),
-    (
-        Cause::UnsavedConfig,
-        "Save a running value with `CONFIG REWRITE` or `ACL SAVE`. Apply an edited one with a restart.",
-    ),
+    (Cause::UnsavedConfig, SAVE),
+    (Cause::UnsavedVitalConfig, SAVE),
     (Cause::DoesNotStart, "Fix its configuration or its files now, while it is still running."),
     (Cause::VotersTogether, "Spread the masters or Sentinels so that no host or zone has half of them."),
 ];
@@ -28,8 +27,7 @@ const ADVICE: [(Cause, &str); 8] = [
 /// The result of the audits.
 #[derive(Default)]
 pub struct Conclusion {
-    /// Each with the topics under which the runbook check may have reported it already.
-    findings: Vec<(Finding, &'static [Topic])>,
+    findings: Vec<Finding>,
     remarks: Vec<String>,
 }
 
@@ -53,7 +51,7 @@ fn titles<'a>(flaws: impl Iterator<Item = &'a crate::Finding>) -> Option<String>
 
 impl Conclusion {
     fn of(finding: Finding) -> Conclusion {
-        Conclusion { findings: vec![(finding, &[])], remarks: Vec::new() }
+        Conclusion { findings: vec![finding], remarks: Vec::new() }
     }
 
     pub fn stopped() -> Conclusion {
@@ -80,60 +78,39 @@ impl Conclusion {
         }
     }
 
-    pub fn add_regression(&mut self, regression: &Regression, line: u32) {
-        let flaw = &regression.finding;
-        let is = |cause: Cause| flaw.id == cause.id();
-        let known: &[Topic] = match () {
-            () if is(Cause::Degraded) => &[Topic::Process, Topic::Replication, Topic::Slots],
-            () if is(Cause::UnsavedConfig) && !regression.is_error => &[Topic::Config],
-            () => &[],
-        };
-        if is(Cause::WritesFail) {
+    /// Reports a flaw that the runbook has caused.
+    pub fn add_regression(&mut self, flaw: &crate::Finding, line: u32) {
+        if flaw.id == Cause::WritesFail.id() {
             // This error is the reason why no failure could be tried.
-            self.findings.retain(|(finding, _)| finding.level != Level::Unchecked);
+            self.findings.retain(|finding| finding.level != Level::Unchecked);
         }
-        let level = match () {
-            () if regression.is_error => Level::Error,
-            // The check itself warns of an unsaved `CONFIG SET`, and an edited file is meant for the next start.
-            () if is(Cause::UnsavedConfig) && !flaw.cause.contains(&format!("`{ACL}`")) => Level::Note,
-            () => Level::Warning,
-        };
-        let text = format!("{}{}", if level == Level::Note { "" } else { "New flaw: " }, describe(flaw));
-        self.findings.push((finding(line, level, text, advice(flaw)), known));
-    }
-
-    pub fn add_intermittent(&mut self, regression: &Regression) {
-        let text =
-            format!("Only some runs showed this, so it may not be new: {}", describe(&regression.finding));
-        self.findings.push((finding(0, Level::Warning, text, ""), &[]));
-    }
-
-    /// Reports a regression whose further runs could not finish.
-    pub fn add_unconfirmed(&mut self, regression: &Regression, why: &str) {
-        self.add_uncompared(&regression.finding, "a further run could not finish");
-        self.findings.extend(Conclusion::incomplete(why).findings);
+        // The check itself warns of an unsaved `CONFIG SET`, and an edited file is meant for the next start.
+        self.findings.push(match flaw.id == Cause::UnsavedConfig.id() {
+            true => finding(line, Level::Note, describe(flaw), advice(flaw)),
+            false => finding(line, Level::Error, format!("New flaw: {}", describe(flaw)), advice(flaw)),
+        });
     }
 
     /// Reports a flaw of which it is unknown whether the runbook caused it.
     pub fn add_uncompared(&mut self, flaw: &crate::Finding, why: &str) {
         let text = format!("This flaw may be new ({why}): {}", describe(flaw));
-        self.findings.push((finding(0, Level::Warning, text, advice(flaw)), &[]));
+        self.findings.push(finding(0, Level::Warning, text, advice(flaw)));
     }
 
     pub fn add_note(&mut self, text: String) {
-        self.findings.push((finding(0, Level::Note, text, ""), &[]));
+        self.findings.push(finding(0, Level::Note, text, ""));
     }
 
     /// Adds one remark on what was tried and on the flaws that are not among `new_ids`. `before` exists only if
     /// `after` has flaws.
-    pub fn summarize(&mut self, before: Option<&crate::Report>, after: &crate::Report, new_ids: &[&str]) {
+    pub fn summarize(&mut self, before: Option<&crate::Report>, after: &crate::Report, new_ids: &[String]) {
         let tried = after.cells.iter().filter(|cell| cell.runs > 0).count() as u64;
         let tried = format!("The audit tried {} after the runbook", count(tried, "failure", "failures"));
         let Some(before) = before else {
             let is_complete = self.findings.is_empty();
             return self.remarks.extend(is_complete.then(|| format!("{tried}, and found no flaw.")));
         };
-        let old = titles(flaws(after).filter(|flaw| !new_ids.contains(&&*flaw.id)));
+        let old = titles(flaws(after).filter(|flaw| !new_ids.contains(&flaw.id)));
         // A new flaw can hide an old one.
         let removed = titles(flaws(before).filter(|flaw| new_ids.is_empty() && !has_flaw(after, &flaw.id)));
         let old = old.map(|old| format!(" Flaws that are no worse than before: {old}."));
@@ -141,36 +118,11 @@ impl Conclusion {
         self.remarks.push(format!("{tried}.{}{}", old.unwrap_or_default(), removed.unwrap_or_default()));
     }
 
-    pub fn add_to(self, report: &mut Report) {
-        let is_known = |topics: &[Topic]| report.findings.iter().any(|it| topics.contains(&it.topic));
-        let findings = self.findings.into_iter().filter(|it| !is_known(it.1)).map(|it| it.0).collect();
-        report.add_findings(findings);
+    pub fn add_to(mut self, report: &mut Report) {
+        if report.findings.iter().any(|it| it.topic == Topic::Config) {
+            self.findings.retain(|it| it.level != Level::Note || it.advice != SAVE);
+        }
+        report.add_findings(self.findings);
         report.remarks.extend(self.remarks);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_unconfirmed_regression_is_never_only_a_note() {
-        let flaw = crate::Finding {
-            id: Cause::MasterAuth.id().into(),
-            level: crate::Level::Flaw,
-            title: String::new(),
-            cause: String::new(),
-            effect: String::new(),
-            cells: vec![0],
-            scenario: String::new(),
-            lesson: String::new(),
-            fix: None,
-        };
-        let regression = Regression { finding: flaw, cells: vec![0], is_error: true };
-        let mut conclusion = Conclusion::default();
-        conclusion.add_intermittent(&regression);
-        conclusion.add_unconfirmed(&regression, "the servers are too busy");
-        let levels: Vec<Level> = conclusion.findings.iter().map(|it| it.0.level).collect();
-        assert_eq!(levels, [Level::Warning, Level::Warning, Level::Unchecked]);
     }
 }

@@ -4,18 +4,17 @@ use super::SharedProgress;
 use super::figures;
 use super::findings::Conclusion;
 use super::survey::Survey;
-use super::worse::{self, Regression, Slot, flaws, has_flaw};
+use super::worse::{self, flaws, has_flaw};
 use crate::cause::Cause;
+use crate::compare::{Slot, slot};
 use crate::lab::Step;
-use crate::{Failure, Report, TargetKind};
+use crate::{Failure, Finding, Report, TargetKind};
 use std::collections::BTreeMap;
 use vitrine_core::sim::World;
 use vitrine_files::runbook::{AuditPhase, AuditProgress, History, Snapshot};
 
-/// The further seeds with which a regression has to show after the runbook, and must not show before it.
+/// The further seeds with which a regression must not show before the runbook.
 const CONFIRMING_SEEDS: [u32; 2] = [1, 2];
-/// The number of failures with which a regression is tried before it counts as a matter of timing.
-const ATTEMPTS_MAX: usize = 3;
 
 /// Returns what the audits add to the runbook's report.
 pub async fn review(history: History, progress: SharedProgress) -> Conclusion {
@@ -35,7 +34,9 @@ async fn audit(world: &World, after: Option<&Report>, progress: &SharedProgress)
     show(progress, phase, 0, 1);
     let mut survey = Survey::of(world).await?;
     let cases: Vec<usize> = match after {
-        Some(after) => worse::flawed_slots(after).into_iter().flat_map(|it| survey.cases_of(it)).collect(),
+        Some(after) => {
+            worse::slots(after, flaws(after)).into_iter().flat_map(|it| survey.cases_of(it)).collect()
+        }
         None => survey.grid.cases_to_run().collect(),
     };
     for (done, &at) in cases.iter().enumerate() {
@@ -47,18 +48,33 @@ async fn audit(world: &World, after: Option<&Report>, progress: &SharedProgress)
 
 async fn compare(history: &History, progress: &SharedProgress) -> Step<Conclusion> {
     let start = &history.snapshots.first().ok_or("the runbook has no step")?.world;
-    let mut after = audit(&history.end, None, progress).await?;
-    let mut conclusion = compare_flaws(history, start, &mut after, progress).await?;
+    let after = audit(&history.end, None, progress).await?;
+    let mut conclusion = compare_flaws(&history.snapshots, &after, progress).await?;
     for text in figures::grown(start, &history.end, &after.report()).await? {
         conclusion.add_note(text);
     }
     Ok(conclusion)
 }
 
+/// Audits the first snapshot in which writes work, or the first of all if they do not work `after` the runbook
+/// either. Returns its index too; `None` if only the runbook's last step makes them work.
+async fn first_working(
+    snapshots: &[Snapshot],
+    after: &Survey,
+    progress: &SharedProgress,
+) -> Step<Option<(usize, Survey)>> {
+    for (at, snapshot) in snapshots.iter().enumerate() {
+        let survey = audit(&snapshot.world, Some(&after.report()), progress).await?;
+        if !has_flaw(&survey.report(), Cause::WritesFail.id()) || after.grid.plan.obstacle.is_some() {
+            return Ok(Some((at, survey)));
+        }
+    }
+    Ok(None)
+}
+
 async fn compare_flaws(
-    history: &History,
-    start: &World,
-    after: &mut Survey,
+    snapshots: &[Snapshot],
+    after: &Survey,
     progress: &SharedProgress,
 ) -> Step<Conclusion> {
     let mut conclusion = Conclusion::default();
@@ -68,72 +84,38 @@ async fn compare_flaws(
         conclusion.summarize(None, &report, &[]);
         return Ok(conclusion);
     }
-    let mut before = audit(start, Some(&report), progress).await?;
-    if has_flaw(&before.report(), Cause::WritesFail.id()) && after.grid.plan.obstacle.is_none() {
-        let why = "writes failed before the runbook, so nothing could be compared";
-        flaws(&report).for_each(|flaw| conclusion.add_uncompared(flaw, why));
-        let ids: Vec<&str> = flaws(&report).map(|flaw| &*flaw.id).collect();
-        conclusion.summarize(Some(&before.report()), &report, &ids);
-        return Ok(conclusion);
-    }
-    conclusion.add_gap(before.grid.plan.obstacle.as_deref(), &before.report());
-    let suspects = worse::between(&before, after);
-    let mut search = LineSearch { snapshots: &history.snapshots, surveys: BTreeMap::new() };
-    let mut new_ids = Vec::new();
-    for (done, suspect) in suspects.iter().enumerate() {
-        show(progress, AuditPhase::Cause, done, suspects.len());
-        let id = &*suspect.finding.id;
-        match confirm(&mut before, after, suspect).await {
-            Ok(Confirmation::Confirmed(slot)) => {
-                conclusion.add_regression(suspect, search.line(&before, id, slot).await);
-            }
-            Ok(Confirmation::Intermittent) => conclusion.add_intermittent(suspect),
-            Ok(Confirmation::Old) => continue,
-            Err(why) => conclusion.add_unconfirmed(suspect, &why),
+    let (mut new_ids, mut before) = (Vec::new(), first_working(snapshots, after, progress).await?);
+    if let Some((first, before)) = &mut before {
+        let suspects = confirmed(before, after).await;
+        conclusion.add_gap(before.grid.plan.obstacle.as_deref(), &before.report());
+        let mut search = LineSearch { snapshots: &snapshots[*first..], surveys: BTreeMap::new() };
+        for (done, flaw) in suspects.iter().enumerate() {
+            show(progress, AuditPhase::Cause, done, suspects.len());
+            let slot = flaw.cells.iter().map(|&at| slot(&report, &report.cells[at as usize])).min();
+            conclusion.add_regression(flaw, search.line(before, &flaw.id, slot).await);
+            new_ids.push(flaw.id.clone());
         }
-        new_ids.push(id);
     }
-    conclusion.summarize(Some(&before.report()), &report, &new_ids);
+    if before.as_ref().is_none_or(|(first, _)| *first > 0) {
+        for flaw in flaws(&report).filter(|flaw| !new_ids.contains(&flaw.id)) {
+            conclusion.add_uncompared(flaw, "writes failed before the runbook, so nothing could be compared");
+        }
+        new_ids = flaws(&report).map(|flaw| flaw.id.clone()).collect();
+    }
+    conclusion.summarize(Some(&before.map(|it| it.1.report()).unwrap_or_default()), &report, &new_ids);
     Ok(conclusion)
 }
 
-/// What further seeds show about a regression.
-enum Confirmation {
-    /// Every seed shows it in this failure; `None` if it needs no failure.
-    Confirmed(Option<Slot>),
-    /// Only some seeds show it.
-    Intermittent,
-    /// With other seeds, the servers had it before the runbook too.
-    Old,
-}
-
-async fn confirm(before: &mut Survey, after: &mut Survey, suspect: &Regression) -> Step<Confirmation> {
-    let (report, id) = (after.report(), &suspect.finding.id);
-    let mut tried = Vec::new();
-    for &cell in &suspect.cells {
-        let at = after.grid.plan.cases[cell].same_as.unwrap_or(cell);
-        if tried.contains(&at) || tried.len() == ATTEMPTS_MAX {
-            continue;
-        }
-        tried.push(at);
-        let slot = worse::slot(&report, &report.cells[cell]);
-        for old in before.cases_of(slot) {
+/// Returns the regressions that further seeds do not show before the runbook either.
+async fn confirmed(before: &mut Survey, after: &Survey) -> Vec<Finding> {
+    for slot in worse::slots(&after.report(), &worse::between(before, after)) {
+        for at in before.cases_of(slot) {
             for seed in CONFIRMING_SEEDS {
-                before.add(old, seed).await;
+                before.add(at, seed).await;
             }
         }
-        let left = worse::between(before, after).into_iter().find(|it| it.finding.id == *id);
-        let Some(left) = left else { return Ok(Confirmation::Old) };
-        let mut is_certain = left.cells.contains(&cell);
-        for seed in CONFIRMING_SEEDS {
-            is_certain = is_certain
-                && after.measure(at, seed).await?.symptoms.iter().any(|symptom| symptom.cause.id() == id);
-        }
-        if is_certain {
-            return Ok(Confirmation::Confirmed(Some(slot)));
-        }
     }
-    Ok(if suspect.cells.is_empty() { Confirmation::Confirmed(None) } else { Confirmation::Intermittent })
+    worse::between(before, after)
 }
 
 /// Repeats a failure on the snapshots between the runbook's steps.
@@ -170,7 +152,7 @@ impl LineSearch<'_> {
         let mut cases = slots.flat_map(|slot| survey.cases_of(slot)).collect::<Vec<_>>().into_iter();
         loop {
             let found = worse::between(before, survey);
-            let has = |id: &str| found.iter().any(|it| it.finding.id == id);
+            let has = |id: &str| found.iter().any(|it| it.id == id);
             if has(id) {
                 return Some(true);
             }

@@ -27,7 +27,12 @@ fn the_grid_fills_in_and_a_stopped_audit_does_not_pass() {
     let first = audit.report();
     assert_eq!((first.verdict, first.cells.len()), (Verdict::Running, 45));
     assert!(first.cells.iter().all(|cell| cell.outcome == Outcome::Pending));
-    while audit.progress().done < 3 {
+    // The first news is a measured cell, from a short run.
+    while audit.progress() == first.progress {
+        assert!(!audit.poll());
+    }
+    assert_eq!(cell(&audit.report(), "A2", Failure::QuickRestart).runs, 1);
+    while cell(&audit.report(), "A1", Failure::PowerLoss).runs == 0 {
         assert!(!audit.poll());
     }
     audit.stop();
@@ -69,6 +74,7 @@ fn thresholds_fail_a_sound_setup_only_when_exceeded() {
     }
     assert!(!cell(&within, "A1 + B2", Failure::PowerLoss).outage_is_open);
     assert_eq!(finding(&within, "double-failure").cells.len(), 6);
+    assert!(finding(&within, "double-failure").cause.contains("too few replicas or votes"));
 
     let beyond = audit(&six, Options { max_outage_us: Some(5_000_000), max_lost: Some(0), ..quick() });
     assert_eq!((beyond.verdict, flaws(&beyond)), (Verdict::Failed, vec!["max-outage", "max-lost"]));

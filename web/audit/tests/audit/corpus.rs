@@ -32,7 +32,7 @@ setups! {
     no_promotion: "nothing promotes replica",
     two_masters: "2 of the 2 masters",
     failover_forbidden: "C2 does not take over: `cluster-replica-no-failover yes`",
-    priority_zero: "`replica-priority 0`",
+    priority_zero: "replica2 has `replica-priority 0`.",
     quorum_four: "the quorum is 4",
     one_sentinel_watches: "knows no other Sentinel",
     two_sentinels: "votes of 2",

@@ -1,5 +1,6 @@
 //! Tests of the failure audit.
 
+mod causes;
 mod control;
 mod corpus;
 mod fixes;

@@ -123,7 +123,7 @@ fn a_shared_loopback_host_is_listed_as_not_tried() {
 }
 
 /// Audits a sound Sentinel group with more lines in its header.
-fn audit_group(lines: &str) -> Report {
+pub fn audit_group(lines: &str) -> Report {
     let text = r#"vitrine 1
 sentinels S1 S2 S3 of mymaster quorum 2 down-after 2s failover-timeout 10s
 conf all add "appendonly yes\nmin-replicas-to-write 1\nmin-replicas-max-lag 3"
@@ -147,4 +147,5 @@ fn a_zone_with_most_sentinels_replaces_a_running_master() {
 fn protected_mode_on_a_replica_is_named() {
     let report = audit_group("conf replica2 add \"protected-mode yes\"");
     assert!(report.findings[0].cause.contains("replica2 rejects S1 because of `protected-mode yes`"));
+    assert_eq!(flaws(&report), ["sentinel-rejected"]);
 }

@@ -1,0 +1,62 @@
+//! Nodes that refuse connections because of `maxclients`.
+
+use crate::cause::Cause;
+use crate::layout::{Layout, config_of};
+use crate::measurement::{Harm, Symptom};
+use vitrine_core::sim::World;
+use vitrine_core::sim::scenario::show_name;
+
+/// The nodes and the audit's clients cannot fill a higher `maxclients`.
+const REACHABLE_MAX: u32 = 1024;
+
+/// The causes that a refused connection imitates.
+const CONSEQUENCES: [Cause; 10] = [
+    Cause::Degraded,
+    Cause::NoEligibleReplica,
+    Cause::Quorum,
+    Cause::Majority,
+    Cause::FailoverFails,
+    Cause::MasterRefuses,
+    Cause::MinReplicas,
+    Cause::LongOutage,
+    Cause::NoRecovery,
+    Cause::UnexplainedOutage,
+];
+
+/// Returns how many connections a node has refused, or the error that it replies to the next one.
+fn refusals(world: &World, node: u32) -> Option<Result<u64, String>> {
+    let replies = world.peek(world.name_of_host(node), &[vec!["INFO", "stats"]]).ok()?;
+    if let Some(error) = replies.first()?.as_error() {
+        return Some(Err(String::from_utf8_lossy(error).into_owned()));
+    }
+    let info = String::from_utf8_lossy(replies.first()?.as_bytes()?);
+    info.lines().find_map(|line| line.strip_prefix("rejected_connections:")?.parse().ok()).map(Ok)
+}
+
+/// Reports a node that is at its limit, or that has refused a connection since `before`.
+pub fn symptom(before: &World, world: &World, layout: &Layout) -> Option<Symptom> {
+    layout.nodes.iter().find_map(|&node| {
+        let limit = config_of(world, node).map(|it| it.maxclients).filter(|&limit| limit <= REACHABLE_MAX)?;
+        let is_full = match refusals(world, node)? {
+            Ok(count) => count > 0 && refusals(before, node) != Some(Ok(count)),
+            Err(error) => error.contains("max number of clients"),
+        };
+        let name = world.name_of_host(node);
+        let why = format!(
+            "{name} refuses connections at `maxclients {limit}`. Every replica takes one, and every Sentinel two."
+        );
+        is_full.then(|| Symptom {
+            node: Some(node),
+            proof: vec![format!("process {} running", show_name(name))],
+            ..Symptom::new(Cause::MaxClients, why, world.now_us())
+        })
+    })
+}
+
+/// Adds the symptom of a node that refuses connections, and makes it the cause of their consequences.
+pub fn blame(symptoms: &mut Vec<Symptom>, full: Symptom) {
+    for symptom in symptoms.iter_mut().filter(|symptom| CONSEQUENCES.contains(&symptom.cause)) {
+        (symptom.cause, symptom.why) = (full.cause, full.why.clone());
+    }
+    symptoms.push(Symptom { harm: Harm { needs_operator: true, ..Harm::default() }, ..full });
+}

@@ -1,0 +1,86 @@
+//! Whether clients can still log in and read after a failover or a restart.
+
+use crate::cause::Cause;
+use crate::layout::conf_on_disk;
+use crate::measurement::{Harm, Symptom};
+use crate::trial::Trial;
+use vitrine_core::sim::World;
+use vitrine_core::sim::scenario::show_name;
+use vitrine_core::sim::users::{Allowed, UserView};
+
+fn symptom(trial: &Trial, shard: usize, cause: Cause, why: String) -> Symptom {
+    let master = trial.world().name_of_host(trial.session.probes[shard].master);
+    Symptom {
+        harm: Harm { needs_operator: true, ..Harm::default() },
+        shard: Some(shard),
+        proof: vec![format!("role {} master", show_name(master))],
+        ..Symptom::new(cause, why, trial.now_us())
+    }
+}
+
+/// Finds a master that accepts the probe's writes, but no longer its login or its read.
+pub fn failed_read(trial: &Trial) -> Option<Symptom> {
+    trial.session.probes.iter().enumerate().find_map(|(at, probe)| {
+        let old = trial.baseline.layout.shards[at].master;
+        let has_changed = trial.hits(old) || probe.master != old;
+        let is_due = has_changed && probe.could_read && probe.is_steady(trial.now_us());
+        let (cause, why) = is_due.then(|| probe.read_back(trial.world()))??;
+        Some(symptom(trial, at, cause, format!("As a master, {why}.")))
+    })
+}
+
+/// Returns whether `new` permits everything that `old` does.
+fn covers(new: &Allowed, old: &Allowed) -> bool {
+    let has_all = |all: &str, wanted: &str, sign: &str| {
+        wanted
+            .split_whitespace()
+            .filter(|it| it.starts_with(sign))
+            .all(|it| all.split(' ').any(|own| own == it))
+    };
+    let has_commands =
+        has_all(&new.commands, &old.commands, "+") && has_all(&old.commands, &new.commands, "-");
+    (new.commands == "+@all" || has_commands)
+        && (new.keys == "~*" || has_all(&new.keys, &old.keys, ""))
+        && (new.channels == "&*" || has_all(&new.channels, &old.channels, ""))
+}
+
+/// Returns whether the clients of `old` can work as `new`.
+fn replaces(new: &UserView, old: &UserView) -> bool {
+    let mut hashes = old.line.split(' ').filter(|word| word.starts_with('#'));
+    let has_login =
+        new.needs_no_password || (!old.needs_no_password && hashes.all(|it| new.line.contains(it)));
+    new.name == old.name
+        && new.is_on
+        && has_login
+        && old.allows.iter().all(|old| new.allows.iter().any(|new| covers(new, old)))
+}
+
+/// Returns whether a user is for applications. The recovery shows whether the nodes have the users they need.
+fn is_for_clients(world: &World, sentinels: &[u32], user: &UserView) -> bool {
+    let is_own_line = |line: &str| matches!(line.split_whitespace().collect::<Vec<_>>()[..], [_, "auth-user", _, name] if name == user.name);
+    let is_for_sentinels =
+        || sentinels.iter().any(|&node| conf_on_disk(world, node).lines().any(is_own_line));
+    user.is_on
+        && user
+            .allows
+            .iter()
+            .any(|it| !it.keys.is_empty() || (!it.channels.is_empty() && !is_for_sentinels()))
+}
+
+/// Finds an ACL user that worked on a shard's master, but not on the node that has replaced it.
+pub fn lost_user(trial: &Trial) -> Option<Symptom> {
+    let (before, world) = (trial.baseline.world(), trial.world());
+    let shards = trial.baseline.layout.shards.iter().zip(&trial.session.probes).enumerate();
+    shards.filter(|(_, (shard, probe))| shard.master != probe.master).find_map(|(at, (shard, probe))| {
+        let (old, new) = (before.name_of_host(shard.master), world.name_of_host(probe.master));
+        let users = world.users(new)?;
+        let is_lost = |user: &UserView| {
+            !users.iter().any(|new| replaces(new, user)) && is_for_clients(before, &shard.sentinels, user)
+        };
+        let user = before.users(old)?.into_iter().find(is_lost)?.name;
+        let why = format!(
+            "The user `{user}` of {old} is missing on its successor {new}, or has other passwords or fewer rights there."
+        );
+        Some(symptom(trial, at, Cause::ClientAuth, why))
+    })
+}

@@ -1,0 +1,87 @@
+//! Settings that a restart changes, because a node was running with other values than its files have.
+
+use crate::baseline::{ACL, state_of};
+use crate::cause::Cause;
+use crate::lab::yield_now;
+use crate::measurement::{Harm, Symptom};
+use crate::trial::Trial;
+use std::collections::BTreeSet;
+use vitrine_core::config::lookup;
+use vitrine_core::sim::World;
+use vitrine_core::sim::scenario::{quote, show_name};
+use vitrine_files::numbers::names;
+
+/// The settings that decide who can log in.
+pub const LOGINS: [&str; 4] = ["masterauth", "masteruser", "requirepass", ACL];
+/// The settings that decide a node's place in the setup.
+pub const ROLES: [&str; 3] = ["replicaof", "port", "cluster-enabled"];
+/// The settings that decide whether acknowledged writes survive a failure.
+const SAFEGUARDS: [&str; 5] =
+    ["appendonly", "appendfsync", "min-replicas-to-write", "replica-priority", "cluster-replica-no-failover"];
+
+/// What the restarts of a run have changed.
+#[derive(Default)]
+pub struct Drift {
+    /// At most one for the vital settings, which comes first, and one for the others.
+    pub symptoms: Vec<Symptom>,
+    pub directives: BTreeSet<String>,
+}
+
+impl Drift {
+    pub fn has_any(&self, directives: &[&str]) -> bool {
+        directives.iter().any(|name| self.directives.contains(*name))
+    }
+}
+
+fn cause_of(directive: &str) -> Cause {
+    let is_vital = LOGINS.iter().chain(&ROLES).chain(&SAFEGUARDS).any(|vital| *vital == directive);
+    if is_vital { Cause::UnsavedVitalConfig } else { Cause::UnsavedConfig }
+}
+
+fn symptom(trial: &Trial, node: u32, cause: Cause, changed: &[&(String, String)]) -> Symptom {
+    let (world, name) = (trial.world(), trial.world().name_of_host(node));
+    let directives: Vec<String> = changed.iter().map(|it| format!("`{}`", it.0)).collect();
+    let why = format!("{name} was running with other values than its files have for {}.", names(&directives));
+    let is_public = |name: &str| name != ACL && !name.contains("pass") && !name.contains("auth");
+    let proof = match changed.iter().find(|it| is_public(&it.0)).filter(|_| world.node_at(node).is_some()) {
+        Some((directive, value)) => {
+            format!("config {} {directive} {}", show_name(name), quote(value.as_bytes()))
+        }
+        None => format!("process {} running", show_name(name)),
+    };
+    let harm = Harm { needs_operator: true, ..Harm::default() };
+    Symptom { harm, proof: vec![proof], ..Symptom::new(cause, why, trial.now_us()) }
+}
+
+/// Compares the settings of the restarted nodes with those in the baseline.
+pub async fn drift(trial: &Trial<'_>) -> Drift {
+    let (world, layout, mut drift) = (trial.world(), &trial.baseline.layout, Drift::default());
+    for &node in &trial.case.nodes {
+        let starts = |world: &World| world.node_entry(node).map(|entry| entry.starts);
+        if starts(world) == starts(trial.baseline.world()) {
+            continue;
+        }
+        yield_now().await;
+        // A failover changes `replicaof` on purpose.
+        let shard = layout.shard_of(node).map(|at| &layout.shards[at]);
+        let has_fixed_role = shard.is_some_and(|shard| shard.slot.is_none() && shard.sentinels.is_empty());
+        let is_primary =
+            |name: &str| lookup(name.as_bytes()).is_none_or(|(directive, _)| directive.name == name);
+        let pairs = state_of(world, node).into_iter().zip(&trial.baseline.settings[node as usize]);
+        let changed: Vec<(String, String)> = pairs
+            .filter(|(now, before)| {
+                now != *before && is_primary(&now.0) && (has_fixed_role || now.0 != "replicaof")
+            })
+            .map(|(now, _)| now)
+            .collect();
+        for cause in [Cause::UnsavedVitalConfig, Cause::UnsavedConfig] {
+            let own: Vec<_> = changed.iter().filter(|it| cause_of(&it.0) == cause).collect();
+            if !own.is_empty() && drift.symptoms.iter().all(|it| it.cause != cause) {
+                drift.symptoms.push(symptom(trial, node, cause, &own));
+            }
+        }
+        drift.directives.extend(changed.into_iter().map(|it| it.0));
+    }
+    drift.symptoms.sort_by_key(|symptom| symptom.cause);
+    drift
+}

@@ -1,0 +1,156 @@
+//! Explains why no replica has replaced a failed master.
+
+use super::blockage::broken;
+use super::timeout_of;
+use crate::TargetKind;
+use crate::cause::Cause;
+use crate::health::is_about_auth;
+use crate::layout::{Shard, TIMEOUT_US_MAX};
+use crate::redact::redacted;
+use crate::trial::Trial;
+use vitrine_core::cluster::waits::TakeoverWait;
+use vitrine_core::sentinel::Unfit;
+use vitrine_core::sim::obstacle::sentinel::FailoverWait;
+use vitrine_files::numbers::names;
+
+/// A cause, its sentence, and whether it is transient.
+type Reason = (Cause, String, bool);
+
+/// Returns what keeps a shard from failing over.
+pub fn no_failover(trial: &Trial, shard: &Shard) -> Option<Reason> {
+    let world = trial.world();
+    let master = world.name_of_host(shard.master);
+    let list = |nodes: &[u32]| names(&nodes.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>());
+    let left: Vec<u32> = shard.replicas.iter().copied().filter(|&node| !trial.hits(node)).collect();
+    let (cause, why) = if shard.replicas.is_empty() {
+        (Cause::NoReplica, format!("{master} has no replica that could take over."))
+    } else if shard.slot.is_none() && shard.sentinels.is_empty() {
+        let why = format!(
+            "Without Sentinel or cluster mode, nothing promotes {} when {master} fails.",
+            list(&shard.replicas)
+        );
+        (Cause::NoPromotion, why)
+    } else if left.is_empty() {
+        (
+            Cause::SharedFate,
+            format!("{master} fails together with {}, so no replica is left.", list(&shard.replicas)),
+        )
+    } else if left.iter().all(|&node| trial.baseline.world().trouble_of(node).is_some()) {
+        (Cause::Degraded, format!("{master} has no running replica."))
+    } else if trial.baseline.layout.detection_us > TIMEOUT_US_MAX {
+        let timeout = timeout_of(trial, shard);
+        (Cause::SlowDetection, format!("{master} counts as down only after {timeout}."))
+    } else {
+        let (cause, why, is_transient) = if shard.slot.is_some() {
+            in_cluster(trial, shard, &left)?
+        } else {
+            with_sentinels(trial, shard, &left)?
+        };
+        // A replica that was broken from the start has its own finding.
+        return Some(match broken(trial, &left).filter(|_| cause == Cause::NoEligibleReplica) {
+            Some(problem) => (problem.cause, format!("{}.", problem.text), false),
+            None => (cause, why, is_transient),
+        });
+    };
+    Some((cause, why, false))
+}
+
+/// Returns whether the failure takes several nodes because they share a host or zone.
+fn is_shared(trial: &Trial) -> bool {
+    match trial.case.kind {
+        TargetKind::Host | TargetKind::Zone => trial.case.nodes.len() > 1,
+        // A master, and the Sentinels of one place.
+        TargetKind::Pair => trial.case.nodes.len() > 2,
+        TargetKind::Node | TargetKind::All => false,
+    }
+}
+
+fn in_cluster(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
+    let world = trial.world();
+    let masters = trial.baseline.world().node_at(shard.master)?.cluster()?.masters() as usize;
+    let shards = trial.baseline.layout.shards.iter().filter(|shard| shard.slot.is_some());
+    let (left, needed) = (shards.filter(|shard| !trial.hits(shard.master)).count(), masters / 2 + 1);
+    if left < needed {
+        let cause =
+            if is_shared(trial) && masters > 2 { Cause::VotersTogether } else { Cause::TooFewMasters };
+        return Some((
+            cause,
+            format!("An election needs {needed} of the {masters} masters, and the failure leaves {left}."),
+            false,
+        ));
+    }
+    let reasons = replicas.iter().filter_map(|&replica| {
+        let (cause, is_transient) = match world.node_at(replica)?.takeover_wait(world.clocks_of(replica))? {
+            TakeoverWait::Forbidden => (Cause::FailoverForbidden, false),
+            TakeoverWait::DataTooOld => (Cause::NoEligibleReplica, false),
+            _ => (Cause::FailoverFails, true),
+        };
+        let why = format!(
+            "{} does not take over: {}.",
+            world.name_of_host(replica),
+            world.takeover_obstacle(replica)?
+        );
+        Some((cause, why, is_transient))
+    });
+    reasons.max_by_key(|reason| reason.2)
+}
+
+/// Returns a sentence on another Sentinel with the same ID.
+fn twin_of(trial: &Trial, shard: &Shard, sentinel: u32) -> Option<String> {
+    let world = trial.baseline.world();
+    let id = |node: u32| world.sentinel_view(node).map(|view| view.id);
+    let twin = shard.sentinels.iter().find(|&&other| other != sentinel && id(other) == id(sentinel))?;
+    Some(format!(" It ignores {}, which has the same `sentinel myid`.", world.name_of_host(*twin)))
+}
+
+fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
+    let world = trial.world();
+    let left: Vec<u32> = shard.sentinels.iter().copied().filter(|&node| !trial.hits(node)).collect();
+    let is_placement = is_shared(trial) && left.len() < shard.sentinels.len() && shard.sentinels.len() > 2;
+    let lacking = |cause| if is_placement { Cause::VotersTogether } else { cause };
+    if left.is_empty() {
+        let quorum = trial.baseline.world().sentinel_belief(shard.sentinels[0], Some(&shard.group))?.quorum;
+        let cause =
+            if quorum > shard.sentinels.len() as i64 { Cause::Quorum } else { lacking(Cause::Majority) };
+        return Some((cause, "No Sentinel is left to promote a replica.".into(), false));
+    }
+    let reasons = left.iter().filter_map(|&sentinel| {
+        let (name, view) =
+            (world.name_of_host(sentinel), world.sentinel_belief(sentinel, Some(&shard.group))?);
+        let Some((wait, clause)) = world.failover_wait(sentinel, &view) else {
+            let why = format!("The failover that {name} leads does not finish.");
+            return view.failover.map(|_| (1, (Cause::FailoverFails, why, true)));
+        };
+        let has_priority_zero =
+            view.replicas.iter().any(|replica| replica.unfit == Some(Unfit::PriorityZero));
+        let is_unreachable = view.quorum > view.sentinels.len() as i64;
+        // The Sentinel that got furthest knows best what stops the failover.
+        let (rank, cause, is_transient) = match wait {
+            _ if is_about_auth(&clause) => (0, Cause::SentinelAuth, false),
+            FailoverWait::Promotion => (0, Cause::FailoverFails, false),
+            FailoverWait::Votes | FailoverWait::Retry | FailoverWait::Tilt => (1, Cause::FailoverFails, true),
+            FailoverWait::NoReplica if has_priority_zero => (2, Cause::PriorityZero, false),
+            FailoverWait::NoReplica => (2, Cause::NoEligibleReplica, false),
+            FailoverWait::Majority => (3, lacking(Cause::Majority), false),
+            FailoverWait::Quorum if is_unreachable && left.len() == shard.sentinels.len() => {
+                (4, Cause::Quorum, false)
+            }
+            FailoverWait::Quorum if view.quorum as usize > view.sentinels.len().div_ceil(2) + 1 => {
+                (4, Cause::Quorum, false)
+            }
+            FailoverWait::Quorum if shard.sentinels.len() == 2 => (4, Cause::Majority, false),
+            FailoverWait::Quorum => (4, lacking(Cause::Quorum), false),
+            FailoverWait::DownAfter => (5, Cause::SlowDetection, false),
+        };
+        // The time of the next attempt is true only for this instant.
+        let clause = redacted(clause.split("; its next attempt").next().unwrap_or_default());
+        let why = format!(
+            "{name} cannot fail over, because {clause}.{}",
+            twin_of(trial, shard, sentinel).unwrap_or_default()
+        );
+        Some((rank, (cause, why, is_transient)))
+    });
+    let is_promoted =
+        replicas.iter().any(|&node| world.node_at(node).is_some_and(|server| !server.is_replica()));
+    reasons.min_by_key(|(rank, _)| *rank).map(|(_, reason)| reason).filter(|reason| !is_promoted || reason.2)
+}
