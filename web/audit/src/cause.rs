@@ -44,6 +44,7 @@ causes! {
     SharedFate: Flaw, "shard-in-one-place", "one-shard-down", "A master fails together with its replicas";
     VotersTogether: Flaw, "majority-in-one-place", "two-masters-gone", "One host or zone holds too many votes";
     MasterAuth: Flaw, "masterauth", "master-replica", "A replica cannot authenticate";
+    SyncFails: Flaw, "sync-fails", "master-replica", "A replica cannot load its master's data";
     SentinelAuth: Flaw, "sentinel-auth", "sentinel", "A Sentinel cannot authenticate";
     SentinelRejected: Flaw, "sentinel-rejected", "sentinel", "A server rejects a Sentinel's commands";
     ClientAuth: Flaw, "client-auth", "master-replica", "Clients cannot authenticate";

@@ -19,6 +19,9 @@ const SILENCE_MS_MAX: i64 = 2000;
 /// One full sync logs far fewer lines than this in a second.
 const LOOP_LINES_MIN: usize = 200;
 
+/// Two full syncs in a row start within this time, including `repl-diskless-sync-delay`.
+const LOAD_RETRY_US: u64 = 15 * SECOND_US;
+
 /// The part of a node that has a problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Aspect {
@@ -77,6 +80,19 @@ fn rejection(world: &World, replica: u32) -> Option<&str> {
     let mut recent =
         warnings(world, replica).into_iter().filter(|line| line.at_us + 2 * SECOND_US > world.now_us());
     recent.find(|line| is_about_auth(&line.text)).map(|line| &*line.text)
+}
+
+/// Returns a clause on a replica that has just failed twice to load its master's snapshot.
+pub fn load_failure(world: &World, replica: u32) -> Option<String> {
+    world.node_at(replica).filter(|server| server.is_replica() && !server.replication().link_up())?;
+    let name = world.name_of_host(replica);
+    let is_recent =
+        |line: &&LogLine| line.level == LogLevel::Warning && line.at_us + LOAD_RETRY_US > world.now_us();
+    let lines: Vec<&LogLine> = world.log_after(name, 0).filter(is_recent).collect();
+    // The line before each failure has its reason.
+    let failure =
+        lines.windows(2).filter(|it| it[1].text.starts_with("Failed trying to load the MASTER")).nth(1)?;
+    Some(format!("{name} cannot load the snapshot of a full sync: “{}”", redacted(&failure[0].text)))
 }
 
 /// Returns whether a replica fails to sync and retries at once, again and again.
@@ -201,6 +217,8 @@ fn link_problem(world: &World, node: u32) -> Option<Problem> {
             None => "which does not accept its `masterauth`",
         };
         problem.text += &format!(", {reason}: “{}”", redacted(line));
+    } else if let Some(text) = load_failure(world, node) {
+        (problem.cause, problem.text) = (Cause::SyncFails, text);
     } else if link.up || link.syncing || world.awaits_snapshot(node) {
         problem.is_transient = true;
     } else if let Some(line) = warnings(world, node).first() {

@@ -2,7 +2,7 @@
 
 use super::failover::no_failover;
 use crate::cause::Cause;
-use crate::health::{Problem, is_about_auth};
+use crate::health::{Problem, is_about_auth, load_failure};
 use crate::layout::{Shard, config_of};
 use crate::measurement::Symptom;
 use crate::redact::redacted;
@@ -81,6 +81,9 @@ pub fn too_few_replicas(trial: &Trial, at: usize, master: u32) -> (Cause, String
     // The setting is not at fault if a replica that would satisfy it was broken from the start.
     if let Some(problem) = broken(trial, &left).filter(|_| left.len() >= required) {
         return (problem.cause, format!("{}.", problem.text));
+    }
+    if let Some(text) = left.iter().find_map(|&node| load_failure(trial.world(), node)) {
+        return (Cause::SyncFails, format!("{text}."));
     }
     let name = world.name_of_host(master);
     let mut why = format!("{name} has fewer replicas than its `min-replicas-to-write {required}` requires.");

@@ -140,3 +140,13 @@ fn a_pass_on_loopback_says_that_the_machine_was_not_tried() {
     let report = audit(&World::new(setup).unwrap(), quick());
     assert!(report.ok && report.headline.ends_with("The nodes share one machine, whose loss was not tried."));
 }
+
+#[test]
+fn a_replica_that_cannot_load_a_full_sync_is_named() {
+    let lines =
+        on("all", r"appendonly yes\nrepl-diskless-sync-delay 1") + &on("B", r"replicaof A 7001\ndatabases 4");
+    let text = format!(
+        "vitrine 1\nnodes A B\n{lines}expect link B up within 30s\nA> SELECT 9\nA> SET k 1\nrun for 1s\n"
+    );
+    assert!(finding(&audit(&world(&text), quick()), "sync-fails").cause.contains("more than 4 databases"));
+}
