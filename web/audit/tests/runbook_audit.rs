@@ -115,8 +115,10 @@ fn a_password_rotation_passes_only_if_it_includes_the_sentinels() {
 }
 
 #[test]
-fn two_masters_in_one_zone_are_an_error() {
-    assert_flaw(&world(SIX), &corpus("latent/zones.sh"), Level::Error, "cluster failover", "zone b");
+fn two_masters_in_one_zone_are_a_warning() {
+    let text = corpus("latent/zones.sh");
+    let report = assert_flaw(&world(SIX), &text, Level::Warning, "cluster failover", "zone b");
+    assert_eq!((report.ok, report.verdict), (true, Verdict::Warnings));
 }
 
 #[test]

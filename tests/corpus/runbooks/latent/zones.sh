@@ -1,4 +1,4 @@
-# Expected: an error: zone b now has two of three masters, and the cluster no longer survives its loss.
+# Expected: a warning: zone b now has two of three masters, and the cluster no longer survives its loss.
 # On: the usual six nodes of Free play.
 :zone a A1 C2
 :zone b B1 A2

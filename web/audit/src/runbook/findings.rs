@@ -1,8 +1,10 @@
 //! The findings and remarks that the audits add to a runbook's report.
 
 use super::worse::{flaws, has_flaw};
-use crate::Outcome;
 use crate::cause::Cause;
+use crate::compare::Slot;
+use crate::{Outcome, TargetKind};
+use std::collections::BTreeSet;
 use vitrine_files::numbers::{count, names};
 use vitrine_files::runbook::{Finding, Level, Report, Topic};
 
@@ -78,8 +80,11 @@ impl Conclusion {
         }
     }
 
-    /// Reports a flaw that the runbook has caused.
-    pub fn add_regression(&mut self, flaw: &crate::Finding, line: u32) {
+    /// Reports a flaw that the runbook has caused, and that shows in the failures `slots`.
+    pub fn add_regression(&mut self, flaw: &crate::Finding, slots: &BTreeSet<Slot>, line: u32) {
+        // Any failover can put two masters into one zone, also one that nobody asked for.
+        let needs_zone_loss = !slots.is_empty() && slots.iter().all(|slot| slot.0 == TargetKind::Zone);
+        let level = if needs_zone_loss { Level::Warning } else { Level::Error };
         if flaw.id == Cause::WritesFail.id() {
             // This error is the reason why no failure could be tried.
             self.findings.retain(|finding| finding.level != Level::Unchecked);
@@ -87,7 +92,7 @@ impl Conclusion {
         // The check itself warns of an unsaved `CONFIG SET`, and an edited file is meant for the next start.
         self.findings.push(match flaw.id == Cause::UnsavedConfig.id() {
             true => finding(line, Level::Note, describe(flaw), advice(flaw)),
-            false => finding(line, Level::Error, format!("New flaw: {}", describe(flaw)), advice(flaw)),
+            false => finding(line, level, format!("New flaw: {}", describe(flaw)), advice(flaw)),
         });
     }
 

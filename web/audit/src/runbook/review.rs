@@ -6,7 +6,7 @@ use super::findings::Conclusion;
 use super::survey::Survey;
 use super::worse::{self, flaws, has_flaw};
 use crate::cause::Cause;
-use crate::compare::{Slot, slot};
+use crate::compare::Slot;
 use crate::lab::Step;
 use crate::{Failure, Finding, Report, TargetKind};
 use std::collections::BTreeMap;
@@ -91,8 +91,9 @@ async fn compare_flaws(
         let mut search = LineSearch { snapshots: &snapshots[*first..], surveys: BTreeMap::new() };
         for (done, flaw) in suspects.iter().enumerate() {
             show(progress, AuditPhase::Cause, done, suspects.len());
-            let slot = flaw.cells.iter().map(|&at| slot(&report, &report.cells[at as usize])).min();
-            conclusion.add_regression(flaw, search.line(before, &flaw.id, slot).await);
+            let slots = worse::slots(&report, [flaw]);
+            let line = search.line(before, &flaw.id, slots.first().copied()).await;
+            conclusion.add_regression(flaw, &slots, line);
             new_ids.push(flaw.id.clone());
         }
     }
