@@ -37,7 +37,11 @@ impl Evidence<'_> {
 
     pub fn witness(&self) -> Witness {
         let (symptom, run) = self.first;
-        Witness { symptom: symptom.clone(), script: run.map(|run| run.script.clone()).unwrap_or_default() }
+        Witness {
+            symptom: symptom.clone(),
+            script: run.map(|run| run.script.clone()).unwrap_or_default(),
+            start_us: run.map_or(0, |run| run.start_us),
+        }
     }
 }
 

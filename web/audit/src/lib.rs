@@ -26,7 +26,6 @@ mod parallel;
 mod plan;
 mod probe;
 mod promotion;
-mod redact;
 mod remedy;
 mod report;
 pub mod runbook;
@@ -42,7 +41,7 @@ pub use parallel::audit_in_parallel;
 pub use report::{
     Cell, Diff, Failure, Finding, Fix, Level, Outcome, Progress, Report, Target, TargetKind, Verdict,
 };
-pub use scenario::without_secrets;
+pub use scenario::start_time_us;
 
 use coordinator::Coordinator;
 use runner::{Output, Runner};
@@ -50,6 +49,7 @@ use serde::{Deserialize, Serialize};
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::world::World;
+use vitrine_files::redact;
 
 /// The maximum number of nodes, including Sentinels.
 pub const NODES_MAX: usize = 128;

@@ -71,4 +71,6 @@ pub struct Measurement {
     pub symptoms: Vec<Symptom>,
     /// What the run did after the baseline.
     pub script: Script,
+    /// When the probes started.
+    pub start_us: u64,
 }

@@ -20,6 +20,8 @@ const REPLAY_BYTES_MAX: u64 = 4 << 20;
 pub struct Witness {
     pub symptom: Symptom,
     pub script: Script,
+    /// When the probes of its run started; 0 if it needed no run.
+    pub start_us: u64,
 }
 
 /// The scenario that leads to a baseline.
@@ -29,14 +31,13 @@ pub struct Prologue {
     passwords: BTreeMap<String, String>,
 }
 
-/// Returns a world's run so far with generated data and other passwords, for a link that audits it again.
-///
-/// # Errors
-/// A file cannot be read, or the run is too large for a scenario.
-pub fn without_secrets(world: &vitrine_core::sim::World) -> Result<Scenario, String> {
-    let mut scenario = StandIn::new(world).scenario()?;
-    hide_invalid_lines(&mut scenario);
-    Ok(scenario)
+/// Returns the virtual time at which the audit's clients start in a finding's scenario, in microseconds. The
+/// first `run until` marks it.
+pub fn start_time_us(scenario: &Scenario) -> Option<u64> {
+    scenario.steps.iter().find_map(|step| match step.what {
+        Command::Time(TimeCommand::RunUntil { us, event: None }) => Some(us),
+        _ => None,
+    })
 }
 
 fn step(at_us: u64, action: Action) -> TimedCommand {
@@ -66,7 +67,7 @@ impl Prologue {
 
     /// Returns the scenario of a witness, without the workloads in `omitted`.
     fn scenario(&self, witness: &Witness, omitted: &[String]) -> Scenario {
-        let Witness { symptom, script } = witness;
+        let Witness { symptom, script, start_us } = witness;
         let mut scenario = Scenario { title: symptom.cause.title().into(), ..self.scenario.clone() };
         for (at_us, action) in script.iter().filter(|(at_us, _)| *at_us < symptom.at_us) {
             let mut action = action.clone();
@@ -84,6 +85,11 @@ impl Prologue {
         scenario.steps.retain(|step| {
             !matches!(&step.what, Command::Act(Action::StartWorkload { name, .. } | Action::StopWorkload { name }) if omitted.contains(name))
         });
+        let is_later = |step: &TimedCommand| matches!(step.when, When::At { us } if us > *start_us);
+        if let Some(first) = scenario.steps.iter().position(is_later).filter(|_| *start_us > 0) {
+            let what = Command::Time(TimeCommand::RunUntil { us: *start_us, event: None });
+            scenario.steps.insert(first, TimedCommand { when: When::Next, what });
+        }
         let end = Command::Time(TimeCommand::RunUntil { us: symptom.at_us, event: None });
         let expects =
             symptom.proof.iter().filter_map(|proof| parse_line(&format!("expect {proof} within 20s")).ok());

@@ -1,8 +1,9 @@
 //! The result of one task, in the terms that all commands and formats share.
 
 use crate::EXIT_INCOMPLETE;
-use crate::files::Remarks;
+use crate::files::{Remarks, reworded};
 use serde_json::Value;
+use vitrine_files::gaps::Doubt;
 
 /// The result of a task, from best to worst. A failure outranks a gap, because it is certain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,23 +79,22 @@ impl Checked {
         Checked::new("input", name, Verdict::Invalid, why)
     }
 
-    /// Adds the remarks about the input. With a gap, a pass becomes incomplete, and so does a failure of
-    /// guessed settings.
+    /// Adds the remarks about the input, whose gaps can overrule the verdict.
     pub(crate) fn with(mut self, remarks: &Remarks) -> Checked {
-        self.remarks.notes.extend_from_slice(&remarks.notes);
-        self.remarks.gaps.extend_from_slice(&remarks.gaps);
-        let headline = match self.verdict {
-            Verdict::Passed if !remarks.rejected.is_empty() => {
-                "Redis would not start with this configuration. Fix the rejected lines."
-            }
-            Verdict::Passed if !remarks.gaps.is_empty() => {
+        let Remarks { notes, gaps } = remarks;
+        self.remarks.notes.extend(notes.iter().cloned().chain(gaps.remarks().map(|it| reworded(&it))));
+        self.remarks.gaps.open.extend(gaps.open.iter().map(|gap| reworded(gap)));
+        let is_decided = matches!(self.verdict, Verdict::Passed | Verdict::Failed);
+        let headline = match gaps.doubt(self.verdict == Verdict::Failed).filter(|_| is_decided) {
+            Some(Doubt::Rejected) => &Doubt::Rejected.text(),
+            Some(Doubt::Open) => {
                 "Nothing failed, but the input has problems. Fix them, or pass --allow-missing."
             }
-            Verdict::Failed if remarks.has_guessed_settings => {
+            Some(Doubt::Guessed) => {
                 "The input has gaps, so the failures may come from guessed settings. Fill them, or pass \
                  --allow-missing."
             }
-            _ => return self,
+            None => return self,
         };
         (self.verdict, self.headline) = (Verdict::Incomplete, headline.into());
         for test in self.tests.iter_mut().filter(|test| test.verdict == Verdict::Failed) {

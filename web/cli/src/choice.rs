@@ -2,6 +2,7 @@
 
 use crate::files::{Collected, Remarks, list, reworded};
 use vitrine_files::incoming::{Found, Incoming, Kind, Offer, PageFile, Server, Servers};
+use vitrine_files::path::file_name;
 
 pub(crate) const ONLY_DATA: &str = "These files have data, but no setup. Add the servers' redis.conf.";
 /// The endings of documentation and templates.
@@ -15,6 +16,8 @@ fn servers_of(offer: &Offer) -> Option<&Servers> {
 /// the user named them. Returns true if there were any.
 pub(crate) fn remove_samples(incoming: &mut Incoming, offers: &[Offer], collected: &mut Collected) -> bool {
     let is_sample = |path: &str| SAMPLES.iter().any(|end| path.to_ascii_lowercase().ends_with(end));
+    // Notes and scripts may consist mostly of directives.
+    let is_conf = |path: &str| file_name(path).to_ascii_lowercase().contains("conf");
     let is_compose = |from: &str| {
         let mut files = incoming.found.iter().filter(|it| it.kind == Kind::Compose).map(|it| it.file.path());
         files.any(|path| !is_sample(path) && from.starts_with(path))
@@ -29,7 +32,7 @@ pub(crate) fn remove_samples(incoming: &mut Incoming, offers: &[Offer], collecte
         matches!(
             found.kind,
             Kind::Compose | Kind::RedisConf | Kind::SentinelConf | Kind::NodesConf | Kind::Output
-        ) && is_sample(path)
+        ) && (is_sample(path) || found.kind != Kind::Compose && found.kind != Kind::Output && !is_conf(path))
             && !collected.named.contains(path)
             && !projects.iter().any(|project| project.read.contains(path))
     };
@@ -80,7 +83,7 @@ pub(crate) fn choose<'a>(
         if let Offer::Servers(servers) = offer {
             remarks.notes.push(format!("Ignored {servers}."));
             remarks.notes.extend(servers.notes.iter().map(|note| reworded(note)));
-            remarks.gaps.extend(servers.missing.iter().map(|missing| reworded(missing)));
+            remarks.gaps.open.extend(servers.missing.iter().map(|missing| reworded(missing)));
         }
     }
     let chosen = match (choice, setups.len()) {

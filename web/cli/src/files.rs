@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::rc::Rc;
-use vitrine_files::incoming::{Brought, Found, Kind, Problem, ReadAt};
+use vitrine_files::gaps::Gaps;
+use vitrine_files::incoming::{Brought, Found, Kind, Problem, ReadAt, is_leftover};
 
 /// The most bytes that are read from standard input or a pipe.
 pub const STREAM_LEN_MAX: usize = 256 << 20;
@@ -52,12 +53,8 @@ pub trait Host {
 pub(crate) struct Remarks {
     /// What was assumed, changed or ignored.
     pub notes: Vec<String>,
-    /// What is missing or unusable. A gap prevents a pass.
-    pub gaps: Vec<String>,
-    /// The gaps that keep a real server from starting. No option excuses them.
-    pub rejected: Vec<String>,
-    /// Settings were guessed because their file is missing, so a failure may not be the setup's.
-    pub has_guessed_settings: bool,
+    /// What is missing or unusable.
+    pub gaps: Gaps,
 }
 
 /// The files under some paths.
@@ -206,7 +203,7 @@ impl Collected {
                         (format!("{}/{own}", path.trim_end_matches('/')), format!("{name}/{own}"));
                     match host.open(&path) {
                         Ok(entry) => self.add(host, entry, &path, &name, depth + 1)?,
-                        Err(why) => self.remarks.gaps.push(format!("Cannot read {path}: {why}.")),
+                        Err(why) => self.remarks.gaps.open.push(format!("Cannot read {path}: {why}.")),
                     }
                 }
             }
@@ -224,14 +221,11 @@ impl Collected {
                 Kind::Unusable(Problem::Unknown | Problem::Empty | Problem::Foreign { .. }) => false,
                 kind => matches!(kind, Kind::Unusable(_)),
             };
-            // An interrupted save leaves such a file behind, and Redis never reads it.
-            let name = path.rsplit('/').next().unwrap_or(path);
-            let is_leftover = name.starts_with("temp-") && name.ends_with(".rdb");
             let is_expected = expected.iter().any(|end| path.to_ascii_lowercase().ends_with(end));
-            let is_gap = (is_damaged || is_expected) && !is_leftover;
+            let is_gap = (is_damaged || is_expected) && !is_leftover(path);
             // The name of a gzip file has lost its ending.
             if is_gap || self.named.contains(path) || self.named.contains(&format!("{path}.gz")) {
-                self.remarks.gaps.push(format!("Not used: {}", reworded(found)));
+                self.remarks.gaps.open.push(format!("Not used: {}", reworded(found)));
             } else {
                 ignored.push(path);
             }

@@ -9,9 +9,9 @@ use vitrine_core::sim::scenario::{Command, Scenario, TimedCommand};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::Setup as Nodes;
 use vitrine_core::sim::{Action, Life, World};
-use vitrine_files::incoming::{
-    Found, Images, Incoming, Kind, Note, Offer, PageFile, Server, Servers, recognise,
-};
+use vitrine_files::gaps::{self, Gaps};
+use vitrine_files::incoming::{Found, Images, Incoming, Kind, Offer, PageFile, Server, Servers, recognise};
+use vitrine_files::readiness::is_forming;
 use vitrine_session::engine::{Engine, begin};
 
 const SECOND_US: u64 = 1_000_000;
@@ -52,13 +52,14 @@ fn unused<'a>(incoming: &'a Incoming, offers: &'a [Offer]) -> impl Iterator<Item
 }
 
 fn build(servers: &Servers, host: &dyn Host, remarks: &mut Remarks) -> Result<Source, String> {
-    remarks.gaps.extend(servers.gaps().iter().map(|gap| reworded(gap)));
-    remarks.rejected.extend(servers.rejected().iter().map(|line| reworded(line)));
-    remarks.has_guessed_settings = servers.has_guessed_settings;
     let mut build = servers.build(1).map_err(|why| reworded(&why))?;
     while !build.step().map_err(|why| reworded(&why))?.finished {}
     let mut ready = build.finish();
-    let notes = ready.notes.iter().filter(|note| !matches!(note, Note::Rejected { .. }));
+    // The build has recorded the servers' gaps. Scenarios of this setup need those of the other files too.
+    remarks.gaps.record(&mut ready.setup);
+    remarks.gaps.append(servers.gaps());
+    remarks.gaps.add_files(servers.nodes.iter().map(|node| node.conf.as_str()));
+    let notes = ready.notes.iter().filter(|note| !servers.is_gap(note));
     remarks.notes.extend(notes.map(|note| reworded(note)));
     // TTLs need the real time. Without data, a fixed time makes every run the same.
     if !servers.keys().is_empty() {
@@ -78,15 +79,13 @@ fn start(mut world: World) -> Result<World, String> {
         if let Some(why) = begin::refused_file(&world) {
             return Err(why);
         }
-        let formation = world.formation();
-        if let Some(why) = formation.as_ref().and_then(|it| it.error.as_ref()) {
+        if let Some(why) = world.formation().and_then(|it| it.error) {
             return Err(format!("The cluster could not be formed: {why}"));
         }
-        // The operator of a `formed` cluster only looks at it, and may be unable to log in.
-        let is_formed = world.setup().formation.as_ref().is_some_and(|it| it.formed);
-        let is_forming =
-            formation.is_some_and(|it| it.done_at_us.is_none() && !(is_formed && it.obstacle.is_some()));
-        if second >= START_S && !is_forming && !world.nodes().flatten().any(|node| node.status().loading) {
+        if second >= START_S
+            && !is_forming(&world)
+            && !world.nodes().flatten().any(|node| node.status().loading)
+        {
             for node in world.setup().nodes.clone() {
                 world.act(Action::SyncDisk { node: node.name })?;
             }
@@ -143,21 +142,35 @@ impl Setup {
         collected.report_unused(unused(&incoming, &offers), &EXPECTED);
         let mut remarks = collected.remarks;
         remarks.notes.extend(incoming.notes().iter().map(|note| reworded(note)));
-        remarks.gaps.extend(problems.iter().map(|problem| reworded(problem)));
+        remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));
         let source = choose(&offers, request.setup, &mut remarks).and_then(|offer| match offer {
             Offer::Servers(servers) => build(servers, host, &mut remarks),
             Offer::Open { kind: PageFile::SavedCluster, text, .. } => Ok(Source::SavedCluster(text.clone())),
             Offer::Open { text, .. } => Ok(Source::Scenario(text.clone())),
             Offer::Keys(_) => Err(ONLY_DATA.into()),
         });
+        let source = match source {
+            Ok(source) => source,
+            Err(why) => return Err((why, remarks)),
+        };
+        let mut setup = Setup { source, remarks };
+        let recorded = setup.recorded_gaps();
+        setup.remarks.gaps.append(recorded);
         if request.allow_missing {
-            remarks.notes.extend(remarks.gaps.drain(..).filter(|gap| !remarks.rejected.contains(gap)));
-            (remarks.gaps, remarks.has_guessed_settings) = (remarks.rejected.clone(), false);
+            setup.remarks.gaps.accept();
         }
-        match source {
-            Ok(source) => Ok(Setup { source, remarks }),
-            Err(why) => Err((why, remarks)),
-        }
+        Ok(setup)
+    }
+
+    /// Returns the gaps that a scenario or a saved cluster has from an earlier import.
+    fn recorded_gaps(&self) -> Gaps {
+        let may_have_gaps = match &self.source {
+            Source::Scenario(text) => parse(text).is_ok_and(|it| gaps::may_be_in(&it.0.to_text())),
+            Source::SavedCluster(text) => gaps::may_be_in(text),
+            Source::Servers { .. } | Source::SixNodes => false,
+        };
+        // The task reports why there is no world.
+        may_have_gaps.then(|| self.world().ok()).flatten().as_ref().map(Gaps::of).unwrap_or_default()
     }
 
     /// Returns why a Sentinel rejects its file. The import removes the lines that other servers reject.

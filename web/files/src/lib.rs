@@ -1,11 +1,14 @@
 //! Files in and out: what people bring to a cluster, and what they take away from it. Nothing here needs a browser.
 
+pub mod gaps;
 pub mod incoming;
 mod labels;
 pub mod login;
 pub mod numbers;
 pub mod outgoing;
 pub mod path;
+pub mod readiness;
+pub mod redact;
 pub mod runbook;
 pub mod secrets;
 mod shell;

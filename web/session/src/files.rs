@@ -4,7 +4,6 @@
 
 use crate::device;
 use crate::engine::Engine;
-use crate::engine::assumed::Assumed;
 use crate::memory::Memory;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::{Action, World};
@@ -51,7 +50,8 @@ struct PendingBuild {
     id: u32,
     build: Build,
     from: String,
-    assumed: Assumed,
+    /// The notes that are not gaps.
+    remarks: Vec<String>,
 }
 
 /// The result of one step of an import.
@@ -180,7 +180,7 @@ impl FileImport {
     pub fn open(&mut self, id: u32, offer: usize, seed: u64) -> Result<Option<Box<Engine>>, String> {
         self.state.wrong.clear();
         self.changed = true;
-        let (build, from, assumed) = match self.offers.get(offer) {
+        let (build, from, remarks) = match self.offers.get(offer) {
             Some(Offer::Open { kind: PageFile::SavedCluster, text, .. }) => {
                 return Engine::open_backup(text).map(|engine| Some(Box::new(engine)));
             }
@@ -188,17 +188,18 @@ impl FileImport {
                 return Engine::open_covered(text).map(|engine| Some(Box::new(engine)));
             }
             Some(Offer::Servers(servers)) => {
-                (servers.build(seed), servers.from.clone(), Assumed::of(servers))
+                let notes = servers.notes.iter().filter(|note| !servers.is_gap(note));
+                (servers.build(seed), servers.from.clone(), notes.map(ToString::to_string).collect())
             }
             Some(Offer::Keys(sets)) => {
                 let paths: Vec<&str> = sets.iter().map(KeySet::path).collect();
                 let build = Build::keys(sets, &self.report, choice_of(self.state.plan), seed);
-                (build, paths.join(", "), Assumed::default())
+                (build, paths.join(", "), Vec::new())
             }
             None => return Err(GONE.into()),
         };
         self.build =
-            Some(PendingBuild { id, build: build.map_err(|problem| problem.to_string())?, from, assumed });
+            Some(PendingBuild { id, build: build.map_err(|problem| problem.to_string())?, from, remarks });
         Ok(None)
     }
 
@@ -220,7 +221,7 @@ impl FileImport {
                 Ok(progress) if progress.finished => {
                     // The nodes still have to load their files.
                     self.reads(Reading { makes: true, done: progress.total, total: progress.total });
-                    let engine = world_of(making.build.finish(), &making.from, making.assumed, self.wall_us);
+                    let engine = world_of(making.build.finish(), &making.from, making.remarks, self.wall_us);
                     self.made(making.id, engine.map(Box::new))
                 }
                 Ok(progress) => {
@@ -288,14 +289,14 @@ fn choice_of(plan: Plan) -> Choice {
 
 /// Creates the world whose nodes have these files. Its clocks show the real time, which determines when keys
 /// expire.
-fn world_of(ready: Ready, from: &str, assumed: Assumed, wall_us: u64) -> Result<Engine, String> {
+fn world_of(ready: Ready, from: &str, remarks: Vec<String>, wall_us: u64) -> Result<Engine, String> {
     let Ready { setup, images, notes, zones } = ready;
     let nodes = words::count(setup.nodes.len(), "node", "nodes");
     let login = (setup.nodes.iter())
         .find_map(|node| logins_in(&node.conf, |path| images.get(&node.name)?.get(path).cloned()).hint());
     let mut engine = Engine::restore_as(setup, 0, &images, wall_us, 0)?;
     engine.put_in_zones(zones)?;
-    engine.assume(assumed);
+    engine.remark_in_audits(remarks);
     let notes = notes.iter().map(ToString::to_string).chain(login);
     engine.mark_imported(format!("From {from}: {nodes}."), notes);
     Ok(engine)

@@ -108,16 +108,24 @@ impl Scout {
         })
     }
 
-    /// Starts playback before the failure that an audit injected. Faults before the audit's probes are the user's own.
-    pub fn skip_to_audited_failure(&mut self, scenario: &Scenario) {
-        let is_probe = |step: &TimedCommand| matches!(&step.what, Command::Act(Action::StartWorkload { name, .. }) if name.starts_with("probe-"));
-        let mut later = scenario.steps.iter().skip(scenario.steps.iter().rposition(is_probe).unwrap_or(0));
-        let failure = later.find(|step| Opening::of_step(step) == Opening::Fault);
-        if let Some(When::At { us }) = failure.map(|step| &step.when) {
-            let from_us = us.saturating_sub(LEAD_US);
-            self.start = Some(Start { from_us, before_us: *us });
-            (self.quiet_us, self.tells_from_us, self.lost_before) = (from_us, from_us, None);
+    /// Creates a scout for an audit's finding. Playback starts before the failure that the audit injected;
+    /// earlier faults are the user's own.
+    ///
+    /// # Errors
+    /// The world cannot be created.
+    pub fn of_finding(scenario: &Scenario) -> Result<Scout, String> {
+        let mut scout = Scout::new(scenario)?;
+        let start_us = vitrine_audit::start_time_us(scenario).unwrap_or(0);
+        let failure_us = scenario.steps.iter().find_map(|step| match step.when {
+            When::At { us } if us > start_us && Opening::of_step(step) == Opening::Fault => Some(us),
+            _ => None,
+        });
+        if let Some(before_us) = failure_us {
+            let from_us = before_us.saturating_sub(LEAD_US);
+            scout.start = Some(Start { from_us, before_us });
+            (scout.quiet_us, scout.tells_from_us, scout.lost_before) = (from_us, from_us, None);
         }
+        Ok(scout)
     }
 
     /// Whether the scenario has a fault or a command.

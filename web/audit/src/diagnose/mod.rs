@@ -72,7 +72,7 @@ pub async fn judge(trial: &Trial<'_>, options: &Options) -> Measurement {
         connections::blame(&mut symptoms, full);
     }
     let harm = symptoms.iter().fold(Harm { lost, ..Harm::default() }, |all, symptom| all.worst(symptom.harm));
-    Measurement { harm, symptoms, script: Vec::new() }
+    Measurement { harm, symptoms, script: Vec::new(), start_us: trial.baseline.start_us }
 }
 
 /// Reports the nodes that did not recover.

@@ -63,7 +63,7 @@ pub struct Runbook {
 impl Runbook {
     pub fn new(world: &World, text: &str, inputs: Inputs, fail_on_warning: bool) -> Result<Runbook, String> {
         Ok(Runbook {
-            check: Check::new(world, text, inputs)?,
+            check: Check::new(world, text, Inputs { hides_secrets: true, ..inputs })?,
             lines: text.lines().count() as u64,
             fail_on_warning,
         })
@@ -94,7 +94,7 @@ impl Running for Runbook {
         };
         let mut checked = Checked::new("runbook", name, verdict, format!("{reason}{}", report.headline));
         checked.text = report.to_string();
-        // The scenario has the real passwords and data, so only --scenarios writes it.
+        // The scenario may be large, so only --scenarios writes it.
         let scenario = std::mem::take(&mut report.scenario);
         checked.report = serde_json::to_value(&report).unwrap_or_default();
         checked.remarks.notes = options_for_inputs(&report);

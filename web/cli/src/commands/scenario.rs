@@ -44,10 +44,10 @@ pub fn tasks(request: &Request, host: &dyn Host, operand: &String) -> Vec<Task> 
         tasks.push(Task::new(&name, Work::Scenario { text, events_max: request.events_max }));
     }
     let mut remarks = collected.remarks;
-    remarks.gaps.extend(problems.iter().map(|problem| reworded(problem)));
+    remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));
     if tasks.is_empty() {
         tasks.push(Task::new(name, Work::Invalid(NO_SCENARIO.into())));
-    } else if !remarks.gaps.is_empty() {
+    } else if !remarks.gaps.open.is_empty() {
         tasks.push(Task::new(name, Work::Invalid("Some files could not be run.".into())));
     }
     if let Some(last) = tasks.last_mut() {

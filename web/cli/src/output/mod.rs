@@ -39,7 +39,7 @@ pub fn printable(text: &str) -> String {
 fn details(result: &Checked) -> String {
     let notes = result.remarks.notes.iter().map(|note| format!("Note: {note}\n"));
     let remarks: String =
-        notes.chain(result.remarks.gaps.iter().map(|gap| format!("Problem: {gap}\n"))).collect();
+        notes.chain(result.remarks.gaps.open.iter().map(|gap| format!("Problem: {gap}\n"))).collect();
     match result.text.trim_end() {
         "" => remarks,
         text if remarks.is_empty() => format!("{text}\n"),
@@ -74,7 +74,7 @@ fn json(results: &[Checked], verdict: Verdict) -> String {
             "verdict": result.verdict.name(),
             "headline": result.headline,
             "notes": result.remarks.notes,
-            "problems": result.remarks.gaps,
+            "problems": result.remarks.gaps.open,
             "report": result.report,
         })
     };
@@ -100,7 +100,8 @@ fn markdown(result: &Checked) -> String {
     let (verdict, remarks) = (result.verdict.name().to_ascii_uppercase(), &result.remarks);
     let mut out =
         format!("**{verdict}** {}: {}\n\n{}", plain(&result.name), plain(&result.headline), result.markdown);
-    for (title, items) in [("Problems with the files", &remarks.gaps), ("Notes on the files", &remarks.notes)]
+    for (title, items) in
+        [("Problems with the files", &remarks.gaps.open), ("Notes on the files", &remarks.notes)]
     {
         if !items.is_empty() {
             out = format!("{}\n\n## {title}\n\n", out.trim_end());

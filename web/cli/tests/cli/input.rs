@@ -183,3 +183,41 @@ fn a_flaw_in_pasted_output_fails_despite_favorable_assumptions() {
         .expect(1, "Problem: ")
         .expect(1, "FAILED nodes.txt");
 }
+
+#[test]
+fn a_runbooks_scenario_has_the_gaps_and_no_secrets() {
+    let files = folder(&[
+        ("set.sh", b"redis-cli -p 6379 -a Zq9old CONFIG SET masterauth Zq9new\n"),
+        ("ping.sh", b"redis-cli -p 6379 -a password-1 PING\n"),
+        ("db/redis.conf", b"port 6379\n# was Zq9older\nrequirepass Zq9old\ninclude tuning.conf\n"),
+        ("db/other.conf", b""),
+    ]);
+    vitrine(&files, "check set.sh --on db --runs 1 --no-audit --scenarios out").expect(2, "tuning.conf");
+    let path = std::fs::read_dir(files.path().join("out")).unwrap().next().unwrap().unwrap().path();
+    let scenario = std::fs::read_to_string(path).unwrap();
+    assert!(scenario.contains("masterauth") && !scenario.contains("Zq9"), "{scenario}");
+    let line = "check ping.sh --on out --runs 1 --no-audit";
+    vitrine(&files, line).expect(2, "Problem: tuning.conf").expect(2, "Problem: Not used: db/other.conf");
+    vitrine(&files, &format!("{line} --allow-missing")).expect(0, "Accepted gap: tuning.conf");
+}
+
+#[test]
+fn notes_and_temporary_files_are_ignored() {
+    let files = folder(&[
+        ("ping.sh", PING),
+        ("app/compose.yml", b"services:\n  db:\n    image: redis:7\n"),
+        ("app/scripts/redis_ha", b"# My notes\nappendonly yes\nappendfsync always\n"),
+        ("app/temp-17.1.rdb", b"REDIS0010\xfe\x00\x00\x01"),
+        ("app/temp-rewriteaof-bg-9.aof", b"REDIS0010\xfe"),
+        ("appendonly.aof.1.incr.aof", b"*2\n$6\nSELECT\n$1\n0\n"),
+    ]);
+    let line = "check ping.sh --runs 1 --no-audit --on app";
+    vitrine(&files, line).expect(0, "templates: app/scripts/redis_ha");
+    vitrine(&files, &format!("{line} appendonly.aof.1.incr.aof")).expect(2, "changed to LF");
+}
+
+#[test]
+fn output_past_the_limit_is_refused() {
+    let files = folder(&[("info.txt", "some words\n".repeat(1_600_000).as_bytes())]);
+    vitrine(&files, "audit info.txt").expect(2, "the limit is 16 MiB");
+}

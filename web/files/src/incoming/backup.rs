@@ -6,6 +6,7 @@ use super::folders::top_folders;
 use super::keys::{KeySet, folder_of};
 use super::nodes_conf::{Cluster, View};
 use super::note::{Note, Problem};
+use super::protected_mode::Preset;
 use super::recognise::{Incoming, Kind, read_text};
 use super::servers::{Role, Servers, ip_of, pick};
 use super::words;
@@ -89,10 +90,11 @@ pub(super) fn cluster(
         return Err(Problem::NoServers { why: "These nodes.conf files list no nodes.".into() });
     }
     let mut servers = Servers { from: "nodes.conf".into(), formed: true, ..Servers::default() };
-    let mut without_data = Vec::new();
+    let (mut without_data, mut without_conf) = (Vec::new(), Vec::new());
     for node in &cluster.nodes {
         let view = node.view.map(|at| views[at].path());
-        let mut conf = match view.and_then(|view| files.conf(view)) {
+        let own = view.and_then(|view| files.conf(view));
+        let mut conf = match own {
             Some((file, conf)) => {
                 used.insert(file.path().to_owned());
                 conf.clone()
@@ -110,6 +112,10 @@ pub(super) fn cluster(
             without_data.push(node.name.clone());
         }
         servers.add(node.name.clone(), view.unwrap_or(&node.id), &conf, keys);
+        match servers.nodes.last_mut() {
+            Some(server) if own.is_some() => server.protected_mode = Preset::Unknown,
+            _ => without_conf.push(&node.name),
+        }
     }
     join(&cluster, &mut servers);
     let hosts: BTreeSet<_> = cluster.nodes.iter().filter_map(|node| node.ip).collect();
@@ -117,6 +123,12 @@ pub(super) fn cluster(
         super::hidden_flaws::record(&mut servers, true);
     }
     notes(&cluster, &without_data, &mut servers);
+    if !without_conf.is_empty() {
+        servers.assume(format!(
+            "For {}, no redis.conf was provided, so `appendonly yes` and `cluster-node-timeout 5000` are assumed. Drop each node's redis.conf too.",
+            words::list(&without_conf)
+        ));
+    }
     Ok(servers)
 }
 

@@ -105,6 +105,7 @@ impl Build {
     pub fn servers(servers: &Servers, seed: u64) -> Result<Build, Problem> {
         servers.check()?;
         let mut build = Build::new(servers.setup(seed));
+        servers.gaps().record(&mut build.ready.setup);
         build.ready.notes.clone_from(&servers.notes);
         let mut zones: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (zone, server) in servers.nodes.iter().filter_map(|server| Some((server.zone()?, server))) {

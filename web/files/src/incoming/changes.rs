@@ -62,11 +62,15 @@ impl Change {
         let mut trial = world.unobserved();
         let mut before = Vec::new();
         for server in &servers.nodes {
+            let mut conf = server.conf.clone();
+            if before.is_empty() {
+                servers.gaps().write(&mut conf);
+            }
             let node = NewNode {
                 name: server.name.clone(),
                 ip: server.own_address(),
                 zone: server.zone(),
-                conf: Some(server.conf.clone()),
+                conf: Some(conf),
                 unstarted: true,
                 ..NewNode::default()
             };

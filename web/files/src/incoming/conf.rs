@@ -7,9 +7,9 @@ use super::brought::Brought;
 use super::newer;
 use super::note::Note;
 use super::recognise::{Found, Kind, read_text};
-use super::redact::redacted_line;
 use super::text::Encoding;
 use super::words;
+use crate::redact::redacted_line;
 use std::collections::BTreeMap;
 use vitrine_core::command_table::{self, Resolved};
 use vitrine_core::config::text::{glob_matches, quote, split_args};
@@ -25,7 +25,7 @@ const LEN_MAX: usize = 1 << 20;
 pub(super) const LEFT_OUT: &str = "# not here: ";
 
 /// Whether a word, in small letters, begins a line of some redis.conf.
-pub(super) fn is_directive(word: &str) -> bool {
+pub(crate) fn is_directive(word: &str) -> bool {
     const OTHERS: [&str; 5] = ["include", "user", "loadmodule", "rename-command", "sentinel"];
     lookup(word.as_bytes()).is_some() || OTHERS.contains(&word) || newer::version_of(word).is_some()
 }

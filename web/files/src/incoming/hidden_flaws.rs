@@ -2,14 +2,19 @@
 //!
 //! Each one becomes a gap, so that an audit of the simulated servers cannot pass.
 
-use super::conf;
+use super::conf::{self, Conf};
+use super::note::Note;
+use super::protected_mode::{self, refuses};
 use super::sentinels::lines::{self, Means, is_loopback};
 use super::servers::{Missing, Role, Server, Servers};
 use super::words;
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 
 const PROTECTED: &str = "`protected-mode yes` without a password for the default user refuses other hosts, \
                          which is not simulated. Set a password.";
+const UNKNOWN_BUILD: &str = "there is no password and no `protected-mode` line. Most builds then refuse other \
+                             hosts; here they can connect. Set a password, or add `protected-mode no`.";
 const BOUND: &str = "`bind` has only loopback addresses, so other hosts cannot connect, which is not \
                      simulated. Add the node's own address.";
 const ANNOUNCED: &str = "`cluster-announce-ip` is a loopback address, so the other nodes cannot connect, \
@@ -54,8 +59,8 @@ pub(super) fn record(servers: &mut Servers, is_remote: bool) {
     let has_sentinels = nodes.iter().any(Server::is_sentinel);
     let is_cluster_spread = is_spread(&nodes.iter().filter(|it| is_clustered(it)).collect::<Vec<_>>());
     let has_containers = nodes.iter().any(|node| node.machine != nodes[0].machine);
-    let is_reached = |node: &Server| {
-        let is_isolated = node.container.is_some_and(|it| it.is_isolated);
+    let is_isolated = |node: &Server| node.container.is_some_and(|it| it.is_isolated);
+    let is_reached_by_peers = |node: &Server| {
         let by_peers = match node.role {
             Role::Alone => false,
             Role::ClusterMaster | Role::ClusterReplicaOf(_) => is_remote || is_cluster_spread,
@@ -63,11 +68,21 @@ pub(super) fn record(servers: &mut Servers, is_remote: bool) {
             Role::ReplicaOf(_) => is_remote && has_sentinels,
             Role::Master | Role::SentinelOf(_) => is_remote,
         };
-        by_peers || is_isolated && (has_containers || !node.published.is_empty())
+        by_peers || is_isolated(node) && has_containers
     };
+    let is_reached =
+        |node: &Server| is_reached_by_peers(node) || is_isolated(node) && !node.published.is_empty();
+    // A cluster with nodes.conf files has run, and a lone server is of no use here if nobody can connect.
+    let is_simulated =
+        |node: &Server| !servers.formed && node.role != Role::Alone && is_reached_by_peers(node);
+    let is_refusing = |node: &Server| is_reached(node) && refuses(node) == Some(true);
+    let simulated: Vec<usize> =
+        (0..nodes.len()).filter(|&at| is_simulated(&nodes[at]) && is_refusing(&nodes[at])).collect();
+    let unknown = nodes.iter().filter(|node| is_reached(node) && refuses(node).is_none());
+    let unknown = words::list(&unknown.map(|node| &node.name).collect::<Vec<_>>());
     let is_all_tls = nodes.len() > 1 && nodes.iter().all(accepts_only_tls);
     let flaws: [(&str, Test<'_>); 5] = [
-        (PROTECTED, &|node| is_reached(node) && is_protected(node)),
+        (PROTECTED, &|node| is_refusing(node) && !is_simulated(node)),
         (BOUND, &|node| is_reached(node) && binds_loopback(node)),
         (ANNOUNCED, &|node| is_cluster_spread && is_clustered(node) && announces_loopback(node)),
         (PLAINTEXT, &|node| is_all_tls && connects_without_tls(node, has_sentinels)),
@@ -76,6 +91,43 @@ pub(super) fn record(servers: &mut Servers, is_remote: bool) {
     for (text, applies) in flaws {
         let names: Vec<&str> = nodes.iter().filter(|it| applies(it)).map(|it| it.name.as_str()).collect();
         add_gap(&mut servers.missing, &names, text);
+    }
+    if !unknown.is_empty() {
+        servers.assume(format!("{unknown}: {UNKNOWN_BUILD}"));
+    }
+    protected_mode::simulate(servers, &simulated);
+}
+
+/// Records the gaps of a file that comes with pasted output, whose addresses and protected mode are dropped.
+pub(super) fn record_file(servers: &mut Servers, path: &str, conf: &Conf) {
+    let hosts: BTreeSet<&String> =
+        servers.nodes.iter().filter_map(|node| node.ip.as_ref()).filter(|ip| !is_loopback(ip)).collect();
+    let node = Server { conf: conf.text.clone(), files: conf.files.clone(), ..Server::default() };
+    for (text, applies) in [(PROTECTED, refuses(&node) == Some(true)), (BOUND, binds_loopback(&node))] {
+        if applies && hosts.len() > 1 {
+            add_gap(&mut servers.missing, &[path], text);
+        }
+    }
+}
+
+/// Adds a note about nodes that announce an address on which they do not listen. Call it before the addresses
+/// are rewritten.
+pub(super) fn note_announcements(servers: &mut Servers) {
+    let is_elsewhere = |node: &&Server| {
+        let binds = lines::all_after(&node.conf, &["bind"]).pop().unwrap_or_default();
+        let binds: Vec<&str> = binds.iter().map(|host| host.trim_start_matches('-')).collect();
+        let starts = lines::ANNOUNCE_HOST.into_iter().chain([&["cluster-announce-ip"][..]]);
+        let mut announced = starts.filter_map(|start| lines::value(&node.conf, start));
+        let is_specific =
+            |host: &&str| is_loopback(host) || host.parse().is_ok_and(|ip: Ipv4Addr| !ip.is_unspecified());
+        !binds.is_empty()
+            && binds.iter().all(is_specific)
+            && announced.any(|host| host.parse::<Ipv4Addr>().is_ok() && !binds.contains(&host.as_str()))
+    };
+    let names: Vec<&String> = servers.nodes.iter().filter(is_elsewhere).map(|node| &node.name).collect();
+    if !names.is_empty() {
+        let text = "the announced address is not in `bind`. That works only behind NAT, which is assumed.";
+        servers.notes.push(Note::Say(format!("{}: {text}", words::list(&names))));
     }
 }
 
@@ -99,37 +151,12 @@ fn is_spread(nodes: &[&Server]) -> bool {
     addresses.len() > 1 || sockets.len() < nodes.len()
 }
 
-fn value(node: &Server, name: &str) -> Option<String> {
+pub(super) fn value(node: &Server, name: &str) -> Option<String> {
     lines::value(&node.conf, &[name])
 }
 
-fn is_on(node: &Server, name: &str) -> bool {
+pub(super) fn is_on(node: &Server, name: &str) -> bool {
     value(node, name).is_some_and(|it| it.eq_ignore_ascii_case("yes"))
-}
-
-/// Whether protected mode is in effect on the real server only. Without the directive, that depends on the build.
-fn is_protected(node: &Server) -> bool {
-    let container = node.container.unwrap_or_default();
-    let is_off = container.has_own_settings || container.is_before_7 && value(node, "bind").is_some();
-    let is_simulated = || {
-        node.conf.lines().any(|line| lines::words(line).join(" ").eq_ignore_ascii_case("protected-mode yes"))
-    };
-    is_on(node, "protected-mode") && !is_off && !is_simulated() && has_no_password(node)
-}
-
-/// Whether the default user is `nopass`. Its `user` line or an ACL file overrides `requirepass`.
-fn has_no_password(node: &Server) -> bool {
-    let acl_file = value(node, "aclfile").and_then(|name| node.files.get(&name));
-    let users = acl_file.map(|bytes| String::from_utf8_lossy(bytes));
-    match lines::all_after(users.as_deref().unwrap_or(&node.conf), &["user", "default"]).pop() {
-        Some(rules) => {
-            let mut rules = rules.iter().map(|rule| rule.to_ascii_lowercase());
-            let last = rules
-                .rfind(|it| it.starts_with(['>', '#']) || it.ends_with("pass") && !it.contains(['~', '&']));
-            last.is_some_and(|rule| rule == "nopass")
-        }
-        None => acl_file.is_some() || value(node, "requirepass").is_none(),
-    }
 }
 
 fn binds_loopback(node: &Server) -> bool {

@@ -133,7 +133,7 @@ impl fmt::Display for Problem {
             Problem::TextTooLong { len } => {
                 write!(
                     f,
-                    "This text file is {}, too large for a configuration. Is it a log?",
+                    "This text file is {}, too large for a configuration or for pasted output; the limit is 16 MiB. Is it a log?",
                     words::bytes(*len)
                 )
             }

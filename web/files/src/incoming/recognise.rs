@@ -134,10 +134,29 @@ pub fn recognise(files: Vec<Brought>) -> Incoming {
             opening.push(file, Kind::Unusable(problem));
         }
     }
+    if opening.found.iter().any(|found| !is_leftover(found.file.path())) {
+        let leftovers = opening.found.iter_mut().filter(|found| is_leftover(found.file.path()));
+        leftovers.for_each(|found| found.kind = Kind::Unusable(LEFTOVER));
+    }
     find_runbooks(&mut opening.found);
     pasted::find(&mut opening.found);
     let keys = collect_keys(&opening.found);
     Incoming { found: opening.found, keys }
+}
+
+const LEFTOVER: Problem = Problem::Foreign {
+    what: "a temporary file of an interrupted save or sync",
+    advice: "Redis never reads it. To see its contents, open it alone.",
+};
+
+/// Whether a path has the name of one of Redis's temporary files, such as `temp-123.rdb`.
+pub fn is_leftover(path: &str) -> bool {
+    let Some(rest) = words::file_name(path).strip_prefix("temp-") else { return false };
+    let is_numbered = rest.starts_with(|c: char| c.is_ascii_digit()) && rest.ends_with(".rdb");
+    is_numbered
+        || rest.starts_with("rewriteaof-")
+        || rest.ends_with(".aof.incr")
+        || rest.ends_with(".aof.manifest")
 }
 
 /// Texts with lines for redis-cli are runbooks if nothing else is of use. Beside the files of servers they are start scripts and READMEs.
@@ -279,6 +298,19 @@ fn kind_of(file: &Brought, head: &[u8]) -> Kind {
         |(at, magic, ..): &&(usize, &[u8], _, _)| head.get(*at..).is_some_and(|rest| rest.starts_with(magic));
     if let Some(&(_, _, what, advice)) = FOREIGN.iter().find(foreign) {
         return Kind::Unusable(Problem::Foreign { what, advice });
+    }
+    if name.ends_with(".aof") {
+        let has_lf =
+            head[0] == b'*' && head.iter().take(8).skip_while(|&&b| b != b'\n').nth(1) == Some(&b'$');
+        let why = match has_lf {
+            true => {
+                "The CRLF line endings of this append-only file were changed to LF, as Git may do, so Redis cannot read it. Copy it again as a binary file."
+            }
+            false => {
+                "This append-only file is damaged: it starts with neither a command nor a dump. Copy it again."
+            }
+        };
+        return Kind::Unusable(Problem::Text { why: why.into() });
     }
     let (text, _) = text::decode(head);
     if !text::is_text(&text) {

@@ -7,9 +7,11 @@ use super::hidden_flaws::{self, Container};
 use super::keys::{KeySet, folder_of};
 use super::nodes_conf::Topology;
 use super::note::{Note, Problem};
+use super::protected_mode::Preset;
 use super::recognise::{Incoming, Kind};
 use super::sentinels::{self, Source, machines};
 use super::{backup, compose, fixed_addresses, words};
+use crate::gaps::Gaps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::Ipv4Addr;
@@ -78,6 +80,8 @@ pub struct Server {
     pub(super) ip: Option<String>,
     /// Its container, if a Compose file describes it.
     pub(super) container: Option<Container>,
+    /// Its build's default for `protected-mode`.
+    pub(super) protected_mode: Preset,
 }
 
 impl Server {
@@ -146,6 +150,8 @@ pub struct Servers {
     pub missing: Vec<Missing>,
     /// A missing file has settings of a server, so that server runs with guessed ones.
     pub has_guessed_settings: bool,
+    /// The gaps that need no question before the servers start. Each is also a note.
+    pub(super) assumptions: Vec<String>,
     /// What to tell before.
     pub notes: Vec<Note>,
     /// The paths of the files that a docker-compose.yml names and that were read, such as start scripts.
@@ -185,14 +191,19 @@ impl Servers {
         Build::servers(self, seed)
     }
 
-    /// Returns a sentence for each line that keeps a real server from starting, without secrets.
-    pub fn rejected(&self) -> Vec<String> {
-        self.notes.iter().filter(|note| matches!(note, Note::Rejected { .. })).map(Note::to_string).collect()
+    /// Returns why no check of these servers may pass: what is missing, assumed or rejected.
+    pub fn gaps(&self) -> Gaps {
+        let rejected = self.notes.iter().filter(|note| matches!(note, Note::Rejected { .. }));
+        let rejected: Vec<String> = rejected.map(Note::to_string).collect();
+        let missing = self.missing.iter().map(ToString::to_string);
+        let open = missing.chain(self.assumptions.iter().chain(&rejected).cloned()).collect();
+        Gaps { open, rejected, accepted: Vec::new(), has_guessed_settings: self.has_guessed_settings }
     }
 
-    /// Returns why no check of these servers may pass: what is missing, and [`Servers::rejected`].
-    pub fn gaps(&self) -> Vec<String> {
-        self.missing.iter().map(ToString::to_string).chain(self.rejected()).collect()
+    /// Whether a note is also one of the [`Servers::gaps`].
+    pub fn is_gap(&self, note: &Note) -> bool {
+        matches!(note, Note::Rejected { .. })
+            || matches!(note, Note::Say(text) if self.assumptions.contains(text))
     }
 
     /// The data that they start with, for a [`super::Survey`].
@@ -337,6 +348,11 @@ pub(super) fn configured(files: &[&super::Brought], incoming: &Incoming) -> Resu
             servers.nodes[at].machine.clone_from(machine);
         }
     }
+    // A manifest's pods may run any image.
+    let is_in_pod = |path: &str| incoming.of_kind(&Kind::Kubernetes).any(|it| path.starts_with(it.path()));
+    for node in &mut servers.nodes {
+        node.protected_mode = if is_in_pod(&node.from) { Preset::Unknown } else { Preset::On };
+    }
     servers.connect_and_check(Source::Files);
     Ok(servers)
 }
@@ -398,6 +414,12 @@ impl Servers {
         }
     }
 
+    /// Adds a note that is also a gap.
+    pub(super) fn assume(&mut self, text: String) {
+        self.notes.push(Note::Say(text.clone()));
+        self.assumptions.push(text);
+    }
+
     /// Adds a note if there is data that no server reads.
     pub(super) fn note_unread_data(&mut self, incoming: &Incoming) {
         if let Some(unread) =
@@ -414,6 +436,7 @@ impl Servers {
     /// Connects servers that come from files, and records the flaws that only the real ones have.
     pub(super) fn connect_and_check(&mut self, source: Source) {
         let is_remote = hidden_flaws::names_remote_master(self);
+        hidden_flaws::note_announcements(self);
         self.connect(source);
         hidden_flaws::record(self, is_remote);
     }

@@ -36,6 +36,8 @@ pub struct Inputs {
     /// Compares failure audits before and after the runbook. [`super::Check`] only records the
     /// [`super::History`] for them.
     pub audit: bool,
+    /// Gives the report's scenario generated data and other passwords.
+    pub hides_secrets: bool,
 }
 
 impl Default for Inputs {
@@ -55,6 +57,7 @@ impl From<Pace> for Inputs {
             optional: Vec::new(),
             runs: 3,
             audit: true,
+            hides_secrets: false,
         }
     }
 }

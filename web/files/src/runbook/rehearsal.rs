@@ -419,10 +419,11 @@ impl Rehearsal {
     }
 
     /// Returns the run as a scenario, with a `run until` step that marks the start of the runbook.
-    fn scenario(&self, remarks: &mut Vec<String>) -> Result<String, String> {
-        let mut scenario = match Scenario::of(&self.world) {
-            Ok(scenario) => scenario,
-            Err(_) => {
+    fn scenario(&self, hides_secrets: bool, remarks: &mut Vec<String>) -> Result<String, String> {
+        let mut scenario = match (!hides_secrets).then(|| Scenario::of(&self.world)) {
+            None => crate::redact::without_secrets(&self.world)?,
+            Some(Ok(scenario)) => scenario,
+            Some(Err(_)) => {
                 let scenario = StandIn::new(&self.world).scenario()?;
                 remarks.push(GENERATED_DATA_REMARK.into());
                 scenario
@@ -438,8 +439,8 @@ impl Rehearsal {
     }
 
     /// Adds this run to its report as a scenario.
-    pub fn add_scenario(&self, report: &mut Report) {
-        match self.scenario(&mut report.remarks) {
+    pub fn add_scenario(&self, report: &mut Report, hides_secrets: bool) {
+        match self.scenario(hides_secrets, &mut report.remarks) {
             Ok(text) => report.scenario = text,
             Err(why) => report.no_scenario = format!("This run cannot be saved as a scenario: {why}."),
         }

@@ -193,6 +193,8 @@ pub enum Topic {
     Lost,
     /// The servers no longer survive a failure, or the failure audit is incomplete.
     Audit,
+    /// The imported setup has a gap.
+    Setup,
 }
 
 /// An error, a warning, a note, or a gap in the check.

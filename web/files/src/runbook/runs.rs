@@ -153,6 +153,6 @@ pub async fn check(world: World, runbook: Rc<Runbook>, inputs: Rc<Inputs>, contr
             .remarks
             .push(format!("This is run {shown} of {runs} with different timing; none was worse. {peaks}."));
     }
-    worst.add_scenario(&mut report);
+    worst.add_scenario(&mut report, inputs.hides_secrets);
     report
 }

@@ -2,6 +2,7 @@
 
 use super::words::count;
 use super::{Commands, Finding, Level, LineState, Report, Topic, Verdict};
+use crate::gaps::Gaps;
 
 /// Returns how many state-changing commands ran, as a sentence.
 fn describe_commands(Commands { ran, total }: Commands) -> String {
@@ -55,6 +56,30 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
 }
 
 impl Report {
+    /// Adds the gaps of the setup that the runbook ran on.
+    pub fn qualify(&mut self, gaps: &Gaps) {
+        self.remarks.extend(gaps.remarks());
+        let doubt =
+            gaps.doubt(self.verdict == Verdict::Failed).filter(|_| self.verdict != Verdict::Incomplete);
+        if let Some(doubt) = doubt {
+            (self.ok, self.verdict) = (false, Verdict::Incomplete);
+            self.headline = format!("The check is incomplete. {}", doubt.text());
+        }
+        self.complete &= gaps.open.is_empty();
+        self.findings.extend(gaps.open.iter().map(|gap| Finding {
+            line: 0,
+            level: Level::Unchecked,
+            topic: Topic::Setup,
+            text: gap.clone(),
+            advice: String::new(),
+        }));
+        self.sort_findings();
+    }
+
+    fn sort_findings(&mut self) {
+        self.findings.sort_by_key(|finding| (finding.level, finding.line == 0, finding.line));
+    }
+
     /// Adds findings, and updates the verdict, the headline and the states of their lines.
     pub fn add_findings(&mut self, findings: Vec<Finding>) {
         for finding in &findings {
@@ -67,7 +92,7 @@ impl Report {
             };
         }
         self.findings.extend(findings);
-        self.findings.sort_by_key(|finding| (finding.level, finding.line == 0, finding.line));
+        self.sort_findings();
         let is_partial = self.sections.iter().any(|section| !section.ran);
         (self.verdict, self.headline) = verdict(&self.findings, self.commands, is_partial);
         self.ok = matches!(self.verdict, Verdict::Clean | Verdict::Warnings);

@@ -4,10 +4,10 @@ use super::assumed::Assumed;
 use super::pace::EVENTS_PER_BATCH;
 use super::{Engine, begin};
 use std::collections::VecDeque;
-use std::rc::Rc;
 use vitrine_audit::{Audit, Options, Progress, Report};
 use vitrine_core::sim::scenario::Player;
 use vitrine_core::sim::timeline::BranchId;
+use vitrine_files::gaps::Gaps;
 use vitrine_protocol::audit::AuditRequest;
 use vitrine_protocol::{Answer, FromWorker};
 
@@ -21,7 +21,8 @@ pub(super) struct Audits {
     jobs: VecDeque<Job>,
     /// The number of the page's last audit of this world, and the world's state at its start.
     audited: Option<(u32, Stamp)>,
-    assumed: Rc<Assumed>,
+    /// The notes from the import of this world.
+    notes: Vec<String>,
 }
 
 impl Audits {
@@ -46,7 +47,7 @@ struct Job {
     number: Option<u32>,
     options: Options,
     stage: Stage,
-    assumed: Rc<Assumed>,
+    assumed: Assumed,
     /// The progress that the page knows, and when it was sent.
     reported: Option<(Progress, f64)>,
 }
@@ -70,6 +71,7 @@ impl Job {
             if let Some(refused) = player.outcome().refused {
                 return Some(Err(format!("The link's run stopped at `{}`: {}", refused.line, refused.why)));
             }
+            self.assumed.gaps = Gaps::of(player.world());
             match Audit::new(player.world(), self.options.clone()) {
                 Ok(audit) => self.stage = Stage::Running(Box::new(audit)),
                 Err(why) => return Some(Err(why)),
@@ -102,9 +104,9 @@ impl Engine {
         self.audits.jobs.front().is_some_and(|job| !matches!(job.stage, Stage::Waiting))
     }
 
-    /// Records what the import of this world had to assume, for its audits.
-    pub(crate) fn assume(&mut self, assumed: Assumed) {
-        self.audits.assumed = Rc::new(assumed);
+    /// Records the notes from the import of this world, for its audits.
+    pub(crate) fn remark_in_audits(&mut self, notes: Vec<String>) {
+        self.audits.notes = notes;
     }
 
     pub(super) fn has_audits(&self) -> bool {
@@ -122,13 +124,14 @@ impl Engine {
                     Some(Ok(player)) => Stage::Replaying(Box::new(player)),
                     Some(Err(why)) => return self.answer(id, Err(why)),
                 };
-                let assumed = if link.is_some() { Rc::default() } else { self.audits.assumed.clone() };
+                let assumed = Assumed::default();
                 let place = if number.is_some() { 0 } else { self.audits.jobs.len() };
                 self.audits.jobs.insert(place, Job { id, number, options, stage, assumed, reported: None });
                 self.start_waiting_audits();
             }
             AuditRequest::Link { id } => {
-                let link = vitrine_audit::without_secrets(self.world()).and_then(|run| begin::link_to(&run));
+                let link =
+                    vitrine_files::redact::without_secrets(self.world()).and_then(|run| begin::link_to(&run));
                 self.answer(id, link.map(Answer::Text));
             }
             AuditRequest::Stop => self.stop_audit(),
@@ -147,10 +150,12 @@ impl Engine {
 
     /// Ends the page's audit with its report so far.
     fn stop_audit(&mut self) {
-        let Some(job) = self.audits.jobs.front().filter(|job| job.number.is_some()) else { return };
-        let (id, assumed) = (job.id, job.assumed.clone());
-        let result = match self.audits.jobs.pop_front().map(|job| job.stage) {
-            Some(Stage::Running(mut audit)) => {
+        if self.audits.jobs.front().is_none_or(|job| job.number.is_none()) {
+            return;
+        }
+        let Some(Job { id, assumed, stage, .. }) = self.audits.jobs.pop_front() else { return };
+        let result = match stage {
+            Stage::Running(mut audit) => {
                 audit.stop();
                 Ok(Answer::Audit(Box::new(assumed.qualify(audit.report()))))
             }
@@ -173,6 +178,7 @@ impl Engine {
                         continue;
                     }
                 }
+                job.assumed = Assumed { gaps: Gaps::of(self.world()), notes: self.audits.notes.clone() };
                 if let Some(number) = job.number {
                     self.audits.audited = Some((number, self.stamp()));
                 }

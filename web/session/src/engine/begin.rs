@@ -302,6 +302,7 @@ impl Engine {
         // The files refer to the current nodes, by their current addresses.
         let mut setup = Setup { nodes: world.setup_now().nodes, ..setup };
         setup.keep_nodes(|name| world.node_index(name).is_some_and(|node| !world.is_removed(node)));
+        vitrine_files::gaps::keep(world, &mut setup);
         let steps =
             zones.into_iter().map(|zone| TimedCommand { when: When::Next, what: zone.into() }).collect();
         Scenario { steps, ..Scenario::new(setup) }.to_text()

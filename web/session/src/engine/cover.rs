@@ -67,13 +67,17 @@ impl Engine {
     /// # Errors
     /// The text is invalid. The message has the position.
     pub fn open_covered(text: &str) -> Result<Engine, String> {
+        Engine::open_with_scout(text, Scout::new)
+    }
+
+    fn open_with_scout(text: &str, scout: fn(&Scenario) -> Result<Scout, String>) -> Result<Engine, String> {
         let mut opened = read(text)?;
         if opened.scenario.title.starts_with(vitrine_core::sim::testbed::FAILED_TEST) {
             // The test's author wants to see the moment of failure, with all panels.
             return Engine::of_opened(opened, true);
         }
         add_aftermath(&mut opened.scenario);
-        let scout = Scout::new(&opened.scenario)?;
+        let scout = scout(&opened.scenario)?;
         let cover = Cover {
             title: opened.scenario.title.clone(),
             linked: opened.linked,
@@ -93,9 +97,8 @@ impl Engine {
     /// # Errors
     /// The text is invalid.
     pub fn open_finding(text: &str) -> Result<Engine, String> {
-        let (mut engine, scenario) = (Engine::open_covered(text)?, read(text)?.scenario);
+        let mut engine = Engine::open_with_scout(text, Scout::of_finding)?;
         if let Some(covered) = &mut engine.covered {
-            covered.scout.skip_to_audited_failure(&scenario);
             covered.again = true;
         }
         Ok(engine)

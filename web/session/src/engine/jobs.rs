@@ -7,6 +7,7 @@ use super::{Engine, begin};
 use crate::code;
 use vitrine_audit::runbook::Check;
 use vitrine_core::sim::scenario::Player;
+use vitrine_files::gaps::Gaps;
 use vitrine_files::runbook::{self, Progress};
 use vitrine_protocol::lesson::mistakes;
 use vitrine_protocol::lesson::text::Lesson;
@@ -32,8 +33,8 @@ enum JobKind {
     },
     /// A lesson that is tested with simulated learners.
     Trial(Box<Trial>),
-    /// A runbook check, with the progress last sent to the page.
-    Runbook(Box<Check>, Progress),
+    /// A runbook check, with the progress last sent to the page, and the gaps of its setup.
+    Runbook(Box<Check>, Progress, Box<Gaps>),
 }
 
 impl Job {
@@ -44,14 +45,14 @@ impl Job {
 
     /// Stops the job if it is a runbook check.
     pub fn stop_runbook(&self) {
-        if let JobKind::Runbook(check, _) = &self.what {
+        if let JobKind::Runbook(check, ..) = &self.what {
             check.stop();
         }
     }
 
     /// Returns the progress of a runbook check, if it has changed since it was last sent.
     fn news(&mut self) -> Option<FromWorker> {
-        let JobKind::Runbook(check, told) = &mut self.what else { return None };
+        let JobKind::Runbook(check, told, _) = &mut self.what else { return None };
         let now = check.progress();
         let last = std::mem::replace(told, now);
         (last.seconds != now.seconds || last.audit != now.audit).then_some(FromWorker::Runbook(now))
@@ -64,10 +65,12 @@ impl Job {
                 while !player.go_on(EVENTS_PER_BATCH) && has_time() {}
                 player.is_over().then(|| begin::hash_of(player.outcome()).map(Answer::Hash))
             }
-            JobKind::Runbook(check, _) => loop {
+            JobKind::Runbook(check, _, gaps) => loop {
                 let report = check.poll();
                 if report.is_some() || !has_time() {
-                    return report.map(|report| Ok(Answer::Runbook(Box::new(report))));
+                    let mut report = report?;
+                    report.qualify(gaps);
+                    return Some(Ok(Answer::Runbook(Box::new(report))));
                 }
             },
             JobKind::Trial(trial) => {
@@ -142,7 +145,11 @@ impl Engine {
     pub(super) fn check_runbook(&mut self, id: u32, text: &str, inputs: runbook::Inputs) {
         match Check::new(self.world(), text, inputs) {
             Ok(check) => {
-                self.jobs.push_front(Job { id, what: JobKind::Runbook(Box::new(check), Progress::default()) })
+                let gaps = Box::new(Gaps::of(self.world()));
+                self.jobs.push_front(Job {
+                    id,
+                    what: JobKind::Runbook(Box::new(check), Progress::default(), gaps),
+                })
             }
             Err(why) => self.answer(id, Err(why)),
         }

@@ -6,7 +6,7 @@
 //! *held*: [`Engine::release`] sends them once the data that they acknowledge is committed to browser
 //! storage.
 
-pub(crate) mod assumed;
+mod assumed;
 mod audit;
 pub mod begin;
 mod cover;

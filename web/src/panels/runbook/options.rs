@@ -31,5 +31,6 @@ pub fn inputs_of(options: &JsValue) -> Result<Inputs, String> {
         optional: option(options, "optional", "an array of line numbers")?.unwrap_or_default(),
         runs: option(options, "runs", "a whole number")?.unwrap_or(Inputs::default().runs),
         audit: option(options, "audit", "true or false")?.unwrap_or(true),
+        hides_secrets: false,
     })
 }

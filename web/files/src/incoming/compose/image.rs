@@ -60,6 +60,14 @@ pub(super) fn is_before_7(image: &str) -> bool {
     matches!(version(image), (Some(..=6), _))
 }
 
+/// Returns true for an image such as `debian:12`.
+pub(super) fn is_distribution(image: &str) -> bool {
+    let name = image.rsplit('/').next().and_then(|name| name.split([':', '@']).next());
+    "alpine debian ubuntu centos fedora rockylinux almalinux amazonlinux"
+        .split(' ')
+        .any(|it| Some(it) == name)
+}
+
 /// Returns the major and minor version in the tag of a Redis image.
 fn version(image: &str) -> (Option<u32>, Option<u32>) {
     let tag = image.rsplit('/').next().and_then(|name| name.strip_prefix("redis:")).unwrap_or_default();

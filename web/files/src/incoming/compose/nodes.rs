@@ -4,6 +4,7 @@ use super::super::conf::Conf;
 use super::super::hidden_flaws::Container;
 use super::super::keys::KeySet;
 use super::super::note::Note;
+use super::super::protected_mode::Preset;
 use super::super::recognise::{Incoming, Kind};
 use super::super::sentinels::Source;
 use super::super::servers::{Missing, Servers, pick};
@@ -129,6 +130,11 @@ fn add(node: &Node<'_>, keys: Option<KeySet>, path: &str, servers: &mut Servers)
         has_own_settings: !matches!(node.service.image, Image::Plain | Image::Other),
         is_before_7: node.service.is_before_7,
     });
+    server.protected_mode = match node.service.image {
+        Image::Other if node.service.is_distribution => Preset::On,
+        Image::Other => Preset::Unknown,
+        _ => Preset::Off,
+    };
     server.published = node.service.published(server.port);
     server.name.clone()
 }

@@ -20,6 +20,8 @@ pub(super) struct Service {
     pub is_before_6_2: bool,
     /// Its image is older than Redis 7.0.
     pub is_before_7: bool,
+    /// Its image is a Linux distribution, so its Redis is a package or built from source.
+    pub is_distribution: bool,
     /// Its script fails or is not understood, and its server starts anyway.
     pub is_start_assumed: bool,
     /// The working directory of its command.

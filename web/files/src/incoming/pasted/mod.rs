@@ -31,7 +31,7 @@ use super::note::Problem;
 use super::recognise::{Found, Incoming, Kind, read_text};
 use super::servers::{self, Servers};
 use super::text::{self, TEXT_LEN_MAX};
-use super::{Brought, conf, words};
+use super::{Brought, conf, hidden_flaws, words};
 use facts::Facts;
 
 /// How many bytes tell whether a file is text.
@@ -57,7 +57,10 @@ pub(super) fn find(all: &mut [Found]) {
             _ => false,
         };
         let is_paste = matches!(stem, "pasted" | "stdin");
-        if is_paste && may_be_output && found.file.len() > TEXT_LEN_MAX {
+        if (is_paste || !is_folder && matches!(extension, "txt" | "out"))
+            && may_be_output
+            && found.file.len() > TEXT_LEN_MAX
+        {
             found.kind = Kind::Unusable(Problem::TextTooLong { len: found.file.len() });
         }
         let Some(facts) = may_be_output.then(|| facts_of(&found.file)).flatten() else { continue };
@@ -132,6 +135,7 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Option<Servers>, Problem> 
     };
     for (path, conf) in &confs {
         servers.take_notes(path, conf);
+        hidden_flaws::record_file(&mut servers, path, conf);
     }
     servers.note_unread_data(incoming);
     Ok(Some(servers))

@@ -299,9 +299,7 @@ impl Map {
         };
         let (of_host, of_port) = (start_of(ANNOUNCE_HOST), start_of(ANNOUNCE_PORT));
         if of_host.or(of_port).is_none() {
-            let shuts_out =
-                lines::after(line, &["protected-mode", "yes"]).is_some() && self.is_protected(server);
-            return if shuts_out { written } else { line }.to_owned();
+            return line.to_owned();
         }
         if self.wrong_announcement(at).is_some() {
             return written.to_owned();
@@ -313,14 +311,5 @@ impl Map {
             }
             _ => format!("{LEFT_OUT}{written}"),
         }
-    }
-
-    /// Whether a node refuses the others because of `protected-mode yes`.
-    pub fn is_protected(&self, server: &Server) -> bool {
-        let config = conf::config_of(&server.conf);
-        let is_open = config.requirepass.is_none() && config.users.is_empty() && config.aclfile.is_empty();
-        let says =
-            lines::value(&server.conf, &["protected-mode"]).is_some_and(|it| it.eq_ignore_ascii_case("yes"));
-        says && is_open && !self.is_one_machine()
     }
 }

@@ -109,7 +109,7 @@ pub(in super::super) fn value(conf: &str, start: &[&str]) -> Option<String> {
 }
 
 /// How the lines begin with which a node tells others its host.
-pub(super) const ANNOUNCE_HOST: [&[&str]; 3] =
+pub(in super::super) const ANNOUNCE_HOST: [&[&str]; 3] =
     [&["replica-announce-ip"], &["slave-announce-ip"], &["sentinel", "announce-ip"]];
 /// The same for its port.
 pub(super) const ANNOUNCE_PORT: [&[&str]; 3] =

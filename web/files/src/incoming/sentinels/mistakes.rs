@@ -1,11 +1,11 @@
 //! What is certain to keep the real servers from failing over, or from being whole afterwards.
 
 use super::super::conf;
-use super::super::redact::redacted_line;
 use super::super::servers::{Role, Server, Servers};
 use super::super::words;
 use super::addresses::Map;
 use super::lines::{self, Means, Reference, is_loopback};
+use crate::redact::redacted_line;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::{Life, World};
@@ -84,12 +84,6 @@ fn of_node(servers: &Servers, map: &Map, at: usize, found: &mut Mistakes) {
     }
     if let Some((host, port)) = map.wrong_announcement(at) {
         found.add(node, format!("the announced address, {host}:{port}, does not let the others reach each node. Give each node its own address."));
-    }
-    if map.is_protected(node) {
-        found.add(
-            node,
-            "`protected-mode yes` without a password refuses connections from all other machines. Set a password.".into(),
-        );
     }
     let is_local = |host: &String| is_loopback(host.trim_start_matches('-'));
     let binds = lines::value(&node.conf, &["bind"]).is_some() && config.bind.iter().all(is_local);

@@ -1,7 +1,6 @@
 //! Nodes that the files name or need, and whose own files were not brought.
 
 use super::super::conf::{self, Conf};
-use super::super::note::Note;
 use super::super::servers::{Server, Servers, directive};
 use super::super::words;
 use super::Source;
@@ -42,7 +41,8 @@ pub(super) fn add(servers: &mut Servers, map: &Map, source: Source) {
                 "For {}, no {what}. Drop the files of all machines to use yours.",
                 words::list(&names)
             );
-            servers.notes.push(Note::Say(text));
+            servers.has_guessed_settings |= !are_sentinels;
+            servers.assume(text);
         }
     }
 }

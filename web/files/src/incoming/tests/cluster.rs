@@ -11,7 +11,8 @@ fn backup(world: &World) -> Vec<(String, Vec<u8>)> {
                 path if path.starts_with("cluster-node") => "nodes.conf".to_owned(),
                 path => path.to_owned(),
             };
-            files.push((format!("backup/host{at}/{path}"), bytes));
+            let open: &[u8] = if path == "redis.conf" { b"\nprotected-mode no\n" } else { b"" };
+            files.push((format!("backup/host{at}/{path}"), [&bytes, open].concat()));
         }
     }
     files

@@ -7,7 +7,7 @@ use super::*;
 fn check(files: &[(impl AsRef<str>, impl AsRef<str>)], expected: &str) {
     let texts: Vec<(&str, &str)> = files.iter().map(|(path, text)| (path.as_ref(), text.as_ref())).collect();
     let files: Vec<(&str, &[u8])> = texts.iter().map(|(path, text)| (*path, text.as_bytes())).collect();
-    let gaps = servers(&brought(&files)).gaps();
+    let gaps = servers(&brought(&files)).gaps().open;
     let fits =
         gaps.len() == usize::from(!expected.is_empty()) && gaps.iter().all(|it| it.starts_with(expected));
     assert!(fits, "expected `{expected}`, found {gaps:?} for {texts:?}");
@@ -24,15 +24,12 @@ fn cluster(image: &str, options: &str, rest: &str) -> [(&'static str, String); 1
 
 #[test]
 fn containers_that_cannot_reach_each_other_have_a_gap() {
-    let (protected, host) = ("n1, n2 and n3: `protected-mode yes`", "network_mode: host");
+    let host = "network_mode: host";
     for (image, options, rest, gap) in [
         ("redis", "", "", ""),
-        ("redis", "--protected-mode yes", "", protected),
         ("redis", "--protected-mode yes", host, ""),
         ("redis", "--protected-mode yes --requirepass pw", "", ""),
-        ("redis:7", "--protected-mode yes --bind 0.0.0.0", "", protected),
         ("redis:6.2.6", "--protected-mode yes --bind 0.0.0.0", "", ""),
-        ("redis:6.2.6", "--protected-mode yes", "", protected),
         ("redis", "--bind 127.0.0.1", "", "n1, n2 and n3: `bind`"),
         ("redis", "--bind 127.0.0.1", host, ""),
         ("redis", "--cluster-announce-ip 127.0.0.1", "", "n1, n2 and n3: `cluster-announce-ip`"),
@@ -41,6 +38,8 @@ fn containers_that_cannot_reach_each_other_have_a_gap() {
     ] {
         check(&cluster(image, options, rest), gap);
     }
+    let alone = "services:\n  db:\n    image: redis\n    command: redis-server --protected-mode yes\n    ports: [6379:6379]\n";
+    check(&[("compose.yml", alone)], "db: `protected-mode yes`");
 }
 
 #[test]
@@ -72,7 +71,6 @@ fn a_replica_that_sentinels_cannot_reach_has_a_gap() {
     for (host, lines, gap) in [
         ("10.1.0.1", "bind 127.0.0.1 -::1", "db2: `bind`"),
         ("10.1.0.1", "bind 127.0.0.1 10.1.0.2", ""),
-        ("10.1.0.1", open, "db2: `protected-mode yes`"),
         ("10.1.0.1", "protected-mode yes\nuser default on >pw ~* &* +@all", ""),
         ("10.1.0.1", "bind 10.1.0.2\nreplica-announce-ip 203.0.113.2", ""),
         ("127.0.0.1", "bind 127.0.0.1", ""),
@@ -102,4 +100,27 @@ fn a_master_that_its_replica_cannot_reach_has_a_gap() {
         ];
         check(&files, gap);
     }
+}
+
+#[test]
+fn servers_without_their_own_files_have_a_gap() {
+    check(
+        &[("sentinel.conf", "sentinel monitor shop 10.1.0.1 6379 1\n")],
+        "For master, replica1 and replica2, no redis.conf",
+    );
+    let view = format!(
+        "{} 10.1.0.1:6379@16379 myself,master - 0 0 1 connected 0-16383\nvars currentEpoch 1 lastVoteEpoch 0\n",
+        "a".repeat(40)
+    );
+    check(&[("db1/nodes.conf", view)], "For ");
+}
+
+#[test]
+fn an_address_that_needs_nat_has_a_note() {
+    let has_note = |bind: &str| {
+        let conf = format!("bind {bind}\nreplica-announce-ip 10.9.9.8\n");
+        let notes = servers(&brought(&[("redis.conf", conf.as_bytes())])).notes;
+        notes.iter().any(|note| note.to_string().contains("NAT"))
+    };
+    assert_eq!(["10.1.0.2", "10.9.9.8", "0.0.0.0"].map(has_note), [true, false, false]);
 }

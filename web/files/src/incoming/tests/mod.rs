@@ -6,6 +6,7 @@ mod data;
 mod hidden_flaws;
 mod hosts;
 mod live;
+mod protected_mode;
 mod sentinels;
 mod wrong;
 

@@ -179,8 +179,9 @@ fn rewritten_files_go_on_with_their_ids_and_epochs() {
 #[test]
 fn nodes_of_one_machine_differ_by_their_ports() {
     for (host, ip) in [("127.0.0.1", "127.0.0.1"), ("localhost", "127.0.0.1"), ("172.16.4.1", "172.16.4.1")] {
-        let mut files = vec![("7000/redis.conf".to_owned(), "port 7000\n".to_owned())];
-        files.push(("7001/redis.conf".into(), format!("port 7001\nreplicaof {host} 7000\n")));
+        let open = if ip == "127.0.0.1" { "" } else { "protected-mode no\n" };
+        let mut files = vec![("7000/redis.conf".to_owned(), format!("port 7000\n{open}"))];
+        files.push(("7001/redis.conf".into(), format!("port 7001\nreplicaof {host} 7000\n{open}")));
         let monitor = MONITOR.replace("172.16.4.1 6379", &format!("{host} 7000"));
         files.extend((0..3).map(|n| {
             (format!("s{n}.conf"), format!("port 500{n}\nsentinel resolve-hostnames yes\n{monitor}"))

@@ -1,6 +1,7 @@
 //! Gives each password another one: `password-1`, `password-2` … So logins that worked still work, and those that failed still fail.
 
 use super::command_names::CommandNames;
+use crate::gaps::is_marked;
 use crate::secrets::{Secret, hash_of, secrets};
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::config::text::{quote, split_args};
@@ -98,13 +99,16 @@ impl Passwords {
         text.lines().map(line).collect()
     }
 
-    /// A configuration. Its comments go, because old passwords stand in them.
+    /// A configuration. Its comments go, because old passwords stand in them. Its gaps have none, and stay.
     pub fn in_conf(&mut self, text: &str) -> String {
         let is_kept = |(at, line): &(usize, &str)| {
             (*at == 0 && line.starts_with("#!"))
+                || is_marked(line)
                 || !(line.trim().is_empty() || line.trim_start().starts_with('#'))
         };
-        text.lines().enumerate().filter(is_kept).map(|(_, line)| self.in_line(line) + "\n").collect()
+        let kept = text.lines().enumerate().filter(is_kept);
+        kept.map(|(_, line)| if is_marked(line) { line.to_owned() } else { self.in_line(line) } + "\n")
+            .collect()
     }
 
     /// Commands in RESP or inline. Those without a password stay as they are, and so do bytes that are no whole command.

@@ -171,11 +171,7 @@ impl Rehearsal {
         let until_us = self.now_us() + extra_us;
         loop {
             self.observe();
-            let is_forming = self.judge.initial.is_empty()
-                && self
-                    .world
-                    .formation()
-                    .is_some_and(|status| status.done_at_us.is_none() && status.error.is_none());
+            let is_forming = self.judge.initial.is_empty() && crate::readiness::is_forming(&self.world);
             // Sentinels demote a replaced master only some seconds after it answers again.
             let is_replaced = |(node, state): (u32, &NodeState)| {
                 state.is_running()

@@ -68,7 +68,9 @@ fn gaps_in_imported_files_prevent_a_pass_and_guessed_settings_a_failure() {
     let audit = |path: &str, text: &str| {
         let mut engine = open(&mut bring(&[(path, text.as_bytes())]).0).unwrap();
         started(&mut engine);
-        start(&mut engine, 1, None, None);
+        // A link has the gaps too.
+        let link = path.ends_with(".yml").then(|| engine.share(true, true).unwrap());
+        start(&mut engine, 1, None, link);
         listen(&mut engine, |heard| heard.answers.contains_key(&1)).answers[&1].clone().unwrap()
     };
     let pasted = audit("pasted.txt", include_str!("../../../../../tests/corpus/pasted/nodes.raw.txt"));

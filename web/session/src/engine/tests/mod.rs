@@ -9,6 +9,7 @@ mod crowd;
 mod drafts;
 mod examples;
 mod files;
+mod gaps;
 mod lesson;
 mod load;
 mod logins;

@@ -85,3 +85,18 @@ fn a_node_without_an_address_joins_the_only_host() {
     let servers = open(&format!("[me@centos src]$ redis-cli -p 27101 cluster nodes\n{nodes}")).unwrap();
     assert_eq!(places(&servers)[0], "A1 10.1.0.21:27101 a cluster master");
 }
+
+#[test]
+fn a_file_that_shuts_out_the_other_hosts_is_a_gap() {
+    let nodes = format!(
+        "{} 10.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-99\n{} 10.0.0.2:6379@16379 master - 0 0 2 connected 100-16383\n",
+        "a".repeat(40),
+        "b".repeat(40)
+    );
+    for (line, gap) in
+        [("protected-mode yes", "redis.conf: `protected-mode"), ("bind 127.0.0.1", "redis.conf: `bind`")]
+    {
+        let file = format!("{FILE}{line}\n");
+        has(&gaps(&open_files(&[("out.txt", &nodes), ("redis.conf", &file)]).unwrap()), &[gap]);
+    }
+}

@@ -1,13 +1,14 @@
 //! Hides what may be a secret in text that Redis rejects or echoes. `StandIn` finds passwords only where they
 //! belong, and an audit often shows exactly the lines in which they do not.
 
+use crate::incoming::{is_directive, words};
+use crate::outgoing::StandIn;
 use vitrine_core::config::Config;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::scenario::{Command, Head};
 use vitrine_core::sim::sentinels::CONF_MARK;
-use vitrine_core::sim::{Action, Scenario};
+use vitrine_core::sim::{Action, Scenario, World};
 use vitrine_core::{command_table, config};
-use vitrine_files::incoming::redacted_line;
 
 /// The options of a `sentinel` line.
 const SENTINEL_OPTIONS: &str = "monitor down-after-milliseconds failover-timeout parallel-syncs notification-script \
@@ -20,6 +21,12 @@ const ACL_WORDS: &str = "on off nopass resetpass reset allkeys resetkeys allchan
 
 fn is_among(words: &str, word: &str) -> bool {
     words.split(' ').any(|known| known.eq_ignore_ascii_case(word))
+}
+
+/// Returns the word that an invalid line has in place of a directive. A line of one word may itself be a password.
+fn first_word(line: &str) -> Option<&str> {
+    let end = line.find(|c: char| !c.is_ascii_alphabetic() && !"-_.".contains(c))?;
+    (end > 0 && line[end..].starts_with([' ', '\t', '=', ':'])).then(|| &line[..end])
 }
 
 /// Removes the arguments of every line that Redis rejects. Such a line stays invalid.
@@ -58,6 +65,16 @@ fn hide_in_rules(line: &str) -> String {
         .join(" ")
 }
 
+/// Returns a world's run so far with generated data and other passwords.
+///
+/// # Errors
+/// A file cannot be read, or the run is too large for a scenario.
+pub fn without_secrets(world: &World) -> Result<Scenario, String> {
+    let mut scenario = StandIn::new(world).scenario()?;
+    hide_invalid_lines(&mut scenario);
+    Ok(scenario)
+}
+
 /// Hides the invalid lines in all configuration and ACL files of a scenario.
 pub fn hide_invalid_lines(scenario: &mut Scenario) {
     scenario.setup.nodes.iter_mut().for_each(|node| hide_in_conf(&mut node.conf));
@@ -93,4 +110,50 @@ pub fn redacted(text: &str) -> String {
     let secret = quotes.find(|at| !text[at + 2..].split('\'').next().is_some_and(is_public));
     let (Some(open), Some(close)) = (secret, text.rfind('\'')) else { return text.to_owned() };
     format!("{} '…'{}", &text[..open], if close > open + 1 { &text[close + 1..] } else { "" })
+}
+
+/// Returns a line for a message, with `…` in place of whatever may be a secret.
+pub fn redacted_line(line: &str) -> String {
+    let line = line.split(" #").next().unwrap_or_default().trim();
+    let lower = line.to_ascii_lowercase();
+    let all: Vec<&str> = line.split_whitespace().collect();
+    let name = lower.split_whitespace().next().unwrap_or_default();
+    let is_sensitive = ["pass", "auth", "rename"].iter().any(|part| lower.contains(part));
+    let ends_in_number = all.last().is_some_and(|last| last.parse::<u64>().is_ok());
+    let shown = match name {
+        "sentinel" if ends_in_number && !is_sensitive => all.len(),
+        "sentinel" | "user" | "rename-command" => 2,
+        _ if is_directive(name) && is_sensitive => 1,
+        "loadmodule" => 2,
+        _ if is_directive(name) => all.len(),
+        _ => {
+            let directive = first_word(line).unwrap_or_default();
+            return format!("{} …", words::key(directive.as_bytes())).trim_start().to_owned();
+        }
+    };
+    let text = words::key(all[..shown.min(all.len())].join(" ").as_bytes());
+    if shown < all.len() { format!("{text} …") } else { text }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::redacted_line;
+
+    #[test]
+    fn only_harmless_words_are_shown() {
+        for (line, shown) in [
+            ("appendfsync allways # Zq9", "appendfsync allways"),
+            ("requirepas\tZq9", "requirepas …"),
+            ("requirepass=Zq9", "requirepass …"),
+            ("requirepass Zq9 Zq9", "requirepass …"),
+            ("port 6379 masterauth Zq9", "port …"),
+            ("Zqsecret", "…"),
+            ("user bob on Zq9", "user bob …"),
+            ("rename-command NOSUCH Zq9", "rename-command NOSUCH …"),
+            ("sentinel auth-pas shop 1234", "sentinel auth-pas …"),
+            ("sentinel monitor shop db1 6379 2", "sentinel monitor shop db1 6379 2"),
+        ] {
+            assert_eq!(redacted_line(line), shown);
+        }
+    }
 }
