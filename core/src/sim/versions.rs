@@ -3,6 +3,7 @@
 //! A configuration names its version in a comment, the [mark](Version::mark). But a version is a property of the installed program, so
 //! a host remembers it, and puts the mark back whenever its file loses it. Only a configuration that is written with another mark changes it.
 
+use crate::node::Node;
 use crate::sim::disk::Disk;
 use crate::sim::fault::Action;
 use crate::sim::ledger::End;
@@ -11,7 +12,7 @@ use crate::sim::process::Process;
 use crate::sim::program::Running;
 use crate::sim::setup::{CONF_PATH, NodeSetup, Setup};
 use crate::sim::world::World;
-use crate::version::Version;
+use crate::version::{Behavior, Version};
 
 /// Returns a configuration without its marks.
 pub(crate) fn without_marks(conf: &str) -> String {
@@ -202,6 +203,15 @@ impl World {
     /// Names [`World::versions_so_far`] for a verdict about the run: `Valkey 9.1`, or `Redis 7.0 and Valkey 9.1`.
     pub fn version_phrase(&self) -> String {
         phrase(&self.versions_so_far())
+    }
+
+    /// Once a newer version has run, the Redis 7.0 nodes stop accepting its payloads and commands (docs/FORMATS.md).
+    pub(crate) fn announce_newer_peers(&mut self) {
+        let mut started = self.procs.iter().flat_map(|process| &process.started_as);
+        if started.any(|version| version.has(Behavior::ReadsRdb11)) {
+            let older = self.procs.iter_mut().filter(|process| !process.version().has(Behavior::ReadsRdb11));
+            older.filter_map(Process::node_mut).for_each(Node::expect_newer_peers);
+        }
     }
 
     /// Installs another version on a host. A process that is running continues as the old one.

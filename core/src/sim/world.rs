@@ -498,6 +498,8 @@ impl World {
                     Life::Refused { reason }
                 }
             };
+        self.announce_newer_peers();
+        let process = &mut self.procs[index as usize];
         let mut listening = Vec::new();
         if let (Life::Running, Some(Ports { client: port, bus })) = (&life, ports) {
             (process.port, process.bus_port) = (port, bus);

@@ -19,7 +19,7 @@ const PING_TIMEOUT_US: u64 = 1_000_000;
 const REDIRECTS_MAX: u32 = 16;
 
 /// Commands that may block by design.
-const BLOCKING_COMMANDS: [&str; 11] = [
+const BLOCKING_COMMANDS: [&str; 12] = [
     "BLPOP",
     "BRPOP",
     "BLMOVE",
@@ -29,6 +29,7 @@ const BLOCKING_COMMANDS: [&str; 11] = [
     "BZMPOP",
     "BRPOPLPUSH",
     "WAIT",
+    "WAITAOF",
     "XREAD",
     "XREADGROUP",
 ];

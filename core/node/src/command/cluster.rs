@@ -96,7 +96,10 @@ fn text(exec: &mut Exec<'_>, text: impl FnOnce(&Cluster) -> String) -> Done {
 }
 
 fn client_mode(exec: &mut Exec<'_>, set: impl FnOnce(&mut crate::node::client::Client)) -> Done {
-    cluster(exec)?;
+    // Outside a cluster, Valkey has READONLY and READWRITE too.
+    if exec.command.name() == "asking" || !exec.node.has(crate::version::Behavior::RedirectsToMaster) {
+        cluster(exec)?;
+    }
     if let Some(client) = exec.client_mut() {
         set(client);
     }

@@ -192,6 +192,7 @@ fn reset(exec: &mut Exec<'_>) -> Done {
         client.name = Box::default();
         client.readonly = false;
         client.asking = false;
+        client.extras.is_import_source = false;
         client.no_evict = false;
         client.extras.no_touch = false;
         client.reply_mode = ReplyMode::On;

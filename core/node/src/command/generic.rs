@@ -64,7 +64,7 @@ pub(super) fn expire_time_error(exec: &Exec<'_>) -> Error {
 /// Whether a key that is told to expire at this instant is to be deleted at once: not on a replica and not while loading,
 /// where that is the master's or the file's affair (`checkAlreadyExpired`).
 pub(super) fn already_expired(exec: &Exec<'_>, at_ms: i64) -> bool {
-    at_ms <= exec.now_ms() && !exec.node.loading() && !exec.node.is_replica()
+    at_ms <= exec.now_ms() && exec.node.deletes_expired()
 }
 
 /// The command that a deletion is propagated as.
@@ -249,7 +249,7 @@ fn randomkey(exec: &mut Exec<'_>) -> Done {
         let Some((key, _)) = db.random_key(&mut node.rng) else { break };
         let key: Str = key.clone();
         // A replica cannot delete: when all its keys have expired, one of these is the answer.
-        let settle = attempt == RANDOM_TRIES_MAX && node.is_replica();
+        let settle = attempt == RANDOM_TRIES_MAX && (node.is_replica() || node.is_importing());
         if settle || !node.expire_if_needed(exec.db, &key, exec.client) {
             exec.reply.bulk(&key);
             return Ok(());
@@ -263,12 +263,12 @@ fn randomkey(exec: &mut Exec<'_>) -> Done {
 fn keys(exec: &mut Exec<'_>) -> Done {
     let pattern = exec.args[1];
     let now_ms = exec.now_ms();
-    let loading = exec.node.loading();
+    let sees_expired = exec.node.loading() || exec.node.is_import_source(exec.client);
     let begin = exec.reply.begin();
     let mut count = 0;
     exec.node.work(Work::ScannedKeys, exec.node.dbs[exec.db].len());
     for (key, _, expire) in exec.node.dbs[exec.db].iter() {
-        let expired = !loading && expire.is_some_and(|at| now_ms > at);
+        let expired = !sees_expired && expire.is_some_and(|at| now_ms > at);
         if !expired && (pattern == b"*" || glob::matches(pattern, key, false)) {
             exec.reply.bulk(key);
             count += 1;

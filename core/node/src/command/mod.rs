@@ -32,6 +32,7 @@ mod pops;
 mod pubsub;
 mod random;
 mod replication;
+mod replication_clients;
 mod scan_args;
 mod scripting;
 mod sentinel;
@@ -84,6 +85,7 @@ const GROUPS: &[Handlers] = &[
     migrate::HANDLERS,
     pubsub::HANDLERS,
     replication::HANDLERS,
+    replication_clients::HANDLERS,
     scripting::HANDLERS,
     server::HANDLERS,
     set::HANDLERS,

@@ -3,9 +3,11 @@
 
 use super::Handlers;
 use crate::exec::{Done, Error, Exec, notify};
+use crate::host::LogLevel;
 use crate::node::client::Blocked;
-use crate::persist::rdb::payload::{PayloadError, dump_payload, parse_payload_up_to};
+use crate::persist::rdb::payload::{PayloadError, dump_payload_as, parse_payload_up_to};
 use crate::store::num::I64Text;
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("save", save),
@@ -32,6 +34,9 @@ fn bgsave(exec: &mut Exec<'_>) -> Done {
     let schedule = match exec.args.len() {
         1 => false,
         2 if exec.arg_is(1, "schedule") => true,
+        2 if exec.arg_is(1, "cancel") && exec.node.has(Behavior::CancelsBgsave) => {
+            return cancel_bgsave(exec);
+        }
         _ => return Err(Error::SYNTAX),
     };
     if exec.node.rdb_child_since_s().is_some() {
@@ -48,6 +53,23 @@ fn bgsave(exec: &mut Exec<'_>) -> Done {
     } else {
         exec.node.start_save(true);
         exec.reply.status("Background saving started");
+    }
+    Ok(())
+}
+
+/// BGSAVE CANCEL. A full sync counts as a save.
+fn cancel_bgsave(exec: &mut Exec<'_>) -> Done {
+    let node = &mut *exec.node;
+    if node.rdb_child_since_s().is_some() {
+        node.log(LogLevel::Notice, "Background saving will be aborted due to user request");
+        node.saves.abort(node.now, &mut node.out);
+        node.abort_sync_job();
+        exec.reply.status("Background saving cancelled");
+    } else if std::mem::take(&mut node.saves.scheduled) {
+        node.log(LogLevel::Notice, "Scheduled background saving will be cancelled due to user request");
+        exec.reply.status("Scheduled background saving cancelled");
+    } else {
+        return Err(Error::fixed("Background saving is currently not in progress or scheduled"));
     }
     Ok(())
 }
@@ -75,8 +97,8 @@ fn bgrewriteaof(exec: &mut Exec<'_>) -> Done {
 
 /// DUMP key: the value as RESTORE takes it, on this server or another.
 fn dump(exec: &mut Exec<'_>) -> Done {
-    let compress = exec.config().rdbcompression;
-    match exec.read(exec.args[1]).map(|object| dump_payload(object, compress)) {
+    let (compress, format) = (exec.config().rdbcompression, exec.node.rdb_format());
+    match exec.read(exec.args[1]).map(|object| dump_payload_as(object, compress, format)) {
         Some(payload) => exec.reply.bulk(&payload),
         None => exec.reply.null(),
     }
@@ -122,7 +144,11 @@ fn restore(exec: &mut Exec<'_>) -> Done {
     }
     let skip_checksum = exec.node.debug.skip_checksum;
     let version_max = exec.config().rdb_version_max as u16;
-    let object = parse_payload_up_to(exec.args[3], &exec.node.limits, skip_checksum, version_max);
+    let object = match (exec.args[3], exec.node.readable_payloads()) {
+        (payload, readable) if !readable.accepts_payload(payload) => Err(PayloadError::Footer),
+        (payload, readable) if readable.has_foreign_value(payload) => Err(PayloadError::Format),
+        (payload, _) => parse_payload_up_to(payload, &exec.node.limits, skip_checksum, version_max),
+    };
     let object = object.map_err(|error| match error {
         PayloadError::Footer => Error::fixed("DUMP payload version or checksum are wrong"),
         PayloadError::Format => Error::fixed("Bad data format"),
@@ -134,7 +160,7 @@ fn restore(exec: &mut Exec<'_>) -> Done {
         ttl => Some(ttl.saturating_add(exec.now_ms())),
     };
     let gone = expire_at.is_some_and(|at| at <= exec.now_ms());
-    if gone && !exec.node.loading() && !exec.node.is_replica() {
+    if gone && exec.node.deletes_expired() {
         if deleted {
             exec.propagate_as(&[b"DEL", key]);
             exec.modified(key);

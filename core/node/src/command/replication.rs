@@ -1,4 +1,4 @@
-//! FAILOVER, REPLICAOF, PSYNC, SYNC, REPLCONF, ROLE, WAIT (replication.c 7.0.15). The machinery is in [`crate::replication`].
+//! FAILOVER, REPLICAOF, PSYNC, SYNC, REPLCONF, ROLE, WAIT, WAITAOF (replication.c 7.0.15). The machinery is in [`crate::replication`].
 
 use super::Handlers;
 use crate::config::text::split_args;
@@ -6,6 +6,7 @@ use crate::exec::{Done, Error, Exec};
 use crate::host::LogLevel;
 use crate::node::client::{Blocked, SnapshotFilter};
 use crate::replication::failover::FailoverOrder;
+use crate::replication::fsync::{AOF_IS_OFF, write_counts};
 use crate::replication::primary::LinkState;
 use crate::store::num;
 use crate::version::Behavior;
@@ -22,6 +23,7 @@ pub(crate) const HANDLERS: Handlers = &[
     ("replconf", replconf),
     ("role", role),
     ("wait", wait),
+    ("waitaof", waitaof),
 ];
 
 fn replicaof(exec: &mut Exec<'_>) -> Done {
@@ -150,6 +152,12 @@ fn replconf(exec: &mut Exec<'_>) -> Done {
             if let Some(offset) = num::parse_i64(value) {
                 exec.node.replica_ack(exec.client, offset);
             }
+            if let [_, _, name, offset, ..] = exec.args[index..]
+                && name.eq_ignore_ascii_case(b"fack")
+                && let Some(offset) = num::parse_i64(offset)
+            {
+                exec.node.replica_fsynced(exec.client, offset);
+            }
             return Ok(());
         } else if exec.arg_is(index, "getack") {
             exec.node.send_ack();
@@ -227,15 +235,7 @@ fn wait(exec: &mut Exec<'_>) -> Done {
         ));
     }
     let wanted = exec.integer(1)?;
-    let timeout_ms =
-        num::parse_i64(exec.args[2]).ok_or(Error::fixed("timeout is not an integer or out of range"))?;
-    if timeout_ms < 0 {
-        return Err(Error::fixed("timeout is negative"));
-    }
-    let deadline_ms = match timeout_ms {
-        0 => None,
-        ms => Some(exec.now_ms().checked_add(ms).ok_or(Error::fixed("timeout is out of range"))?),
-    };
+    let deadline_ms = deadline_ms(exec, 2)?;
     let offset = exec.client().map_or(0, |client| client.write_offset);
     let count = exec.node.replicas_at(offset);
     if count >= wanted || !exec.may_block() {
@@ -245,4 +245,43 @@ fn wait(exec: &mut Exec<'_>) -> Done {
     exec.node.block(exec.client, Blocked::Replicas { offset, wanted, deadline_ms });
     exec.node.repl.get_ack = true;
     Ok(())
+}
+
+/// `WAITAOF numlocal numreplicas timeout`
+fn waitaof(exec: &mut Exec<'_>) -> Done {
+    let wants_local = match exec.integer(1)? {
+        local @ (0 | 1) => local == 1,
+        _ => return Err(Error::fixed("value is out of range, value must between 0 and 1")),
+    };
+    let wanted = num::parse_i64(exec.args[2]).filter(|wanted| *wanted >= 0);
+    let wanted = wanted.ok_or(Error::fixed("value is out of range, must be positive"))?;
+    let deadline_ms = deadline_ms(exec, 3)?;
+    if exec.node.is_replica() {
+        return Err(Error::fixed(
+            "WAITAOF cannot be used with replica instances. Please also note that writes to replicas are just local and are \
+             not propagated.",
+        ));
+    }
+    if wants_local && !exec.config().appendonly {
+        return Err(Error::fixed(AOF_IS_OFF));
+    }
+    exec.node.track_fsyncs();
+    let offset = exec.client().map_or(0, |client| client.write_offset);
+    let counts = exec.node.fsyncs_at(offset);
+    if (counts.0 >= wants_local && counts.1 >= wanted) || !exec.may_block() {
+        write_counts(exec.reply, counts);
+        return Ok(());
+    }
+    exec.node.block_for_fsyncs(exec.client, Blocked::Replicas { offset, wanted, deadline_ms }, wants_local);
+    exec.node.repl.get_ack = true;
+    Ok(())
+}
+
+/// When a timeout in milliseconds ends; `None` for 0.
+fn deadline_ms(exec: &Exec<'_>, index: usize) -> Result<Option<i64>, Error> {
+    match num::parse_i64(exec.args[index]).ok_or(Error::fixed("timeout is not an integer or out of range"))? {
+        ..0 => Err(Error::fixed("timeout is negative")),
+        0 => Ok(None),
+        ms => exec.now_ms().checked_add(ms).map(Some).ok_or(Error::fixed("timeout is out of range")),
+    }
 }

@@ -190,7 +190,11 @@ fn function_flush(exec: &mut Exec<'_>) -> Done {
 }
 
 fn function_dump(exec: &mut Exec<'_>) -> Done {
-    let payload = functions::write(&exec.node.scripts.library_codes(), exec.config().rdbcompression);
+    let payload = functions::write(
+        &exec.node.scripts.library_codes(),
+        exec.config().rdbcompression,
+        exec.node.rdb_format(),
+    );
     exec.reply.bulk(&payload);
     Ok(())
 }

@@ -79,7 +79,6 @@ kept! {
     VALKEY_9 "dual-channel-replication-enabled" = NO, BOOL;
     VALKEY_9 "enable-debug-assert" = NO, BOOL, HIDDEN | IMMUTABLE;
     VALKEY_9 "hash-seed" = EMPTY, TEXT, IMMUTABLE;
-    VALKEY_9 "import-mode" = NO, BOOL, ONLY_DEFAULT;
     VALKEY_9 "io-threads-always-active" = NO, BOOL, HIDDEN;
     VALKEY_9 "log-format" = FIRST, one_of(&[("legacy", 0), ("logfmt", 1), ("json", 2)]);
     VALKEY_9 "log-timestamp-format" = FIRST, one_of(&[("legacy", 0), ("iso8601", 1), ("milliseconds", 2)]);
@@ -89,7 +88,6 @@ kept! {
     VALKEY_9 "min-string-size-avoid-copy-reply-threaded" = Int(65536), int(0, INT_MAX), HIDDEN;
     VALKEY_9 "mptcp" = NO, BOOL, IMMUTABLE;
     VALKEY_9 "prefetch-batch-max-size" = Int(16), int(0, 128);
-    VALKEY_9 "rdb-version-check" = FIRST, one_of(&[("strict", 0), ("relaxed", 1)]), ONLY_DEFAULT;
     VALKEY_9 "rdma-bind" = EMPTY, TEXT, MULTI_ARG;
     VALKEY_9 "rdma-completion-vector" = Int(-1), int(-1, 1024), IMMUTABLE;
     VALKEY_9 "rdma-port" = Int(0), int(0, 65535), ONLY_DEFAULT;

@@ -190,6 +190,17 @@ conf_enum! {
 }
 
 conf_enum! {
+    /// `rdb-version-check`: what happens to an RDB version that the server does not know.
+    #[doc(hidden)]
+    RdbVersionCheck {
+        /// It is refused.
+        Strict = 0 "strict",
+        /// It is read up to the first unknown type.
+        Relaxed = 1 "relaxed",
+    }
+}
+
+conf_enum! {
     /// `enable-debug-command` and its like: who may do what is dangerous.
     ProtectedAction {
         /// No connection may.

@@ -23,6 +23,7 @@ mod versioned;
 
 #[doc(hidden)]
 pub(crate) use announced::is_aux_text;
+pub(crate) use kinds::RdbVersionCheck;
 pub use kinds::{
     AclPubsubDefault, AppendFsync, EndpointType, MaxmemoryPolicy, PropagationError, ProtectedAction,
     ReplDisklessLoad, SanitizeDump, ShutdownFlags, Slot, Supervised, TlsAuthClients, Value, Verbosity,

@@ -63,6 +63,10 @@ directives! {
     // Slot migration
 
     // Replication and persistence
+    "Whether RDB files and payloads of unknown versions are tried."
+    VALKEY_9, rdb_version_check: RdbVersionCheck = RdbVersionCheck::Strict, "rdb-version-check", one_of(RdbVersionCheck::NAMES);
+    "Whether a master neither expires nor evicts keys, because a migration tool is filling it."
+    VALKEY_9, import_mode: bool = false, "import-mode", BOOL;
 
     // Commands and data types
 

@@ -1,6 +1,6 @@
 //! Directives of Redis 7.0 that a newer version renamed or gave other values. Each row replaces that of `table.rs` for its versions.
 
-use super::kinds::{MaxmemoryPolicy, Slot, Value, Verbosity};
+use super::kinds::{MaxmemoryPolicy, ReplDisklessLoad, Slot, Value, Verbosity};
 use super::table::{Directive, flags, int, one_of, scalar};
 use crate::version::Versions;
 
@@ -32,7 +32,32 @@ const fn renamed(versions: Versions, old: &'static str, name: &'static str) -> D
     Directive { versions, name, alias: Some(old), ..*scalar(old) }
 }
 
+const FLUSH_BEFORE_LOAD: i32 = 3;
+const LOADS: &[(&str, i32)] = ReplDisklessLoad::NAMES;
+const REDIS_LOADS: &[(&str, i32)] = &[LOADS[0], LOADS[1], LOADS[2], ("flushdb", FLUSH_BEFORE_LOAD)];
+const VALKEY_LOADS: &[(&str, i32)] =
+    &[LOADS[0], LOADS[1], LOADS[2], ("flush-before-load", FLUSH_BEFORE_LOAD)];
+
+/// `repl-diskless-load` with a fourth value, for which each product has its own name.
+const fn diskless_load(versions: Versions, names: &'static [(&'static str, i32)]) -> Directive {
+    Directive {
+        versions,
+        kind: one_of(names),
+        load: |c| {
+            if c.flushes_before_load { Value::Enum(FLUSH_BEFORE_LOAD) } else { c.repl_diskless_load.load() }
+        },
+        store: |c, value| {
+            c.flushes_before_load = value == Value::Enum(FLUSH_BEFORE_LOAD);
+            c.repl_diskless_load = ReplDisklessLoad::OnEmptyDb;
+            c.repl_diskless_load.store(value);
+        },
+        ..*scalar("repl-diskless-load")
+    }
+}
+
 pub(super) const DIRECTIVES: &[Directive] = &[
+    diskless_load(Versions::REDIS_8, REDIS_LOADS),
+    diskless_load(Versions::VALKEY_9, VALKEY_LOADS),
     renamed(Versions::AFTER_7_2, "server_cpulist", "server-cpulist"),
     renamed(Versions::AFTER_7_2, "bio_cpulist", "bio-cpulist"),
     renamed(Versions::AFTER_7_2, "aof_rewrite_cpulist", "aof-rewrite-cpulist"),

@@ -19,6 +19,10 @@ pub struct VersionedConfig {
     pub(crate) logs_nothing: bool,
     /// Whether `maxmemory-policy` is `volatile-lrm` or `allkeys-lrm`. `MaxmemoryPolicy` then has the LRU policy.
     pub(crate) evicts_by_modification: bool,
+    /// Whether `repl-diskless-load` always flushes, and then loads from the socket. `ReplDisklessLoad` then has `OnEmptyDb`.
+    pub(crate) flushes_before_load: bool,
+    /// Whether its text names its version.
+    pub(crate) is_marked: bool,
 }
 
 impl VersionedConfig {
@@ -56,7 +60,12 @@ impl VersionedConfig {
     /// # Errors
     /// The line, its number and the server's reason.
     pub fn parse_with(text: &str, files: &mut dyn ConfigFiles) -> Result<VersionedConfig, ConfigError> {
-        ConfLoader::read(VersionedConfig::new(version_of(text)?), text, files)
+        let is_marked = Version::marked_in(text).is_some();
+        ConfLoader::read(
+            VersionedConfig { is_marked, ..VersionedConfig::new(version_of(text)?) },
+            text,
+            files,
+        )
     }
 
     /// Reads a sentinel.conf that includes no other file.
@@ -110,6 +119,8 @@ impl From<Config> for VersionedConfig {
             kept: Vec::new(),
             logs_nothing: false,
             evicts_by_modification: false,
+            flushes_before_load: false,
+            is_marked: false,
         }
     }
 }

@@ -11,6 +11,7 @@ use super::key_map::KeyMap;
 use super::process::CallKind;
 use crate::command_table::{Resolved, lookup_in};
 use crate::cost::Work;
+use crate::replication::fsync::write_counts;
 use crate::store::{HashSeed, Object, Str, Stream};
 use std::collections::{BTreeSet, VecDeque};
 use std::rc::Rc;
@@ -72,13 +73,15 @@ impl Queue {
     }
 }
 
-/// A client in WAIT.
+/// A client in WAIT or WAITAOF.
 #[derive(Clone, Copy)]
 struct ReplicaWaiter {
     ticket: u64,
     id: ClientId,
     offset: i64,
     wanted: i64,
+    /// In WAITAOF: whether it also waits for this node's fsync.
+    wants_local: Option<bool>,
 }
 
 /// Who waits for what.
@@ -157,13 +160,33 @@ impl Node {
                 }
             }
             Blocked::Replicas { offset, wanted, .. } => {
-                blocking.for_replicas.push_back(ReplicaWaiter { ticket, id, offset, wanted });
+                blocking.for_replicas.push_back(ReplicaWaiter {
+                    ticket,
+                    id,
+                    offset,
+                    wanted,
+                    wants_local: None,
+                });
             }
             _ => {}
         }
         blocking.deadlines.extend(blocked.deadline_ms().map(|deadline_ms| (deadline_ms, id)));
         client.blocked = Some(blocked);
         client.ticket = ticket;
+    }
+
+    /// Leaves a client waiting in WAITAOF: `blocked` then counts the replicas that have fsynced.
+    pub(crate) fn block_for_fsyncs(&mut self, id: ClientId, blocked: Blocked, wants_local: bool) {
+        self.block(id, blocked);
+        if let Some(waiter) = self.blocking.for_replicas.back_mut().filter(|waiter| waiter.id == id) {
+            waiter.wants_local = Some(wants_local);
+        }
+    }
+
+    /// The entry of a client that is in WAIT or WAITAOF.
+    fn replica_waiter(&self, id: ClientId) -> Option<ReplicaWaiter> {
+        let (waiters, ticket) = (&self.blocking.for_replicas, self.clients.get(&id)?.ticket);
+        waiters.binary_search_by_key(&ticket, |waiter| waiter.ticket).ok().map(|place| waiters[place])
     }
 
     /// Ends a client's waiting without a reply. Returns what it waited for, if it did.
@@ -261,7 +284,12 @@ impl Node {
         let mut served = Vec::new();
         // Neighbours in the queue often wait for the same offset.
         let mut known = None;
-        for &ReplicaWaiter { id, offset, wanted, .. } in &self.blocking.for_replicas {
+        let mut for_fsyncs = Vec::new();
+        for &ReplicaWaiter { id, offset, wanted, wants_local, .. } in &self.blocking.for_replicas {
+            if wants_local.is_some() {
+                for_fsyncs.push(id);
+                continue;
+            }
             let count = match known {
                 Some((known, count)) if known == offset => count,
                 _ => self.replicas_at(offset),
@@ -276,6 +304,13 @@ impl Node {
             if self.unblock(id).is_some() {
                 self.reply_to(id, |reply| reply.integer(count));
                 self.resume_client(id);
+            }
+        }
+        for id in for_fsyncs {
+            if let Some(ReplicaWaiter { offset, wanted, wants_local: Some(local), .. }) =
+                self.replica_waiter(id)
+            {
+                self.serve_fsync_waiter(id, offset, local, wanted);
             }
         }
     }
@@ -328,10 +363,15 @@ impl Node {
 
     /// Gives a waiting client what it gets when its time is over.
     pub(crate) fn time_out(&mut self, id: ClientId) {
+        let is_waitaof = self.replica_waiter(id).is_some_and(|waiter| waiter.wants_local.is_some());
         let Some(blocked) = self.unblock(id) else { return };
         match blocked {
             // BLMOVE too, although it answers a plain null when it may not wait (`replyToBlockedClientOnTimeout`).
             Blocked::Keys { .. } => self.reply_to(id, |reply| reply.null_array()),
+            Blocked::Replicas { offset, .. } if is_waitaof => {
+                let counts = self.fsyncs_at(offset);
+                self.reply_to(id, |reply| write_counts(reply, counts));
+            }
             Blocked::Replicas { offset, .. } => {
                 let count = self.replicas_at(offset);
                 self.reply_to(id, |reply| reply.integer(count));

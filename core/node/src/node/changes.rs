@@ -161,7 +161,9 @@ impl Node {
         change.conn = client.map_or(0, |client| client.conn.0);
         change.request = client.map_or(0, |client| client.requests);
         change.offset = self.repl.offset;
-        change.streamed = change.offset != observed.before.0;
+        // Without a backlog the offset may count writes, but there is no stream.
+        let has_stream = self.repl.backlog.is_some() || !self.repl.replicas.is_empty();
+        change.streamed = change.offset != observed.before.0 && has_stream;
         change.position = Some(self.aof.position()).filter(|&position| position != observed.before.1);
         if let (Some(before), Some((db, key))) = (observed.value, &change.key) {
             change.values = Some([before, value_digest(&self.dbs[*db], key)]);

@@ -209,6 +209,8 @@ pub(crate) struct ClientExtras {
     pub no_touch: bool,
     /// CLIENT CAPA REDIRECT.
     pub accepts_redirects: bool,
+    /// CLIENT IMPORT-SOURCE ON.
+    pub is_import_source: bool,
     /// The database of the last SELECT that its open transaction has queued.
     pub queued_db: Option<usize>,
     /// Bytes received from it.

@@ -70,6 +70,7 @@ pub(crate) fn flag_letters(client: &Client) -> String {
         is(client.readonly, 'r'),
         is(client.no_evict, 'e'),
         is(client.extras.no_touch, 'T'),
+        is(client.extras.is_import_source, 'I'),
     ]
     .into_iter()
     .flatten()

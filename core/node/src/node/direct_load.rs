@@ -14,6 +14,7 @@ use crate::persist::load::LoadProgress;
 use crate::persist::rdb::log_lost_stream;
 use crate::persist::rdb::reader::{RdbItem, RdbReadOptions, RdbReader};
 use crate::store::Db;
+use crate::version::Behavior;
 use std::rc::Rc;
 
 /// A snapshot that is being taken in.
@@ -25,6 +26,8 @@ pub(super) struct DirectLoad {
     aside: Option<Vec<Db>>,
     /// Clients read the old data meanwhile.
     serves: bool,
+    /// The old data goes only once the snapshot's version is known to be readable.
+    has_old_data: bool,
     /// The function libraries; they take effect at the end.
     libraries: Vec<Vec<u8>>,
     started_s: i64,
@@ -68,7 +71,9 @@ impl Node {
     pub(crate) fn loads_directly(&self) -> bool {
         match self.config.repl_diskless_load {
             ReplDisklessLoad::Disabled => false,
-            ReplDisklessLoad::OnEmptyDb => self.dbs.iter().all(Db::is_empty),
+            ReplDisklessLoad::OnEmptyDb => {
+                self.config.flushes_before_load || self.dbs.iter().all(Db::is_empty)
+            }
             ReplDisklessLoad::Swapdb => true,
         }
     }
@@ -83,12 +88,12 @@ impl Node {
             self.saves.abort(self.now, &mut self.out);
         }
         let swaps = config.repl_diskless_load == ReplDisklessLoad::Swapdb;
+        let has_old_data = !swaps && self.has(Behavior::KeepsDataOnUnreadableSync);
         if !swaps {
             self.attach_to_new_master();
-            self.note(|_| Note::Emptied(Emptied::Resync));
-            self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Flushing old data");
-            self.empty_dataset(config.replica_lazy_flush);
-            self.scripts.flush_libraries();
+            if !has_old_data {
+                self.flush_for_snapshot();
+            }
         }
         self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Loading DB in memory");
         let announced = self.repl.master.as_ref().and_then(|link| link.announced());
@@ -100,9 +105,10 @@ impl Node {
         };
         self.loads.direct = Some(Box::new(DirectLoad {
             conn,
-            reader: RdbReader::new(options, self.limits.clone()).with_string_len_max(config.string_len_max()),
+            reader: RdbReader::new(options, self.limits.clone()).for_node(&config),
             aside: swaps.then(|| self.dbs.iter().map(Db::empty_like).collect()),
             serves: swaps && same_history,
+            has_old_data,
             libraries: Vec::new(),
             started_s: self.now.wall_s(),
             total_bytes,
@@ -159,7 +165,7 @@ impl Node {
         let is_done = load.is_whole && load.has_ended;
         self.loads.direct = Some(load);
         if loaded.is_err() {
-            self.transfer_failed("Failed trying to load the MASTER synchronization DB from socket");
+            self.snapshot_failed("socket");
         } else if is_done {
             self.end_direct_load();
         }
@@ -169,7 +175,11 @@ impl Node {
     fn load_directly(&mut self, load: &mut DirectLoad) -> Result<(), ()> {
         loop {
             self.catch_up();
-            let item = match load.reader.next_item(self.now, &mut self.out) {
+            let next = load.reader.next_item(self.now, &mut self.out);
+            if load.reader.origin().format != 0 && std::mem::take(&mut load.has_old_data) {
+                self.flush_for_snapshot();
+            }
+            let item = match next {
                 Ok(Some(item)) => item,
                 Ok(None) => return Ok(()),
                 Err(error) => {
@@ -217,8 +227,7 @@ impl Node {
         for code in &load.libraries {
             if let Err(library) = self.load_stored_library(code, load.reader.origin()) {
                 self.refuse_masters_library(library);
-                return self
-                    .transfer_failed("Failed trying to load the MASTER synchronization DB from socket");
+                return self.snapshot_failed("socket");
             }
         }
         self.note(|_| Note::Loaded(Source::Socket));
@@ -231,6 +240,10 @@ impl Node {
     /// The transfer is given up: what came of the snapshot goes, and with `swapdb` the old data stays.
     pub(crate) fn drop_direct_load(&mut self) {
         let Some(load) = self.loads.direct.take() else { return };
+        if load.has_old_data {
+            let text = "MASTER <-> REPLICA sync: RDB version or signature incompatible, old data preserved";
+            return self.log(LogLevel::Notice, text);
+        }
         if !load.is_whole {
             log_lost_stream(load.reader.offset(), &mut self.out);
         }

@@ -9,10 +9,12 @@ use crate::host::{DiskError, DiskReply, DiskRequest, LogLevel, OpId, Output};
 use crate::note::Note;
 use crate::persist::aof::{AofState, growth_log};
 use crate::persist::file::Made;
+use crate::persist::rdb::format::Format;
 use crate::persist::rdb::writer::{RdbOptions, ReplInfo};
 use crate::persist::save::{BGSAVE_ERROR, save_point_log};
 use crate::persist::source::{ChildSource, DatasetSource};
 use crate::planted::Bug;
+use crate::version::Behavior;
 use std::rc::Rc;
 
 impl Node {
@@ -66,12 +68,13 @@ impl Node {
 
     /// A snapshot of the dataset as it is now, to be encoded as RDB.
     pub(crate) fn rdb_source(&self) -> DatasetSource {
-        self.rdb_source_for(SnapshotFilter::All)
+        self.rdb_source_for(SnapshotFilter::All, self.rdb_format())
     }
 
     /// The same with no more than a replica has asked for.
-    pub(crate) fn rdb_source_for(&self, filter: SnapshotFilter) -> DatasetSource {
+    pub(crate) fn rdb_source_for(&self, filter: SnapshotFilter, format: Format) -> DatasetSource {
         let mut options = self.rdb_options();
+        options.format = format;
         if filter == SnapshotFilter::Nothing {
             options.functions.clear();
         }
@@ -95,6 +98,7 @@ impl Node {
     pub(crate) fn rdb_options_without_stream(&self) -> RdbOptions {
         let mut options = RdbOptions::new(self.now, &self.config);
         options.functions = self.scripts.library_codes();
+        options.format = self.rdb_format();
         options
     }
 
@@ -260,6 +264,20 @@ impl Node {
         if self.aof.state() != AofState::Off && !dropped {
             let config = Rc::clone(&self.config);
             self.aof.feed(self.now, &config, db, args);
+        }
+    }
+
+    /// Makes the RDB file that the master sent, of `size` bytes, the base of the AOF, if this version does that.
+    pub(super) fn reuse_sync_file(&mut self, size: u64) {
+        let config = Rc::clone(&self.config);
+        let is_idle = self.aof.state() == AofState::Off && !self.aof.rewriting() && !self.aof.is_busy();
+        if self.has(Behavior::ReusesSyncFileAsAofBase)
+            && config.appendonly
+            && config.aof_use_rdb_preamble
+            && is_idle
+        {
+            self.aof.adopt_base(&config, size, &mut self.out);
+            self.wait_for_aof_files();
         }
     }
 

@@ -97,6 +97,7 @@ impl Node {
         };
         // A script, which servers before 7.0 pass on as it is, had the same errors where it ran first.
         let stops = self.config.rdb_version_max > RDB_VERSION_7_0
+            && !self.readable_payloads().is_limited_to_7_2()
             && !self.scripts.is_calling()
             && is_not_understood(self.config.version(), command, args, error);
         let name = command.map_or("<unknown>", |command| command.name());

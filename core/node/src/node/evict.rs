@@ -231,7 +231,7 @@ impl Node {
         if used <= limit {
             return Room::Enough;
         }
-        if self.config.maxmemory_policy == MaxmemoryPolicy::Noeviction {
+        if self.config.maxmemory_policy == MaxmemoryPolicy::Noeviction || self.is_importing() {
             return Room::None;
         }
         let mut left = self.evictions_max();

@@ -89,7 +89,7 @@ impl Node {
     }
 
     fn may_expire(&self) -> bool {
-        self.expiry.active && !self.paused(true) && !self.loading()
+        self.expiry.active && !self.paused(true) && !self.loading() && !self.is_importing()
     }
 
     fn expire_effort(&self) -> Effort {

@@ -74,11 +74,29 @@ impl Node {
         if self.is_replica() {
             return !self.clients.get(&client).is_some_and(|client| client.is_master());
         }
+        if self.is_importing() {
+            return !self.is_import_source(client);
+        }
         if self.paused(true) {
             return true;
         }
         self.delete_expired(db, key);
         true
+    }
+
+    /// Whether it is a master in `import-mode`. The source of the import decides what expires, as a replica's master does.
+    pub(crate) fn is_importing(&self) -> bool {
+        self.config.newer.import_mode && !self.is_replica()
+    }
+
+    /// Whether a client is that source, and so sees expired keys.
+    pub(crate) fn is_import_source(&self, client: ClientId) -> bool {
+        self.is_importing() && self.clients.get(&client).is_some_and(|client| client.extras.is_import_source)
+    }
+
+    /// Whether a TTL in the past deletes a key or a field at once.
+    pub(crate) fn deletes_expired(&self) -> bool {
+        !self.loading() && !self.is_replica() && !self.is_importing()
     }
 
     pub(super) fn delete_expired(&mut self, db: usize, key: &[u8]) {
@@ -124,16 +142,20 @@ impl Node {
     pub(crate) fn lookup_write(&mut self, db: usize, key: &[u8], client: ClientId) -> Option<&mut Object> {
         if self.expire_if_needed(db, key, client) {
             // A replica's own clients may write to it: what they find expired is as good as gone.
-            if self.is_replica() && !self.config.replica_read_only && !self.paused(true) {
+            let is_writable = self.is_importing() || (self.is_replica() && !self.config.replica_read_only);
+            if is_writable && !self.paused(true) {
                 self.delete_expired(db, key);
             }
             return None;
         }
-        if self.is_replica()
-            && !self.config.replica_read_only
-            && !self.clients.get(&client).is_some_and(|client| client.is_master())
-            && self.dbs[db].may_have_late_fields(key, self.running.time_ms)
-        {
+        let is_own_write = match self.is_replica() {
+            true => {
+                !self.config.replica_read_only
+                    && !self.clients.get(&client).is_some_and(|client| client.is_master())
+            }
+            false => self.is_importing() && !self.is_import_source(client),
+        };
+        if is_own_write && self.dbs[db].may_have_late_fields(key, self.running.time_ms) {
             self.delete_late_fields(db, key, usize::MAX);
         }
         let access = self.access();

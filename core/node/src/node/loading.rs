@@ -20,10 +20,12 @@ use crate::persist::disk::{Sequence, folder_of};
 use crate::persist::keep::{Copying, Kept};
 use crate::persist::load::{LoadItem, LoadStep, Loaded, Loader, NEWER_ADVICE};
 use crate::persist::rdb::RdbLeftOut;
+use crate::persist::rdb::readable::Readable;
 use crate::persist::rdb::reader::RdbItem;
 use crate::persist::source::ChildSource;
 use crate::resp::reply::Reply;
 use crate::store::Object;
+use crate::version::Behavior;
 use std::rc::Rc;
 
 /// Why the dataset is being loaded.
@@ -282,7 +284,7 @@ impl Node {
                         self.refuse_masters_keys(loader.left_out());
                         return self.loading_failed();
                     }
-                    return self.loaded(loaded);
+                    return self.loaded(loaded, progress.total_bytes);
                 }
                 LoadStep::Failed => return self.loading_failed(),
             }
@@ -448,16 +450,14 @@ impl Node {
         }
         match loading.purpose {
             LoadPurpose::Start => self.out.exit(1),
-            LoadPurpose::FromMaster => {
-                self.transfer_failed("Failed trying to load the MASTER synchronization DB from disk");
-            }
+            LoadPurpose::FromMaster => self.snapshot_failed("disk"),
             LoadPurpose::Reload(reload) => {
                 self.end_reload(reload.client, Some("Error trying to load the RDB dump"));
             }
         }
     }
 
-    fn loaded(&mut self, loaded: Loaded) {
+    fn loaded(&mut self, loaded: Loaded, size: u64) {
         let Some(loading) = self.loads.from_disk.take() else { return };
         self.dirty = 0;
         if loaded.rdb || loaded.aof.total_size > 0 {
@@ -469,6 +469,9 @@ impl Node {
             LoadPurpose::FromMaster => {
                 let db = loaded.repl.stream_db.and_then(|db| usize::try_from(db).ok());
                 self.remove_sync_file();
+                if self.expects_snapshot() {
+                    self.reuse_sync_file(size);
+                }
                 self.transfer_loaded(db);
             }
             LoadPurpose::Reload(reload) => {
@@ -691,14 +694,46 @@ impl Node {
         }
         // Before anything is read: the snapshot may turn out not to be readable.
         self.attach_to_new_master();
-        self.note(|_| Note::Emptied(Emptied::Resync));
-        self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Flushing old data");
-        self.empty_dataset(self.config.replica_lazy_flush);
+        let checks_first = self.has(Behavior::KeepsDataOnUnreadableSync);
+        if !checks_first {
+            self.flush_for_snapshot();
+        }
         self.log(LogLevel::Notice, "MASTER <-> REPLICA sync: Loading DB in memory");
+        if checks_first {
+            let head = self.repl.master.as_ref().map_or(&[][..], |link| &link.head);
+            if let Some(Err(error)) = Readable::of(&self.config).check_file(head) {
+                error.log(0, &mut self.out);
+                self.log(
+                    LogLevel::Notice,
+                    "MASTER <-> REPLICA sync: Skipping flush, no new data was loaded.",
+                );
+                return self.snapshot_failed("disk");
+            }
+            self.flush_for_snapshot();
+        }
         let config = Rc::clone(&self.config);
         let path = config.dbfilename.clone();
         let loader = Loader::rdb_file_as(self.now, config, self.limits.clone(), &path, false, &mut self.out);
-        self.scripts.flush_libraries();
         self.loads.from_disk = Some(Loading::new(loader, LoadPurpose::FromMaster));
+    }
+
+    /// Drops all data to make room for the master's snapshot.
+    pub(super) fn flush_for_snapshot(&mut self) {
+        self.note(|_| Note::Emptied(Emptied::Resync));
+        let text = match self.has(Behavior::KeepsDataOnUnreadableSync) {
+            true => "RDB signature and version check passed. Flushing old data",
+            false => "MASTER <-> REPLICA sync: Flushing old data",
+        };
+        self.log(LogLevel::Notice, text);
+        self.empty_dataset(self.config.replica_lazy_flush);
+        self.scripts.flush_libraries();
+    }
+
+    /// The master's snapshot could not be loaded from `source`, which is `disk` or `socket`.
+    pub(super) fn snapshot_failed(&mut self, source: &str) {
+        let hint = if self.has(Behavior::RefersToLogOnLoadError) { ", check server logs." } else { "" };
+        self.transfer_failed(&format!(
+            "Failed trying to load the MASTER synchronization DB from {source}{hint}"
+        ));
     }
 }

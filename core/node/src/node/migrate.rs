@@ -11,7 +11,7 @@ use crate::cost::Work;
 use crate::exec::notify;
 use crate::host::{ConnId, Input, NetError, Now, Output};
 use crate::note::{Note, checksum_of};
-use crate::persist::rdb::payload::dump_payload;
+use crate::persist::rdb::payload::dump_payload_as;
 use crate::propagate::Pending;
 use crate::resp::encode_command;
 use crate::store::num::I64Text;
@@ -224,7 +224,7 @@ impl Node {
             let left_ms = db.get_expire(key).map(|at_ms| at_ms - now_ms);
             // A key can have run out of time since it was looked up.
             let Some(object) = db.get(key).filter(|_| left_ms.is_none_or(|left| left >= 0)) else { continue };
-            let payload = dump_payload(object, self.config.rdbcompression);
+            let payload = dump_payload_as(object, self.config.rdbcompression, self.rdb_format());
             let ttl = I64Text::new(left_ms.map_or(0, |left| left.max(1)));
             let mut words: Vec<&[u8]> = vec![verb, key, ttl.as_slice(), &payload];
             if running.request.replace {

@@ -17,6 +17,7 @@ mod divergence;
 mod evict;
 mod expire;
 mod fields;
+mod formats;
 mod handover;
 mod held;
 mod identity;
@@ -64,6 +65,7 @@ use crate::persist::source::ChildSource;
 use crate::planted::Planted;
 use crate::pubsub::Pubsub;
 use crate::replication::Replication;
+use crate::replication::fsync::Fsynced;
 use crate::replication::replica::MasterLink;
 use crate::rng::Rng;
 use crate::script::Scripts;
@@ -124,6 +126,8 @@ pub(crate) struct HostExtras {
     guarded: bool,
     /// Whether a master is told which snapshots this node reads (`REPLCONF version`).
     pub tells_version: bool,
+    /// Whether its simulation has had a node that is newer than Redis 7.0.
+    has_newer_peers: bool,
 }
 
 /// One server.
@@ -163,6 +167,7 @@ pub struct Node {
     /// Who is told when a key changes that it has read.
     pub(crate) readers: tracking::Readers,
     pub(crate) repl: Replication,
+    pub(crate) fsynced: Fsynced,
     pub(crate) stats: Stats,
     /// How many values were freed lazily (`lazyfreed_objects`).
     pub(crate) freed_lazily: u64,
@@ -253,6 +258,7 @@ impl Node {
             monitors: Vec::new(),
             readers: tracking::Readers::default(),
             repl,
+            fsynced: Fsynced::default(),
             stats: Stats::new(command_count),
             freed_lazily: 0,
             evict: evict::Evictor::default(),

@@ -157,7 +157,7 @@ impl Node {
         let obey = client.is_master();
         let is_replica_client = client.replica().is_some();
         let proto = reply.proto();
-        let subscribed = client.subscribed();
+        let (subscribed, takes_redirects) = (client.subscribed(), client.extras.accepts_redirects);
         let is_exec = command.name() == "exec";
         let command_flags = self.flags_of(command, args);
         let Some(client) = self.clients.get_mut(&id) else { return Ok(()) };
@@ -187,6 +187,14 @@ impl Node {
         self.check_permission(id, command, args)?;
         if self.config.cluster_enabled && !obey && (has_keys(command) || is_exec) {
             self.check_route(id, command, args)?;
+        }
+        if takes_redirects && let Some(error) = self.redirection_for(id, is_write, is_read) {
+            if !self.failing_over() {
+                return Err(error);
+            }
+            // The new master may not know its role yet, and would send the client back.
+            self.hold_back(id, args);
+            return Ok(());
         }
         if self.config.maxmemory_clients != 0 {
             self.evict_clients();
@@ -277,7 +285,7 @@ impl Node {
             return;
         };
         let ready_key = if let CallKind::Retry(key) = kind { Some(key) } else { None };
-        let dirty_before = self.dirty;
+        let (dirty_before, offset_before) = (self.dirty, self.repl.offset);
         let (spent_before, reply_before) = (self.cpu.spent_ns(), reply.len());
         let measured_before = self.stopwatch_ns();
         let (db, no_touch) =
@@ -364,7 +372,9 @@ impl Node {
             } else {
                 self.propagate_pending();
             }
-            if changed && let Some(client) = self.clients.get_mut(&id) {
+            let is_awaited =
+                changed || (self.repl.offset != offset_before && self.has(Behavior::WaitsForAllPropagated));
+            if is_awaited && let Some(client) = self.clients.get_mut(&id) {
                 client.write_offset = self.repl.offset;
             }
             if self.observed.is_some() {
@@ -439,7 +449,7 @@ impl Node {
 /// Whether an error comes from the cluster (`clusterRedirectClient`).
 fn is_redirection(error: &Error) -> bool {
     let code = error.0.split(|&byte| byte == b' ').next();
-    matches!(code, Some(b"-MOVED" | b"-ASK" | b"-TRYAGAIN" | b"-CROSSSLOT" | b"-CLUSTERDOWN"))
+    matches!(code, Some(b"-MOVED" | b"-ASK" | b"-TRYAGAIN" | b"-CROSSSLOT" | b"-CLUSTERDOWN" | b"-REDIRECT"))
 }
 
 /// Whether a command may name keys, so that a cluster must check where it belongs.

@@ -14,6 +14,7 @@ use crate::config::{Config, VersionedConfig};
 use crate::host::limits::DISK_READ_LEN_MAX;
 use crate::host::{DiskError, DiskReply, DiskRequest, LogLevel, Now, OpId};
 use crate::store::Limits;
+use crate::version::Behavior;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -378,7 +379,7 @@ impl Loader {
                         self.stage = LoadStage::Rdb(Box::new(file));
                     }
                     Err(DiskError::NotFound) if self.exits => self.stage = LoadStage::Done,
-                    Err(error) => self.rdb_failed(error.strerror(), out),
+                    Err(error) => self.rdb_unreadable(error.strerror(), out),
                 }
             }
             LoadStage::Aof(file) | LoadStage::Rdb(file) if file.op == Some(op) => match result {
@@ -408,9 +409,7 @@ impl Loader {
     }
 
     fn rdb_reader(&self, options: RdbReadOptions) -> RdbReader {
-        RdbReader::new(options, self.limits.clone())
-            .with_version_max(self.config.rdb_version_max as u16)
-            .with_string_len_max(self.config.string_len_max())
+        RdbReader::new(options, self.limits.clone()).for_node(&self.config)
     }
 
     fn read_failed(&mut self, error: DiskError, out: &mut Outbox) {
@@ -430,12 +429,22 @@ impl Loader {
                 ));
                 self.fail(out);
             }
-            _ => self.rdb_failed(text, out),
+            _ => self.rdb_unreadable(text, out),
         }
     }
 
+    fn rdb_unreadable(&mut self, text: &str, out: &mut Outbox) {
+        if self.config.version().has(Behavior::RefersToLogOnLoadError) {
+            let name = &self.config.dbfilename;
+            out.warning(format!("Fatal error: can't open the RDB file {name} for reading: {text}"));
+        }
+        self.rdb_failed(text, out);
+    }
+
     fn rdb_failed(&mut self, text: &str, out: &mut Outbox) {
-        if self.exits {
+        if self.exits && self.config.version().has(Behavior::RefersToLogOnLoadError) {
+            out.warning("Fatal error loading the DB, check server logs. Exiting.");
+        } else if self.exits {
             out.warning(format!("Fatal error loading the DB: {text}. Exiting."));
         }
         self.fail(out);

@@ -9,8 +9,10 @@
 
 pub mod backlog;
 pub mod failover;
+pub(crate) mod fsync;
 pub(crate) mod identity;
 pub mod primary;
+mod redirect;
 pub mod replica;
 mod stream;
 

@@ -14,6 +14,7 @@ use crate::persist::file::{Made, Source as _};
 use crate::persist::source::{ChildSource, DatasetSource};
 use crate::planted::Bug;
 use crate::resp::encode_command;
+use crate::version::Behavior;
 
 /// How far a replica is (`SLAVE_STATE_*`, server.h 7.0.15).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +44,8 @@ pub struct ReplicaLink {
     /// When it began to wait (wall clock, seconds).
     pub waiting_since_s: i64,
     pub(crate) place: Place,
+    /// The last offset that it reported as fsynced in its AOF.
+    pub(crate) fsynced_offset: i64,
 }
 
 impl ReplicaLink {
@@ -151,6 +154,7 @@ impl Node {
                 pre_psync,
                 waiting_since_s: now_s,
                 place: Place::default(),
+                fsynced_offset: 0,
             }));
             self.repl.replicas.push(id);
         }
@@ -233,24 +237,30 @@ impl Node {
         let waiting: Vec<ClientId> = self.replicas_in(LinkState::WaitSnapshot);
         let Some(&first) = waiting.first() else { return };
         let wants = |id: &ClientId| {
-            self.clients.get(id).map(|client| (client.replconf.capa_eof, client.replconf.filter))
+            let client = self.clients.get(id)?;
+            Some((client.replconf.capa_eof, client.replconf.filter, self.rdb_format_for(client)))
         };
-        let Some((capa_eof, filter)) = wants(&first) else { return };
+        let Some((capa_eof, filter, format)) = wants(&first) else { return };
         let targets: Vec<ClientId> =
-            waiting.into_iter().filter(|id| wants(id) == Some((capa_eof, filter))).collect();
+            waiting.into_iter().filter(|id| wants(id) == Some((capa_eof, filter, format))).collect();
         // Redis keeps what goes to the disk, which must be whole.
-        let streamed = (self.config.repl_diskless_sync || filter != SnapshotFilter::All) && capa_eof;
+        let is_own_kind = filter == SnapshotFilter::All && format == self.rdb_format();
+        let streamed = (self.config.repl_diskless_sync || !is_own_kind) && capa_eof;
         let target_text = if streamed { "replicas sockets" } else { "disk" };
         self.log(LogLevel::Notice, format!("Starting BGSAVE for SYNC with target: {target_text}"));
         let work = if streamed { "Background RDB transfer" } else { "Background saving" };
         let pid = self.next_child_pid();
         self.log(LogLevel::Notice, format!("{work} started by pid {pid}"));
         self.count_fork();
+        if filter == SnapshotFilter::All && !self.check_storable(format) {
+            self.log(LogLevel::Warning, "Background RDB transfer error");
+            return targets.into_iter().for_each(|id| self.close_client(id));
+        }
         // The stream that follows the snapshot begins with a SELECT: the snapshot says nothing of a selected database.
         self.repl.selected_db = None;
         let hello = format!("+FULLRESYNC {} {}\r\n", self.repl.replid, self.repl.offset);
         self.note(|node| Note::SendsSnapshot { offset: node.repl.offset });
-        let source = self.rdb_source_for(filter);
+        let source = self.rdb_source_for(filter, format);
         let eof_mark = streamed.then(|| self.rng.hex(40));
         // A length must go first, and nothing is kept: the snapshot is encoded twice.
         let (header, measuring) = match (&eof_mark, self.for_child(source.clone())) {
@@ -272,6 +282,14 @@ impl Node {
         }
         let (source, started_s) = (self.for_child(source), self.now.wall_s());
         self.repl.sync = Some(SyncJob { source, measuring, targets, eof_mark, started_s });
+    }
+
+    /// Stops the running snapshot. Its replicas have to ask again.
+    pub(crate) fn abort_sync_job(&mut self) {
+        if let Some(job) = self.repl.sync.take() {
+            self.log(LogLevel::Warning, "Background RDB transfer terminated by signal 10");
+            job.targets.into_iter().for_each(|id| self.close_client(id));
+        }
     }
 
     fn replicas_in(&self, state: LinkState) -> Vec<ClientId> {
@@ -423,7 +441,12 @@ impl Node {
     /// Feeds a command into the stream (`replicationFeedSlaves`). A replica of another node does not: it passes its
     /// master's stream on byte for byte.
     pub(crate) fn feed_replicas(&mut self, db: usize, args: &[&[u8]]) {
-        if self.is_replica() || (self.repl.backlog.is_none() && self.repl.replicas.is_empty()) {
+        if self.is_replica() {
+            return;
+        }
+        if self.repl.backlog.is_none() && self.repl.replicas.is_empty() {
+            // WAITAOF tells writes apart by their offsets.
+            self.repl.offset += i64::from(self.has(Behavior::AcknowledgesFsyncs));
             return;
         }
         let mut bytes = Vec::with_capacity(args.iter().map(|arg| arg.len() + 16).sum::<usize>() + 16);
@@ -486,6 +509,7 @@ impl Node {
 
     /// Serves WAIT, and asks the replicas where they are if somebody began to wait (`processClientsWaitingReplicas`).
     pub(crate) fn before_sleep_replication(&mut self) {
+        self.track_fsyncs();
         self.serve_replica_waiters();
         // While clients are paused the stream stands still: the question is asked afterwards.
         if self.repl.get_ack && !self.paused(true) {

@@ -12,6 +12,7 @@ use crate::node::client::{ClientId, Role};
 use crate::node::{ConnUse, Node};
 use crate::note::Note;
 use crate::persist::rdb::VERSION_MIN_VALKEY;
+use crate::persist::rdb::readable::{HEAD_LEN, Readable};
 use crate::planted::Bug;
 use crate::resp::encode_command;
 use crate::version::Behavior;
@@ -112,6 +113,8 @@ pub struct MasterLink {
     announced: Option<(Rc<str>, i64)>,
     /// Why the link stays down, and what to do: the master sent something that this node cannot run.
     pub(crate) stopped: Option<String>,
+    /// The first bytes of the snapshot, which tell its version.
+    pub(crate) head: Vec<u8>,
     /// The REPLCONF options whose replies are due in [`Awaited::Version`].
     unanswered: &'static [&'static str],
 }
@@ -132,6 +135,7 @@ impl MasterLink {
             ahead: Vec::new(),
             announced: None,
             stopped: None,
+            head: Vec::new(),
             unanswered: &[],
         }
     }
@@ -188,6 +192,7 @@ impl Node {
     /// Follows another node (`replicationSetMaster`).
     pub(crate) fn set_master(&mut self, host: &str, port: u16) {
         let old = self.leave_master();
+        self.redirect_blocked_to_master(host, port);
         self.disconnect_blocked_clients();
         let new = MasterLink::at_start(host.to_owned(), port, self.now);
         self.repl.master = Some(match old {
@@ -450,7 +455,11 @@ impl Node {
                 if self.has(Behavior::AnnouncesReplicaVersion) {
                     return self.announce_identity(conn);
                 }
-                if self.host.tells_version && self.config.rdb_version_max >= i32::from(VERSION_MIN_VALKEY) {
+                let reads_all = !Readable::of(&self.config).is_exact();
+                if self.host.tells_version
+                    && reads_all
+                    && self.config.rdb_version_max >= i32::from(VERSION_MIN_VALKEY)
+                {
                     self.send_command(conn, &[b"REPLCONF", b"version", VALKEY_VERSION]);
                     return self.await_reply(conn, Awaited::Version);
                 }
@@ -595,6 +604,7 @@ impl Node {
             self.open_transfer_file(conn, path);
         }
         if let Some(link) = &mut self.repl.master {
+            link.head.clear();
             link.state = LinkState::Transfer(
                 conn,
                 Transfer { read: 0, size: None, mark: None, held: Vec::new(), file, fsynced: 0 },
@@ -665,6 +675,7 @@ impl Node {
             }
         };
         transfer.read += payload.len() as u64;
+        link.head.extend(payload.iter().take(HEAD_LEN - link.head.len()));
         let Some(path) = transfer.file.clone() else {
             let size = transfer.size;
             self.direct_load_received(conn, &payload, size);
@@ -779,6 +790,7 @@ impl Node {
         }
         link.can_continue = true;
         link.selected_db = db.unwrap_or(0);
+        self.fsynced = Default::default();
         self.repl.forget_second_id();
         self.repl.backlog = None;
         self.repl.make_backlog(self.config.repl_backlog_size);
@@ -870,7 +882,15 @@ impl Node {
         let conn = client.conn;
         let ahead = if self.planted.is(Bug::AcksAhead) { 100 } else { 0 };
         let offset = (self.repl.offset + ahead).to_string();
-        self.send_command(conn, &[b"REPLCONF", b"ACK", offset.as_bytes()]);
+        match self.fsynced.offset.map(|fsynced| fsynced.to_string()) {
+            None => self.send_command(conn, &[b"REPLCONF", b"ACK", offset.as_bytes()]),
+            Some(fsynced) => {
+                self.send_command(
+                    conn,
+                    &[b"REPLCONF", b"ACK", offset.as_bytes(), b"FACK", fsynced.as_bytes()],
+                );
+            }
+        }
     }
 
     /// A snapshot that is loaded as it arrives is given up when its master has been silent for too long.

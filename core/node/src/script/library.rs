@@ -241,7 +241,8 @@ impl Node {
         policy: Policy,
         from_client: bool,
     ) -> Result<(), Error> {
-        let codes = functions::read(payload, self.config.rdb_version_max as u16).map_err(Error::fixed)?;
+        let codes = functions::read(payload, self.config.rdb_version_max as u16, self.readable_payloads())
+            .map_err(Error::fixed)?;
         let before = self.scripts.clone();
         if policy == Policy::Flush {
             self.scripts.flush_libraries();

@@ -70,14 +70,26 @@ behaviors! {
 
     "Replication" {
         AnnouncesReplicaVersion: VALKEY_9, "A replica tells its master its version and its cluster node ID with `REPLCONF`.";
+        SendsRdb11ToOlderReplicas: VALKEY_9, "A replica that is not Valkey 9 gets its full sync as RDB 11, which fails if a hash field has a TTL.";
         KeepsDataOnUnreadableSync: VALKEY_9, "A replica keeps its data if it cannot read the RDB version of a full sync.";
+        AcknowledgesFsyncs: SINCE_7_2, "Replicas report their AOF fsyncs for `WAITAOF`, and the offset of a master with an AOF grows even without replicas.";
+        WaitsForAllPropagated: SINCE_7_2, "`WAIT` also covers the client's last `PUBLISH`, blocking pop or read that expired a key.";
+        RedirectsToMaster: VALKEY_9, "Outside a cluster, a replica answers `-REDIRECT` after `CLIENT CAPA redirect`, except to reads after `READONLY`.";
     }
 
     "Persistence" {
-        ReadsRdb11: SINCE_7_2, "Reads RDB version 11.";
+        ReadsRdb11: SINCE_7_2, "Reads RDB 11, and writes files and `DUMP` payloads that Redis 7.0 refuses ([who reads whom](FORMATS.md#who-reads-whom)).";
+        WritesRdb14: REDIS_8, "Writes RDB 14, which no other version reads.";
+        WritesValkeyRdb: VALKEY_9, "Writes RDB 80 with the header `VALKEY080`, which no Redis reads.";
+        RefersToLogOnLoadError: SINCE_7_2, "The last message about an RDB file that cannot be loaded says `check server logs`.";
+        CancelsBgsave: VALKEY_9, "`BGSAVE CANCEL` stops a running or scheduled save.";
+        ReusesSyncFileAsAofBase: VALKEY_9, "The RDB file of a full sync becomes the base of the replica's AOF, without a rewrite.";
     }
 
     "Sentinel" {
+        SetsSeveralSentinelOptions: SINCE_7_2, "`SENTINEL CONFIG` takes several names at once, and `loglevel`.";
+        CountsTilts: AFTER_7_2, "`INFO sentinel` has `sentinel_total_tilt`.";
+        HasSentinelPrimaryAliases: VALKEY_9, "`SENTINEL PRIMARY`, `PRIMARIES`, `GET-PRIMARY-ADDR-BY-NAME` and `IS-PRIMARY-DOWN-BY-ADDR` are aliases of the `MASTER` forms.";
         CoordinatesSentinelFailover: VALKEY_9, "`SENTINEL FAILOVER … COORDINATED` switches roles with `FAILOVER`, and loses no write.";
     }
 

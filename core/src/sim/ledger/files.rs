@@ -7,7 +7,7 @@ use super::dumps::Dumps;
 use super::holding::{Holding, Span};
 use super::marks::Marks;
 use super::trial::{Part, Trial};
-use crate::config::Config;
+use crate::config::{Config, VersionedConfig};
 use crate::host::{DiskReply, OpId};
 use crate::persist::aof::manifest::Manifest;
 use crate::sim::content::Content;
@@ -18,6 +18,9 @@ use smallvec::SmallVec;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
+
+/// How many bytes of an RDB file tell whether a node accepts its version.
+const RDB_HEAD_LEN: usize = 32;
 
 /// Which of a file's two versions is meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,12 +35,12 @@ pub(super) enum View {
 #[derive(Debug)]
 pub(super) struct Conf {
     pub text: String,
-    pub config: Config,
+    pub config: VersionedConfig,
 }
 
 impl Conf {
     fn parse(text: String) -> Option<Rc<Conf>> {
-        Config::parse(&text).ok().map(|config| Rc::new(Conf { text, config }))
+        VersionedConfig::parse(&text).ok().map(|config| Rc::new(Conf { text, config }))
     }
 }
 
@@ -247,11 +250,25 @@ impl Files {
     /// What a start would bring back; `None` if Redis would refuse the files.
     pub fn bring_back(&self, disk: &Disk, view: View) -> Option<Holding> {
         let conf = self.conf(disk, view)?;
-        self.load(disk, view, &conf.config, conf.config.appendonly)
+        self.load_unless(disk, view, &conf.config, conf.config.appendonly, |first| {
+            conf.config.refuses_rdb(&first.read(0, RDB_HEAD_LEN))
+        })
     }
 
     /// What loading the append-only file, or else the RDB file, gives; `None` if Redis refuses it.
     pub fn load(&self, disk: &Disk, view: View, config: &Config, aof: bool) -> Option<Holding> {
+        self.load_unless(disk, view, config, aof, |_| false)
+    }
+
+    /// The same, but `None` if the version of the first file is refused.
+    fn load_unless(
+        &self,
+        disk: &Disk,
+        view: View,
+        config: &Config,
+        aof: bool,
+        is_refused: impl Fn(&Content) -> bool,
+    ) -> Option<Holding> {
         let paths = data_paths(disk, view, config, aof)?;
         let part = |path: String| {
             let number = disk.inode(&path, view == View::Durable)?;
@@ -263,6 +280,9 @@ impl Files {
             Some(Part { path, number, content, seen, marks })
         };
         let parts: Vec<Part<'_>> = paths.into_iter().map(part).collect::<Option<_>>()?;
+        if parts.first().is_some_and(|first| is_refused(first.content)) {
+            return None;
+        }
         let mut holding = Holding::default();
         parts.iter().for_each(|part| part.marks.add_to(&mut holding, part.content.len()));
         if holding.is_empty() || !Trial::is_needed(&parts, config) {

@@ -69,7 +69,7 @@ impl Answerable for SavedFile {
 
 /// Reads the records of a file, and the bytes of the one at `at`.
 fn open(world: &World, node: &str, file: &File, at: Option<u64>) -> OpenedFile {
-    let rdb = world.read_part(node, &file.path, 0, 5) == b"REDIS";
+    let rdb = matches!(&world.read_part(node, &file.path, 0, 5)[..], b"REDIS" | b"VALKE");
     let from = if rdb { 0 } else { file.written.saturating_sub(TAIL_LEN) };
     let tail = world.read_part(node, &file.path, from, TAIL_LEN as usize);
     let mut spans = if rdb {
@@ -205,7 +205,9 @@ fn lines(b: &[u8]) -> Vec<Span> {
 
 /// The sections of an RDB file (`rdbSaveRio`, rdb.c 7.0.15).
 fn sections(b: &[u8], len: usize) -> Vec<Span> {
-    let mut cursor = Cursor::new(b);
+    // Valkey gives some type numbers another meaning.
+    let version = if b.starts_with(b"VALKEY") { vitrine_core::persist::rdb::VERSION_MIN_VALKEY } else { 0 };
+    let mut cursor = Cursor::new(b).in_version(version);
     let mut out = Vec::new();
     while out.len() + 2 < RECORDS_MAX {
         let at = cursor.position();

@@ -16,7 +16,7 @@ const FIELDS_PER_HASH: usize = 1000;
 impl Node {
     /// Removes the expired fields of the hash at a key, if there are any and this node may. True if that was all that there was at the key.
     pub(super) fn expire_fields_if_needed(&mut self, db: usize, key: &[u8]) -> bool {
-        if !self.has_late_fields(db, key) || self.is_replica() || self.paused(true) {
+        if !self.has_late_fields(db, key) || !self.deletes_expired() || self.paused(true) {
             return false;
         }
         self.delete_late_fields(db, key, usize::MAX);
@@ -32,6 +32,7 @@ impl Node {
     pub(super) fn without_late_fields(&self, db: usize, key: &[u8], client: ClientId) -> Option<Object> {
         if !self.has_late_fields(db, key)
             || self.clients.get(&client).is_some_and(|client| client.is_master())
+            || self.is_import_source(client)
         {
             return None;
         }

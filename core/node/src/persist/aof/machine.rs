@@ -21,6 +21,8 @@ use crate::event::{Event, SaveKind};
 use crate::host::{DiskError, DiskRequest, Now, OpId};
 use std::rc::Rc;
 
+mod adopt;
+
 /// After this many rewrites have failed in a row, automatic ones are held back (`AOF_REWRITE_LIMITE_THRESHOLD`).
 const FAILURES_BEFORE_DELAY: u64 = 3;
 /// The longest that they are held back, in minutes.
@@ -107,6 +109,8 @@ enum Errand<S> {
         size: u64,
         new: bool,
     },
+    /// Making the RDB file of a full sync the base.
+    Adopting { sequence: Sequence<LoggedStep>, manifest: Manifest, base: Rc<str>, incr: Rc<str> },
     /// Switching off: writing what is left.
     Draining,
     /// Switching off: making it durable.
@@ -379,7 +383,11 @@ impl<S: Source> Aof<S> {
     fn owns(&self, op: OpId) -> bool {
         let errand = match &self.errand {
             Some(Errand::FirstBase { file, .. }) => file.owns(op),
-            Some(Errand::Opening { sequence, .. } | Errand::Cleaning(sequence)) => sequence.owns(op),
+            Some(
+                Errand::Opening { sequence, .. }
+                | Errand::Adopting { sequence, .. }
+                | Errand::Cleaning(sequence),
+            ) => sequence.owns(op),
             _ => false,
         };
         let rewrite = match self.rewrite.as_ref().map(|rewrite| &rewrite.phase) {
@@ -527,6 +535,11 @@ impl<S: Source> Aof<S> {
                         log_failure(step, error, config, &incr, out);
                         out.exit(1);
                     }
+                }
+            }
+            Some(Errand::Adopting { sequence, .. }) => {
+                if let Some(ended) = sequence.on_disk(op, result, out) {
+                    self.adopted(now, config, ended, out);
                 }
             }
             // The fsync itself belongs to the tail, which has seen the result already.

@@ -61,7 +61,8 @@ impl<'a> Cursor<'a> {
     }
 
     /// The same in this version of the format.
-    pub(super) fn in_version(self, version: u16) -> Cursor<'a> {
+    #[doc(hidden)]
+    pub fn in_version(self, version: u16) -> Cursor<'a> {
         Cursor { version, ..self }
     }
 

@@ -2,8 +2,11 @@
 //!
 //! A value may be huge, so [`Body`] writes it piece by piece and can stop anywhere between elements.
 
+use super::format::Format;
 use super::hash_expiry::{first_ms, relative};
-use super::{NODE_PACKED, NODE_PLAIN, VERSION, VERSION_FIELD_EXPIRY, length, stream, value_type};
+use super::{
+    NODE_PACKED, NODE_PLAIN, VERSION, VERSION_FIELD_EXPIRY, length, stream, valkey_type, value_type,
+};
 use crate::persist::draft::{COPIED_LEN_MAX, OpenString};
 use crate::persist::lzf::Compressor;
 use crate::store::dict::DictPosition;
@@ -102,12 +105,26 @@ pub struct Encoder {
     shortener: Option<Shortener>,
     /// While a draft is written: its strings with work left to do.
     pub(super) open: Option<VecDeque<OpenString>>,
+    pub(super) format: Format,
 }
 
 impl Encoder {
     /// An encoder; `compress` is `rdbcompression`.
     pub fn new(compress: bool) -> Encoder {
-        Encoder { shortener: compress.then(Shortener::default), open: None }
+        Encoder::for_format(compress, Format::default())
+    }
+
+    pub(super) fn for_format(compress: bool, format: Format) -> Encoder {
+        Encoder { shortener: compress.then(Shortener::default), open: None, format }
+    }
+
+    /// The type byte of a value as this encoder writes it.
+    pub(super) fn type_of(&self, object: &Object) -> u8 {
+        match object_type(object) {
+            value_type::HASH_METADATA => self.format.expiring_hash_type().unwrap_or(value_type::HASH),
+            value_type::STREAM_LISTPACKS_2 => self.format.stream_type(),
+            kind => kind,
+        }
     }
 
     /// Appends a string in the shortest of its forms.
@@ -225,7 +242,7 @@ impl Body {
             },
             Object::Hash(hash) => match &**hash {
                 Hash::Pack(pack) => encoder.push_string(out, pack.as_bytes()),
-                Hash::Table(dict) if hash.expiring_len() > 0 => {
+                Hash::Table(dict) if encoder.type_of(&self.object) == value_type::HASH_METADATA => {
                     let (first_ms, position) = expiring_start(&mut self.place, out, hash);
                     while out.len() < len {
                         let Some((field, value)) = dict.next_at(position) else { return true };
@@ -236,11 +253,15 @@ impl Body {
                     return false;
                 }
                 Hash::Table(dict) => {
+                    let has_ttls = encoder.type_of(&self.object) == valkey_type::HASH_2;
                     let position = dict_start(&mut self.place, out, dict.len());
                     while out.len() < len {
                         let Some((field, value)) = dict.next_at(position) else { return true };
                         encoder.push_shared(out, field);
                         encoder.push_shared(out, value);
+                        if has_ttls {
+                            out.extend_from_slice(&value.expire_at().unwrap_or(-1).to_le_bytes());
+                        }
                     }
                     return false;
                 }

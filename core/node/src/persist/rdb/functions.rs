@@ -2,8 +2,10 @@
 
 use super::decode::Cursor;
 use super::encode::Encoder;
+use super::format::Format;
+use super::opcode;
 use super::payload::is_known;
-use super::{VERSION, opcode};
+use super::readable::Readable;
 use crate::persist::crc64::crc64;
 use std::rc::Rc;
 
@@ -11,24 +13,29 @@ use std::rc::Rc;
 const FOOTER_LEN: usize = 10;
 
 /// The payload of these libraries.
-pub(crate) fn write(codes: &[Rc<[u8]>], compress: bool) -> Vec<u8> {
+pub(crate) fn write(codes: &[Rc<[u8]>], compress: bool, format: Format) -> Vec<u8> {
     let (mut out, mut encoder) = (Vec::new(), Encoder::new(compress));
     for code in codes {
         out.push(opcode::FUNCTION2);
         encoder.push_string(&mut out, code);
     }
-    out.extend_from_slice(&VERSION.to_le_bytes());
+    out.extend_from_slice(&format.number(false).to_le_bytes());
     out.extend_from_slice(&crc64(&out).to_le_bytes());
     out
 }
 
 /// The texts of the libraries in a payload. Those of later versions than `version_max` are refused.
-pub(crate) fn read(payload: &[u8], version_max: u16) -> Result<Vec<Vec<u8>>, &'static str> {
+pub(crate) fn read(
+    payload: &[u8],
+    version_max: u16,
+    readable: Readable,
+) -> Result<Vec<Vec<u8>>, &'static str> {
     let wrong = "DUMP payload version or checksum are wrong";
     let Some(at) = payload.len().checked_sub(FOOTER_LEN) else { return Err(wrong) };
     let (body, footer) = payload.split_at(at);
     let version = u16::from_le_bytes([footer[0], footer[1]]);
-    if !is_known(version, version_max) || footer[2..] != crc64(&payload[..at + 2]).to_le_bytes() {
+    let is_accepted = is_known(version, version_max) && readable.accepts_payload(payload);
+    if !is_accepted || footer[2..] != crc64(&payload[..at + 2]).to_le_bytes() {
         return Err(wrong);
     }
     let (mut cursor, mut codes) = (Cursor::new(body), Vec::new());

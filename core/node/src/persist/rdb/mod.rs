@@ -1,5 +1,5 @@
-//! RDB, the snapshot format (rdb.h, rdb.c 7.0.15). All versions that Redis and Valkey have released are read (docs/FORMATS.md). Version 10
-//! is written, which 7.0.15 reads, and 12 where fields of hashes expire.
+//! RDB, the snapshot format (rdb.h, rdb.c 7.0.15). All versions that Redis and Valkey have released are read (docs/FORMATS.md). What a node
+//! writes and accepts depends on its version (`format.rs`, `readable.rs`).
 //!
 //! A file is `REDIS` and four digits of version, or `VALKEY` and three, then a sequence of opcodes, each with its operands, the last of them
 //! EOF with the CRC-64 of all that went before. A byte below 245 is the type of a value, followed by key and value.
@@ -8,12 +8,14 @@ pub mod commands;
 pub mod decode;
 pub mod encode;
 mod error;
+pub(crate) mod format;
 pub(crate) mod functions;
 pub(crate) mod hash_expiry;
 mod modules;
 mod origin;
 pub mod packed;
 pub mod payload;
+pub(crate) mod readable;
 pub mod reader;
 mod stream;
 mod templates;

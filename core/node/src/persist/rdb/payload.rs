@@ -2,8 +2,9 @@
 //! all of it (`createDumpPayload`, `verifyDumpPayload`, cluster.c 7.0.15).
 
 use super::decode::Cursor;
-use super::encode::{Body, Encoder, object_type, object_version};
-use super::{VERSION_MAX, VERSION_MAX_REDIS, VERSION_MIN_VALKEY};
+use super::encode::{Body, Encoder, object_version};
+use super::format::Format;
+use super::{VERSION, VERSION_MAX, VERSION_MAX_REDIS, VERSION_MIN_VALKEY};
 use crate::persist::crc64::crc64;
 use crate::store::{Limits, Object};
 
@@ -21,9 +22,15 @@ pub enum PayloadError {
 
 /// The payload of a value. `compress` is `rdbcompression`.
 pub fn dump_payload(object: &Object, compress: bool) -> Vec<u8> {
-    let mut out = vec![object_type(object)];
-    Body::new(object.clone()).write(&mut Encoder::new(compress), &mut out, usize::MAX);
-    out.extend_from_slice(&object_version(object).to_le_bytes());
+    dump_payload_as(object, compress, Format::default())
+}
+
+/// The same in the format of any version.
+pub(crate) fn dump_payload_as(object: &Object, compress: bool, format: Format) -> Vec<u8> {
+    let mut encoder = Encoder::for_format(compress, format);
+    let mut out = vec![encoder.type_of(object)];
+    Body::new(object.clone()).write(&mut encoder, &mut out, usize::MAX);
+    out.extend_from_slice(&format.number(object_version(object) != VERSION).to_le_bytes());
     out.extend_from_slice(&crc64(&out).to_le_bytes());
     out
 }

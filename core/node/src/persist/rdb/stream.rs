@@ -16,6 +16,9 @@ fn push_all(out: &mut Vec<u8>, numbers: &[u64]) {
 /// A large group is written so many entries or consumers at a time, and a small one at once.
 const BATCH_LEN: usize = 1024;
 
+/// What Redis 8 writes for a stream without idempotent producers: the default duration and size of their records, and three counts.
+const NO_PRODUCERS: [u64; 5] = [100, 100, 0, 0, 0];
+
 /// How far a stream is written.
 #[derive(Clone, Default)]
 pub(super) struct Progress {
@@ -71,8 +74,15 @@ pub(super) fn write(
                 None => break,
             }
         }
+        if encoder.format.stream_type() >= STREAM_LISTPACKS_5 {
+            // No entry is released.
+            push_len(out, 0);
+        }
         *in_group = InGroup::Head;
         *done += 1;
+    }
+    if encoder.format.stream_type() >= STREAM_LISTPACKS_4 {
+        push_all(out, &NO_PRODUCERS);
     }
     true
 }
@@ -112,6 +122,9 @@ fn write_batch(
                 let consumer = group.consumers().get(at)?;
                 encoder.push_string(out, &consumer.name);
                 out.extend_from_slice(&consumer.seen_ms.to_le_bytes());
+                if encoder.format.stream_type() >= STREAM_LISTPACKS_3 {
+                    out.extend_from_slice(&consumer.seen_ms.to_le_bytes());
+                }
                 push_len(out, consumer.pending as u64);
                 written += 1;
                 InGroup::Owned(at, Id::MIN)

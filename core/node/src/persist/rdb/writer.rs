@@ -3,14 +3,16 @@
 //! The snapshot shares its memory with the live data and costs next to nothing to take; slices are made whenever the node has a
 //! moment. BGSAVE, diskless replication and the base of an append-only file all read from here.
 
-use super::encode::{Body, Encoder, object_type, push_len};
-use super::{VERSION, VERSION_FIELD_EXPIRY, opcode};
-use crate::config::{Config, MaxmemoryPolicy, REDIS_VERSION};
+use super::encode::{Body, Encoder, push_len};
+use super::format::{AUTHOR_FIELD, Format};
+use super::opcode;
+use crate::config::{Config, MaxmemoryPolicy};
 use crate::host::Now;
 use crate::persist::crc64::Crc64;
 use crate::persist::draft::Draft;
 use crate::persist::file::Source;
 use crate::store::{Db, KeyEntry, Snapshot};
+use crate::version::Behavior;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
@@ -56,6 +58,7 @@ pub struct RdbOptions {
     /// A slice ends after each key, so that the writer can sleep there (`rdb-key-save-delay`).
     one_key_a_slice: bool,
     usage: Usage,
+    pub(crate) format: Format,
 }
 
 impl RdbOptions {
@@ -80,6 +83,7 @@ impl RdbOptions {
             functions: Vec::new(),
             one_key_a_slice: config.rdb_key_save_delay > 0,
             usage,
+            format: Format::default(),
         }
     }
 }
@@ -106,7 +110,7 @@ impl RdbWriter {
     pub fn new<'a>(databases: impl IntoIterator<Item = &'a Db>, options: RdbOptions) -> RdbWriter {
         let databases = databases.into_iter().enumerate().filter(|(_, db)| !db.is_empty());
         RdbWriter {
-            encoder: Encoder::new(options.compress),
+            encoder: Encoder::for_format(options.compress, options.format),
             options: Rc::new(options),
             crc: Crc64::new(),
             started: false,
@@ -139,14 +143,18 @@ impl RdbWriter {
     fn push_head(&mut self, out: &mut Vec<u8>) {
         let options = Rc::clone(&self.options);
         let expiring = self.databases.iter().any(|(_, snapshot)| snapshot.db().expiring_hashes() > 0);
-        let version = if expiring { VERSION_FIELD_EXPIRY } else { VERSION };
-        out.extend_from_slice(format!("REDIS{version:04}").as_bytes());
+        out.extend_from_slice(options.format.header(expiring).as_bytes());
         let mut aux = |key: &str, value: &[u8]| {
             out.push(opcode::AUX);
             self.encoder.push_string(out, key.as_bytes());
             self.encoder.push_string(out, value);
         };
-        aux("redis-ver", REDIS_VERSION.as_bytes());
+        let author = options.format.author;
+        if author.has(Behavior::ReadsRdb11) {
+            aux(AUTHOR_FIELD, author.name().as_bytes());
+        }
+        let field = if author.has(Behavior::WritesValkeyRdb) { "valkey-ver" } else { "redis-ver" };
+        aux(field, author.release().as_bytes());
         aux("redis-bits", b"64");
         aux("ctime", options.ctime_s.to_string().as_bytes());
         aux("used-mem", options.used_memory.to_string().as_bytes());
@@ -180,7 +188,7 @@ impl RdbWriter {
                 out.extend_from_slice(&[opcode::FREQ, counter.saturating_sub(lost) as u8]);
             }
         }
-        out.push(object_type(&entry.object));
+        out.push(self.encoder.type_of(&entry.object));
         self.encoder.push_string(out, key);
         self.keys += 1;
     }

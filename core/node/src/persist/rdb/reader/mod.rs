@@ -5,10 +5,11 @@
 //! Redis exits when its own file is bad and carries on when its master's is.
 
 use super::decode::{Cursor, DecodeError, module_name, no_module};
+use super::readable::Readable;
 use super::templates::{self, Templates};
 use super::value::Value;
 use super::{RdbLeftOut, RdbOrigin, RdbProduct, VERSION, VERSION_MAX, modules, opcode};
-use crate::config::STRING_LEN_MAX;
+use crate::config::{STRING_LEN_MAX, VersionedConfig};
 use crate::host::Now;
 use crate::persist::aof::reader::leading_integer;
 use crate::persist::crc64::Crc64;
@@ -103,6 +104,8 @@ pub struct RdbReader {
     ended: bool,
     state: State,
     version_max: u16,
+    /// `None` if the file is not read for a node.
+    readable: Option<Readable>,
     string_len_max: usize,
     origin: RdbOrigin,
     left_out: RdbLeftOut,
@@ -146,6 +149,7 @@ impl RdbReader {
             ended: false,
             state: State::Header,
             version_max: VERSION_MAX,
+            readable: None,
             string_len_max: STRING_LEN_MAX,
             origin: RdbOrigin::default(),
             left_out: RdbLeftOut::default(),
@@ -164,6 +168,13 @@ impl RdbReader {
     pub fn with_version_max(mut self, version: u16) -> RdbReader {
         self.version_max = version;
         self
+    }
+
+    /// The same reader, which accepts what a node with this configuration does.
+    pub(crate) fn for_node(self, config: &VersionedConfig) -> RdbReader {
+        RdbReader { readable: Some(Readable::of(config)), ..self }
+            .with_version_max(config.rdb_version_max as u16)
+            .with_string_len_max(config.string_len_max())
     }
 
     /// The same reader for strings of up to so many bytes.
@@ -231,6 +242,13 @@ impl RdbReader {
             let unread = self.buf.len() - self.at;
             if self.state == State::Over || (unread < self.wanted && !self.ended) {
                 return Ok(None);
+            }
+            if let (State::Header, Some(readable)) = (self.state, self.readable) {
+                match readable.check_file(&self.buf[self.at..]) {
+                    Some(checked) => checked?,
+                    None if self.ended => {}
+                    None => return Ok(None),
+                }
             }
             let mut cursor = Cursor::new(&self.buf[self.at..])
                 .in_version(self.origin.format)
@@ -362,6 +380,11 @@ impl RdbReader {
     }
 
     fn key(&self, kind: u8, attributes: Attributes, cursor: &mut Cursor<'_>) -> Result<Record, DecodeError> {
+        let format = self.origin.format;
+        if self.readable.is_some_and(|readable| readable.is_foreign_type(format, kind)) {
+            let text = format!("Can't handle foreign type or opcode {kind} in RDB with version {format}");
+            return Err(DecodeError::Corrupt(2672, text.into()));
+        }
         let key = cursor.string()?;
         let object = match cursor.value(kind, &self.templates, &self.limits)? {
             Value::Object(object) if object.is_empty_collection() => {

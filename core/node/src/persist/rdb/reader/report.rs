@@ -7,6 +7,7 @@ use crate::persist::disk::Outbox;
 use crate::persist::rdb::{
     RdbOrigin, RdbProduct, VERSION, VERSION_MAX, VERSION_MAX_REDIS, VERSION_MIN_VALKEY,
 };
+use crate::version::Behavior;
 
 /// How many of the keys that were left out are named in the log.
 const LEFT_OUT_LOGGED_MAX: usize = 10;
@@ -18,17 +19,21 @@ impl RdbReader {
         version: i64,
         out: &mut Outbox,
     ) -> Result<(), RdbError> {
+        let is_relaxed = self.readable.is_some_and(|readable| readable.is_relaxed);
+        let is_newer_node = self.readable.is_some_and(|readable| readable.version.has(Behavior::ReadsRdb11));
         let versions = match product {
             // What knows no version of Valkey's does not know its first bytes either.
             _ if version == -1 => return Err(RdbError::Signature),
             RdbProduct::Valkey if self.version_max < VERSION_MIN_VALKEY => return Err(RdbError::Signature),
+            RdbProduct::Valkey if is_relaxed => VERSION_MIN_VALKEY..=u16::MAX,
+            RdbProduct::Redis if is_relaxed => 1..=VERSION_MIN_VALKEY - 1,
             RdbProduct::Valkey => VERSION_MIN_VALKEY..=VERSION_MAX.min(self.version_max),
             RdbProduct::Redis => 1..=VERSION_MAX_REDIS.min(self.version_max),
         };
         let Some(format) = u16::try_from(version).ok().filter(|version| versions.contains(version)) else {
             return Err(RdbError::Version(version));
         };
-        if format > VERSION {
+        if format > VERSION && !is_newer_node {
             let name = product.name();
             out.notice(format!(
                 "The RDB file has format version {format} of {name}, which is newer than that of Redis 7.0 ({VERSION})"
@@ -103,7 +108,7 @@ impl RdbReader {
             }
             b"aof-preamble" if leading_integer(value) != 0 => out.notice("RDB has an AOF tail"),
             b"aof-base" if leading_integer(value) != 0 => out.notice("RDB is base AOF"),
-            b"repl-id" | b"lua" | b"redis-bits" | b"aof-preamble" | b"aof-base" => {}
+            b"vitrine-ver" | b"repl-id" | b"lua" | b"redis-bits" | b"aof-preamble" | b"aof-base" => {}
             _ => {
                 let key = String::from_utf8_lossy(key);
                 out.log(LogLevel::Debug, format!("Unrecognized RDB AUX field: '{key}'"));

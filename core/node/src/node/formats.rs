@@ -1,0 +1,56 @@
+//! The RDB versions that a node writes and accepts, and what a master does about a replica that reads an older one.
+
+use super::Node;
+use super::client::Client;
+use crate::host::LogLevel;
+use crate::persist::rdb::format::Format;
+use crate::persist::rdb::readable::Readable;
+use crate::store::Object;
+use crate::version::Behavior;
+
+impl Node {
+    /// The format of its files and payloads.
+    pub(crate) fn rdb_format(&self) -> Format {
+        Format::of(self.version())
+    }
+
+    /// The format of a full sync. An older one goes only to a replica that can take a stream, because Valkey never puts it on its disk.
+    pub(crate) fn rdb_format_for(&self, replica: &Client) -> Format {
+        let is_older = replica.replconf.capa_eof && replica.announced_release() < [9, 0, 0];
+        match self.rdb_format() {
+            own if is_older && self.has(Behavior::SendsRdb11ToOlderReplicas) => own.for_older_replica(),
+            own => own,
+        }
+    }
+
+    /// Which payloads it accepts.
+    pub(crate) fn readable_payloads(&self) -> Readable {
+        let readable = Readable::of(&self.config);
+        if self.host.has_newer_peers { readable.exact() } else { readable }
+    }
+
+    /// Tells the node that its simulation has had a node that is newer than Redis 7.0. Payloads and replicated commands do not say who
+    /// made them, so from now on it treats all of them as the real server does.
+    #[doc(hidden)]
+    pub fn expect_newer_peers(&mut self) {
+        self.host.has_newer_peers = true;
+    }
+
+    /// Returns whether a format can store the whole dataset. If not, it logs the first key that stops it.
+    pub(crate) fn check_storable(&mut self, format: Format) -> bool {
+        if format.expiring_hash_type().is_some() || format == self.rdb_format() {
+            return true;
+        }
+        let mut dbs = self.dbs.iter().enumerate().filter(|(_, db)| db.expiring_hashes() > 0);
+        let Some((number, _)) = dbs.next() else { return true };
+        let mut keys = self.dbs[number].iter();
+        let has_ttls = |object: &Object| matches!(object, Object::Hash(hash) if hash.expiring_len() > 0);
+        let Some((key, ..)) = keys.find(|(_, entry, _)| has_ttls(&entry.object)) else { return true };
+        let is_hidden = self.config.newer.hide_user_data_from_log;
+        let name = if is_hidden { String::new() } else { format!("'{}' ", String::from_utf8_lossy(&key)) };
+        drop(keys);
+        let text = format!("Can't store key {name}(db {number}) in RDB version {}", format.number(true));
+        self.log(LogLevel::Warning, text);
+        false
+    }
+}

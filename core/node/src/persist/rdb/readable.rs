@@ -1,0 +1,126 @@
+//! Which RDB versions a node accepts, in files and in DUMP payloads. docs/FORMATS.md has the table.
+//!
+//! A node whose configuration names a version refuses what that server refuses. A node without a named version is Redis 7.0, but opens
+//! the files of all real servers. It still refuses what a newer Vitrine node wrote: otherwise a rehearsed upgrade would pass where the
+//! real one fails.
+
+use super::error::RdbError;
+use super::format::VERSION_7_2;
+use super::{VERSION, VERSION_FIELD_EXPIRY, VERSION_MAX, VERSION_MAX_REDIS, VERSION_MIN_VALKEY, value_type};
+use crate::config::{RdbVersionCheck, VersionedConfig};
+use crate::persist::aof::reader::leading_integer;
+use crate::version::{Behavior, Version};
+
+const HEADER_LEN: usize = 9;
+/// What follows the header in a file by one of our newer nodes.
+const BY_NEWER_NODE: &[u8] = b"\xfa\x0bvitrine-ver";
+/// What follows it in a file by one of our Redis 7.0 nodes. The real 7.0.15 never writes RDB 12.
+const BY_7_0_NODE: &[u8] = b"\xfa\x09redis-ver\x067.0.15";
+/// How many bytes of a file always suffice for [`Readable::check_file`].
+pub(crate) const HEAD_LEN: usize = HEADER_LEN + BY_7_0_NODE.len();
+
+/// What a node accepts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Readable {
+    pub(super) version: Version,
+    /// Whether it accepts only what the real server of its version does.
+    is_exact: bool,
+    /// `rdb-version-check relaxed`
+    pub(super) is_relaxed: bool,
+}
+
+impl Readable {
+    pub(crate) fn of(config: &VersionedConfig) -> Readable {
+        let version = config.version();
+        Readable {
+            version,
+            is_exact: config.is_marked || version.has(Behavior::ReadsRdb11),
+            is_relaxed: config.newer.rdb_version_check == RdbVersionCheck::Relaxed,
+        }
+    }
+
+    /// The same for a node that must act as the real server, whether or not its version is named.
+    pub(crate) fn exact(self) -> Readable {
+        Readable { is_exact: true, ..self }
+    }
+
+    pub(crate) fn is_exact(self) -> bool {
+        self.is_exact
+    }
+
+    /// Whether it acts as Redis 7.0 or 7.2. Those do not read the snapshots of any server that has more commands than Vitrine.
+    pub(crate) fn is_limited_to_7_2(self) -> bool {
+        self.is_exact && !self.knows(VERSION_FIELD_EXPIRY) && !self.knows(VERSION_MIN_VALKEY)
+    }
+
+    /// The newest version of each product also reads the later releases of that product, which no other version can stand in for.
+    fn knows(self, number: u16) -> bool {
+        self.is_relaxed
+            || self.version.has(match number {
+                0..=VERSION => return true,
+                VERSION_7_2 => Behavior::ReadsRdb11,
+                VERSION_FIELD_EXPIRY..=VERSION_MAX_REDIS => Behavior::WritesRdb14,
+                VERSION_MIN_VALKEY..=VERSION_MAX => Behavior::WritesValkeyRdb,
+                _ => return false,
+            })
+    }
+
+    /// Whether it can hold the hash field TTLs that our Redis 7.0 has as an extension. Redis 7.2 cannot.
+    fn has_field_ttls(self) -> bool {
+        !self.version.has(Behavior::ReadsRdb11) || !self.is_limited_to_7_2()
+    }
+
+    /// Whether a type or an opcode is one that Redis added after 7.2, and that this node does not know.
+    pub(super) fn is_foreign_type(self, number: u16, kind: u8) -> bool {
+        self.is_relaxed && number < VERSION_MIN_VALKEY && kind > value_type::STREAM_LISTPACKS_3
+    }
+
+    /// Checks a file by its first bytes. Returns `None` if it needs more of them.
+    pub(crate) fn check_file(self, head: &[u8]) -> Option<Result<(), RdbError>> {
+        let (header, rest) = head.split_at_checked(HEADER_LEN)?;
+        let digits = header.strip_prefix(b"REDIS").or(header.strip_prefix(b"VALKEY"));
+        // What is wrong with any other header is for the reader to say.
+        let Some(Ok(number)) = digits.map(|digits| u16::try_from(leading_integer(digits))) else {
+            return Some(Ok(()));
+        };
+        let begins_with = |bytes: &[u8]| {
+            (rest.len() >= bytes.len() || !bytes.starts_with(rest)).then(|| rest.starts_with(bytes))
+        };
+        let is_accepted = match self.is_exact {
+            _ if self.knows(number) => true,
+            true => number == VERSION_FIELD_EXPIRY && self.has_field_ttls() && begins_with(BY_7_0_NODE)?,
+            false => !begins_with(BY_NEWER_NODE)?,
+        };
+        Some(match header.starts_with(b"VALKEY") {
+            _ if is_accepted => Ok(()),
+            true if !self.version.has(Behavior::WritesValkeyRdb) => Err(RdbError::Signature),
+            _ => Err(RdbError::Version(number.into())),
+        })
+    }
+
+    /// Whether it accepts the version in the footer of a payload.
+    pub(crate) fn accepts_payload(self, payload: &[u8]) -> bool {
+        let Some(&[low, high, ..]) = payload.last_chunk::<10>() else { return true };
+        let number = u16::from_le_bytes([low, high]);
+        let is_own_extension = number == VERSION_FIELD_EXPIRY
+            && payload[0] == value_type::HASH_METADATA
+            && !self.version.has(Behavior::ReadsRdb11);
+        !self.is_exact || self.knows(number) || is_own_extension
+    }
+
+    /// Whether a payload that `rdb-version-check relaxed` lets pass has a type that the node does not know.
+    pub(crate) fn has_foreign_value(self, payload: &[u8]) -> bool {
+        let footer = payload.last_chunk::<10>();
+        footer.is_some_and(|footer| {
+            self.is_foreign_type(u16::from_le_bytes([footer[0], footer[1]]), payload[0])
+        })
+    }
+}
+
+impl VersionedConfig {
+    /// Whether a node with this configuration refuses an RDB file because of its version. `head` are its first 32 bytes.
+    #[doc(hidden)]
+    pub fn refuses_rdb(&self, head: &[u8]) -> bool {
+        matches!(Readable::of(self).check_file(head), Some(Err(_)))
+    }
+}
