@@ -1,8 +1,11 @@
 //! The commands that only a Sentinel has, or has in a form of its own. What they do is in [`crate::sentinel`].
 
 use crate::command_table::CommandId;
+use crate::config::SetContext;
 use crate::exec::{Done, Error, Exec, Handler};
 use crate::sentinel::{Answer, HELLO_CHANNEL};
+use crate::version::Behavior;
+use std::rc::Rc;
 
 /// A Sentinel's code for a command, where it is not that of a server.
 pub(super) fn handler(command: CommandId) -> Option<Handler> {
@@ -23,11 +26,28 @@ fn subcommand(exec: &mut Exec<'_>) -> Done {
         "primary" => "master",
         name => name,
     };
-    let Some(sentinel) = exec.node.sentinel_now() else { return Ok(()) };
-    match sentinel.command(name, &exec.args[2..], exec.reply).map_err(Error::new)? {
+    let answer = if name == "config" && exec.node.has(Behavior::SetsSeveralSentinelOptions) {
+        config(exec)?
+    } else {
+        let Some(sentinel) = exec.node.sentinel_now() else { return Ok(()) };
+        sentinel.command(name, &exec.args[2..], exec.reply).map_err(Error::new)?
+    };
+    match answer {
         Answer::Given => Ok(()),
         Answer::AfterSave => exec.node.save_sentinel(Some(exec.client)),
     }
+}
+
+/// `SENTINEL CONFIG` where it includes the node's `loglevel`.
+fn config(exec: &mut Exec<'_>) -> Result<Answer, Error> {
+    let mut level = exec.node.config.get(&[b"loglevel"]).pop().unwrap_or_default().1;
+    let Some(sentinel) = exec.node.sentinel_now() else { return Ok(Answer::Given) };
+    let answer = sentinel.config_many(&exec.args[2..], &mut level, exec.reply).map_err(Error::new)?;
+    if answer == Answer::AfterSave {
+        let set = Rc::make_mut(&mut exec.node.config).set(&[(b"loglevel", &level)], SetContext::default());
+        set.map_err(|error| Error::new(format!("-{error}")))?;
+    }
+    Ok(answer)
 }
 
 /// `PUBLISH __sentinel__:hello message`: how another Sentinel says hello directly.

@@ -27,6 +27,13 @@ impl Sentinel {
     /// Runs a subcommand, by its name in lower case. The command table has checked how many arguments follow it.
     pub(crate) fn command(&mut self, name: &str, args: &[&[u8]], reply: &mut Reply) -> Outcome {
         let shared = &mut self.shared;
+        let name = match name {
+            "primary" => "master",
+            "primaries" => "masters",
+            "get-primary-addr-by-name" => "get-master-addr-by-name",
+            "is-primary-down-by-addr" => "is-master-down-by-addr",
+            name => name,
+        };
         match (name, args) {
             ("myid", _) => reply.bulk_str(&shared.id),
             ("masters", _) => {
@@ -130,15 +137,16 @@ impl Master {
             }
             "sentinels" => list(self.each_sentinel().collect(), reply),
             "ckquorum" => reply.status(&self.check_quorum()?),
-            "failover" if self.failover.is_some() => {
-                return Err("-INPROG Failover already in progress".into());
-            }
             "failover" => {
+                let is_coordinated = self.wants_coordination(args)?;
+                if self.failover.is_some() {
+                    return Err("-INPROG Failover already in progress".into());
+                }
                 self.best_replica(shared, shared.now_ms)
                     .ok_or("-NOGOODSLAVE No suitable replica to promote")?;
                 shared
                     .log(LogLevel::Warning, format!("Executing user requested FAILOVER of '{}'", self.name));
-                self.begin_failover(shared, true);
+                self.begin_manual_failover(shared, is_coordinated);
                 reply.ok();
             }
             _ => return self.set(shared, args),

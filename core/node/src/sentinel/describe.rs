@@ -34,6 +34,7 @@ impl Master {
             ("reconf_inprog", instance.reconf == Reconf::InProgress),
             ("reconf_done", instance.reconf == Reconf::Done || instance.is_reconf_late),
             ("force_failover", failover.is_some_and(|failover| failover.is_forced)),
+            ("coordinated_failover", failover.is_some_and(|failover| failover.is_coordinated)),
             ("script_kill_sent", instance.has_got_script_kill),
         ];
         flags.into_iter().filter_map(|(name, is_set)| is_set.then_some(name)).collect::<Vec<_>>().join(",")
@@ -130,10 +131,14 @@ impl Sentinel {
         let _ = write!(
             out,
             "# Sentinel\r\nsentinel_masters:{}\r\nsentinel_tilt:{}\r\nsentinel_tilt_since_seconds:{}\r\n\
-             sentinel_running_scripts:{}\r\nsentinel_scripts_queue_length:{}\r\nsentinel_simulate_failure_flags:{}\r\n",
+             {}sentinel_running_scripts:{}\r\nsentinel_scripts_queue_length:{}\r\nsentinel_simulate_failure_flags:{}\r\n",
             self.masters.len(),
             u8::from(shared.tilt_since_ms.is_some()),
             shared.tilt_since_ms.map_or(-1, |since_ms| (now_ms - since_ms) / 1000),
+            match shared.version.has(crate::version::Behavior::CountsTilts) {
+                true => format!("sentinel_total_tilt:{}\r\n", shared.tilts),
+                false => String::new(),
+            },
             shared.scripts.running(),
             shared.scripts.queued(),
             u8::from(shared.crashes_after_election) | u8::from(shared.crashes_after_promotion) << 1,

@@ -67,6 +67,8 @@ pub(super) struct Failover {
     since_ms: i64,
     /// `SENTINEL FAILOVER` asked for it, so it needs no votes.
     pub is_forced: bool,
+    /// The master hands over by itself (`coordinated.rs`).
+    pub is_coordinated: bool,
     /// Replicas are removed only with the failover, so this stays good.
     promoted: Option<Who>,
 }
@@ -88,7 +90,7 @@ impl Master {
         &self[promoted.unwrap_or(Who::Master)].address
     }
 
-    fn enter(&mut self, shared: &Shared, state: FailoverState) {
+    pub(super) fn enter(&mut self, shared: &Shared, state: FailoverState) {
         if let Some(failover) = &mut self.failover {
             (failover.state, failover.since_ms) = (state, shared.now_ms);
         }
@@ -124,27 +126,39 @@ impl Master {
     pub(super) fn begin_failover(&mut self, shared: &mut Shared, is_forced: bool) {
         shared.current_epoch = shared.current_epoch.wrapping_add(1);
         let (epoch, state) = (shared.current_epoch, FailoverState::WaitStart);
-        self.failover = Some(Failover { epoch, state, since_ms: shared.now_ms, is_forced, promoted: None });
+        self.failover = Some(Failover {
+            epoch,
+            state,
+            since_ms: shared.now_ms,
+            is_forced,
+            is_coordinated: false,
+            promoted: None,
+        });
         self.last_abort = None;
         self.event_with(shared, LogLevel::Warning, "+new-epoch", None, epoch.to_string());
         self.event(shared, LogLevel::Warning, "+try-failover", Who::Master, "");
         self.put_off_next_try(shared);
     }
 
-    fn abort(&mut self, shared: &mut Shared, why: &'static str) {
+    pub(super) fn abort(&mut self, shared: &mut Shared, why: &'static str) {
         self.event(shared, LogLevel::Warning, why, Who::Master, "");
         self.last_abort = self.failover.take().map(|failover| (failover.epoch, why));
     }
 
     /// One step for each run of the timer.
     pub(super) fn go_on_with_failover(&mut self, shared: &mut Shared) {
-        let Some(Failover { epoch, state, since_ms, is_forced, promoted }) = self.failover.clone() else {
+        let Some(Failover { epoch, state, since_ms, is_forced, is_coordinated, promoted }) =
+            self.failover.clone()
+        else {
             return;
         };
         let is_late = shared.since(since_ms) > self.failover_timeout_ms;
         match (state, promoted) {
             (FailoverState::WaitStart, _) => self.await_votes(shared, epoch, is_forced),
             (FailoverState::SelectReplica, _) => self.select(shared, epoch),
+            (FailoverState::SendReplicaofNoOne, Some(chosen)) if is_coordinated => {
+                self.request_handover(shared, chosen, since_ms);
+            }
             (FailoverState::SendReplicaofNoOne, Some(chosen))
                 if !shared.links[self[chosen].link].is_disconnected
                     && self.send_replicaof(shared, chosen, None) =>
@@ -239,10 +253,13 @@ impl Master {
             &["EXEC"],
         ];
         let names = ["MULTI", "SLAVEOF", "CONFIG", "CLIENT", "CLIENT", "EXEC"];
-        commands
-            .iter()
-            .zip(names)
-            .all(|(args, name)| self.command(shared, server, Purpose::Order(name), args))
+        commands.iter().zip(names).all(|(args, name)| {
+            // A server refuses REPLICAOF during its own FAILOVER.
+            if name == "SLAVEOF" && self[server].hands_over == Some(true) {
+                self.command(shared, server, Purpose::Nothing, &["FAILOVER", "ABORT"]);
+            }
+            self.command(shared, server, Purpose::Order(name), args)
+        })
     }
 
     /// The chosen replica says that it is a master. From here on the failover cannot be given up.
@@ -253,6 +270,9 @@ impl Master {
         self.event(shared, LogLevel::Warning, "+promoted-slave", promoted, "");
         if shared.crashes_after_promotion {
             return shared.crash();
+        }
+        if self.is_coordinating() {
+            self.end_handover(shared, promoted);
         }
         self.event(shared, LogLevel::Warning, "+failover-state-reconf-slaves", Who::Master, "");
         self.call_reconfig_script(shared, "leader", &self.server.address, &self[promoted].address);

@@ -20,6 +20,7 @@ impl Master {
                 "master_link_down_since_seconds" => {
                     self[who].link_down_ms = leading_number(value).saturating_mul(1000)
                 }
+                "master_failover_state" => self.take_handover_state(shared, who, value),
                 _ if who == Who::Master && is_replica_line() => self.take_replica(shared, value),
                 _ if role == Role::Replica => self.take_replica_field(shared, who, field, value),
                 _ => {}
@@ -127,8 +128,9 @@ impl Master {
     }
 
     fn correct_its_master(&self, shared: &mut Shared, who: Who) {
-        if !self.follows(shared, who, Who::Master)
-            && self.may_correct(shared, who, self[who].follows_since_ms, self.failover_timeout_ms)
+        let is_overdue = |since_ms| self.may_correct(shared, who, since_ms, self.failover_timeout_ms);
+        let is_stuck = self[who].hands_over == Some(true) && is_overdue(self[who].hands_over_since_ms);
+        if (is_stuck || (!self.follows(shared, who, Who::Master) && is_overdue(self[who].follows_since_ms)))
             && self.send_replicaof(shared, who, Some(Who::Master))
         {
             self.event(shared, LogLevel::Notice, "+fix-slave-config", who, "");

@@ -84,6 +84,9 @@ pub(super) struct Instance {
     pub reconf: Reconf,
     /// It has not begun to follow the new master in time, and the failover does not wait for it.
     pub is_reconf_late: bool,
+    /// Whether its INFO shows a `FAILOVER` in progress, and since when. `None` if it has not said, or this version does not look.
+    pub hands_over: Option<bool>,
+    pub hands_over_since_ms: i64,
 
     /// The rest is of a Sentinel.
     pub last_hello_ms: i64,
@@ -190,6 +193,8 @@ impl Instance {
             announced: 1,
             reconf: Reconf::NotYet,
             is_reconf_late: false,
+            hands_over: None,
+            hands_over_since_ms: now_ms,
             last_hello_ms: now_ms,
             says_master_is_down: false,
             last_opinion_ms: now_ms,

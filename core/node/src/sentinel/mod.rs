@@ -10,6 +10,7 @@
 mod address;
 mod commands;
 mod conf;
+mod coordinated;
 mod describe;
 mod election;
 #[doc(hidden)]
@@ -22,6 +23,7 @@ mod master;
 mod periods;
 mod scripts;
 mod set;
+mod settings;
 pub mod view;
 mod watch;
 
@@ -33,6 +35,7 @@ use crate::event::SentinelEvent;
 use crate::host::{ConnId, LogLevel, SentinelHost};
 use crate::planted::Planted;
 use crate::rng::Rng;
+use crate::version::Version;
 use link::Links;
 use master::Master;
 use periods::Periods;
@@ -99,6 +102,9 @@ struct Shared {
     requirepass: Option<Vec<u8>>,
     /// Since when it does not trust its clock. Meanwhile it watches, but does not act.
     tilt_since_ms: Option<i64>,
+    /// How often it has entered TILT.
+    tilts: u64,
+    version: Version,
     crashes_after_election: bool,
     crashes_after_promotion: bool,
     links: Links,
@@ -148,6 +154,8 @@ impl Sentinel {
             port: if config.tls_replication && config.tls_port != 0 { config.tls_port } else { config.port },
             requirepass: config.requirepass.clone().filter(|pass| !pass.is_empty()),
             tilt_since_ms: None,
+            tilts: 0,
+            version: Version::default(),
             crashes_after_election: false,
             crashes_after_promotion: false,
             links: Links::default(),
@@ -171,6 +179,12 @@ impl Sentinel {
             master.announce_monitor(shared);
         }
         Ok(sentinel)
+    }
+
+    /// The same Sentinel with the behaviors of a version.
+    pub(crate) fn with_version(mut self, version: Version) -> Sentinel {
+        self.shared.version = version;
+        self
     }
 
     /// Whether a Sentinel would start with the `sentinel` lines of a configuration.
@@ -232,7 +246,7 @@ impl Sentinel {
         let shared = &mut self.shared;
         let passed_ms = shared.now_ms - std::mem::replace(&mut self.last_tick_ms, shared.now_ms);
         if passed_ms < 0 || passed_ms > shared.periods.tilt_trigger {
-            shared.tilt_since_ms = Some(shared.now_ms);
+            (shared.tilt_since_ms, shared.tilts) = (Some(shared.now_ms), shared.tilts + 1);
             shared.announce(LogLevel::Warning, "+tilt", "#tilt mode entered".into());
         }
         for master in self.masters.values_mut() {

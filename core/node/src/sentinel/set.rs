@@ -83,29 +83,29 @@ impl Sentinel {
         match args {
             [verb, option, value] if verb.eq_ignore_ascii_case(b"set") => self.config_set(option, value),
             [verb, pattern] if verb.eq_ignore_ascii_case(b"get") => {
-                let settings = &self.shared.settings;
-                let port = settings.announce_port.to_string();
-                let mut all = vec![
-                    ("resolve-hostnames", yes_no(settings.resolve_hostnames).as_bytes()),
-                    ("announce-hostnames", yes_no(settings.announce_hostnames).as_bytes()),
-                    ("announce-ip", settings.announce_ip.as_deref().unwrap_or_default().as_bytes()),
-                    ("announce-port", port.as_bytes()),
-                    ("sentinel-user", settings.user.as_deref().unwrap_or_default()),
-                    ("sentinel-pass", settings.pass.as_deref().unwrap_or_default()),
-                ];
+                let mut all = self.settings();
                 all.retain(|(name, _)| glob::matches(pattern, name.as_bytes(), true));
-                reply.map(all.len());
-                for (name, value) in all {
-                    reply.bulk_str(name);
-                    reply.bulk(value);
-                }
+                super::settings::write_settings(&all, reply);
                 Ok(Answer::Given)
             }
             _ => Err("Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.".into()),
         }
     }
 
-    fn config_set(&mut self, option: &[u8], value: &[u8]) -> Outcome {
+    /// The settings of `SENTINEL CONFIG`, with their values.
+    pub(super) fn settings(&self) -> Vec<(&'static str, Vec<u8>)> {
+        let settings = &self.shared.settings;
+        vec![
+            ("resolve-hostnames", yes_no(settings.resolve_hostnames).into()),
+            ("announce-hostnames", yes_no(settings.announce_hostnames).into()),
+            ("announce-ip", settings.announce_ip.clone().unwrap_or_default().into()),
+            ("announce-port", settings.announce_port.to_string().into()),
+            ("sentinel-user", settings.user.clone().unwrap_or_default()),
+            ("sentinel-pass", settings.pass.clone().unwrap_or_default()),
+        ]
+    }
+
+    pub(super) fn config_set(&mut self, option: &[u8], value: &[u8]) -> Outcome {
         let invalid = || format!("Invalid value '{}' to SENTINEL CONFIG SET '{}'", text(value), text(option));
         let settings = &mut self.shared.settings;
         match option.to_ascii_lowercase().as_slice() {

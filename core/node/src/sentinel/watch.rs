@@ -116,7 +116,9 @@ impl Master {
         if wants_ping {
             self.ping(shared, who);
         }
-        if shared.since(instance.last_publish_ms) > shared.periods.publish {
+        if shared.since(instance.last_publish_ms) > shared.periods.publish
+            && !self.is_paused_for_handover(who)
+        {
             self.send_hello(shared, who);
         }
     }
