@@ -3,6 +3,7 @@
 use crate::common::plays;
 use vitrine_core::sim::scenario::{Names, complete, parse_line};
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::sweep::draw::draw;
 use vitrine_core::sim::testbed::{Options, Shape, Testbed};
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::{Action, Scenario, Setup, Target, World};
@@ -230,4 +231,24 @@ fn a_formed_cluster_of_all_versions_is_resharded() {
     let shard_of = |node| world.peek(node, &[vec!["CLUSTER", "MYSHARDID"]]).unwrap();
     assert_eq!([shard_of("B1"), shard_of("D1")], [shard_of("B2"), shard_of("D2")]);
     assert_ne!(shard_of("B1"), shard_of("D1"));
+}
+
+/// `cargo xtask sweep --seeds 40000000..40005000` runs more of them.
+fn sweep(seed: u64, first: &[Version], last: &[Version]) {
+    let case = draw(seed, 1);
+    let (world, verdict) = case.run().unwrap();
+    assert!(verdict.findings.is_empty(), "seed {seed}: {:?}", verdict.findings);
+    assert_eq!((&case.setup.versions()[..], &world.versions()[..]), (first, last), "seed {seed}");
+    assert!(verdict.searched.0 > 0, "seed {seed} checks no write");
+}
+
+#[test]
+fn the_sweep_finds_nothing_in_a_mixed_cluster() {
+    sweep(40_000_000, &[Redis72, Redis8, Valkey9], &[Redis72, Redis8, Valkey9]);
+}
+
+#[test]
+fn the_sweep_finds_nothing_in_upgrades_under_sentinel() {
+    sweep(40_000_001, &[Redis70], &[Redis8]);
+    sweep(40_000_005, &[Redis72], &[Valkey9]);
 }
