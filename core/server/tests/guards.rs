@@ -208,3 +208,27 @@ fn acl_load_closes_the_clients_of_users() {
     drop(server);
     std::fs::remove_dir_all(&dir).unwrap();
 }
+
+#[test]
+fn a_newer_version_names_itself_when_it_starts_and_when_it_refuses() {
+    let dir = folder("compatibility");
+    let starts = [
+        (&["--compatibility", "redis-7.0"][..], " # Redis version=7.0.15,"),
+        (&["--compatibility", "redis-7.2"], " * Redis version=7.2.11,"),
+        (
+            &["--compatibility", "valkey-9", "--log-format", "json"],
+            r#""level":"notice","message":"Valkey version=9.1.0,"#,
+        ),
+    ];
+    for (args, line) in starts {
+        drop(start(&dir, args));
+        let log = std::fs::read_to_string(dir.with_extension("log")).unwrap();
+        assert!(log.contains(line), "{log}");
+    }
+    let mut command = Command::new(env!("CARGO_BIN_EXE_vitrine-server"));
+    let args = ["--compatibility", "valkey-9", "--port", "0", "--cluster-databases", "2"];
+    let said = command.current_dir(&dir).args(args).output().unwrap().stderr;
+    let said = String::from_utf8_lossy(&said);
+    assert!(said.contains("(Version 9.1.0)") && said.contains("more than one database"), "{said}");
+    std::fs::remove_dir_all(&dir).unwrap();
+}

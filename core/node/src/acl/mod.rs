@@ -8,7 +8,7 @@ use crate::config::{VersionedConfig, password_hash};
 use crate::version::Version;
 pub(crate) use databases::Selected;
 pub(crate) use rules::{RuleError, User, has_spaces, merge_selectors};
-pub(crate) use selector::{Denied, Selector};
+pub(crate) use selector::{Denied, Selector, category_named};
 use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
 
@@ -144,10 +144,6 @@ impl Acl {
     /// How often something was denied for one of the log's reasons.
     pub fn denials(&self, reason: &str) -> u64 {
         self.denials.iter().find(|(known, _)| *known == reason).map_or(0, |(_, count)| *count)
-    }
-
-    pub fn reset_denials(&mut self) {
-        self.denials.clear();
     }
 
     /// Notes a denial, with an earlier one if it is the same again.

@@ -187,7 +187,7 @@ impl Selector {
                     }
                 }
                 [sign @ (b'+' | b'-'), b'@', name @ ..] => {
-                    let category = acl::by_name(name).ok_or(RuleError::Unknown)?;
+                    let category = category_named(self.version, name).ok_or(RuleError::Unknown)?;
                     self.set_category(category, *sign == b'+');
                 }
                 [b'+', name @ ..] => self.allow_command(name)?,
@@ -475,6 +475,12 @@ impl Selector {
         parts.retain(|part| !part.is_empty());
         parts.join(&b' ')
     }
+}
+
+/// The bit of a category. `@array` has none, because its commands are not implemented.
+pub(crate) fn category_named(version: Version, name: &[u8]) -> Option<u32> {
+    let is_array = name.eq_ignore_ascii_case(b"array") && version.has(Behavior::HasArrayCategory);
+    acl::by_name(name).or(is_array.then_some(0))
 }
 
 /// The command that a rule allows or denies by name, with or without a first argument.

@@ -1,7 +1,7 @@
 //! ACL and its subcommands (acl.c 7.0.15). What they change is in [`crate::acl`].
 
 use super::{Handlers, bad_subcommand, help};
-use crate::acl::{Selector, User, has_spaces, merge_selectors};
+use crate::acl::{Selector, User, category_named, has_spaces, merge_selectors};
 use crate::command_table::{CommandId, Resolved, acl};
 use crate::exec::{Done, Error, Exec};
 use crate::node::acl_file::AclTask;
@@ -30,11 +30,15 @@ const BITS_MAX: i64 = 4096;
 fn cat(exec: &mut Exec<'_>) -> Done {
     match *exec.args {
         [_, _] => {
-            exec.reply.array(acl::NAMES.len());
-            acl::NAMES.iter().for_each(|(_, name)| exec.reply.bulk_str(name));
+            let mut names: Vec<&str> = acl::NAMES.iter().map(|(_, name)| *name).collect();
+            if exec.node.has(Behavior::HasArrayCategory) {
+                names.insert(acl::BITMAP.ilog2() as usize, "array");
+            }
+            exec.reply.array(names.len());
+            names.iter().for_each(|name| exec.reply.bulk_str(name));
         }
         [_, _, name] => {
-            let category = acl::by_name(name);
+            let category = category_named(exec.node.version(), name);
             let category = category.ok_or_else(|| Error::quoting("Unknown category '", name, "'"))?;
             let commands = CommandId::all_in(exec.node.config.version())
                 .filter(|&command| !command.is_later() && exec.node.knows(command));

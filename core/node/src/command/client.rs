@@ -1,5 +1,6 @@
 //! CLIENT: who is connected, and what a connection may ask for itself (networking.c 7.0.15).
 
+use super::client_filter::{Filter, type_by_name};
 use super::{Handlers, connection};
 use crate::command_table::lookup_in;
 use crate::exec::{Done, Error, Exec};
@@ -7,6 +8,7 @@ use crate::node::client::{Blocked, Client, ClientId, ReplyMode};
 use crate::node::client_info::{ClientType, RunningBuffers, describe};
 use crate::node::pause::Purpose;
 use crate::store::num;
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("client|id", id),
@@ -22,16 +24,6 @@ pub(crate) const HANDLERS: Handlers = &[
     ("client|unblock", unblock),
     ("client|help", help),
 ];
-
-fn type_by_name(name: &[u8]) -> Result<ClientType, Error> {
-    match name.to_ascii_lowercase().as_slice() {
-        b"normal" => Ok(ClientType::Normal),
-        b"slave" | b"replica" => Ok(ClientType::Replica),
-        b"pubsub" => Ok(ClientType::Pubsub),
-        b"master" => Ok(ClientType::Master),
-        _ => Err(Error::quoting("Unknown client type '", name, "'")),
-    }
-}
 
 fn line(exec: &Exec<'_>, client: &Client) -> String {
     let running = (client.id == exec.client).then(|| RunningBuffers {
@@ -59,8 +51,10 @@ fn info(exec: &mut Exec<'_>) -> Done {
 fn list(exec: &mut Exec<'_>) -> Done {
     let mut wanted = None;
     let mut ids = None;
-    if exec.args.len() == 4 && exec.arg_is(2, "type") {
-        wanted = Some(type_by_name(exec.args[3])?);
+    if exec.args.len() > 3 && exec.node.has(Behavior::FiltersClientsByAnything) {
+        ids = Some(Filter::parse(exec, false)?.clients(exec));
+    } else if exec.args.len() == 4 && exec.arg_is(2, "type") {
+        wanted = Some(type_by_name(exec, exec.args[3])?);
     } else if exec.args.len() > 3 && exec.arg_is(2, "id") {
         let mut given = Vec::new();
         for text in &exec.args[3..] {
@@ -97,68 +91,15 @@ fn setname(exec: &mut Exec<'_>) -> Done {
     Ok(())
 }
 
-/// Which clients CLIENT KILL means.
-#[derive(Default)]
-struct Filter<'a> {
-    peer: Option<&'a [u8]>,
-    local: Option<&'a [u8]>,
-    kind: Option<ClientType>,
-    id: Option<ClientId>,
-    user: Option<&'a [u8]>,
-}
-
-impl Filter<'_> {
-    fn matches(&self, client: &Client) -> bool {
-        self.peer.is_none_or(|peer| client.peer.as_bytes() == peer)
-            && self.local.is_none_or(|local| client.local.as_bytes() == local)
-            && self.kind.is_none_or(|kind| ClientType::of(client) == kind)
-            && self.id.is_none_or(|id| client.id == id)
-            && self.user.is_none_or(|user| client.user.as_ref().is_some_and(|(name, _)| **name == *user))
-    }
-}
-
 /// `CLIENT KILL address | [ID id] [TYPE type] [ADDR address] [LADDR address] [USER name] [SKIPME yes|no] …`
 fn kill(exec: &mut Exec<'_>) -> Done {
-    let args = exec.args;
-    let mut filter = Filter::default();
-    let mut skip_me = true;
-    let old_form = args.len() == 3;
-    if old_form {
-        filter.peer = Some(args[2]);
-        skip_me = false;
-    } else {
-        let mut rest = &args[2..];
-        while let [option, value, tail @ ..] = rest {
-            match option.to_ascii_lowercase().as_slice() {
-                b"id" => {
-                    let number = num::parse_i64(value).filter(|id| *id >= 1);
-                    let number = number.ok_or(Error::fixed("client-id should be greater than 0"))?;
-                    filter.id = Some(number as ClientId);
-                }
-                b"type" => filter.kind = Some(type_by_name(value)?),
-                b"addr" => filter.peer = Some(value),
-                b"laddr" => filter.local = Some(value),
-                b"user" if exec.node.acl.user(value).is_some() => filter.user = Some(value),
-                b"user" => {
-                    return Err(Error::quoting("No such user '", value, "'"));
-                }
-                b"skipme" if value.eq_ignore_ascii_case(b"yes") => skip_me = true,
-                b"skipme" if value.eq_ignore_ascii_case(b"no") => skip_me = false,
-                _ => return Err(Error::SYNTAX),
-            }
-            rest = tail;
-        }
-        if !rest.is_empty() || args.len() < 4 {
-            return Err(Error::SYNTAX);
-        }
-    }
-    let me = exec.client;
-    let clients = &exec.node.clients;
-    let is_meant = |client: &Client| filter.matches(client) && !(skip_me && client.id == me);
-    let victims = match filter.id {
-        Some(id) => Vec::from_iter(clients.get(&id).is_some_and(is_meant).then_some(id)),
-        None => clients.ids_where(is_meant),
+    let old_form = exec.args.len() == 3;
+    let filter = match exec.args.len() {
+        ..3 => return Err(Error::SYNTAX),
+        3 => Filter::by_peer(exec.args[2]),
+        _ => Filter::parse(exec, true)?,
     };
+    let (me, victims) = (exec.client, filter.clients(exec));
     if old_form {
         if victims.is_empty() {
             return Err(Error::fixed("No such client"));
@@ -278,54 +219,53 @@ fn unblock(exec: &mut Exec<'_>) -> Done {
 }
 
 fn help(exec: &mut Exec<'_>) -> Done {
-    super::help(
-        exec,
-        &[
-            "CACHING (YES|NO)",
-            "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
-            "GETREDIR",
-            "    Return the client ID we are redirecting to when tracking is enabled.",
-            "GETNAME",
-            "    Return the name of the current connection.",
-            "ID",
-            "    Return the ID of the current connection.",
-            "INFO",
-            "    Return information about the current client connection.",
-            "KILL <ip:port>",
-            "    Kill connection made from <ip:port>.",
-            "KILL <option> <value> [<option> <value> [...]]",
-            "    Kill connections. Options are:",
-            "    * ADDR (<ip:port>|<unixsocket>:0)",
-            "      Kill connections made from the specified address",
-            "    * LADDR (<ip:port>|<unixsocket>:0)",
-            "      Kill connections made to specified local address",
-            "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
-            "      Kill connections by type.",
-            "    * USER <username>",
-            "      Kill connections authenticated by <username>.",
-            "    * SKIPME (YES|NO)",
-            "      Skip killing current connection (default: yes).",
-            "LIST [options ...]",
-            "    Return information about client connections. Options:",
-            "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
-            "      Return clients of specified type.",
-            "UNPAUSE",
-            "    Stop the current client pause, resuming traffic.",
-            "PAUSE <timeout> [WRITE|ALL]",
-            "    Suspend all, or just write, clients for <timeout> milliseconds.",
-            "REPLY (ON|OFF|SKIP)",
-            "    Control the replies sent to the current connection.",
-            "SETNAME <name>",
-            "    Assign the name <name> to the current connection.",
-            "UNBLOCK <clientid> [TIMEOUT|ERROR]",
-            "    Unblock the specified blocked client.",
-            "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]",
-            "         [OPTIN] [OPTOUT] [NOLOOP]",
-            "    Control server assisted client side caching.",
-            "TRACKINGINFO",
-            "    Report tracking status for the current connection.",
-            "NO-EVICT (ON|OFF)",
-            "    Protect current client connection from eviction.",
-        ],
-    )
+    let lines = [
+        "CACHING (YES|NO)",
+        "    Enable/disable tracking of the keys for next command in OPTIN/OPTOUT modes.",
+        "GETREDIR",
+        "    Return the client ID we are redirecting to when tracking is enabled.",
+        "GETNAME",
+        "    Return the name of the current connection.",
+        "ID",
+        "    Return the ID of the current connection.",
+        "INFO",
+        "    Return information about the current client connection.",
+        "KILL <ip:port>",
+        "    Kill connection made from <ip:port>.",
+        "KILL <option> <value> [<option> <value> [...]]",
+        "    Kill connections. Options are:",
+        "    * ADDR (<ip:port>|<unixsocket>:0)",
+        "      Kill connections made from the specified address",
+        "    * LADDR (<ip:port>|<unixsocket>:0)",
+        "      Kill connections made to specified local address",
+        "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
+        "      Kill connections by type.",
+        "    * USER <username>",
+        "      Kill connections authenticated by <username>.",
+        "    * SKIPME (YES|NO)",
+        "      Skip killing current connection (default: yes).",
+        "LIST [options ...]",
+        "    Return information about client connections. Options:",
+        "    * TYPE (NORMAL|MASTER|REPLICA|PUBSUB)",
+        "      Return clients of specified type.",
+        "UNPAUSE",
+        "    Stop the current client pause, resuming traffic.",
+        "PAUSE <timeout> [WRITE|ALL]",
+        "    Suspend all, or just write, clients for <timeout> milliseconds.",
+        "REPLY (ON|OFF|SKIP)",
+        "    Control the replies sent to the current connection.",
+        "SETNAME <name>",
+        "    Assign the name <name> to the current connection.",
+        "UNBLOCK <clientid> [TIMEOUT|ERROR]",
+        "    Unblock the specified blocked client.",
+        "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> [...]]",
+        "         [OPTIN] [OPTOUT] [NOLOOP]",
+        "    Control server assisted client side caching.",
+        "TRACKINGINFO",
+        "    Report tracking status for the current connection.",
+        "NO-EVICT (ON|OFF)",
+        "    Protect current client connection from eviction.",
+    ];
+    let lines: Vec<&str> = lines.into_iter().chain(super::client_options::help(exec)).collect();
+    super::help(exec, &lines)
 }

@@ -59,7 +59,7 @@ pub(crate) const HANDLERS: Handlers = &[
     ("readwrite", |exec| client_mode(exec, |client| client.readonly = false)),
 ];
 
-const DISABLED: Error = Error::fixed("This instance has cluster support disabled");
+pub(super) const DISABLED: Error = Error::fixed("This instance has cluster support disabled");
 
 /// An error of the cluster's, which bears its code already.
 fn refused(text: CommandError) -> Error {
@@ -108,7 +108,7 @@ fn client_mode(exec: &mut Exec<'_>, set: impl FnOnce(&mut crate::node::client::C
 }
 
 /// `getSlotOrReply`
-fn slot_arg(exec: &Exec<'_>, index: usize) -> Result<u16, Error> {
+pub(super) fn slot_arg(exec: &Exec<'_>, index: usize) -> Result<u16, Error> {
     let slot = num::parse_i64(exec.args[index]).and_then(|slot| u16::try_from(slot).ok());
     slot.filter(|&slot| usize::from(slot) < SLOTS).ok_or(Error::fixed("Invalid or out of range slot"))
 }

@@ -186,7 +186,7 @@ fn warn_if_over(node: &mut Node) {
 fn resetstat(exec: &mut Exec<'_>) -> Done {
     exec.node.stats.reset();
     exec.node.freed_lazily = 0;
-    exec.node.acl.reset_denials();
+    exec.node.traffic.slots.clear();
     exec.node.latency.reset_histograms();
     exec.reply.ok();
     Ok(())

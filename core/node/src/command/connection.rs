@@ -4,6 +4,7 @@ use super::Handlers;
 use crate::exec::{Done, Error, Exec};
 use crate::node::client::{ClientId, ReplyMode, Role};
 use crate::store::num;
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("auth", auth),
@@ -25,9 +26,9 @@ fn auth(exec: &mut Exec<'_>) -> Done {
                      configuration is correct?",
                 ));
             }
-            exec.node.authenticate(exec.client, crate::acl::DEFAULT, password)?;
+            exec.node.authenticate(exec.client, exec.args[0], crate::acl::DEFAULT, password)?;
         }
-        [_, user, password] => exec.node.authenticate(exec.client, user, password)?,
+        [_, user, password] => exec.node.authenticate(exec.client, exec.args[0], user, password)?,
         _ => return Err(Error::SYNTAX),
     }
     exec.reply.ok();
@@ -74,12 +75,13 @@ fn select(exec: &mut Exec<'_>) -> Done {
     if i32::try_from(index).is_err() {
         return Err(Error::fixed("value is out of range, value must between -2147483648 and 2147483647"));
     }
-    if exec.config().cluster_enabled && index != 0 {
+    if exec.config().cluster_enabled && index != 0 && !exec.node.has(Behavior::SelectsInCluster) {
         return Err(Error::fixed("SELECT is not allowed in cluster mode"));
     }
-    let index = usize::try_from(index)
-        .ok()
-        .filter(|index| *index < exec.node.dbs.len())
+    let index = exec
+        .node
+        .selected_by(exec.client)
+        .named(exec.args[1])
         .ok_or(Error::fixed("DB index is out of range"))?;
     if let Some(client) = exec.client_mut() {
         client.db = index;
@@ -91,13 +93,16 @@ fn select(exec: &mut Exec<'_>) -> Done {
 
 /// Gives a client a name, if it is one: no blanks and nothing unprintable.
 pub(super) fn set_name(exec: &mut Exec<'_>, name: &[u8]) -> Result<(), Error> {
-    if name.iter().any(|byte| !(b'!'..=b'~').contains(byte)) {
-        return Err(Error::fixed("Client names cannot contain spaces, newlines or special characters."));
-    }
+    check_name(name)?;
     if let Some(client) = exec.client_mut() {
         client.name = name.into();
     }
     Ok(())
+}
+
+fn check_name(name: &[u8]) -> Result<(), Error> {
+    let refusal = Error::fixed("Client names cannot contain spaces, newlines or special characters.");
+    name.iter().all(u8::is_ascii_graphic).then_some(()).ok_or(refusal)
 }
 
 fn set_proto(exec: &mut Exec<'_>, proto: u8) {
@@ -105,6 +110,37 @@ fn set_proto(exec: &mut Exec<'_>, proto: u8) {
     if let Some(client) = exec.client_mut() {
         client.reply.set_proto(proto);
     }
+}
+
+/// Applies HELLO's options. Returns the name that is still to be set once the client is authenticated.
+fn hello_options<'a>(exec: &mut Exec<'a>) -> Result<Option<&'a [u8]>, Error> {
+    let checks_first = exec.node.has(Behavior::ChecksHelloFirst);
+    let (mut login, mut new_name) = (None, None);
+    let mut options = exec.args.get(2..).unwrap_or_default();
+    while let Some(option) = options.first() {
+        options = match options {
+            [_, user, password, rest @ ..] if option.eq_ignore_ascii_case(b"auth") => {
+                match checks_first {
+                    true => login = Some((user, password)),
+                    false => exec.node.authenticate(exec.client, exec.args[0], user, password)?,
+                }
+                rest
+            }
+            [_, name, rest @ ..] if option.eq_ignore_ascii_case(b"setname") => {
+                check_name(name)?;
+                match checks_first {
+                    true => new_name = Some(*name),
+                    false => set_name(exec, name)?,
+                }
+                rest
+            }
+            _ => return Err(Error::quoting("Syntax error in HELLO option '", option, "'")),
+        };
+    }
+    if let Some((user, password)) = login {
+        exec.node.authenticate(exec.client, exec.args[0], user, password)?;
+    }
+    Ok(new_name)
 }
 
 /// `HELLO [version [AUTH user password] [SETNAME name]]`
@@ -118,27 +154,15 @@ fn hello(exec: &mut Exec<'_>) -> Done {
         }
         version = Some(number as u8);
     }
-    let mut options = exec.args.get(2..).unwrap_or_default();
-    while let Some(option) = options.first() {
-        match options {
-            [_, user, password, rest @ ..] if option.eq_ignore_ascii_case(b"auth") => {
-                exec.node.authenticate(exec.client, user, password)?;
-                options = rest;
-            }
-            [_, name, rest @ ..] if option.eq_ignore_ascii_case(b"setname") => {
-                set_name(exec, name)?;
-                options = rest;
-            }
-            _ => {
-                return Err(Error::quoting("Syntax error in HELLO option '", option, "'"));
-            }
-        }
-    }
+    let name = hello_options(exec)?;
     if exec.node.must_authenticate(exec.client) {
         return Err(Error::fixed(
             "-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> \
              option can be used to authenticate the client and select the RESP protocol version at the same time",
         ));
+    }
+    if let Some(name) = name {
+        set_name(exec, name)?;
     }
     if let Some(version) = version {
         set_proto(exec, version);

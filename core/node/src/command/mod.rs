@@ -11,8 +11,11 @@ pub use crate::command_table as table;
 mod acl;
 mod bitmap;
 mod client;
+mod client_filter;
+mod client_options;
 mod cluster;
 mod command_introspection;
+mod commandlog;
 mod config;
 mod connection;
 mod debug;
@@ -39,6 +42,7 @@ mod sentinel;
 mod server;
 mod set;
 mod set_combine;
+mod slot_stats;
 mod sort;
 mod sort_range;
 mod sorted_set;
@@ -68,6 +72,9 @@ const GROUPS: &[Handlers] = &[
     cluster::HANDLERS,
     generic::HANDLERS,
     client::HANDLERS,
+    client_options::HANDLERS,
+    commandlog::HANDLERS,
+    slot_stats::HANDLERS,
     geo::HANDLERS,
     hyperloglog::HANDLERS,
     module::HANDLERS,

@@ -6,8 +6,9 @@ use crate::command_table::{self, CommandId};
 use crate::config::ShutdownFlags;
 use crate::exec::{Done, Error, Exec};
 use crate::node::client::Blocked;
-use crate::node::observe::{SlowEntry, Spikes};
+use crate::node::observe::{SlowEntry, Slowlog, Spikes};
 use crate::note::Note;
+use crate::resp::reply::Reply;
 use crate::store::num;
 use std::fmt::Write as _;
 
@@ -174,31 +175,36 @@ fn shutdown(exec: &mut Exec<'_>) -> Done {
 
 /// `SLOWLOG GET [count]`
 fn slowlog_get(exec: &mut Exec<'_>) -> Done {
-    let mut count = 10;
     if exec.args.len() > 3 {
         return Err(super::bad_subcommand(exec));
     }
-    if let Some(text) = exec.args.get(2) {
-        count = num::parse_i64(text)
-            .filter(|count| *count >= -1)
-            .ok_or(Error::fixed("count should be greater than or equal to -1"))?;
-    }
-    let entries = &exec.node.slowlog.entries;
-    let count = usize::try_from(count).unwrap_or(usize::MAX).min(entries.len());
-    exec.reply.array(count);
-    for SlowEntry { id, time_s, duration_us, args, peer, name } in entries.iter().take(count) {
-        exec.reply.array(6);
-        exec.reply.integer(*id as i64);
-        exec.reply.integer(*time_s);
-        exec.reply.integer(*duration_us);
-        exec.reply.array(args.len());
-        for arg in args {
-            exec.reply.bulk(arg);
-        }
-        exec.reply.bulk_str(peer);
-        exec.reply.bulk(name);
-    }
+    let count = exec.args.get(2).map_or(Ok(10), |text| log_count(text))?;
+    reply_log_entries(&exec.node.slowlog, count, exec.reply);
     Ok(())
+}
+
+/// How many entries of a log are asked for; -1 is all.
+pub(super) fn log_count(text: &[u8]) -> Result<usize, Error> {
+    let count = num::parse_i64(text).filter(|count| *count >= -1);
+    let count = count.ok_or(Error::fixed("count should be greater than or equal to -1"))?;
+    Ok(usize::try_from(count).unwrap_or(usize::MAX))
+}
+
+/// Replies with the newest entries of the slow log, or of another log of COMMANDLOG.
+pub(super) fn reply_log_entries(log: &Slowlog, count: usize, reply: &mut Reply) {
+    reply.array(count.min(log.entries.len()));
+    for SlowEntry { id, time_s, amount, args, peer, name } in log.entries.iter().take(count) {
+        reply.array(6);
+        reply.integer(*id as i64);
+        reply.integer(*time_s);
+        reply.integer(*amount);
+        reply.array(args.len());
+        for arg in args {
+            reply.bulk(arg);
+        }
+        reply.bulk_str(peer);
+        reply.bulk(name);
+    }
 }
 
 /// `SLOWLOG LEN`

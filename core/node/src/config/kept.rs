@@ -4,7 +4,7 @@
 use super::VersionedConfig;
 use super::kinds::Value;
 use super::table::flags::{HIDDEN, IMMUTABLE, MULTI_ARG, NONE, PROTECTED};
-use super::table::{BOOL, Directive, INT_MAX, LONG_MAX, TEXT, int, memory, one_of, some_of, uint, umemory};
+use super::table::{BOOL, Directive, INT_MAX, LONG_MAX, TEXT, int, memory, one_of, uint, umemory};
 use crate::version::Versions;
 
 /// A flag of this table only: any value but the default would guard, hold or route data, so it must not be ignored.
@@ -55,8 +55,6 @@ kept! {
     REDIS_8 "cluster-slot-migration-max-archived-tasks" = Int(32), int(1, INT_MAX), HIDDEN;
     REDIS_8 "cluster-slot-migration-sync-buffer-drain-timeout" = Int(60000), int(0, LONG_MAX), HIDDEN;
     REDIS_8 "cluster-slot-migration-write-pause-timeout" = Int(10000), int(0, LONG_MAX);
-    REDIS_8 "cluster-slot-stats-enabled" = FIRST,
-        some_of(&[("no", 0), ("yes", 7), ("cpu", 1), ("net", 2), ("mem", 4)]), MULTI_ARG;
     REDIS_8 "key-memory-histograms" = NO, BOOL;
     REDIS_8 "lazyexpire-nested-arbitrary-keys" = YES, BOOL, HIDDEN;
     REDIS_8 "lookahead" = Int(16), int(1, INT_MAX);
@@ -74,14 +72,11 @@ kept! {
     VALKEY_9 "cluster-databases" = Int(1), int(1, INT_MAX), IMMUTABLE | ONLY_DEFAULT;
     VALKEY_9 "cluster-message-gossip-perc" = Int(10), int(1, 100), HIDDEN;
     VALKEY_9 "cluster-slot-migration-log-max-len" = Int(1000), int(0, LONG_MAX);
-    VALKEY_9 "cluster-slot-stats-enabled" = NO, BOOL;
     VALKEY_9 "debug-context" = EMPTY, TEXT, HIDDEN;
     VALKEY_9 "dual-channel-replication-enabled" = NO, BOOL;
     VALKEY_9 "enable-debug-assert" = NO, BOOL, HIDDEN | IMMUTABLE;
     VALKEY_9 "hash-seed" = EMPTY, TEXT, IMMUTABLE;
     VALKEY_9 "io-threads-always-active" = NO, BOOL, HIDDEN;
-    VALKEY_9 "log-format" = FIRST, one_of(&[("legacy", 0), ("logfmt", 1), ("json", 2)]);
-    VALKEY_9 "log-timestamp-format" = FIRST, one_of(&[("legacy", 0), ("iso8601", 1), ("milliseconds", 2)]);
     VALKEY_9 "lua-enable-insecure-api" | "lua-enable-deprecated-api" = NO, BOOL, HIDDEN | PROTECTED;
     VALKEY_9 "min-io-threads-avoid-copy-reply" = Int(7), int(0, INT_MAX), HIDDEN;
     VALKEY_9 "min-string-size-avoid-copy-reply" = Int(16384), int(0, INT_MAX), HIDDEN;

@@ -333,6 +333,22 @@ impl Slot for OomScoreAdj {
     }
 }
 
+/// The number of a newer directive's name, where no code needs an enumeration for it.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Choice(pub i32);
+
+impl Slot for Choice {
+    fn load(&self) -> Value {
+        Value::Enum(self.0)
+    }
+    fn store(&mut self, value: Value) {
+        if let Value::Enum(v) = value {
+            self.0 = v;
+        }
+    }
+}
+
 /// The names of `shutdown-on-sigint` and `shutdown-on-sigterm`, which may be combined.
 pub const SHUTDOWN_NAMES: &[(&str, i32)] =
     &[("default", 0), ("save", 1), ("nosave", 2), ("now", 4), ("force", 8)];

@@ -317,6 +317,12 @@ impl ConfLoader<'_> {
         let mut loader = ConfLoader { config: defaults, save_seen: false, files };
         loader.load(text, 0)?;
         let mut config = loader.config;
+        if config.cluster_enabled
+            && config.sentinel.is_none()
+            && config.version().has(Behavior::SetsOneDatabaseInCluster)
+        {
+            config.databases = 1;
+        }
         let wrong: Vec<Missing> = (0..config.users.len())
             .filter_map(|at| {
                 let why = missing::why_no_user(&config, at)?;

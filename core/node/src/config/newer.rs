@@ -71,6 +71,16 @@ directives! {
     // Commands and data types
 
     // Other
+    "Whether CLUSTER SLOT-STATS counts CPU time and bytes."
+    VALKEY_9, cluster_slot_stats_enabled: bool = false, "cluster-slot-stats-enabled", BOOL;
+    "What CLUSTER SLOT-STATS counts besides keys. Memory is not counted here."
+    REDIS_8, cluster_slot_metrics: Choice = Choice(0), "cluster-slot-stats-enabled",
+        some_of(&[("no", 0), ("yes", 7), ("cpu", 1), ("net", 2), ("mem", 4)]), MULTI_ARG;
+    "The format of the native server's log."
+    VALKEY_9, log_format: Choice = Choice(0), "log-format", one_of(&[("legacy", 0), ("logfmt", 1), ("json", 2)]);
+    "The format of times in the native server's log."
+    VALKEY_9, log_timestamp_format: Choice = Choice(0), "log-timestamp-format",
+        one_of(&[("legacy", 0), ("iso8601", 1), ("milliseconds", 2)]);
     "Whether HELLO, INFO and error replies say Redis instead of Valkey."
     VALKEY_9, extended_redis_compatibility: bool = false, "extended-redis-compatibility", BOOL;
     "Whether the log leaves out commands' arguments and the names of clients and users."

@@ -204,6 +204,9 @@ fn matching(config: &VersionedConfig, patterns: &[&[u8]]) -> Vec<(Vec<u8>, Vec<u
             }
         }
     }
+    if config.version().has(Behavior::SortsConfigGet) {
+        found.sort();
+    }
     found
 }
 

@@ -42,6 +42,7 @@ mod shutdown;
 pub mod stats;
 pub mod status;
 pub(crate) mod tracking;
+mod traffic;
 mod turn;
 mod unsupported;
 mod weight;
@@ -193,6 +194,7 @@ pub struct Node {
     pub(crate) config_rewrite: Option<config_file::ConfigRewrite>,
     pub(crate) migrations: migrate::Migrations,
     pub(crate) slowlog: observe::Slowlog,
+    pub(crate) traffic: traffic::Traffic,
     pub(crate) latency: observe::Latency,
     holds: held::Holds,
     pub(crate) debug: observe::DebugSwitches,
@@ -279,6 +281,7 @@ impl Node {
             config_rewrite: None,
             migrations: migrate::Migrations::default(),
             slowlog: observe::Slowlog::default(),
+            traffic: traffic::Traffic::default(),
             latency: observe::Latency::default(),
             holds: held::Holds::default(),
             debug: observe::DebugSwitches::default(),

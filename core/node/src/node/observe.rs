@@ -5,7 +5,7 @@
 //! by that (slowlog.c, latency.c, `updateCommandLatencyHistogram` in server.c 7.0.15).
 
 use super::Node;
-use super::client::ClientId;
+use super::client::{Client, ClientId};
 use super::redact::redacted;
 use super::reply_buffer::ReplyBufferSwitches;
 use crate::command_table::CommandId;
@@ -22,8 +22,8 @@ pub(crate) struct SlowEntry {
     pub id: u64,
     /// When (wall clock, seconds).
     pub time_s: i64,
-    /// How long it took, in microseconds.
-    pub duration_us: i64,
+    /// How long it took, in microseconds. In the logs of large commands, the size in bytes.
+    pub amount: i64,
     /// The command, shortened.
     pub args: Vec<Vec<u8>>,
     /// The client's address.
@@ -37,6 +37,23 @@ pub(crate) struct SlowEntry {
 pub(crate) struct Slowlog {
     pub entries: VecDeque<SlowEntry>,
     next_id: u64,
+}
+
+impl Slowlog {
+    /// Adds a client's command, shortened and without passwords.
+    pub(super) fn push(
+        &mut self,
+        client: &Client,
+        args: &[&[u8]],
+        amount: i64,
+        time_s: i64,
+        config: &NewerConfig,
+    ) {
+        let (args, peer, name) =
+            (shortened(&redacted(args), config), client.peer.clone(), client.name.clone());
+        self.entries.push_front(SlowEntry { id: self.next_id, time_s, amount, args, peer, name });
+        self.next_id += 1;
+    }
 }
 
 /// Spikes of one event of the latency monitor.
@@ -184,16 +201,7 @@ impl Node {
             && !command.has(crate::command_table::flags::SKIP_SLOWLOG)
             && let Some(client) = self.clients.get(&id)
         {
-            let entry = SlowEntry {
-                id: self.slowlog.next_id,
-                time_s: self.now.wall_s(),
-                duration_us,
-                args: shortened(&redacted(args), &self.config.newer),
-                peer: client.peer.clone(),
-                name: client.name.clone(),
-            };
-            self.slowlog.next_id += 1;
-            self.slowlog.entries.push_front(entry);
+            self.slowlog.push(client, args, duration_us, self.now.wall_s(), &self.config.newer);
         }
         let keep = usize::try_from(self.config.slowlog_max_len).unwrap_or(usize::MAX);
         self.slowlog.entries.truncate(keep);

@@ -27,11 +27,18 @@ impl Node {
         self.clients.get(&id).is_some_and(|client| !client.authenticated && !client.is_master() && !open())
     }
 
-    /// AUTH
-    pub(crate) fn authenticate(&mut self, id: ClientId, name: &[u8], password: &[u8]) -> Result<(), Error> {
+    /// AUTH, or the AUTH option of another `command`.
+    pub(crate) fn authenticate(
+        &mut self,
+        id: ClientId,
+        command: &[u8],
+        name: &[u8],
+        password: &[u8],
+    ) -> Result<(), Error> {
         let user = self.acl.user(name).filter(|user| user.accepts(password)).cloned();
         let Some(user) = user else {
-            self.note_denied(id, "auth", b"AUTH", name);
+            let object = if self.has(Behavior::NamesUserInDenials) { command } else { b"AUTH" };
+            self.note_denied(id, "auth", object, name);
             return Err(WRONG_PASSWORD);
         };
         if let Some(client) = self.clients.get_mut(&id) {

@@ -341,6 +341,9 @@ impl Node {
         if !holds && (cost_us > 0 || self.config.slowlog_log_slower_than == 0) {
             self.note_duration(id, command, args, cost_us as i64);
         }
+        if self.has(Behavior::CountsUseOfSlots) {
+            self.note_traffic(id, command, args, reply_len, cost_ns);
+        }
         if ready_key.is_none()
             && !self.monitors.is_empty()
             && command.flags() & (flags::SKIP_MONITOR | flags::ADMIN) == 0

@@ -107,11 +107,19 @@ behaviors! {
         ReportsVolatileItems: VALKEY_9, "`INFO` counts expired hash fields as `expired_fields`, and hashes with a field TTL as `keys_with_volatile_items`.";
         ReportsPauses: VALKEY_9, "`INFO` says why clients are paused, and for how long.";
         ListsClientLibraries: SINCE_7_2, "`CLIENT LIST` has `lib-name` and `lib-ver`.";
-        FiltersClientsByAnything: VALKEY_9, "`CLIENT LIST` has `capa`.";
+        FiltersClientsByAnything: VALKEY_9, "`CLIENT LIST` and `CLIENT KILL` take the same filters, among them `NAME`, `FLAGS`, `DB`, `IDLE`, several IDs and `NOT-` forms. `CLIENT LIST` has `capa`.";
         ListsAclRulesAsWritten: SINCE_7_2, "`ACL LIST`, `ACL GETUSER` and saved files have a user's command rules in the order in which they were given.";
         NamesUserInDenials: SINCE_7_2, "`NOPERM` errors name the user, and `ACL LOG` entries have an ID and timestamps.";
         KeepsClientsOnAclLoad: AFTER_7_2, "`ACL LOAD` closes only the clients whose user is gone.";
         LimitsUsersToDatabases: VALKEY_9, "The ACL rules `db=0,1`, `alldbs` and `resetdbs` limit a user to some databases.";
+        HasArrayCategory: REDIS_8, "ACL rules can name the category `@array`. It has no commands here.";
+        KillsClientsByAge: AFTER_7_2, "`CLIENT KILL` takes `MAXAGE`.";
+        ChecksHelloFirst: SINCE_7_2, "A `HELLO` that fails changes neither the user nor the client's name.";
+        LogsLargeCommands: VALKEY_9, "Requests and replies of 1 MB or more are recorded for `COMMANDLOG`.";
+        CountsUseOfSlots: AFTER_7_2, "With `cluster-slot-stats-enabled`, `CLUSTER SLOT-STATS` has each slot's CPU time and traffic.";
+        SortsConfigGet: VALKEY_9, "`CONFIG GET` sorts its reply by name.";
+        SetsOneDatabaseInCluster: SINCE_7_2.except(VALKEY_9), "In cluster mode, `databases` is set to 1.";
+        SelectsInCluster: VALKEY_9, "In cluster mode, `SELECT 1` fails with `DB index is out of range`. `cluster-databases` above 1 is not supported here.";
     }
 
     "Commands" {
