@@ -80,6 +80,7 @@ const ENGINE: &[Part] = &[
             "vitrine_node::command::cluster::",
             "vitrine_node::command::connection::",
             "vitrine_node::command::info::",
+            "vitrine_node::command::info_newer::",
             "vitrine_node::command::replication::",
             "vitrine_node::command::string::",
         ],
