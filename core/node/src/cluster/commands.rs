@@ -5,7 +5,10 @@ use super::bus::{Body, kind};
 use super::gossip::Audience;
 use super::peers::{ClientPort, Name, NodeIdx, flag};
 use super::slots::{SLOTS, SlotSet};
-use super::{Action, BUS_PORT_OFFSET, Cluster, Cx, TODO_FSYNC_CONFIG, TODO_SAVE_CONFIG, TODO_UPDATE_STATE};
+use super::{
+    Action, BUS_PORT_OFFSET, Cluster, Cx, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER, TODO_SAVE_CONFIG,
+    TODO_UPDATE_STATE,
+};
 use crate::host::LogLevel;
 use crate::resp::reply::printed;
 use crate::version::Behavior;
@@ -54,6 +57,13 @@ impl Cluster {
         cport: Option<i64>,
     ) -> Result<(), CommandError> {
         let cport = cport.unwrap_or(port.saturating_add(i64::from(BUS_PORT_OFFSET)));
+        if self.has(Behavior::ChecksMeetPorts) {
+            for (port, what) in [(port, "Port"), (cport, "Cluster bus port")] {
+                if !(1..=65_535).contains(&port) {
+                    return Err(format!("ERR {what} number is out of range").into_bytes());
+                }
+            }
+        }
         self.start_handshake(cx, &String::from_utf8_lossy(ip), port, cport).map_err(|()| {
             let port = format!(":{port}");
             [b"ERR Invalid node address specified: ", printed(ip, usize::MAX), port.as_bytes()].concat()
@@ -240,6 +250,9 @@ impl Cluster {
         if !self.myself().slots.is_empty() || (self.is_master() && cx.facts.db0_keys != 0) {
             return Err("ERR To set a master the node must be empty and without assigned slots.".into());
         }
+        if self.myself().slaveof == Some(idx) && self.has(Behavior::SyncsFullyOnShardChange) {
+            return Ok(());
+        }
         self.set_master(cx, idx);
         self.todo |= TODO_UPDATE_STATE | TODO_SAVE_CONFIG;
         Ok(())
@@ -293,16 +306,19 @@ impl Cluster {
         self.manual.end_ms = cx.now_ms() + self.manual_timeout_ms;
         match how {
             Failover::Takeover => {
-                cx.log(LogLevel::Warning, format_args!("Taking over the master (user request)."));
+                cx.log(self.routine_level(), format_args!("Taking over the master (user request)."));
                 self.bump_config_epoch(cx);
                 self.replace_master(cx);
             }
             Failover::Force => {
-                cx.log(LogLevel::Warning, format_args!("Forced failover user request accepted."));
-                self.manual.can_start = true;
+                cx.log(self.routine_level(), format_args!("Forced failover user request accepted."));
+                self.start_manual_election(cx);
+                if self.has(Behavior::ElectsSooner) {
+                    self.todo |= TODO_HANDLE_FAILOVER;
+                }
             }
             Failover::Gentle => {
-                cx.log(LogLevel::Warning, format_args!("Manual failover user request accepted."));
+                cx.log(self.routine_level(), format_args!("Manual failover user request accepted."));
                 self.send_to(cx, master, kind::MFSTART, 0, Body::Bare);
             }
         }
@@ -326,7 +342,7 @@ impl Cluster {
             return Err("ERR Node config epoch is already non-zero".into());
         }
         self.nodes[self.myself].config_epoch = new;
-        cx.log(LogLevel::Warning, format_args!("configEpoch set to {new} via CLUSTER SET-CONFIG-EPOCH"));
+        cx.log(self.routine_level(), format_args!("configEpoch set to {new} via CLUSTER SET-CONFIG-EPOCH"));
         self.current_epoch = self.current_epoch.max(new);
         self.epoch_event(cx);
         // Not synced: were it lost, the collision of epochs would be resolved.
@@ -363,7 +379,7 @@ impl Cluster {
             self.current_epoch = 0;
             (self.last_vote_epoch, self.last_vote_for) = (0, None);
             self.set_my_config_epoch(cx, 0);
-            cx.log(LogLevel::Warning, format_args!("configEpoch set to 0 via CLUSTER RESET HARD"));
+            cx.log(self.routine_level(), format_args!("configEpoch set to 0 via CLUSTER RESET HARD"));
             let name = Name::random(cx.rng);
             self.nodes.rename(me, name);
             cx.log(LogLevel::Notice, format_args!("Node hard reset, now I'm {name}"));

@@ -10,6 +10,7 @@ use super::peers::{ClusterNode, NodeIdx, NodeTable, flag};
 use super::{Cluster, Cx};
 use crate::event::Opinion;
 use crate::host::LogLevel;
+use crate::version::Behavior;
 
 /// A handshake lasts for a node timeout, but not for less than this, in milliseconds.
 const HANDSHAKE_TIMEOUT_MIN_MS: i64 = 1_000;
@@ -19,6 +20,11 @@ const PING_EACH_RUNS: u64 = 10;
 const PING_SAMPLES: usize = 5;
 /// Nothing is done about a node with one of these flags.
 const NOT_VISITED: u16 = flag::MYSELF | flag::NOADDR | flag::HANDSHAKE;
+
+/// How long a handshake may take, in milliseconds.
+pub(super) fn handshake_timeout_ms(cx: &Cx<'_>) -> i64 {
+    cx.config.node_timeout_ms.max(HANDSHAKE_TIMEOUT_MIN_MS)
+}
 
 /// When nodes have to be visited again, as of the last visit to all of them.
 #[derive(Clone, Debug, Default)]
@@ -158,11 +164,11 @@ impl Cluster {
     }
 
     /// Drops links that hold too much and handshakes that came to nothing, makes missing links, counts suspects. True if there
-    /// is no handshake, whose time runs out unseen.
+    /// is no handshake or other timer, whose time runs out unseen.
     fn cron_links(&mut self, cx: &mut Cx<'_>) -> bool {
         let now_ms = cx.now_ms();
         let mut settled = true;
-        let handshake_timeout_ms = cx.config.node_timeout_ms.max(HANDSHAKE_TIMEOUT_MIN_MS);
+        let handshake_timeout_ms = handshake_timeout_ms(cx);
         self.pfail_nodes = 0;
         let mut at = 0;
         while let Some(idx) = self.nodes.at(at) {
@@ -180,7 +186,17 @@ impl Cluster {
                 self.del_node(cx, idx);
                 // The last node has moved to this place.
                 at -= 1;
-            } else if !node.has_link() {
+                continue;
+            }
+            if self.has(Behavior::MeetsOneSidedPeers) {
+                settled &= !self.meet_if_one_sided(cx, idx);
+            }
+            if self.nodes[idx].has_link() {
+                continue;
+            }
+            if self.has(Behavior::DialsLessOften) && !self.may_dial(cx, idx) {
+                settled = false;
+            } else {
                 self.connect(cx, idx);
             }
         }
@@ -287,6 +303,10 @@ impl Cluster {
         cx.log(LogLevel::Debug, format_args!("*** NODE {} possibly failing", node.name));
         self.nodes[idx].flags |= flag::PFAIL;
         self.opinion_event(cx, idx, Opinion::Suspected);
+        let is_sole_voter = self.has(Behavior::CountsOnlyVoters) && self.size == 1;
+        if (is_sole_voter || self.has(Behavior::FailsOnOwnTimeout)) && self.myself().is_voter() {
+            self.mark_failing_if_needed(cx, idx);
+        }
         true
     }
 }

@@ -8,12 +8,13 @@ use super::gossip::Audience;
 use super::peers::{Name, NodeIdx};
 use super::slots::{SLOTS, bitmap_has};
 use super::{
-    Action, CantFailover, Cluster, Cx, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER, TODO_SAVE_CONFIG,
-    TODO_UPDATE_STATE,
+    Action, CantFailover, Cluster, Cx, TODO_BROADCAST, TODO_FSYNC_CONFIG, TODO_HANDLE_FAILOVER,
+    TODO_SAVE_CONFIG, TODO_UPDATE_STATE,
 };
 use crate::event::Event;
 use crate::host::LogLevel;
 use crate::planted::Bug;
+use crate::version::Behavior;
 
 /// The wait before votes are asked for, so that FAIL reaches all voters, in milliseconds.
 const DELAY_FIXED_MS: i64 = 500;
@@ -45,6 +46,7 @@ impl Cluster {
         let master = match self.may_vote(cx, candidate, request) {
             Ok(master) => master,
             Err(why) => {
+                let name = self.label(candidate);
                 cx.log(LogLevel::Warning, format_args!("Failover auth denied to {name}: {why}"));
                 return;
             }
@@ -54,8 +56,12 @@ impl Cluster {
         self.todo |= TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG;
         self.send_to(cx, candidate, kind::AUTH_ACK, 0, Body::Bare);
         cx.log(
-            LogLevel::Warning,
-            format_args!("Failover auth granted to {name} for epoch {}", self.current_epoch),
+            self.routine_level(),
+            format_args!(
+                "Failover auth granted to {} for epoch {}",
+                self.label(candidate),
+                self.current_epoch
+            ),
         );
         cx.event(Event::Voted { epoch: self.current_epoch, candidate: name.to_string() });
     }
@@ -63,6 +69,9 @@ impl Cluster {
     /// The candidate's master, if the candidate may have the vote, or why not.
     fn may_vote(&self, cx: &Cx<'_>, candidate: NodeIdx, request: &Header<'_>) -> Result<NodeIdx, String> {
         let node = &self.nodes[candidate];
+        if !self.has_started_up && self.has(Behavior::VotesOnlyAfterStartup) {
+            return Err("it is not safe to vote in this moment)".to_string());
+        }
         if request.current_epoch < self.current_epoch {
             return Err(format!("reqEpoch ({}) < curEpoch({})", request.current_epoch, self.current_epoch));
         }
@@ -79,7 +88,7 @@ impl Cluster {
         // Not needed for safety, but it leaves one candidate the time to win and to say so.
         let pause_ms = cx.config.node_timeout_ms.saturating_mul(2);
         let since_ms = cx.now_ms() - self.nodes[master].voted_time_ms;
-        if since_ms < pause_ms {
+        if since_ms < pause_ms && !self.has(Behavior::VotesWithoutPause) {
             return Err(format!("can't vote about this master before {} milliseconds", pause_ms - since_ms));
         }
         for slot in (0..SLOTS as u16).filter(|&slot| bitmap_has(request.slots, slot)) {
@@ -93,13 +102,15 @@ impl Cluster {
     }
 
     /// How many siblings that may take over have a greater offset (`clusterGetSlaveRank`).
-    fn rank(&self, cx: &Cx<'_>) -> u32 {
+    pub(super) fn rank(&self, cx: &Cx<'_>) -> u32 {
         let Some(master) = self.myself().slaveof else { return 0 };
+        let wins_tie = |name: Name| self.has(Behavior::ElectsSooner) && name < self.myself().name;
         let fresher = self.nodes[master].slaves.iter().filter(|&&sibling| {
             let node = &self.nodes[sibling];
             sibling != self.myself
                 && !node.has(super::peers::flag::NOFAILOVER)
-                && node.repl_offset > cx.facts.slave_offset
+                && (node.repl_offset > cx.facts.slave_offset
+                    || (node.repl_offset == cx.facts.slave_offset && wins_tie(node.name)))
         });
         fresher.count() as u32
     }
@@ -108,13 +119,19 @@ impl Cluster {
     /// master has been down for a short time only (`clusterLogCantFailover`).
     fn cant_failover(&mut self, cx: &mut Cx<'_>, reason: CantFailover) {
         let now_s = cx.now.wall_s();
-        if reason == self.election.cant && now_s - self.election.cant_logged_s < CANT_FAILOVER_RELOG_S {
+        let is_detailed = self.has(Behavior::LogsClusterDetails);
+        let relog_s = match () {
+            () if is_detailed && reason != CantFailover::DataAge => 1,
+            () if self.has(Behavior::LogsElectionProgress) => 10,
+            () => CANT_FAILOVER_RELOG_S,
+        };
+        if reason == self.election.cant && now_s - self.election.cant_logged_s < relog_s {
             return;
         }
         self.election.cant = reason;
         let quiet_ms = cx.config.node_timeout_ms.saturating_add(CANT_FAILOVER_QUIET_MS);
         let master = self.myself().slaveof.map(|master| &self.nodes[master]);
-        if master.is_some_and(|m| m.failed() && cx.now_ms() - m.fail_time_ms < quiet_ms) {
+        if !is_detailed && master.is_some_and(|m| m.failed() && cx.now_ms() - m.fail_time_ms < quiet_ms) {
             return;
         }
         let why = match reason {
@@ -128,7 +145,15 @@ impl Cluster {
             CantFailover::None => "Unknown reason code.",
         };
         self.election.cant_logged_s = now_s;
-        cx.log(LogLevel::Warning, format_args!("Currently unable to failover: {why}"));
+        cx.log(self.routine_level(), format_args!("Currently unable to failover: {why}"));
+        let has_asked = matches!(reason, CantFailover::WaitingVotes | CantFailover::Expired);
+        if has_asked && self.has(Behavior::LogsElectionProgress) {
+            let (needed, votes) = (self.quorum(), self.election.votes);
+            cx.log(
+                LogLevel::Notice,
+                format_args!("Needed quorum: {needed}. Number of votes received so far: {votes}"),
+            );
+        }
     }
 
     /// Takes the next step of a takeover, if there is reason for one (`clusterHandleSlaveFailover`).
@@ -137,14 +162,14 @@ impl Cluster {
         let now_ms = cx.now_ms();
         let timeout_ms = cx.config.node_timeout_ms;
         let manual = self.manual.end_ms != 0 && self.manual.can_start;
-        let auth_age_ms = now_ms - self.election.auth_time_ms;
+        let mut auth_age_ms = now_ms - self.election.auth_time_ms;
         let (auth_timeout_ms, auth_retry_ms) = auth_times_ms(timeout_ms);
 
         let reason = self.myself().slaveof.filter(|&master| {
             let master = &self.nodes[master];
             self.is_replica()
                 && (manual || (master.failed() && !cx.config.replica_no_failover))
-                && !master.slots.is_empty()
+                && (!master.slots.is_empty() || self.has(Behavior::FailsOverEmptyShards))
         });
         if reason.is_none() {
             self.election.cant = CantFailover::None;
@@ -156,21 +181,16 @@ impl Cluster {
         }
 
         if auth_age_ms > auth_retry_ms {
-            self.schedule_election(cx);
-            return;
-        }
-        if !self.election.sent && self.manual.end_ms == 0 {
-            // Siblings have told their offsets since.
-            let rank = self.rank(cx);
-            if rank > self.election.rank {
-                let added_ms = i64::from(rank - self.election.rank) * DELAY_RANK_MS;
-                self.election.auth_time_ms += added_ms;
-                self.election.rank = rank;
-                cx.log(
-                    LogLevel::Warning,
-                    format_args!("Replica rank updated to #{rank}, added {added_ms} milliseconds of delay."),
-                );
+            if !self.has(Behavior::ElectsSooner) {
+                return self.schedule_election(cx);
             }
+            self.schedule_ranked_election(cx);
+            if now_ms < self.election.auth_time_ms {
+                return;
+            }
+            auth_age_ms = 0;
+        } else if !self.election.sent && self.manual.end_ms == 0 {
+            self.update_rank(cx);
         }
         if now_ms < self.election.auth_time_ms {
             self.cant_failover(cx, CantFailover::WaitingDelay);
@@ -179,20 +199,37 @@ impl Cluster {
         } else if !self.election.sent {
             self.ask_for_votes(cx);
         } else if self.election.votes >= self.quorum() || cx.config.planted.is(Bug::TakesOverUnelected) {
-            cx.log(LogLevel::Warning, format_args!("Failover election won: I'm the new master."));
+            cx.log(self.routine_level(), format_args!("Failover election won: I'm the new master."));
             let epoch = self.election.epoch;
             if let Some(master) = self.myself().slaveof.filter(|_| cx.config.planted.is(Bug::InheritsEpoch)) {
                 self.set_my_config_epoch(cx, self.nodes[master].config_epoch);
             } else if self.myself().config_epoch < epoch && !cx.config.planted.is(Bug::NoEpochBump) {
                 self.set_my_config_epoch(cx, epoch);
                 cx.log(
-                    LogLevel::Warning,
+                    self.routine_level(),
                     format_args!("configEpoch set to {epoch} after successful failover"),
                 );
             }
             self.replace_master(cx);
         } else {
             self.cant_failover(cx, CantFailover::WaitingVotes);
+        }
+    }
+
+    /// Siblings have told their offsets since the election was scheduled.
+    fn update_rank(&mut self, cx: &mut Cx<'_>) {
+        if self.has(Behavior::ElectsSooner) {
+            return self.update_ranks(cx);
+        }
+        let rank = self.rank(cx);
+        if rank > self.election.rank {
+            let added_ms = i64::from(rank - self.election.rank) * DELAY_RANK_MS;
+            self.election.auth_time_ms += added_ms;
+            self.election.rank = rank;
+            cx.log(
+                self.routine_level(),
+                format_args!("Replica rank updated to #{rank}, added {added_ms} milliseconds of delay."),
+            );
         }
     }
 
@@ -232,7 +269,7 @@ impl Cluster {
             self.todo |= TODO_HANDLE_FAILOVER;
         }
         cx.log(
-            LogLevel::Warning,
+            self.routine_level(),
             format_args!(
                 "Start of election delayed for {} milliseconds (rank #{}, offset {}).",
                 self.election.auth_time_ms - now_ms,
@@ -247,13 +284,17 @@ impl Cluster {
     fn ask_for_votes(&mut self, cx: &mut Cx<'_>) {
         self.set_current_epoch(cx, self.current_epoch.saturating_add(1));
         self.election.epoch = self.current_epoch;
+        let end = match self.has(Behavior::LogsClusterDetails) {
+            true => format!(", node config epoch is {}", self.shown_epoch(self.myself())),
+            false => ".".to_owned(),
+        };
         cx.log(
-            LogLevel::Warning,
-            format_args!("Starting a failover election for epoch {}.", self.current_epoch),
+            self.routine_level(),
+            format_args!("Starting a failover election for epoch {}{end}", self.current_epoch),
         );
         cx.event(Event::Candidate { epoch: self.current_epoch, rank: self.election.rank });
-        // With a living master the voters need to be told that this is on purpose.
-        let mflags = if self.manual.end_ms != 0 { mflag::FORCEACK } else { 0 };
+        // With a living master the voters need to be told that this is on purpose. A request without a delay can overtake the FAIL.
+        let mflags = if self.manual.end_ms != 0 || self.is_first_in_line(cx) { mflag::FORCEACK } else { 0 };
         self.broadcast(cx, kind::AUTH_REQUEST, mflags, Body::Bare);
         self.election.sent = true;
         self.todo |= TODO_SAVE_CONFIG | TODO_UPDATE_STATE | TODO_FSYNC_CONFIG;
@@ -279,6 +320,7 @@ impl Cluster {
         self.todo |= TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG;
         self.broadcast_pong(cx, Audience::All);
         self.reset_manual_failover(cx);
+        self.discard_election();
     }
 
     /// Takes a new config epoch without asking anybody, unless this node has the greatest already; true if it did
@@ -289,11 +331,19 @@ impl Cluster {
         if mine != 0 && mine == greatest {
             return false;
         }
+        self.take_next_epoch(cx);
+        cx.log(self.routine_level(), format_args!("New configEpoch set to {}", self.current_epoch));
+        true
+    }
+
+    /// Increments the current epoch, and makes it this node's config epoch.
+    pub(super) fn take_next_epoch(&mut self, cx: &mut Cx<'_>) {
         self.set_current_epoch(cx, self.current_epoch.saturating_add(1));
         self.set_my_config_epoch(cx, self.current_epoch);
         self.todo |= TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG;
-        cx.log(LogLevel::Warning, format_args!("New configEpoch set to {}", self.current_epoch));
-        true
+        if self.has(Behavior::BroadcastsEpoch) {
+            self.todo |= TODO_BROADCAST;
+        }
     }
 
     /// The greatest epoch known (`clusterGetMaxEpoch`).

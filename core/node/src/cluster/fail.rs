@@ -5,10 +5,11 @@
 
 use super::bus::{Body, kind};
 use super::peers::{NodeIdx, flag};
-use super::{Cluster, Cx, TODO_SAVE_CONFIG, TODO_UPDATE_STATE};
+use super::{Cluster, Cx, TODO_HANDLE_FAILOVER, TODO_SAVE_CONFIG, TODO_UPDATE_STATE};
 use crate::event::{Event, Opinion};
 use crate::host::LogLevel;
 use crate::planted::Bug;
+use crate::version::Behavior;
 
 /// A report is valid for that many node timeouts (`CLUSTER_FAIL_REPORT_VALIDITY_MULT`).
 const REPORT_VALIDITY_TIMEOUTS: i64 = 2;
@@ -18,6 +19,10 @@ const FAIL_UNDO_TIMEOUTS: i64 = 2;
 const REJOIN_DELAY_MS: (i64, i64) = (500, 5_000);
 /// How long a master waits after its start before it serves, so that the cluster can tell it that it was replaced.
 const WRITABLE_DELAY_MS: i64 = 2_000;
+
+const NOT_COVERED: &str = "At least one hash slot is not served by any available node. Please check the \
+                           'cluster-require-full-coverage' configuration.";
+const IN_MINORITY: &str = "I am part of a minority partition.";
 
 impl Cluster {
     /// How many masters with slots are a majority.
@@ -37,18 +42,40 @@ impl Cluster {
         if !self.nodes[idx].timed_out() || self.nodes[idx].failed() {
             return;
         }
-        let reports = self.failure_reports(cx, idx) as u32 + u32::from(self.is_master());
+        let reports = self.failure_reports(cx, idx) as u32 + u32::from(self.counts_for_fail(self.myself));
         if reports < self.quorum() {
             return;
         }
+        cx.log(
+            LogLevel::Notice,
+            format_args!("Marking node {} as failing (quorum reached).", self.label(idx)),
+        );
+        self.declare_failed(cx, idx);
+    }
+
+    /// Returns true if a node's opinion counts toward FAIL.
+    pub(super) fn counts_for_fail(&self, idx: NodeIdx) -> bool {
+        let node = &self.nodes[idx];
+        if self.has(Behavior::CountsOnlyVoters) { node.is_voter() } else { node.is_master() }
+    }
+
+    /// Flags a node FAIL and tells all others.
+    pub(super) fn declare_failed(&mut self, cx: &mut Cx<'_>, idx: NodeIdx) {
+        self.flag_failed(cx, idx);
+        let name = self.nodes[idx].name;
+        self.broadcast(cx, kind::FAIL, 0, Body::Fail { about: name.as_bytes() });
+    }
+
+    pub(super) fn flag_failed(&mut self, cx: &mut Cx<'_>, idx: NodeIdx) {
         let node = &mut self.nodes[idx];
         node.flags = node.flags & !flag::PFAIL | flag::FAIL;
         node.fail_time_ms = cx.now_ms();
-        let name = node.name;
-        cx.log(LogLevel::Notice, format_args!("Marking node {name} as failing (quorum reached)."));
         self.opinion_event(cx, idx, Opinion::Failed);
-        self.broadcast(cx, kind::FAIL, 0, Body::Fail { about: name.as_bytes() });
         self.todo |= TODO_UPDATE_STATE | TODO_SAVE_CONFIG;
+        if self.has(Behavior::ElectsSooner) && self.myself().slaveof == Some(idx) {
+            self.nodes[self.myself].flags |= flag::MASTER_FAILED;
+            self.todo |= TODO_HANDLE_FAILOVER;
+        }
     }
 
     /// A node flagged FAIL answers again (`clearNodeFailureIfNeeded`).
@@ -56,8 +83,7 @@ impl Cluster {
         if cx.config.planted.is(Bug::NeverClearsFail) {
             return;
         }
-        let node = &mut self.nodes[idx];
-        let name = node.name;
+        let (node, name) = (&self.nodes[idx], self.label(idx));
         let undo_ms = cx.config.node_timeout_ms.saturating_mul(FAIL_UNDO_TIMEOUTS);
         if node.is_slave() || node.slots.is_empty() {
             let what = if node.is_slave() { "replica" } else { "master without slots" };
@@ -77,7 +103,7 @@ impl Cluster {
         } else {
             return;
         }
-        node.flags &= !flag::FAIL;
+        self.nodes[idx].flags &= !flag::FAIL;
         self.opinion_event(cx, idx, Opinion::Ok);
         self.todo |= TODO_UPDATE_STATE | TODO_SAVE_CONFIG;
     }
@@ -92,8 +118,10 @@ impl Cluster {
         }
         let me_master = self.is_master();
         if me_master && !self.ok && now_ms - self.first_update_ms < WRITABLE_DELAY_MS {
+            self.has_started_up = false;
             return;
         }
+        self.has_started_up = true;
 
         let (mut size, mut reachable, mut failed_slots) = (0, 0, 0);
         for (_, node) in self.nodes.iter().filter(|(_, node)| !node.slots.is_empty()) {
@@ -108,12 +136,13 @@ impl Cluster {
         self.size = size;
         let covered = self.slots.assigned() as usize == super::slots::SLOTS && failed_slots == 0;
         let mut ok = covered || !cx.config.require_full_coverage;
+        let mut down_reason = (!ok).then_some(NOT_COVERED);
         if reachable < self.quorum() {
-            ok = false;
+            (ok, down_reason) = (false, Some(IN_MINORITY));
             self.minority_ms = now_ms;
         }
         if ok == self.ok {
-            return;
+            return self.log_down_reason(cx, down_reason);
         }
         // A master that was cut off gives the majority time to tell it what it missed, before it takes writes.
         let rejoin_delay_ms = cx.config.node_timeout_ms.clamp(REJOIN_DELAY_MS.0, REJOIN_DELAY_MS.1);
@@ -121,7 +150,18 @@ impl Cluster {
             return;
         }
         self.ok = ok;
-        cx.log(LogLevel::Warning, format_args!("Cluster state changed: {}", if ok { "ok" } else { "fail" }));
+        let (level, state) = if ok { (self.routine_level(), "ok") } else { (LogLevel::Warning, "fail") };
+        cx.log(level, format_args!("Cluster state changed: {state}"));
         cx.event(Event::ClusterState { ok });
+        self.log_down_reason(cx, down_reason);
+    }
+
+    fn log_down_reason(&mut self, cx: &mut Cx<'_>, reason: Option<&'static str>) {
+        if self.has(Behavior::LogsClusterDetails)
+            && std::mem::replace(&mut self.down_reason, reason) != reason
+            && let Some(reason) = reason
+        {
+            cx.log(LogLevel::Warning, format_args!("Cluster is currently down: {reason}"));
+        }
     }
 }

@@ -144,7 +144,7 @@ impl Cluster {
 
     /// Takes in the gossip section of a message. `sender` is none for a MEET of a stranger.
     pub(super) fn process_gossip(&mut self, cx: &mut Cx<'_>, sender: Option<NodeIdx>, message: &Message<'_>) {
-        let sender_is_master = sender.is_some_and(|sender| self.nodes[sender].is_master());
+        let reporter = sender.filter(|&sender| self.counts_for_fail(sender));
         let mut entries = message.body.gossip();
         loop {
             let some: SmallVec<[_; FETCH_LEN_MAX]> = entries.by_ref().take(FETCH_LEN_MAX).collect();
@@ -154,10 +154,7 @@ impl Cluster {
             self.nodes.fetch_names(some.iter().map(|entry| entry.name));
             for entry in some {
                 match self.nodes.find_on_wire(entry.name) {
-                    Some(idx) => {
-                        let reporter = sender.filter(|_| sender_is_master);
-                        self.process_gossip_entry(cx, idx, reporter, &entry);
-                    }
+                    Some(idx) => self.process_gossip_entry(cx, idx, reporter, &entry),
                     None => self.learn(cx, sender, &entry),
                 }
             }
@@ -193,7 +190,8 @@ impl Cluster {
                         LogLevel::Verbose,
                         format_args!(
                             "Node {} reported node {} as not reachable.",
-                            self.nodes[reporter].name, self.nodes[idx].name
+                            self.label(reporter),
+                            self.label(idx)
                         ),
                     );
                 }
@@ -204,7 +202,8 @@ impl Cluster {
                     LogLevel::Verbose,
                     format_args!(
                         "Node {} reported node {} is back online.",
-                        self.nodes[reporter].name, self.nodes[idx].name
+                        self.label(reporter),
+                        self.label(idx)
                     ),
                 );
             }
@@ -236,6 +235,17 @@ impl Cluster {
             if let Some(link) = node.link {
                 self.free_link(cx, link);
             }
+            if self.has(Behavior::FollowsGossipedAddress) {
+                self.address_changed(cx, idx);
+            }
+        }
+    }
+
+    fn address_changed(&self, cx: &mut Cx<'_>, idx: NodeIdx) {
+        let (name, ClusterNode { ip, port, .. }) = (self.label(idx), &self.nodes[idx]);
+        cx.log(self.routine_level(), format_args!("Address updated for node {name}, now {ip}:{port}"));
+        if self.is_replica() && self.myself().slaveof == Some(idx) {
+            self.replicate_from(cx, idx);
         }
     }
 
@@ -286,14 +296,10 @@ impl Cluster {
         node.ip = ip;
         (node.port, node.pport, node.cport) = ports;
         node.flags &= !flag::NOADDR;
-        let (name, port) = (node.name, node.port);
         if let Some(link) = node.link {
             self.free_link(cx, link);
         }
-        cx.log(LogLevel::Warning, format_args!("Address updated for node {name}, now {ip}:{port}"));
-        if self.is_replica() && self.myself().slaveof == Some(idx) {
-            self.replicate_from(cx, idx);
-        }
+        self.address_changed(cx, idx);
         true
     }
 

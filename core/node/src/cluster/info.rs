@@ -56,6 +56,25 @@ pub struct LinkInfo {
     pub send_buffer_len: usize,
 }
 
+/// How many bytes went one way over the bus.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct BusBytes {
+    all: u64,
+    pubsub: u64,
+    module: u64,
+}
+
+impl BusBytes {
+    pub(super) fn add(&mut self, kind: u16, len: usize) {
+        self.all += len as u64;
+        match kind {
+            bus::kind::PUBLISH | bus::kind::PUBLISHSHARD => self.pubsub += len as u64,
+            bus::kind::MODULE => self.module += len as u64,
+            _ => {}
+        }
+    }
+}
+
 /// How long a node's line usually is, at the most.
 const LINE_LEN: usize = 192;
 
@@ -102,6 +121,16 @@ impl Cluster {
         line("cluster_slots_ok", &ok);
         line("cluster_slots_pfail", &pfail);
         line("cluster_slots_fail", &fail);
+        let is_detailed = self.has(Behavior::CountsFailuresAndBusBytes);
+        if is_detailed {
+            for (group, voters_only) in [("nodes", false), ("voting_nodes", true)] {
+                for (state, bit) in [("pfail", flag::PFAIL), ("fail", flag::FAIL)] {
+                    let flagged = self.nodes.iter().filter(|(_, node)| node.has(bit));
+                    let count = flagged.filter(|(_, node)| !voters_only || node.is_voter()).count();
+                    line(&format!("cluster_{group}_{state}"), &count);
+                }
+            }
+        }
         line("cluster_known_nodes", &self.nodes.len());
         line("cluster_size", &self.size);
         line("cluster_current_epoch", &self.current_epoch);
@@ -111,6 +140,17 @@ impl Cluster {
                 line(&format!("cluster_stats_messages_{}_{way}", kind_text(kind as u16)), count);
             }
             line(&format!("cluster_stats_messages_{way}"), &counts.iter().sum::<u64>());
+        }
+        if is_detailed {
+            let (sent, received) = (self.bytes_sent, self.bytes_received);
+            for (kind, sent, received) in [
+                ("", sent.all, received.all),
+                ("pubsub_", sent.pubsub, received.pubsub),
+                ("module_", sent.module, received.module),
+            ] {
+                line(&format!("cluster_stats_{kind}bytes_sent"), &sent);
+                line(&format!("cluster_stats_{kind}bytes_received"), &received);
+            }
         }
         line("total_cluster_links_buffer_limit_exceeded", &self.links_buffer_limit_exceeded);
         out

@@ -6,6 +6,7 @@
 
 use super::bus::{self, Body, Header, Message, kind, mflag};
 use super::gossip::Audience;
+use super::light::{self, LIGHT};
 use super::peers::{IpText, NodeIdx, flag};
 use super::slots::BITMAP_LEN;
 use super::{
@@ -13,6 +14,7 @@ use super::{
     TODO_HANDLE_MANUAL_FAILOVER, TODO_SAVE_CONFIG, TODO_UPDATE_STATE,
 };
 use crate::host::{ConnId, LogLevel, NetError, ip_of};
+use crate::version::Behavior;
 
 /// One connection (`clusterLink`, cluster.h 7.0.15).
 #[derive(Clone, Debug)]
@@ -126,7 +128,7 @@ impl Cluster {
         if waiting_since != 0 {
             self.ping_sent(node, waiting_since);
         }
-        if meet {
+        if meet && !self.has(Behavior::RepeatsMeet) {
             self.nodes[node].flags &= !flag::MEET;
         }
         self.queue(conn);
@@ -203,9 +205,10 @@ impl Cluster {
             &gathered
         };
         let mut done = 0;
+        let frame_len = if self.has(Behavior::SendsLightHeaders) { light::frame_len } else { bus::frame_len };
         // Processing a message may free the link, or the node together with its link.
         while self.links.contains(conn) {
-            match bus::frame_len(&whole[done..]) {
+            match frame_len(&whole[done..]) {
                 Ok(Some(len)) if whole.len() - done >= len => {
                     self.process_packet(cx, conn, &whole[done..done + len]);
                     done += len;
@@ -273,7 +276,8 @@ impl Cluster {
         }
         if let Some(link) = self.links.get_mut(conn) {
             link.node = Some(idx);
-            self.nodes[idx].inbound_link = Some(conn);
+            let node = &mut self.nodes[idx];
+            (node.inbound_link, node.one_sided_since_ms) = (Some(conn), 0);
         }
     }
 
@@ -300,7 +304,9 @@ impl Cluster {
         if out.capacity() == 0 {
             out = self.spare.take(len_max);
         }
+        let start = out.len();
         write(self, &mut out);
+        self.bytes_sent.add(kind, out.len() - start);
         if let Some(link) = self.links.get_mut(conn) {
             link.out = out;
         }
@@ -381,6 +387,20 @@ impl Cluster {
     /// Sends a PUBLISH to all nodes, or an SPUBLISH to those of this node's shard (`clusterPropagatePublish`).
     pub fn publish(&mut self, cx: &mut Cx<'_>, channel: &[u8], message: &[u8], sharded: bool) {
         let body = Body::Publish { channel, message };
+        if self.has(Behavior::SendsLightHeaders) {
+            let kind = if sharded { kind::PUBLISHSHARD } else { kind::PUBLISH };
+            let audience = if sharded {
+                self.shard_of(self.myself)
+            } else {
+                self.nodes.iter().map(|(idx, _)| idx).collect()
+            };
+            for idx in audience {
+                if !self.nodes[idx].any(flag::MYSELF | flag::HANDSHAKE) {
+                    self.publish_to(cx, idx, kind, body);
+                }
+            }
+            return;
+        }
         if !sharded {
             self.broadcast(cx, kind::PUBLISH, 0, body);
             return;
@@ -464,8 +484,14 @@ impl Cluster {
 
     pub(super) fn process_packet(&mut self, cx: &mut Cx<'_>, conn: ConnId, frame: &[u8]) {
         let kind = frame.get(12..14).map_or(u16::MAX, |b| u16::from_be_bytes([b[0], b[1]]));
+        let is_light = kind & LIGHT != 0 && self.has(Behavior::SendsLightHeaders);
+        let kind = if is_light { kind & !LIGHT } else { kind };
         if let Some(count) = self.stats.received.get_mut(usize::from(kind)) {
             *count += 1;
+            self.bytes_received.add(kind, frame.len());
+        }
+        if is_light {
+            return self.process_light(cx, conn, kind, frame);
         }
         let message = match Message::parse(frame) {
             // Redis looks at the filter before it looks at the lengths.

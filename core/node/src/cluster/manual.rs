@@ -24,14 +24,14 @@ impl Cluster {
     /// On the replica: lets the election begin once all of the master's stream has been applied
     /// (`clusterHandleManualFailover`).
     pub(super) fn handle_manual_failover(&mut self, cx: &mut Cx<'_>) {
-        let manual = &mut self.manual;
+        let manual = &self.manual;
         if manual.end_ms == 0 || manual.can_start || manual.master_offset == -1 {
             return;
         }
         if manual.master_offset == cx.facts.slave_offset {
-            manual.can_start = true;
+            self.start_manual_election(cx);
             cx.log(
-                LogLevel::Warning,
+                self.routine_level(),
                 format_args!("All master replication stream processed, manual failover can start."),
             );
             self.todo |= TODO_HANDLE_FAILOVER;

@@ -4,7 +4,6 @@
 
 use super::peers::{NodeIdx, flag};
 use super::{Cluster, Cx};
-use crate::host::LogLevel;
 
 /// How long a master must have been orphaned, in milliseconds: after a failover its own replicas need some time to come
 /// over (`CLUSTER_SLAVE_MIGRATION_DELAY`).
@@ -48,7 +47,7 @@ impl Cluster {
         let Some(target) = target.filter(|_| candidate == self.myself) else { return };
         if cx.now_ms() - self.nodes[target].orphaned_time_ms > MIGRATION_DELAY_MS {
             cx.log(
-                LogLevel::Warning,
+                self.routine_level(),
                 format_args!("Migrating to orphaned master {}", self.nodes[target].name),
             );
             self.set_master(cx, target);

@@ -22,6 +22,7 @@
 //! | `fail.rs` | FAIL by agreement, and whether the cluster serves |
 //! | `cron.rs` | what happens ten times a second |
 //! | `election.rs` | votes and takeover; `manual.rs`, `migration.rs` beside it |
+//! | `ranking.rs`, `roles.rs`, `reconnect.rs`, `light.rs` | Valkey's elections, role changes, link repair and short header |
 //! | `nodes_conf.rs` | the file |
 //! | `commands.rs`, `info.rs`, `route.rs`, `view.rs` | what CLUSTER commands, clients and observers see |
 
@@ -34,12 +35,16 @@ mod extensions;
 mod fail;
 mod gossip;
 pub mod info;
+mod light;
 mod link;
 mod manual;
 mod migration;
 mod nodes_conf;
 mod packet;
 pub mod peers;
+mod ranking;
+mod reconnect;
+mod roles;
 pub mod route;
 mod shards;
 pub mod slots;
@@ -82,6 +87,7 @@ const TODO_SAVE_CONFIG: u8 = 4;
 const TODO_FSYNC_CONFIG: u8 = 8;
 const TODO_HANDLE_MANUAL_FAILOVER: u8 = 16;
 const TODO_BROADCAST: u8 = 32;
+const TODO_DURABLE_CHANGE: u8 = TODO_SAVE_CONFIG | TODO_UPDATE_STATE | TODO_FSYNC_CONFIG;
 
 /// What CLUSTER SLOTS and redirections name a node by (`cluster-preferred-endpoint-type`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
@@ -353,6 +359,8 @@ struct Election {
     voters: Vec<Name>,
     sent: bool,
     rank: u32,
+    /// How many other failed shards elect first.
+    shard_rank: u32,
     epoch: u64,
     cant: CantFailover,
     cant_logged_s: i64,
@@ -414,6 +422,16 @@ pub struct Cluster {
     manual_timeout_ms: i64,
     /// [`ClusterConfig::tls`]
     uses_tls: bool,
+    /// See [`Cluster::take_shard_change`].
+    has_changed_shard: bool,
+    /// Whether the wait after the start is over.
+    has_started_up: bool,
+    /// Why the cluster is down, as last logged.
+    down_reason: Option<&'static str>,
+    /// When each node was last dialed, if this version spaces its attempts.
+    dialed_ms: BTreeMap<NodeIdx, i64>,
+    bytes_sent: info::BusBytes,
+    bytes_received: info::BusBytes,
     /// Boxed: the table is up to twice as long as what is in it.
     links: ConnMap<Box<BusLink>>,
     /// Links with something to send, in the order in which they got it.
@@ -452,13 +470,19 @@ impl Cluster {
             last_vote_epoch: 0,
             last_vote_for: None,
             ok: false,
-            size: 1,
+            size: u32::from(!version.has(Behavior::CountsOnlyVoters)),
             election: Election::default(),
             manual: NO_MANUAL_FAILOVER,
             blacklist: BTreeMap::new(),
             blacklist_ttl_s: gossip::BLACKLIST_TTL_S,
             manual_timeout_ms: MANUAL_FAILOVER_TIMEOUT_MS,
             uses_tls: false,
+            has_changed_shard: false,
+            has_started_up: false,
+            down_reason: None,
+            dialed_ms: BTreeMap::new(),
+            bytes_sent: info::BusBytes::default(),
+            bytes_received: info::BusBytes::default(),
             links: ConnMap::default(),
             unsent: Vec::new(),
             lost_channel_slots: Vec::new(),
@@ -523,6 +547,9 @@ impl Cluster {
         me.pport = cx.config.plain_port;
         let old = me.flags;
         me.flags &= !flag::NOFAILOVER;
+        if self.version.has(Behavior::SendsLightHeaders) {
+            me.flags |= flag::EXTENSIONS | flag::LIGHT_PUBLISH | flag::MULTI_MEET;
+        }
         if cx.config.replica_no_failover {
             me.flags |= flag::NOFAILOVER;
         }
@@ -672,6 +699,7 @@ impl Cluster {
         for link in [self.nodes[idx].link, self.nodes[idx].inbound_link].into_iter().flatten() {
             self.free_link(cx, link);
         }
+        self.dialed_ms.remove(&idx);
         self.nodes.remove(idx);
     }
 
@@ -745,6 +773,9 @@ impl Cluster {
         }
         self.nodes[me].slaveof = Some(master);
         self.add_slave(master, me);
+        self.has_changed_shard =
+            self.has(Behavior::SyncsFullyOnShardChange) && !self.in_same_shard(me, master);
+        self.discard_election();
         self.set_shard_id(me, self.nodes[master].shard_id);
         if self.has(Behavior::BroadcastsRole) {
             self.todo |= TODO_BROADCAST;

@@ -140,9 +140,11 @@ impl NodesConfLoader {
         self.address(idx, address)?;
         for word in flags.split(',') {
             let bit = flag::from_text(word)?;
+            let is_replaced = bit == flag::NOADDR && self.cluster.has(Behavior::FailsReplacedNodes);
             let node = &mut self.cluster.nodes[idx];
             node.flags |= bit;
-            if bit == flag::FAIL {
+            if bit == flag::FAIL || is_replaced {
+                node.flags |= flag::FAIL;
                 node.fail_time_ms = self.now_ms;
             }
             if bit == flag::MYSELF && self.myself.replace(idx).is_some_and(|other| other != idx) {

@@ -51,6 +51,9 @@ impl Cluster {
                 self.nodes[idx].config_epoch = config_epoch;
                 self.todo |= TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG;
                 self.update_slots_config_with(cx, idx, config_epoch, slots);
+                if self.has(Behavior::FailsOverEmptyShards) {
+                    self.follow_in_empty_shard(cx, idx, slots);
+                }
             }
             Body::Bare => {
                 let Some(idx) = sender else { return };
@@ -89,11 +92,14 @@ impl Cluster {
         if header.current_epoch > self.current_epoch || falls {
             self.set_current_epoch(cx, header.current_epoch);
         }
-        let node = self.nodes.clocks_of(idx);
-        if header.config_epoch > node.config_epoch {
-            node.config_epoch = header.config_epoch;
+        // A replica sends its master's epoch.
+        let is_own_epoch = header.is_master() || !self.has(Behavior::TracksRolesByShard);
+        if is_own_epoch && header.config_epoch > self.nodes[idx].config_epoch {
+            self.nodes.clocks_of(idx).config_epoch = header.config_epoch;
             self.todo |= TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG;
+            self.restart_if_epoch_taken(cx, idx);
         }
+        let node = self.nodes.clocks_of(idx);
         node.repl_offset = header.offset as i64;
         node.repl_offset_time_ms = cx.now_ms();
         let from_my_master = self.is_replica() && self.myself().slaveof == Some(idx);
@@ -105,7 +111,7 @@ impl Cluster {
             self.manual.master_offset = header.offset as i64;
             self.todo |= TODO_HANDLE_MANUAL_FAILOVER;
             cx.log(
-                LogLevel::Warning,
+                self.routine_level(),
                 format_args!(
                     "Received replication offset for paused master manual failover: {}",
                     self.manual.master_offset
@@ -135,14 +141,22 @@ impl Cluster {
                 && !local_ip.is_empty()
             {
                 self.nodes[self.myself].ip = local_ip;
-                cx.log(LogLevel::Warning, format_args!("IP address for this node updated to {local_ip}"));
+                cx.log(self.routine_level(), format_args!("IP address for this node updated to {local_ip}"));
                 self.todo |= TODO_SAVE_CONFIG;
             }
-            if header.kind == kind::MEET && sender.is_none() {
-                self.add_meeting_node(cx, conn, message);
-                self.process_gossip(cx, None, message);
+            if header.kind == kind::MEET {
+                self.process_meet(cx, conn, sender, message);
             }
             self.send_ping(cx, conn, kind::PONG);
+        }
+        if let Some(idx) =
+            sender.filter(|&idx| self.has(Behavior::RepeatsMeet) && self.nodes[idx].has(flag::MEET))
+        {
+            self.nodes[idx].flags &= !flag::MEET;
+            cx.log(
+                LogLevel::Notice,
+                format_args!("Successfully completed handshake with {}", self.label(idx)),
+            );
         }
 
         if let Some(node) = linked.filter(|_| !inbound) {
@@ -172,18 +186,7 @@ impl Cluster {
                 node.flags |= header.flags & (flag::MASTER | flag::SLAVE);
                 self.todo |= TODO_SAVE_CONFIG;
             } else if self.nodes[node].name.as_bytes() != &header.sender {
-                // Somebody else lives at that address now.
-                cx.log(
-                    LogLevel::Debug,
-                    format_args!("PONG contains mismatching sender ID. About node {}", self.nodes[node].name),
-                );
-                let node = &mut self.nodes[node];
-                node.flags |= flag::NOADDR;
-                node.ip = super::peers::IpText::NONE;
-                (node.port, node.pport, node.cport) = (0, 0, 0);
-                self.free_link(cx, conn);
-                self.todo |= TODO_SAVE_CONFIG;
-                return;
+                return self.drop_address(cx, node, conn);
             }
         }
 
@@ -213,8 +216,14 @@ impl Cluster {
         }
 
         let Some(sender) = sender else { return };
-        self.note_role(cx, sender, message);
+        let was_replica = self.nodes[sender].is_slave();
+        if !self.note_role(cx, sender, message) {
+            return;
+        }
         self.note_slots(cx, sender, message);
+        if was_replica && header.is_master() && self.has(Behavior::FailsOverEmptyShards) {
+            self.follow_in_empty_shard(cx, sender, header.slots);
+        }
         let both_masters = self.is_master() && self.nodes[sender].is_master();
         if both_masters && header.config_epoch == self.myself().config_epoch {
             self.handle_config_epoch_collision(cx, sender);
@@ -224,26 +233,83 @@ impl Cluster {
         self.process_extensions(cx, sender, message);
     }
 
-    fn add_meeting_node(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: &Message<'_>) {
+    /// Another node answers at the address of this one.
+    fn drop_address(&mut self, cx: &mut Cx<'_>, idx: NodeIdx, conn: ConnId) {
+        let fails = self.has(Behavior::FailsReplacedNodes);
+        cx.log(
+            if fails { LogLevel::Notice } else { LogLevel::Debug },
+            format_args!("PONG contains mismatching sender ID. About node {}", self.label(idx)),
+        );
+        let node = &mut self.nodes[idx];
+        node.flags |= flag::NOADDR;
+        node.ip = super::peers::IpText::NONE;
+        (node.port, node.pport, node.cport) = (0, 0, 0);
+        self.free_link(cx, conn);
+        self.todo |= TODO_SAVE_CONFIG;
+        if fails && !self.nodes[idx].failed() {
+            self.declare_failed(cx, idx);
+        }
+    }
+
+    fn process_meet(
+        &mut self,
+        cx: &mut Cx<'_>,
+        conn: ConnId,
+        sender: Option<NodeIdx>,
+        message: &Message<'_>,
+    ) {
+        match (sender, self.has(Behavior::MeetsOneSidedPeers)) {
+            (Some(sender), true) => self.redial_after_meet(cx, sender, conn),
+            (Some(_), false) => {}
+            // The link is tied to the new node, so that a repeated MEET adds no second one.
+            (None, true) => {
+                let linked = self.links.get(conn).and_then(|link| link.node);
+                let node = linked.or_else(|| self.add_meeting_node(cx, conn, message));
+                if let Some(node) = node.filter(|_| linked.is_none()) {
+                    self.set_inbound_link(cx, node, conn);
+                }
+                self.process_gossip(cx, node, message);
+            }
+            (None, false) => {
+                self.add_meeting_node(cx, conn, message);
+                self.process_gossip(cx, None, message);
+            }
+        }
+    }
+
+    fn add_meeting_node(&mut self, cx: &mut Cx<'_>, conn: ConnId, message: &Message<'_>) -> Option<NodeIdx> {
         let header = &message.header;
-        let Some(link) = self.links.get(conn) else { return };
+        let link = self.links.get(conn)?;
         let mut node = ClusterNode::new(Name::random(cx.rng), flag::HANDSHAKE, cx.now_ms());
         node.ip = if header.my_ip.is_empty() { link.peer_ip } else { header.my_ip };
         (node.port, node.pport, node.cport) = (header.port, header.pport, header.cport);
-        self.add_node(cx, node);
         self.todo |= TODO_SAVE_CONFIG;
+        self.add_node(cx, node)
     }
 
-    /// A master that became a replica, the reverse, or a replica with another master.
-    fn note_role(&mut self, cx: &mut Cx<'_>, sender: NodeIdx, message: &Message<'_>) {
+    /// A master that became a replica, the reverse, or a replica with another master. Returns false if the message is stale.
+    fn note_role(&mut self, cx: &mut Cx<'_>, sender: NodeIdx, message: &Message<'_>) -> bool {
         let header = &message.header;
         if header.is_master() {
             self.set_node_as_master(cx, sender);
-            return;
+            return true;
         }
         let master = Name::parse(&header.slaveof).and_then(|name| self.nodes.find(&name));
+        let by_shard = self.has(Behavior::TracksRolesByShard);
         if self.nodes[sender].is_master() {
-            self.del_node_slots(sender);
+            match master.filter(|&master| by_shard && master != sender && self.in_same_shard(master, sender))
+            {
+                Some(master) if self.is_stale_demotion(cx, sender, master, header) => return false,
+                Some(master) if self.nodes[master].is_slave() => {
+                    self.infer_failover(cx, sender, master, header.config_epoch);
+                }
+                // The new master is known, and its own claim moves any slots that are left.
+                Some(_) => {}
+                None => _ = self.del_node_slots(sender),
+            }
+            if by_shard {
+                self.todo |= TODO_FSYNC_CONFIG;
+            }
             let node = &mut self.nodes[sender];
             node.flags = node.flags & !(flag::MASTER | flag::MIGRATE_TO) | flag::SLAVE;
             self.todo |= TODO_SAVE_CONFIG | TODO_UPDATE_STATE;
@@ -256,9 +322,13 @@ impl Cluster {
             }
             self.add_slave(master, sender);
             self.nodes[sender].slaveof = Some(master);
+            if by_shard {
+                self.leave_replica_chain(cx);
+            }
             self.note_shard_id(sender, None);
             self.todo |= TODO_SAVE_CONFIG;
         }
+        true
     }
 
     /// The sender's claim to slots: believe it, or tell it that it is out of date.
@@ -305,7 +375,7 @@ impl Cluster {
     }
 
     fn process_fail(&mut self, cx: &mut Cx<'_>, sender: Option<NodeIdx>, from: &[u8], about: &[u8]) {
-        if sender.is_none() {
+        let Some(sender) = sender else {
             cx.log(
                 LogLevel::Notice,
                 format_args!(
@@ -315,24 +385,16 @@ impl Cluster {
                 ),
             );
             return;
-        }
+        };
         let Some(idx) = Name::parse(about).and_then(|name| self.nodes.find(&name)) else { return };
         if self.nodes[idx].any(flag::FAIL | flag::MYSELF) {
             return;
         }
         cx.log(
             LogLevel::Notice,
-            format_args!(
-                "FAIL message received from {} about {}",
-                String::from_utf8_lossy(from),
-                self.nodes[idx].name
-            ),
+            format_args!("FAIL message received from {} about {}", self.label(sender), self.label(idx)),
         );
-        let node = &mut self.nodes[idx];
-        node.flags = node.flags & !flag::PFAIL | flag::FAIL;
-        node.fail_time_ms = cx.now_ms();
-        self.opinion_event(cx, idx, Opinion::Failed);
-        self.todo |= TODO_SAVE_CONFIG | TODO_UPDATE_STATE;
+        self.flag_failed(cx, idx);
     }
 
     fn process_vote(&mut self, cx: &mut Cx<'_>, voter: NodeIdx, epoch: u64) {
@@ -363,8 +425,8 @@ impl Cluster {
         // Twice the time, so that no write comes in between a failover that just succeeds and the news of it.
         cx.actions.push(Action::PauseWrites { until_ms: cx.now_ms() + self.manual_timeout_ms * 2 });
         cx.log(
-            LogLevel::Warning,
-            format_args!("Manual failover requested by replica {}.", self.nodes[sender].name),
+            self.routine_level(),
+            format_args!("Manual failover requested by replica {}.", self.label(sender)),
         );
         // It carries the offset that the replica waits for.
         self.send_ping(cx, conn, kind::PING);
@@ -377,9 +439,7 @@ impl Cluster {
         if epoch != self.myself().config_epoch || name <= self.myself().name {
             return;
         }
-        self.set_current_epoch(cx, self.current_epoch.saturating_add(1));
-        self.set_my_config_epoch(cx, self.current_epoch);
-        self.todo |= TODO_SAVE_CONFIG | TODO_FSYNC_CONFIG;
+        self.take_next_epoch(cx);
         cx.log(
             LogLevel::Verbose,
             format_args!(

@@ -335,6 +335,8 @@ pub struct ClusterNode {
     /// The connection it made to this node.
     pub inbound_link: Option<ConnId>,
     pub(super) shard_id: Name,
+    /// Since when `inbound_link` has been missing, or when it was last sent a MEET for that reason.
+    pub(super) one_sided_since_ms: i64,
     pub(super) announced: Option<Rc<Announced>>,
 }
 
@@ -383,6 +385,7 @@ impl ClusterNode {
             last_in_gossip: 0,
             position: 0,
             shard_id: name,
+            one_sided_since_ms: 0,
             announced: None,
         }
     }
@@ -443,6 +446,11 @@ impl ClusterNode {
     /// Whether it is a master.
     pub fn is_master(&self) -> bool {
         self.has(flag::MASTER)
+    }
+
+    /// Whether it is a master with slots. Only those vote.
+    pub(crate) fn is_voter(&self) -> bool {
+        self.is_master() && !self.slots.is_empty()
     }
 
     /// Whether it is a replica.

@@ -2,6 +2,7 @@
 
 use super::election::auth_times_ms;
 use super::{CantFailover, Cluster, ClusterConfig, Facts};
+use crate::version::Behavior;
 
 /// Why a replica has not taken over yet, although its master has failed or CLUSTER FAILOVER was called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,7 +15,7 @@ pub enum TakeoverWait {
     MasterSilent,
     /// It lacks data that the paused master has.
     Behind,
-    /// Its last election has expired, and the next may not begin yet. Redis does not reset this timer when an election is won.
+    /// Its last election has expired, and the next may not begin yet. Redis, unlike Valkey, does not reset this timer when an election is won.
     Retry {
         /// The least time between two elections of one node, in milliseconds.
         every_ms: i64,
@@ -42,7 +43,8 @@ impl Cluster {
     ) -> Option<TakeoverWait> {
         let master = &self.nodes[self.myself().slaveof.filter(|_| self.is_replica())?];
         let (manual, election) = (self.manual.end_ms != 0, &self.election);
-        if master.slots.is_empty() || !(manual || master.failed()) {
+        let is_pointless = master.slots.is_empty() && !self.has(Behavior::FailsOverEmptyShards);
+        if is_pointless || !(manual || master.failed()) {
             return None;
         }
         let (timeout_ms, every_ms) = auth_times_ms(config.node_timeout_ms);
@@ -53,11 +55,18 @@ impl Cluster {
             () if prepares && self.manual.master_offset != facts.slave_offset => TakeoverWait::Behind,
             () if !manual && config.replica_no_failover => TakeoverWait::Forbidden,
             () if !manual && election.cant == CantFailover::DataAge => TakeoverWait::DataTooOld,
+            () if prepares && self.has(Behavior::RestartsElections) => TakeoverWait::Turn,
             () if age_ms > every_ms => TakeoverWait::Turn,
             () if age_ms > timeout_ms => TakeoverWait::Retry { every_ms, left_ms: every_ms - age_ms },
             () if election.sent => TakeoverWait::Votes { got: election.votes, needed: self.quorum() },
             () => TakeoverWait::Turn,
         })
+    }
+
+    /// The step between the turns of replicas, in milliseconds, on a version whose election delay depends on the node timeout.
+    #[doc(hidden)]
+    pub fn election_step_ms(&self, node_timeout_ms: i64) -> Option<i64> {
+        self.has(Behavior::ElectsSooner).then(|| super::ranking::delay_unit_ms(node_timeout_ms))
     }
 
     /// Whether this process has ever been without a majority of masters. A master waits before it serves again after that.

@@ -38,10 +38,7 @@ pub(crate) const HANDLERS: Handlers = &[
         text(exec, |cluster| cluster.nodes_text_for(port))
     }),
     ("cluster|replicas", replicas),
-    ("cluster|replicate", |exec| {
-        let name = exec.args[2];
-        change(exec, |cluster, cx| cluster.replicate(cx, name))
-    }),
+    ("cluster|replicate", replicate),
     ("cluster|reset", reset),
     ("cluster|saveconfig", |exec| {
         change(exec, |cluster, cx| {
@@ -119,16 +116,27 @@ fn meet(exec: &mut Exec<'_>) -> Done {
     if argc != 4 && argc != 5 {
         return Err(bad_subcommand(exec));
     }
-    let port = num::parse_i64(exec.args[3])
-        .ok_or_else(|| Error::quoting("Invalid TCP base port specified: ", exec.args[3], ""))?;
-    let cport = match exec.args.get(4) {
-        None => None,
-        Some(arg) => Some(
-            num::parse_i64(arg).ok_or_else(|| Error::quoting("Invalid TCP bus port specified: ", arg, ""))?,
-        ),
+    let protocol = if exec.node.has(Behavior::RewordsMeetErrors) { "" } else { "TCP " };
+    let parse = |kind: &str, arg: &[u8]| {
+        num::parse_i64(arg)
+            .ok_or_else(|| Error::quoting(&format!("Invalid {protocol}{kind} port specified: "), arg, ""))
     };
+    let port = parse("base", exec.args[3])?;
+    let cport = exec.args.get(4).map(|arg| parse("bus", arg)).transpose()?;
     let ip = exec.args[2];
     change(exec, |cluster, cx| cluster.meet(cx, ip, port, cport))
+}
+
+fn replicate(exec: &mut Exec<'_>) -> Done {
+    cluster(exec)?;
+    let name = exec.args[2];
+    match exec.args.len() {
+        3 => change(exec, |cluster, cx| cluster.replicate(cx, name)),
+        4 if exec.node.has(Behavior::StopsReplicating) && exec.arg_is(2, "no") && exec.arg_is(3, "one") => {
+            change(exec, Cluster::stop_replicating)
+        }
+        _ => Err(bad_subcommand(exec)),
+    }
 }
 
 fn myid(exec: &mut Exec<'_>) -> Done {
@@ -248,8 +256,31 @@ fn count_failure_reports(exec: &mut Exec<'_>) -> Done {
     Ok(())
 }
 
+/// `CLUSTER FAILOVER` with any number of options. A master that shuts down adds `REPLICAID` to address one of its replicas.
+fn failover_with_options(exec: &mut Exec<'_>) -> Done {
+    let is_from_master = exec.node.clients.get(&exec.client).is_some_and(|client| client.is_master());
+    let (mut how, mut is_for_me, mut index) = (Failover::Gentle, true, 2);
+    while index < exec.args.len() {
+        if exec.arg_is(index, "takeover") {
+            how = Failover::Takeover;
+        } else if exec.arg_is(index, "force") {
+            how = if how == Failover::Takeover { how } else { Failover::Force };
+        } else if is_from_master && exec.arg_is(index, "replicaid") && index + 1 < exec.args.len() {
+            index += 1;
+            is_for_me = exec.args[index] == cluster(exec)?.myself().name.as_bytes();
+        } else {
+            return Err(Error::SYNTAX);
+        }
+        index += 1;
+    }
+    change(exec, |cluster, cx| if is_for_me { cluster.failover(cx, how) } else { Ok(()) })
+}
+
 fn failover(exec: &mut Exec<'_>) -> Done {
     cluster(exec)?;
+    if exec.node.has(Behavior::FailsOverOnShutdown) {
+        return failover_with_options(exec);
+    }
     let how = match exec.args.len() {
         2 => Failover::Gentle,
         3 if exec.arg_is(2, "force") => Failover::Force,

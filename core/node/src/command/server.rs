@@ -10,6 +10,7 @@ use crate::node::observe::{SlowEntry, Slowlog, Spikes};
 use crate::note::Note;
 use crate::resp::reply::Reply;
 use crate::store::num;
+use crate::version::Behavior;
 use std::fmt::Write as _;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -145,6 +146,8 @@ fn shutdown(exec: &mut Exec<'_>) -> Done {
             b"save" => flags |= ShutdownFlags::SAVE,
             b"now" => flags |= ShutdownFlags::NOW,
             b"force" => flags |= ShutdownFlags::FORCE,
+            b"safe" if exec.node.has(Behavior::RefusesUnsafeShutdown) => flags |= ShutdownFlags::SAFE,
+            b"failover" if exec.node.has(Behavior::FailsOverOnShutdown) => flags |= ShutdownFlags::FAILOVER,
             b"abort" => abort = true,
             _ => return Err(Error::SYNTAX),
         }
@@ -152,6 +155,9 @@ fn shutdown(exec: &mut Exec<'_>) -> Done {
     let flags = ShutdownFlags(flags);
     if abort && flags.0 != 0 || flags.has(ShutdownFlags::SAVE) && flags.has(ShutdownFlags::NOSAVE) {
         return Err(Error::SYNTAX);
+    }
+    if flags.has(ShutdownFlags::FAILOVER) && !exec.node.config.cluster_enabled {
+        return Err(Error::fixed("SHUTDOWN FAILOVER is only supported in cluster mode."));
     }
     if abort {
         if !exec.node.abort_shutdown() {

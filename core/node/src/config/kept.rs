@@ -68,7 +68,6 @@ kept! {
     REDIS_8 "vset-force-single-threaded-execution" = NO, BOOL;
 
     VALKEY_9 "active-defrag-cycle-us" = Int(500), int(0, 100_000);
-    VALKEY_9 "cluster-config-save-behavior" = FIRST, one_of(&[("sync", 0), ("best-effort", 1)]), ONLY_DEFAULT;
     VALKEY_9 "cluster-databases" = Int(1), int(1, INT_MAX), IMMUTABLE | ONLY_DEFAULT;
     VALKEY_9 "cluster-message-gossip-perc" = Int(10), int(1, 100), HIDDEN;
     VALKEY_9 "cluster-slot-migration-log-max-len" = Int(1000), int(0, LONG_MAX);

@@ -366,6 +366,10 @@ impl ShutdownFlags {
     pub const NOW: i32 = 4;
     /// Do not let errors keep the server alive.
     pub const FORCE: i32 = 8;
+    /// Refuse on a master that has slots.
+    pub(crate) const SAFE: i32 = 16;
+    /// Promote a replica first.
+    pub(crate) const FAILOVER: i32 = 32;
 
     /// Whether a flag is set.
     pub fn has(self, flag: i32) -> bool {

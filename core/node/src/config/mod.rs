@@ -14,6 +14,7 @@ mod kinds;
 mod missing;
 mod newer;
 mod rewrite;
+mod save_behavior;
 mod set;
 pub mod special;
 pub mod table;

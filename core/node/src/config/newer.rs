@@ -2,6 +2,7 @@
 
 use super::announced;
 use super::kinds::*;
+use super::save_behavior::SaveBehavior;
 use super::table::*;
 use crate::version::Versions;
 
@@ -44,6 +45,9 @@ directives! {
     // Cluster membership and failover
     "For how many seconds a forgotten node is not added again."
     VALKEY_9, cluster_blacklist_ttl: u64 = 60, "cluster-blacklist-ttl", uint(0, -1);
+    "Whether the server exits when it cannot save nodes.conf."
+    VALKEY_9, cluster_config_save_behavior: SaveBehavior = SaveBehavior(0),
+        "cluster-config-save-behavior", SaveBehavior::KIND;
     "After how many milliseconds a manual failover is aborted."
     VALKEY_9, cluster_manual_failover_timeout: i64 = 5000, "cluster-manual-failover-timeout", uint(1, i32::MAX as i64);
     "The name that other nodes log beside this node's ID."

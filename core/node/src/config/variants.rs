@@ -1,7 +1,9 @@
 //! Directives of Redis 7.0 that a newer version renamed or gave other values. Each row replaces that of `table.rs` for its versions.
 
-use super::kinds::{MaxmemoryPolicy, ReplDisklessLoad, Slot, Value, Verbosity};
-use super::table::{Directive, flags, int, one_of, scalar};
+use super::kinds::{
+    MaxmemoryPolicy, ReplDisklessLoad, SHUTDOWN_NAMES, ShutdownFlags, Slot, Value, Verbosity,
+};
+use super::table::{Directive, flags, int, one_of, scalar, some_of};
 use crate::version::Versions;
 
 /// Directives that these versions no longer have. They still accept them in a file.
@@ -25,6 +27,16 @@ const POLICIES: &[(&str, i32)] = &[
     MaxmemoryPolicy::NAMES[6],
     ("allkeys-lrm", MaxmemoryPolicy::AllkeysLru as i32 | BY_MODIFICATION),
     MaxmemoryPolicy::NAMES[7],
+];
+
+const SHUTDOWN_OPTIONS: &[(&str, i32)] = &[
+    SHUTDOWN_NAMES[0],
+    SHUTDOWN_NAMES[1],
+    SHUTDOWN_NAMES[2],
+    SHUTDOWN_NAMES[3],
+    SHUTDOWN_NAMES[4],
+    ("safe", ShutdownFlags::SAFE),
+    ("failover", ShutdownFlags::FAILOVER),
 ];
 
 /// The old name stays as an alias.
@@ -67,6 +79,16 @@ pub(super) const DIRECTIVES: &[Directive] = &[
     renamed(Versions::VALKEY_9, "slowlog-max-len", "commandlog-slow-execution-max-len"),
     renamed(Versions::VALKEY_9, "slowlog-log-slower-than", "commandlog-execution-slower-than"),
     Directive { versions: Versions::SINCE_7_2, flags: flags::HIDDEN, ..*scalar("aof-disable-auto-gc") },
+    Directive {
+        versions: Versions::VALKEY_9,
+        kind: some_of(SHUTDOWN_OPTIONS),
+        ..*scalar("shutdown-on-sigint")
+    },
+    Directive {
+        versions: Versions::VALKEY_9,
+        kind: some_of(SHUTDOWN_OPTIONS),
+        ..*scalar("shutdown-on-sigterm")
+    },
     Directive { versions: Versions::AFTER_7_2, kind: int(1, 64), ..*scalar("maxmemory-samples") },
     Directive {
         versions: Versions::VALKEY_9,

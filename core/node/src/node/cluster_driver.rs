@@ -4,6 +4,7 @@
 //! one that must be durable keeps the node waiting, as `fsync` keeps Redis, and with it every message of the turn.
 
 use super::client::{Blocked, Client, ClientId};
+use super::nodes_file::NodesFile;
 use super::pause::Purpose;
 use super::{ConnUse, Node, log_threshold};
 use crate::cluster::bus;
@@ -19,6 +20,7 @@ use crate::exec::Error;
 use crate::host::{ConnId, DiskError, DiskReply, DiskRequest, LogLevel, NetError, OpId, Output, limits};
 use crate::note::{Emptied, Note};
 use crate::store::{Db, Object};
+use crate::version::Behavior;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -56,6 +58,8 @@ pub(crate) struct ClusterPart {
     saves: BTreeMap<OpId, usize>,
     /// How many of them the messages in `held` wait for.
     syncs: usize,
+    /// The saves of a version that replaces the file instead of overwriting it.
+    pub(super) file: NodesFile,
     /// Messages that wait for the file to be durable.
     held: Vec<Output>,
     /// Bus connections that came while the data was loading.
@@ -64,6 +68,13 @@ pub(crate) struct ClusterPart {
     standing: Option<Standing>,
     /// What came over them while nodes.conf was read.
     early: Vec<(ConnId, Vec<u8>)>,
+}
+
+impl ClusterPart {
+    /// Returns true while bus messages wait for nodes.conf to be durable.
+    fn awaits_file(&self) -> bool {
+        self.syncs > 0 || self.file.blocks()
+    }
 }
 
 /// A bus connection that the node will know of once its data is there: until then it lies in the queue of the listening socket.
@@ -153,6 +164,7 @@ impl Node {
             text_len: 0,
             saves: BTreeMap::new(),
             syncs: 0,
+            file: NodesFile::default(),
             held: Vec::new(),
             waiting: Vec::new(),
             standing: None,
@@ -183,6 +195,9 @@ impl Node {
 
     /// Takes the result of a disk operation, if it is about nodes.conf; false if it is not.
     pub(super) fn cluster_disk_done(&mut self, op: OpId, result: &Result<DiskReply, DiskError>) -> bool {
+        if self.nodes_file_done(op, result) {
+            return true;
+        }
         let Some(part) = &mut self.cluster else { return false };
         if let Some(len) = part.saves.remove(&op) {
             part.syncs -= usize::from(len == 0);
@@ -425,13 +440,24 @@ impl Node {
                 self.cpu.work(Work::GossipEntries, gossip_entries(bytes.len(), 1));
                 let output = Output::Send { conn, bytes };
                 match &mut self.cluster {
-                    Some(part) if part.syncs > 0 => part.held.push(output),
+                    Some(part) if part.awaits_file() => part.held.push(output),
                     _ => self.emit(output),
                 }
             }
             Action::Close { conn } => self.drop_conn(conn, false),
+            Action::SaveConfig { text, fsync } if self.has(Behavior::RenamesNodesConf) => {
+                self.replace_nodes_conf(text, fsync);
+            }
             Action::SaveConfig { text, fsync } => self.save_nodes_conf(text, fsync),
-            Action::SetMaster { host, port } => self.set_master(&host, port),
+            Action::SetMaster { host, port } => {
+                self.set_master(&host, port);
+                let machine = self.cluster.as_mut().and_then(|part| part.machine.as_mut());
+                if machine.is_some_and(Cluster::take_shard_change)
+                    && let Some(link) = &mut self.repl.master
+                {
+                    link.can_continue = false;
+                }
+            }
             Action::UnsetMaster => self.unset_master(),
             Action::DeleteKeysInSlots(slots) => {
                 self.note(|node| {
@@ -492,7 +518,9 @@ impl Node {
 
     /// Returns true if `op` writes nodes.conf and no fsync of that file keeps the node waiting.
     pub(super) fn saves_nodes_conf_unsynced(&self, op: OpId) -> bool {
-        self.cluster.as_ref().is_some_and(|part| part.syncs == 0 && part.saves.contains_key(&op))
+        self.cluster.as_ref().is_some_and(|part| {
+            (part.syncs == 0 && part.saves.contains_key(&op)) || part.file.writes_in_background(op)
+        })
     }
 
     pub(super) fn bus_accepted(&mut self, conn: ConnId, peer: String, local: String) {
@@ -553,7 +581,7 @@ impl Node {
     /// Ends the cluster's turn, and sends what waited for the file.
     pub(super) fn before_sleep_cluster(&mut self) {
         let Some(part) = &mut self.cluster else { return };
-        if part.syncs == 0 {
+        if !part.awaits_file() {
             self.out.outputs.extend(part.held.drain(..));
         }
         if part.machine.as_ref().is_some_and(Cluster::has_work) {

@@ -20,6 +20,8 @@ enum ShutdownStage {
     Aof,
     /// The snapshot is being written.
     Save,
+    /// nodes.conf is being replaced.
+    NodesConf,
 }
 
 /// A shutdown under way.
@@ -127,6 +129,9 @@ impl Node {
 
     fn finish_shutdown(&mut self) {
         self.log_lagging_replicas();
+        if self.shutdown.is_some_and(|shutdown| self.is_shutdown_unsafe(shutdown.flags)) {
+            return self.fail_shutdown();
+        }
         if self.saves.in_background() {
             self.log(LogLevel::Warning, "There is a child saving an .rdb. Killing it!");
             self.saves.abort(self.now, &mut self.out);
@@ -156,7 +161,7 @@ impl Node {
     pub(crate) fn shutdown_in_ms(&self) -> Option<i64> {
         match self.shutdown?.stage {
             ShutdownStage::Replicas { deadline_ms } => Some(deadline_ms - self.now.wall_ms()),
-            ShutdownStage::Aof | ShutdownStage::Save => Some(0),
+            ShutdownStage::Aof | ShutdownStage::Save | ShutdownStage::NodesConf => Some(0),
         }
     }
 
@@ -195,7 +200,7 @@ impl Node {
                     self.aof.fsync(self.now, &mut self.out);
                 }
             }
-            ShutdownStage::Save | ShutdownStage::Replicas { .. } => {}
+            ShutdownStage::Save | ShutdownStage::NodesConf | ShutdownStage::Replicas { .. } => {}
         }
     }
 
@@ -216,6 +221,22 @@ impl Node {
     }
 
     fn exit_in_order(&mut self) {
+        let Some(shutdown) = self.shutdown else { return };
+        if self.leave_cluster(shutdown.flags) {
+            self.shutdown = Some(Shutdown { stage: ShutdownStage::NodesConf, ..shutdown });
+        } else {
+            self.exit_now();
+        }
+    }
+
+    pub(super) fn exit_once_nodes_conf_is_saved(&mut self) {
+        let is_waiting = self.shutdown.is_some_and(|shutdown| shutdown.stage == ShutdownStage::NodesConf);
+        if is_waiting && !self.is_saving_nodes_conf() {
+            self.exit_now();
+        }
+    }
+
+    fn exit_now(&mut self) {
         let name = if self.sentinel().is_some() { "Sentinel" } else { self.version().product() };
         self.log(LogLevel::Warning, format!("{name} is now ready to exit, bye bye..."));
         if self.runs_in_real_time() {

@@ -460,7 +460,7 @@ impl Node {
     }
 
     /// Feeds a command that has to do with no database: it needs no SELECT.
-    fn feed_replicas_anywhere(&mut self, args: &[&[u8]]) {
+    pub(crate) fn feed_replicas_anywhere(&mut self, args: &[&[u8]]) {
         if self.is_replica() || (self.repl.backlog.is_none() && self.repl.replicas.is_empty()) {
             return;
         }

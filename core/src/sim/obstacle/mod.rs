@@ -12,6 +12,7 @@ use crate::sim::fault::{Fault, FaultEntry, Scope};
 use crate::sim::trace::Life;
 use crate::sim::view::TapeKind;
 use crate::sim::world::World;
+use crate::version::Behavior;
 
 /// Returns whether a fault is of a kind that lets nothing through.
 fn is_barrier(entry: &FaultEntry) -> bool {
@@ -145,14 +146,22 @@ impl World {
             }
             TakeoverWait::Behind => format!("it must first catch up with {master}{silence}"),
             TakeoverWait::Retry { every_ms, .. } => format!(
-                "with `cluster-node-timeout {}` a node starts at most one election in {}, even if it won the last one",
+                "with `cluster-node-timeout {}` a node starts at most one election in {}, {}",
                 node.config().cluster_node_timeout,
-                seconds(every_ms)
+                seconds(every_ms),
+                match node.version().has(Behavior::RestartsElections) {
+                    true => "unless `CLUSTER FAILOVER FORCE` is called or another master takes its epoch",
+                    false => "even if it won the last one",
+                }
             ),
-            TakeoverWait::Turn => {
-                "a replica waits 0.5 to 1 s before it asks for votes, and 1 s more for each fresher replica"
-                    .into()
-            }
+            TakeoverWait::Turn => match node.cluster()?.election_step_ms(node.config().cluster_node_timeout) {
+                Some(step_ms) => format!(
+                    "unless it is first in line, a replica waits {step_ms} to {twice} ms before it asks for votes, \
+                     {twice} ms more for each replica ahead of it, and {step_ms} ms more for each failed shard ahead of its own",
+                    twice = 2 * step_ms
+                ),
+                None => "a replica waits 0.5 to 1 s before it asks for votes, and 1 s more for each fresher replica".into(),
+            },
             TakeoverWait::Votes { got, needed } => format!(
                 "it has {got} of the {needed} {} that it needs, and asks only once in an election{}",
                 if needed == 1 { "vote" } else { "votes" },

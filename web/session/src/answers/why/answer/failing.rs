@@ -3,6 +3,7 @@
 use super::{NO_FAULT, Subject, node_timeout};
 use vitrine_core::cluster::peers::ClusterNode;
 use vitrine_core::node::Node;
+use vitrine_core::version::Behavior;
 use vitrine_protocol::shared::join_names::spell;
 
 /// Returns the nodes that flag this one PFAIL or FAIL, each with its entry for it.
@@ -32,9 +33,12 @@ pub fn answer(it: Subject<'_>) -> String {
     };
     let (cause, timeout) = (by.silence_of(it), node_timeout(node));
     if it.node().and_then(Node::cluster).is_some_and(|cluster| cluster.myself().name != peer.name) {
+        let has = |behavior| node.version().has(behavior);
+        let state = if has(Behavior::FailsReplacedNodes) { "flagged FAIL" } else { "suspected" };
+        let who = if has(Behavior::GossipsForgottenNodes) { "a node" } else { "every node" };
         return format!(
-            "{it} has a new node ID, and no node responds under its old ID, which stays suspected until \
-             every node gets `CLUSTER FORGET {}`.",
+            "{it} has a new node ID, and no node responds under its old ID, which stays {state} until \
+             {who} gets `CLUSTER FORGET {}`.",
             peer.name
         );
     }

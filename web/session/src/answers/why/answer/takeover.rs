@@ -4,6 +4,7 @@ use super::{Subject, seconds};
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::event::Event;
 use vitrine_core::node::Node;
+use vitrine_core::version::Behavior;
 use vitrine_protocol::shared::words::amount;
 
 /// What keeps a replica from taking over; `None` if it has no reason to.
@@ -37,6 +38,10 @@ pub fn vote(it: Subject<'_>, node: &Node) -> String {
         _ => "it asked to replace its master".to_owned(),
     };
     let masters = node.cluster().map_or(0, |cluster| cluster.masters());
+    let pause = match node.version().has(Behavior::VotesWithoutPause) {
+        true => "",
+        false => " For two node timeouts it votes for no other replica of that master.",
+    };
     let sentence = |(_, event): (u64, &Event)| match event {
         Event::Candidate { epoch, .. } => Some(format!(
             "{it} asks for votes for epoch {epoch} because {}, and takes over as soon as it has {}, a \
@@ -46,7 +51,7 @@ pub fn vote(it: Subject<'_>, node: &Node) -> String {
         )),
         Event::Voted { epoch, candidate } => Some(format!(
             "{it} votes for {} because {}, and a master gives its one vote of epoch {epoch} to the first \
-             eligible replica. For two node timeouts it votes for no other replica of that master.",
+             eligible replica.{pause}",
             it.name_of(candidate),
             occasion(it.with_id(candidate))
         )),

@@ -1,0 +1,127 @@
+//! Role changes as Valkey reads them. With shard IDs it can tell a failover from a node that has moved to another shard.
+
+use super::bus::Header;
+use super::peers::NodeIdx;
+use super::slots::Bitmap;
+use super::{Action, Cluster, CommandError, Cx, TODO_BROADCAST, TODO_DURABLE_CHANGE};
+use crate::event::Event;
+use crate::host::LogLevel;
+
+impl Cluster {
+    /// Returns true if a master claims to replicate a node of its shard, with an epoch from before the last failover.
+    pub(super) fn is_stale_demotion(
+        &self,
+        cx: &mut Cx<'_>,
+        sender: NodeIdx,
+        master: NodeIdx,
+        header: &Header<'_>,
+    ) -> bool {
+        let known = self.shown_epoch(&self.nodes[sender]).max(self.shown_epoch(&self.nodes[master]));
+        let is_stale = known > header.config_epoch;
+        if is_stale {
+            cx.log(
+                LogLevel::Notice,
+                format_args!(
+                    "Ignore stale message from {} in shard {}; gossip config epoch: {}, current config epoch: {known}",
+                    self.label(sender),
+                    self.nodes[sender].shard_id,
+                    header.config_epoch
+                ),
+            );
+        }
+        is_stale
+    }
+
+    /// The old master reports a failover before the new one does. Its slots go to the successor, and are never unassigned.
+    pub(super) fn infer_failover(&mut self, cx: &mut Cx<'_>, old: NodeIdx, new: NodeIdx, epoch: u64) {
+        self.set_node_as_master(cx, new);
+        if new == self.myself {
+            cx.actions.push(Action::UnsetMaster);
+            self.set_my_config_epoch(cx, epoch.max(self.myself().config_epoch));
+        } else {
+            self.nodes[new].config_epoch = epoch;
+        }
+        let slots = self.nodes[old].slots.clone();
+        for slot in slots.iter() {
+            self.del_slot(slot);
+            self.add_slot(new, slot);
+        }
+        for peer in
+            self.importing.values_mut().chain(self.migrating.values_mut()).filter(|peer| **peer == old)
+        {
+            *peer = new;
+        }
+        if !slots.is_empty() {
+            cx.event(Event::Slots { owner: Some(self.nodes[new].name.to_string()), count: slots.len() });
+            cx.log(
+                LogLevel::Notice,
+                format_args!(
+                    "A failover occurred in shard {}; node {} lost {} slot(s) and failed over to node {} with a config \
+                     epoch of {epoch}",
+                    self.nodes[old].shard_id,
+                    self.label(old),
+                    slots.len(),
+                    self.label(new)
+                ),
+            );
+        }
+    }
+
+    /// Follows the master of this node's master, if that has become a replica.
+    pub(super) fn leave_replica_chain(&mut self, cx: &mut Cx<'_>) {
+        let Some(master) = self.myself().slaveof else { return };
+        let Some(next) = self.nodes[master].slaveof.filter(|&next| next != self.myself) else { return };
+        cx.log(
+            LogLevel::Notice,
+            format_args!(
+                "I'm a sub-replica! Reconfiguring myself as a replica of {} from {}",
+                self.nodes[next].name, self.nodes[master].name
+            ),
+        );
+        self.set_master(cx, next);
+        self.todo |= TODO_DURABLE_CHANGE;
+    }
+
+    /// Follows the winner of a failover in a shard without slots. Only its epoch shows that it has won.
+    pub(super) fn follow_in_empty_shard(&mut self, cx: &mut Cx<'_>, winner: NodeIdx, slots: &Bitmap) {
+        let me = self.myself();
+        let master = me.slaveof.unwrap_or(self.myself);
+        if winner == master
+            || winner == self.myself
+            || !self.in_same_shard(winner, self.myself)
+            || !self.nodes[master].slots.is_empty()
+            || self.shown_epoch(me) >= self.nodes[winner].config_epoch
+            || slots.iter().any(|&byte| byte != 0)
+        {
+            return;
+        }
+        cx.log(
+            LogLevel::Notice,
+            format_args!(
+                "Configuration change detected. Reconfiguring myself as a replica of node {} in shard {}",
+                self.label(winner),
+                me.shard_id
+            ),
+        );
+        self.set_master(cx, winner);
+        self.todo |= TODO_DURABLE_CHANGE;
+    }
+
+    /// CLUSTER REPLICATE NO ONE: a replica becomes an empty master in a shard of its own.
+    pub(crate) fn stop_replicating(&mut self, cx: &mut Cx<'_>) -> Result<(), CommandError> {
+        if self.is_replica() {
+            self.set_node_as_master(cx, self.myself);
+            cx.actions.extend([Action::UnsetMaster, Action::FlushAll]);
+            self.close_all_slots();
+            self.reset_manual_failover(cx);
+            self.leave_shard(cx);
+            self.todo |= TODO_BROADCAST;
+        }
+        Ok(())
+    }
+
+    /// Returns true, once, if the last [`Action::SetMaster`] named a master in another shard.
+    pub(crate) fn take_shard_change(&mut self) -> bool {
+        std::mem::take(&mut self.has_changed_shard)
+    }
+}
