@@ -2,6 +2,7 @@
 #![cfg(not(target_arch = "wasm32"))]
 
 mod choosing;
+mod cluster;
 mod commands;
 mod common;
 mod configuration;
