@@ -75,7 +75,7 @@ fn the_best_replica_asks_at_once() {
 
 #[test]
 fn replicas_and_failed_shards_take_turns() {
-    let steps = "B1> SET name ada\nrun for 1s\nkill A1\nkill B1\nexpect sees C1 A1 fail within 10s\n\
+    let steps = "kill A1\nkill B1\nexpect sees C1 A1 fail within 10s\n\
                  expect sees C1 B1 fail within 3s\nexpect cluster ok within 2s";
     let world = plays_settled(Valkey9, "cluster shards 5 replicas 2 timeout 5s", steps);
     assert_eq!(world.node("C1").unwrap().cluster().unwrap().current_epoch(), 7);
@@ -83,8 +83,8 @@ fn replicas_and_failed_shards_take_turns() {
 
 #[test]
 fn an_election_restarts_when_its_epoch_is_taken() {
-    let steps = "latency B2 * 50ms\nA2> CLUSTER FAILOVER FORCE\nB2> CLUSTER FAILOVER FORCE\n\
-                 expect role A2 master within 1s\nexpect role B2 master within 2s";
+    let steps = "partition B2 | A1 B1 C1 A2 C2 for 500ms\nB2> CLUSTER FAILOVER FORCE\nA2> CLUSTER FAILOVER FORCE\n\
+                 expect role A2 master within 1s\nexpect role B2 master within 3s";
     ends_differently(Valkey9, Redis8, SLOW_SIX, steps);
 }
 

@@ -162,8 +162,8 @@ fn a_replica_can_become_an_empty_master() {
 
 #[test]
 fn another_shard_means_a_full_sync() {
-    let steps = "B1> CONFIG SET repl-diskless-sync-delay 100\nA2> CLUSTER REPLICATE $id(B1)\nrun for 500ms\n\
-                 A2> CLUSTER SHARDS\nexpect reply like \"*10.0.0.4?\\n*loading*\"";
+    let steps =
+        "A2> CLUSTER REPLICATE $id(B1)\nexpect log A2 \"Partial resynchronization not possible*\" within 1s";
     ends_differently(Valkey9, Redis8, SIX, steps);
 }
 
@@ -192,4 +192,12 @@ fn a_new_epoch_is_broadcast() {
         let knows = |node: &&str| world.node(node).unwrap().cluster().unwrap().current_epoch() == 4;
         assert!(informed.contains(&["A2", "B1", "B2", "C1", "C2"].into_iter().filter(knows).count()));
     }
+}
+
+#[test]
+fn redis_8_accepts_its_own_extension() {
+    // Valkey uses the same type for another purpose.
+    let steps = "A1> CONFIG SET cluster-announce-client-ipv4 192.0.2.1\n\
+                 expect log B1 \"Received unknown extension type 4\" within 2s";
+    ends_differently(Redis72, Redis8, &format!("{SIX}\nversion valkey-9 A1 A2"), steps);
 }

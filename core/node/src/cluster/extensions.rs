@@ -19,6 +19,8 @@ const CLIENT_IPV6: u16 = 5;
 const CLIENT_PORT: u16 = 6;
 const CLIENT_TLS_PORT: u16 = 7;
 const AVAILABILITY_ZONE: u16 = 8;
+/// Real Redis 8 nodes send this type in every heartbeat.
+const REDIS_8_OWN: u16 = 4;
 
 /// The length of the shard ID extension, which every heartbeat has.
 pub(super) const USUAL_LEN: usize = 8 + NAME_LEN;
@@ -134,6 +136,7 @@ impl Cluster {
                 CLIENT_PORT if has_addresses => announced.client_port = port_of(data),
                 CLIENT_TLS_PORT if has_addresses => announced.client_tls_port = port_of(data),
                 AVAILABILITY_ZONE if has_addresses => announced.zone = text_of(data),
+                REDIS_8_OWN if self.has(Behavior::AcceptsRedis8Extension) => {}
                 kind => cx.log(LogLevel::Warning, format_args!("Received unknown extension type {kind}")),
             }
         }

@@ -65,6 +65,7 @@ behaviors! {
         StopsReplicating: VALKEY_9, "`CLUSTER REPLICATE NO ONE` turns a replica into an empty master in a new shard.";
         SyncsFullyOnShardChange: VALKEY_9, "A node that moves to another shard discards its replication offset, and `CLUSTER REPLICATE` of the current master does nothing.";
         CountsFailuresAndBusBytes: VALKEY_9, "`CLUSTER INFO` counts failing nodes and the bytes on the cluster bus.";
+        AcceptsRedis8Extension: REDIS_8, "The ping extension of type 4, which real Redis 8 nodes send, is ignored without a warning.";
         BroadcastsEpoch: VALKEY_9, "A node that takes a new config epoch tells all nodes at once.";
         BroadcastsRole: AFTER_7_2, "A node that gets a new master tells all nodes at once, so a failover can be reversed immediately.";
         SendsLightHeaders: VALKEY_9, "Pub/Sub messages between nodes that both support it have a header of 16 bytes instead of 2,256.";
