@@ -107,9 +107,15 @@ pub struct Exec<'a> {
 }
 
 impl Exec<'_> {
-    /// Whether the command comes from the master or from the append-only file (`mustObeyClient`).
+    /// Whether the command comes from the master, the append-only file or the source of a slot migration (`mustObeyClient`).
     pub(crate) fn must_obey(&self) -> bool {
-        self.client == crate::node::loading::LOADING_CLIENT || self.client().is_some_and(Client::is_master)
+        self.client == crate::node::loading::LOADING_CLIENT
+            || self.client().is_some_and(|client| client.is_master() || client.imports_slots)
+    }
+
+    /// Whether this node deletes what the command lets expire in the past. Otherwise the master, the file or a slot's source does.
+    pub(crate) fn decides_expiry(&self) -> bool {
+        self.node.deletes_expired() && !self.client().is_some_and(|client| client.imports_slots)
     }
 
     /// The sender, if it still is there.

@@ -46,8 +46,14 @@ pub enum Note {
     Ships { key: DbKey, checksum: u64 },
     /// It deleted keys because their slots have another owner. Neither replicas nor files are told.
     Dropped(Vec<DbKey>),
-    /// CLUSTER SETSLOT has given it a slot of the node with this id.
+    /// CLUSTER SETSLOT, here or at the source, has given it a slot of the node with this id.
     TookSlot { slot: u16, from: String },
+    /// It deleted keys of slots that it does not own, and told its replicas and files. Each change has one key in `moved`.
+    DroppedEverywhere(Vec<Change>),
+    /// As the source of an atomic migration, it has taken a snapshot of these keys.
+    Exports { job: String, keys: Vec<DbKey> },
+    /// As the target, it has taken these slots of the node with the id `from`. `change` is the place where it tells its replicas.
+    Imported { job: String, from: String, slots: Vec<u16>, change: Change },
 }
 
 /// Why the memory is emptied.
@@ -95,6 +101,19 @@ pub struct Change {
     pub streamed: bool,
     /// The position after it, if it went to the append-only file.
     pub position: Option<u64>,
+    /// Its place in an atomic slot migration, if its key is in one.
+    pub transferred: Option<Box<Transferred>>,
+}
+
+/// A change on its way from the source of an atomic slot migration to the target.
+#[derive(Clone, Debug)]
+pub struct Transferred {
+    /// The migration's name.
+    pub job: String,
+    /// Whether this is the target's copy.
+    pub arrives: bool,
+    /// How many commands the stream has up to and with it; 0 in the snapshot.
+    pub commands: u64,
 }
 
 /// The digest of a value, as DEBUG DIGEST-VALUE gives it.

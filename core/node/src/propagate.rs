@@ -43,7 +43,10 @@ impl Node {
 
     /// Whether anybody wants to know what changes.
     fn propagates(&self) -> bool {
-        self.aof.state() != AofState::Off || self.repl.backlog.is_some() || !self.repl.replicas.is_empty()
+        self.aof.state() != AofState::Off
+            || self.repl.backlog.is_some()
+            || !self.repl.replicas.is_empty()
+            || !self.slot_jobs.is_idle()
     }
 
     /// Propagates the command that has just run, as it was sent. On its own it needs no copy.
@@ -94,6 +97,9 @@ impl Node {
         }
         if audience != Audience::Aof {
             self.feed_replicas(db, args);
+            if !self.slot_jobs.is_idle() {
+                self.feed_exports(db, args);
+            }
         }
     }
 }

@@ -15,6 +15,7 @@
 //! | `bus.rs` | the binary message |
 //! | `peers.rs` | the table of nodes |
 //! | `slots.rs` | slots and claims to them |
+//! | `open_slots.rs` | slots that are being moved, in versions after Redis 7.0 |
 //! | `link.rs` | connections, sending, the end of a turn |
 //! | `packet.rs` | what a message changes |
 //! | `gossip.rs` | gossip sections, addresses, handshakes |
@@ -40,6 +41,7 @@ mod link;
 mod manual;
 mod migration;
 mod nodes_conf;
+mod open_slots;
 mod packet;
 pub mod peers;
 mod ranking;
@@ -404,6 +406,10 @@ pub struct Cluster {
     importing: BTreeMap<u16, NodeIdx>,
     /// Slots that their owner no longer claims in its messages (`owner_not_claiming_slot`).
     not_claimed: SlotSet,
+    /// Slots that this node has allowed the targets of atomic migrations to take.
+    pub(crate) granted: Vec<(Name, SlotSet)>,
+    /// Slots that this node has taken without a command, and from whom. The node empties the list.
+    pub(crate) taken_over: Vec<(u16, Name)>,
     current_epoch: u64,
     last_vote_epoch: u64,
     /// Whom this process voted for last. For those who look on alone: redis-server forgets it, and nothing here asks for it.
@@ -466,6 +472,8 @@ impl Cluster {
             migrating: BTreeMap::new(),
             importing: BTreeMap::new(),
             not_claimed: SlotSet::default(),
+            granted: Vec::new(),
+            taken_over: Vec::new(),
             current_epoch: 0,
             last_vote_epoch: 0,
             last_vote_for: None,
@@ -764,10 +772,16 @@ impl Cluster {
         if master == me || !self.nodes[me].slots.is_empty() {
             return;
         }
+        let closes_slots = match self.has(Behavior::OpenSlotsFollowFailovers) {
+            true => !self.in_same_shard(me, master),
+            false => self.nodes[me].is_master(),
+        };
+        if closes_slots {
+            self.close_all_slots();
+        }
         if self.nodes[me].is_master() {
             let node = &mut self.nodes[me];
             node.flags = node.flags & !(flag::MASTER | flag::MIGRATE_TO) | flag::SLAVE;
-            self.close_all_slots();
         } else if let Some(old) = self.nodes[me].slaveof {
             self.remove_slave(old, me);
         }

@@ -337,6 +337,10 @@ impl Cluster {
         let node = &self.nodes[sender];
         let Some(master) = (if node.is_master() { Some(sender) } else { node.slaveof }) else { return };
         if self.nodes[master].slots.equals_bitmap(header.slots) {
+            // The successor of a target without slots changes no claim.
+            if master == sender && self.migrates_to_shard_of(sender) {
+                self.follow_unclaimed(cx, sender, header.config_epoch, header.slots);
+            }
             return;
         }
         if self.nodes[sender].is_master() {

@@ -4,6 +4,7 @@
 use super::peers::{ClientPort, NodeIdx};
 use super::slots::key_slot;
 use super::{Cluster, ClusterConfig};
+use crate::version::Behavior;
 
 /// What matters of a command and its client.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,6 +43,11 @@ pub enum Route {
 }
 
 impl Cluster {
+    /// Whether this is a replica that knows its master's open slots. They count only for READONLY clients.
+    fn shares_open_slots(&self) -> bool {
+        self.has(Behavior::ReplicatesSetslot) && self.is_replica()
+    }
+
     /// Finds the node for all keys of a command, or of all commands of a transaction, in their order. `exists` says
     /// whether a key is here; it is asked only while the slot moves.
     pub fn route<'k>(
@@ -61,8 +67,16 @@ impl Cluster {
                     let slot = key_slot(key);
                     let Some(owner) = self.slots.owner(slot) else { return Route::Unbound };
                     first = Some((key, slot, owner));
-                    migrating = self.migrating.get(&slot).copied().filter(|_| owner == me);
-                    importing = migrating.is_none() && self.importing.contains_key(&slot);
+                    let is_source = || {
+                        owner == me
+                            || (self.shares_open_slots()
+                                && query.readonly
+                                && self.serving_master() == Some(owner))
+                    };
+                    migrating = self.migrating.get(&slot).copied().filter(|_| is_source());
+                    importing = migrating.is_none()
+                        && self.importing.contains_key(&slot)
+                        && (query.readonly || !self.shares_open_slots());
                 }
                 Some((first_key, slot, _)) if first_key != key => {
                     if key_slot(key) != slot {
@@ -93,7 +107,7 @@ impl Cluster {
         }
         let local = Route::Local(Some(slot));
         // MIGRATE moves keys of a slot that is open at either end.
-        if query.migrate && (migrating.is_some() || importing) {
+        if query.migrate && (migrating.is_some() || importing) && !self.shares_open_slots() {
             return local;
         }
         if let Some(to) = migrating.filter(|_| missing) {

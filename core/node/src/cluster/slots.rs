@@ -9,6 +9,7 @@ use super::peers::{NodeIdx, flag};
 use super::{Cluster, Cx, TODO_FSYNC_CONFIG, TODO_SAVE_CONFIG, TODO_UPDATE_STATE};
 use crate::event::Event;
 use crate::host::LogLevel;
+use crate::version::Behavior;
 use smallvec::SmallVec;
 use std::rc::Rc;
 
@@ -279,6 +280,7 @@ impl Cluster {
         // Slots we lose while we still hold keys of them. A node that becomes a replica resynchronises anyway; one that
         // stays master has to delete those keys itself.
         let mut dirty: Vec<u16> = Vec::new();
+        let by_shard = self.has(Behavior::OpenSlotsFollowFailovers);
         let mut own = [0; BITMAP_LEN];
         self.nodes[claimer].slots.write_bitmap(&mut own);
 
@@ -297,13 +299,16 @@ impl Cluster {
                 self.not_claimed.remove(slot);
                 continue;
             }
-            // A slot that is being imported changes hands by command alone.
-            if self.importing.contains_key(&slot) {
+            // In Redis, a slot that is being imported changes hands by command alone.
+            if !by_shard && self.importing.contains_key(&slot) {
                 continue;
             }
             let stale = owner.is_some_and(|owner| self.nodes[owner].config_epoch < epoch);
-            if !stale && !self.slot_unclaimed(slot) {
+            if !stale && !self.slot_unclaimed(slot) && !self.has_granted(claimer, slot) {
                 continue;
+            }
+            if by_shard {
+                self.follow_new_owner(cx, slot, claimer);
             }
             if owner == Some(me) && cx.keys.count_in_slot(slot) > 0 {
                 dirty.push(slot);
@@ -322,12 +327,16 @@ impl Cluster {
             let owner = Some(self.nodes[claimer].name.to_string());
             cx.event(Event::Slots { owner, count: moved });
         }
+        if by_shard {
+            self.follow_unclaimed(cx, claimer, epoch, slots);
+        }
 
         let left_empty = current_master.is_some_and(|master| self.nodes[master].slots.is_empty());
+        let is_failover = if by_shard { self.in_same_shard(claimer, me) } else { claimed == taken_from_us };
         let grandmaster = self.nodes[me].slaveof.and_then(|master| self.nodes[master].slaveof);
         if new_master
             && left_empty
-            && (cx.config.allow_replica_migration || claimed == taken_from_us)
+            && (cx.config.allow_replica_migration || is_failover)
             && self.nodes[me].slots.is_empty()
         {
             cx.log(
@@ -385,6 +394,11 @@ impl Cluster {
                         format_args!("I have keys for unassigned slot {slot}. Taking responsibility for it."),
                     );
                     self.add_slot(self.myself, slot);
+                }
+                Some(_) if self.has(Behavior::DeletesForeignKeysAtStart) => {
+                    let text = "but the slot is assigned to another node. Deleting keys in the slot.";
+                    cx.log(LogLevel::Notice, format_args!("I have keys for slot {slot}, {text}"));
+                    cx.actions.push(super::Action::DeleteKeysInSlots(vec![slot]));
                 }
                 Some(owner) => {
                     cx.log(

@@ -4,9 +4,8 @@
 use super::{Handlers, bad_subcommand};
 use crate::cluster::peers::{ClusterNode, NodeIdx};
 use crate::cluster::slots::{SLOTS, key_slot};
-use crate::cluster::{Cluster, ClusterConfig, CommandError, Cx, EndpointType, Failover, SetSlot};
+use crate::cluster::{Cluster, ClusterConfig, CommandError, Cx, EndpointType, Failover};
 use crate::exec::{Done, Error, Exec};
-use crate::note::Note;
 use crate::resp::reply::Reply;
 use crate::store::num;
 use crate::version::Behavior;
@@ -47,7 +46,6 @@ pub(crate) const HANDLERS: Handlers = &[
         })
     }),
     ("cluster|set-config-epoch", set_config_epoch),
-    ("cluster|setslot", setslot),
     ("cluster|shards", shards),
     ("cluster|slaves", replicas),
     ("cluster|slots", slots),
@@ -63,12 +61,12 @@ fn refused(text: CommandError) -> Error {
     Error::new([&b"-"[..], &text].concat())
 }
 
-fn cluster<'a>(exec: &'a Exec<'_>) -> Result<&'a Cluster, Error> {
+pub(super) fn cluster<'a>(exec: &'a Exec<'_>) -> Result<&'a Cluster, Error> {
     exec.node.cluster().ok_or(DISABLED)
 }
 
 /// Calls into the cluster.
-fn call<T>(
+pub(super) fn call<T>(
     exec: &mut Exec<'_>,
     call: impl FnOnce(&mut Cluster, &mut Cx<'_>) -> Result<T, CommandError>,
 ) -> Result<T, Error> {
@@ -177,32 +175,6 @@ fn add_or_del_slots_range(exec: &mut Exec<'_>, del: bool) -> Done {
     change(exec, |cluster, cx| cluster.add_or_del_slots(cx, &ranges, del))
 }
 
-fn setslot(exec: &mut Exec<'_>) -> Done {
-    if cluster(exec)?.is_replica() {
-        return Err(Error::fixed("Please use SETSLOT only with masters."));
-    }
-    let slot = slot_arg(exec, 2)?;
-    let action = match (exec.args.len(), exec.args.get(4)) {
-        (5, Some(name)) if exec.arg_is(3, "migrating") => SetSlot::Migrating(name),
-        (5, Some(name)) if exec.arg_is(3, "importing") => SetSlot::Importing(name),
-        (5, Some(name)) if exec.arg_is(3, "node") => SetSlot::Node(name),
-        (4, None) if exec.arg_is(3, "stable") => SetSlot::Stable,
-        _ => {
-            return Err(Error::fixed(
-                "Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP",
-            ));
-        }
-    };
-    let other = cluster(exec)?.other_owner(slot);
-    change(exec, |cluster, cx| cluster.set_slot(cx, slot, action))?;
-    if let Some(from) = other
-        && cluster(exec)?.myself().slots.contains(slot)
-    {
-        exec.node.note(|_| Note::TookSlot { slot, from: from.to_string() });
-    }
-    Ok(())
-}
-
 fn bumpepoch(exec: &mut Exec<'_>) -> Done {
     let (bumped, epoch) = call(exec, |cluster, cx| Ok(cluster.bump_epoch(cx)))?;
     exec.reply.status(&format!("{} {epoch}", if bumped { "BUMPED" } else { "STILL" }));
@@ -215,11 +187,17 @@ fn keyslot(exec: &mut Exec<'_>) -> Done {
     Ok(())
 }
 
+/// How many keys of a slot are shown. Valkey also shows those that are being imported.
+fn visible_slot_len(exec: &Exec<'_>, slot: u16) -> usize {
+    let is_hidden = exec.node.has(Behavior::ImportsSlotsAtomically) && exec.node.slot_jobs.hides_slot(slot);
+    if is_hidden { 0 } else { exec.node.dbs[0].slot_len(slot) }
+}
+
 fn countkeysinslot(exec: &mut Exec<'_>) -> Done {
     cluster(exec)?;
     let slot = u16::try_from(exec.integer(2)?).ok().filter(|&slot| usize::from(slot) < SLOTS);
     let slot = slot.ok_or(Error::fixed("Invalid slot"))?;
-    let count = exec.node.dbs[0].slot_len(slot);
+    let count = visible_slot_len(exec, slot);
     exec.reply.integer(count as i64);
     Ok(())
 }
@@ -231,8 +209,8 @@ fn getkeysinslot(exec: &mut Exec<'_>) -> Done {
     let (Some(slot), Ok(count)) = (slot, usize::try_from(count)) else {
         return Err(Error::fixed("Invalid slot or number of keys"));
     };
-    let db = &exec.node.dbs[0];
-    exec.reply.array(count.min(db.slot_len(slot)));
+    let (db, count) = (&exec.node.dbs[0], count.min(visible_slot_len(exec, slot)));
+    exec.reply.array(count);
     for key in db.slot_keys(slot).take(count) {
         exec.reply.bulk(key);
     }

@@ -10,6 +10,7 @@ use crate::node::loading::Reload;
 use crate::node::reply_buffer::ReplyBufferSwitches;
 use crate::persist::rdb::encode::{Body, Encoder};
 use crate::store::{Object, Zset, digest, num, quicklist};
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[("debug", debug)];
 
@@ -70,6 +71,15 @@ fn debug(exec: &mut Exec<'_>) -> Done {
         }
         (b"set-disable-deny-scripts", 3) => {
             exec.node.debug.allow_all_in_scripts = on(args[2]);
+            done(exec)
+        }
+        (b"slotmigration", 4) if exec.node.has(Behavior::ExportsSlotsAtomically) => {
+            let jobs = &mut exec.node.slot_jobs;
+            match args[2].to_ascii_lowercase().as_slice() {
+                b"prevent-pause" => jobs.prevents_pause = on(args[3]),
+                b"prevent-failover" => jobs.prevents_failover = on(args[3]),
+                _ => return Err(super::bad_subcommand(exec)),
+            }
             done(exec)
         }
         (b"pause-cron", 3) => {

@@ -64,7 +64,7 @@ pub(super) fn expire_time_error(exec: &Exec<'_>) -> Error {
 /// Whether a key that is told to expire at this instant is to be deleted at once: not on a replica and not while loading,
 /// where that is the master's or the file's affair (`checkAlreadyExpired`).
 pub(super) fn already_expired(exec: &Exec<'_>, at_ms: i64) -> bool {
-    at_ms <= exec.now_ms() && exec.node.deletes_expired()
+    at_ms <= exec.now_ms() && exec.decides_expiry()
 }
 
 /// The command that a deletion is propagated as.
@@ -247,7 +247,10 @@ fn randomkey(exec: &mut Exec<'_>) -> Done {
         let node = &mut *exec.node;
         let db = &node.dbs[exec.db];
         let Some((key, _)) = db.random_key(&mut node.rng) else { break };
-        let key: Str = key.clone();
+        // A key that is being imported gives way to the first one that is not.
+        let visible =
+            std::iter::once(key).chain(db.iter().map(|(key, ..)| key)).find(|key| !node.slot_jobs.hides(key));
+        let Some(key): Option<Str> = visible.cloned() else { break };
         // A replica cannot delete: when all its keys have expired, one of these is the answer.
         let settle = attempt == RANDOM_TRIES_MAX && (node.is_replica() || node.is_importing());
         if settle || !node.expire_if_needed(exec.db, &key, exec.client) {
@@ -269,7 +272,10 @@ fn keys(exec: &mut Exec<'_>) -> Done {
     exec.node.work(Work::ScannedKeys, exec.node.dbs[exec.db].len());
     for (key, _, expire) in exec.node.dbs[exec.db].iter() {
         let expired = !sees_expired && expire.is_some_and(|at| now_ms > at);
-        if !expired && (pattern == b"*" || glob::matches(pattern, key, false)) {
+        if !expired
+            && !exec.node.slot_jobs.hides(key)
+            && (pattern == b"*" || glob::matches(pattern, key, false))
+        {
             exec.reply.bulk(key);
             count += 1;
         }
@@ -297,6 +303,7 @@ fn scan(exec: &mut Exec<'_>) -> Done {
         }
     }
     // Expired keys go before the reply begins, but only those that MATCH and TYPE let through.
+    found.retain(|(key, _)| !exec.node.slot_jobs.hides(key));
     found.retain(|(key, right_type)| {
         options.matches(key) && *right_type && !exec.node.expire_if_needed(exec.db, key, exec.client)
     });

@@ -98,7 +98,7 @@ fn expiry_option(exec: &Exec<'_>, at: usize) -> Result<Option<Expiry>, Error> {
 
 /// Whether fields with this instant go at once. A replica and a node that loads wait for the deletion to come.
 fn is_past(exec: &Exec<'_>, at_ms: i64) -> bool {
-    at_ms <= exec.now_ms() && exec.node.deletes_expired()
+    at_ms <= exec.now_ms() && exec.decides_expiry()
 }
 
 /// Sets when fields expire, which are there.

@@ -547,7 +547,17 @@ fn keyspace(node: &Node, out: &mut String) {
     out.push_str("# Keyspace\r\n");
     for (index, db) in node.dbs.iter().enumerate() {
         if !db.is_empty() {
-            let (keys, expires, ttl_ms) = (db.len(), db.expires_len(), db.average_ttl_ms);
+            // Redis 8 counts the keys that it is importing here.
+            let hidden = if node.has(Behavior::ExportsSlotsAtomically) {
+                node.hidden_keys(index, true)
+            } else {
+                (0, 0)
+            };
+            if hidden.0 == db.len() {
+                continue;
+            }
+            let (keys, expires, ttl_ms) =
+                (db.len() - hidden.0, db.expires_len() - hidden.1, db.average_ttl_ms);
             let _ = write!(out, "db{index}:keys={keys},expires={expires},avg_ttl={ttl_ms}");
             if node.has(Behavior::ReportsSubexpiry) {
                 let _ = write!(out, ",subexpiry={}", db.expiring_hashes());

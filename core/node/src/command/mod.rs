@@ -30,6 +30,7 @@ mod list;
 mod memory;
 mod migrate;
 mod module;
+mod open_slots;
 mod persistence;
 mod pops;
 mod pubsub;
@@ -42,6 +43,7 @@ mod sentinel;
 mod server;
 mod set;
 mod set_combine;
+mod slot_migration;
 mod slot_stats;
 mod sort;
 mod sort_range;
@@ -53,6 +55,7 @@ mod stream_group;
 mod stream_info;
 mod stream_read;
 mod string;
+mod syncslots;
 mod tracking;
 mod transactions;
 
@@ -78,6 +81,8 @@ const GROUPS: &[Handlers] = &[
     geo::HANDLERS,
     hyperloglog::HANDLERS,
     module::HANDLERS,
+    open_slots::HANDLERS,
+    slot_migration::HANDLERS,
     tracking::HANDLERS,
     config::HANDLERS,
     connection::HANDLERS,

@@ -37,7 +37,7 @@ pub(crate) const HANDLERS: Handlers = &[
 
 /// `DBSIZE`
 fn dbsize(exec: &mut Exec<'_>) -> Done {
-    let size = exec.raw_db().len();
+    let size = exec.raw_db().len() - exec.node.hidden_keys(exec.db, false).0;
     exec.reply.integer(size as i64);
     Ok(())
 }

@@ -4,7 +4,7 @@
 use super::VersionedConfig;
 use super::kinds::Value;
 use super::table::flags::{HIDDEN, IMMUTABLE, MULTI_ARG, NONE, PROTECTED};
-use super::table::{BOOL, Directive, INT_MAX, LONG_MAX, TEXT, int, memory, one_of, uint, umemory};
+use super::table::{BOOL, Directive, INT_MAX, LONG_MAX, TEXT, int, one_of, uint, umemory};
 use crate::version::Versions;
 
 /// A flag of this table only: any value but the default would guard, hold or route data, so it must not be ignored.
@@ -51,10 +51,7 @@ kept! {
     REDIS_8 "array-sparse-kmax" = Int(10), int(0, 256);
     REDIS_8 "array-sparse-kmin" = Int(5), int(0, 256);
     REDIS_8 "cluster-compatibility-sample-ratio" = Int(0), int(0, 100);
-    REDIS_8 "cluster-slot-migration-handoff-max-lag-bytes" = Int(1 << 20), memory(0, LONG_MAX);
-    REDIS_8 "cluster-slot-migration-max-archived-tasks" = Int(32), int(1, INT_MAX), HIDDEN;
     REDIS_8 "cluster-slot-migration-sync-buffer-drain-timeout" = Int(60000), int(0, LONG_MAX), HIDDEN;
-    REDIS_8 "cluster-slot-migration-write-pause-timeout" = Int(10000), int(0, LONG_MAX);
     REDIS_8 "key-memory-histograms" = NO, BOOL;
     REDIS_8 "lazyexpire-nested-arbitrary-keys" = YES, BOOL, HIDDEN;
     REDIS_8 "lookahead" = Int(16), int(1, INT_MAX);
@@ -70,7 +67,6 @@ kept! {
     VALKEY_9 "active-defrag-cycle-us" = Int(500), int(0, 100_000);
     VALKEY_9 "cluster-databases" = Int(1), int(1, INT_MAX), IMMUTABLE | ONLY_DEFAULT;
     VALKEY_9 "cluster-message-gossip-perc" = Int(10), int(1, 100), HIDDEN;
-    VALKEY_9 "cluster-slot-migration-log-max-len" = Int(1000), int(0, LONG_MAX);
     VALKEY_9 "debug-context" = EMPTY, TEXT, HIDDEN;
     VALKEY_9 "dual-channel-replication-enabled" = NO, BOOL;
     VALKEY_9 "enable-debug-assert" = NO, BOOL, HIDDEN | IMMUTABLE;
@@ -87,7 +83,6 @@ kept! {
     VALKEY_9 "rdma-port" = Int(0), int(0, 65535), ONLY_DEFAULT;
     VALKEY_9 "rdma-rx-size" = Int(1 << 20), int(64 << 10, 16 << 20), IMMUTABLE;
     VALKEY_9 "repl-mptcp" = NO, BOOL, IMMUTABLE;
-    VALKEY_9 "slot-migration-max-failover-repl-bytes" = Int(0), memory(-1, LONG_MAX);
     VALKEY_9 "tls-auth-clients-user" = FIRST, one_of(&[("CN", 1), ("URI", 2), ("off", 0)]), ONLY_DEFAULT;
     VALKEY_9 "tls-auto-reload-interval" = Int(0), int(0, INT_MAX), ONLY_DEFAULT;
     VALKEY_9 "unixsocketgroup" = EMPTY, TEXT, IMMUTABLE | ONLY_DEFAULT;

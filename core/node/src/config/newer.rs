@@ -65,6 +65,16 @@ directives! {
     VALKEY_9, availability_zone: String = String::new(), "availability-zone", announced::ZONE;
 
     // Slot migration
+    "How many finished migrations CLUSTER GETSLOTMIGRATIONS lists."
+    VALKEY_9, cluster_slot_migration_log_max_len: i64 = 1000, "cluster-slot-migration-log-max-len", int(0, LONG_MAX);
+    "How many bytes of writes a migration may have left to send when the source pauses; -1 for any number."
+    VALKEY_9, slot_migration_max_failover_repl_bytes: i64 = 0, "slot-migration-max-failover-repl-bytes", memory(-1, LONG_MAX);
+    "How many finished migrations CLUSTER MIGRATION STATUS lists."
+    REDIS_8, cluster_slot_migration_max_archived_tasks: i64 = 32, "cluster-slot-migration-max-archived-tasks", int(1, INT_MAX), HIDDEN;
+    "How many bytes of writes a migration may have left to send when the source pauses."
+    REDIS_8, cluster_slot_migration_handoff_max_lag_bytes: i64 = 1 << 20, "cluster-slot-migration-handoff-max-lag-bytes", memory(0, LONG_MAX);
+    "For how many milliseconds the source of a migration pauses writes at most."
+    REDIS_8, cluster_slot_migration_write_pause_timeout: i64 = 10_000, "cluster-slot-migration-write-pause-timeout", int(0, LONG_MAX);
 
     // Replication and persistence
     "Whether RDB files and payloads of unknown versions are tried."

@@ -302,7 +302,9 @@ impl Node {
         for (id, count) in served {
             // What an earlier one went on with may have ended this wait.
             if self.unblock(id).is_some() {
-                self.reply_to(id, |reply| reply.integer(count));
+                if !self.end_setslot_wait(id, true) {
+                    self.reply_to(id, |reply| reply.integer(count));
+                }
                 self.resume_client(id);
             }
         }
@@ -365,6 +367,9 @@ impl Node {
     pub(crate) fn time_out(&mut self, id: ClientId) {
         let is_waitaof = self.replica_waiter(id).is_some_and(|waiter| waiter.wants_local.is_some());
         let Some(blocked) = self.unblock(id) else { return };
+        if self.end_setslot_wait(id, false) {
+            return;
+        }
         match blocked {
             // BLMOVE too, although it answers a plain null when it may not wait (`replyToBlockedClientOnTimeout`).
             Blocked::Keys { .. } => self.reply_to(id, |reply| reply.null_array()),

@@ -168,7 +168,12 @@ impl Node {
         if let (Some(before), Some((db, key))) = (observed.value, &change.key) {
             change.values = Some([before, value_digest(&self.dbs[*db], key)]);
         }
-        if change.commands > 0 && !observed.only_notes {
+        let is_told =
+            change.commands > 0 && !observed.only_notes && !client.is_some_and(|client| client.imports_slots);
+        if !self.slot_jobs.is_idle() {
+            change.transferred = self.place_in_transfer(id, &change);
+        }
+        if is_told {
             self.event(Event::Executed(Executed {
                 conn: change.conn,
                 commands: change.commands,

@@ -193,6 +193,10 @@ pub struct Client {
     pub pending_write: bool,
     /// REPLCONF values that come before PSYNC makes it a replica.
     pub replconf: Replconf,
+    /// The SETSLOT in which it last waited for replicas.
+    pub(crate) setslot: Option<Box<super::open_slots::PendingSetslot>>,
+    /// Whether it is the source of an atomic slot migration.
+    pub(crate) imports_slots: bool,
     /// What a Valkey replica has announced about itself.
     pub(crate) identity: Option<Box<Identity>>,
     pub(crate) extras: ClientExtras,
@@ -299,6 +303,8 @@ impl Client {
             write_offset: 0,
             pending_write: false,
             replconf: Replconf::default(),
+            setslot: None,
+            imports_slots: false,
             identity: None,
             extras: ClientExtras::default(),
         }

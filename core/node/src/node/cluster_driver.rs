@@ -316,6 +316,9 @@ impl Node {
     /// The data set is loaded, as far as there is one: makes the slots agree with it and opens the bus. Called when loading
     /// ends; a node whose nodes.conf is still being read comes back to it.
     pub(crate) fn cluster_data_loaded(&mut self) {
+        if !self.slot_jobs.is_idle() {
+            self.end_loaded_imports();
+        }
         let verified = self.with_cluster(|cluster, cx| cluster.verify_config_with_data(cx));
         if let Some(Err(text)) = verified {
             self.log(LogLevel::Warning, text);
@@ -422,7 +425,9 @@ impl Node {
             machine.configure(&part.config_source.newer);
         }
         let result = call(&mut part, &mut cx);
+        let taken = part.machine.as_mut().map(|machine| std::mem::take(&mut machine.taken_over));
         self.cluster = Some(part);
+        self.note_taken_slots(taken.into_iter().flatten());
         for action in actions {
             self.carry_out(action);
         }
@@ -459,6 +464,10 @@ impl Node {
                 }
             }
             Action::UnsetMaster => self.unset_master(),
+            Action::DeleteKeysInSlots(slots) if self.has(Behavior::PropagatesLostSlotDeletes) => {
+                self.end_lost_exports();
+                self.delete_foreign_keys(slots);
+            }
             Action::DeleteKeysInSlots(slots) => {
                 self.note(|node| {
                     let keys = slots.iter().flat_map(|&slot| node.dbs[0].slot_keys(slot));

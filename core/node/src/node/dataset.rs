@@ -8,6 +8,9 @@ use crate::store::{Db, Object};
 impl Node {
     /// Removes all keys of one database or of all, and tells who watches them; gives how many there were (`emptyData`).
     pub(crate) fn flush_data(&mut self, only: Option<usize>, lazily: bool) -> u64 {
+        if !self.slot_jobs.is_idle() {
+            self.flush_slot_jobs();
+        }
         let mut removed = 0;
         for index in 0..self.dbs.len() {
             if only.is_none_or(|only| only == index) {
@@ -46,6 +49,9 @@ impl Node {
 
     /// Puts other databases in the place of those that are there (`swapMainDbWithTempDb`).
     pub(crate) fn replace_data(&mut self, successors: Vec<Db>) {
+        if !self.slot_jobs.is_idle() {
+            self.flush_slot_jobs();
+        }
         let count = self.dbs.len();
         self.dbs.extend(successors);
         (0..count).for_each(|index| self.swap_data(index, count + index));

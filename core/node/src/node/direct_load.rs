@@ -230,6 +230,7 @@ impl Node {
                 return self.snapshot_failed("socket");
             }
         }
+        self.adopt_slot_states(load.reader.slots.clone(), true);
         self.note(|_| Note::Loaded(Source::Socket));
         // Nothing was saved: a change that the next save point is to see.
         self.dirty += 1;

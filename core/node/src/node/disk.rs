@@ -91,6 +91,9 @@ impl Node {
     fn rdb_options(&self) -> RdbOptions {
         let mut options = self.rdb_options_without_stream();
         options.repl = self.place_in_stream();
+        if !self.slot_jobs.is_idle() {
+            options.slots.imports = self.saved_imports();
+        }
         options
     }
 

@@ -54,6 +54,12 @@ const CAUSED_BY_STATE: &[&str] = &[
 /// Whether an error means that a command which may change data is not understood here.
 fn is_not_understood(version: Version, command: Option<CommandId>, args: &[&[u8]], error: &Error) -> bool {
     let Some(command) = command else {
+        // A Valkey master tells its replicas of its imports this way. It changes no data.
+        if args[0].eq_ignore_ascii_case(b"cluster")
+            && args.get(1).is_some_and(|sub| sub.eq_ignore_ascii_case(b"syncslots"))
+        {
+            return false;
+        }
         // A command of the table is missing only by this node's own `rename-command`.
         return !matches!(
             command_table::resolve_in(version, args[0], args.get(1).copied()),
@@ -89,6 +95,7 @@ impl Node {
         args: &[&[u8]],
         error: &Error,
     ) {
+        self.check_imported_command(id, args[0], error);
         let from_master = self.clients.get(&id).is_some_and(|client| client.is_master());
         let (from, to) = match id {
             LOADING_CLIENT => ("server", "AOF-loading-client"),

@@ -237,7 +237,7 @@ impl Node {
         let mut left = self.evictions_max();
         let mut excess = used - limit;
         loop {
-            let Some((db, key)) = self.choose_victim() else { return Room::None };
+            let Some((db, key)) = self.choose_own_victim() else { return Room::None };
             let freed = self.dbs[db].get(&key).map_or(0, |object| size(&key, object)) + ENTRY_LEN;
             self.evict_key(db, &key);
             excess = excess.saturating_sub(freed);
@@ -261,6 +261,18 @@ impl Node {
         let verb: &[u8] = if self.config.lazyfree_lazy_eviction { b"UNLINK" } else { b"DEL" };
         self.also_propagate(db, vec![verb.into(), key.into()], false);
         self.propagate_pending_singly();
+    }
+
+    /// A victim that is not being imported: only its source may delete such a key.
+    fn choose_own_victim(&mut self) -> Option<(usize, Str)> {
+        const TRIES_MAX: usize = 1000;
+        for _ in 0..TRIES_MAX {
+            let victim = self.choose_victim()?;
+            if !self.slot_jobs.hides(&victim.1) {
+                return Some(victim);
+            }
+        }
+        None
     }
 
     fn choose_victim(&mut self) -> Option<(usize, Str)> {

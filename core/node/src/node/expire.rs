@@ -159,7 +159,7 @@ impl Node {
             table.expires_cursor =
                 table.scan_expires(table.expires_cursor, count - round.seen, |key, at_ms| {
                     round.seen += 1;
-                    if at_ms < now_ms {
+                    if at_ms < now_ms && !self.slot_jobs.hides(key) {
                         late.push(key.clone());
                     } else {
                         ttl_sum_ms += i128::from(at_ms - now_ms);

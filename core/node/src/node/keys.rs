@@ -68,7 +68,7 @@ impl Node {
             return false;
         }
         let Some(at_ms) = self.dbs[db].get_expire(key) else { return false };
-        if self.loading() || self.running.time_ms <= at_ms {
+        if self.loading() || self.running.time_ms <= at_ms || self.slot_jobs.hides(key) {
             return false;
         }
         if self.is_replica() {

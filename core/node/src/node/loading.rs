@@ -284,6 +284,7 @@ impl Node {
                         self.refuse_masters_keys(loader.left_out());
                         return self.loading_failed();
                     }
+                    self.adopt_slot_states(std::mem::take(&mut loader.slots), self.expects_snapshot());
                     return self.loaded(loaded, progress.total_bytes);
                 }
                 LoadStep::Failed => return self.loading_failed(),
@@ -342,6 +343,7 @@ impl Node {
             }
             LoadItem::Rdb(RdbItem::End) => {}
             LoadItem::CommandsBegin => {
+                self.adopt_slot_states(std::mem::take(&mut loader.slots), false);
                 if let Some(loading) = &mut self.loads.from_disk {
                     loading.db = 0;
                 }

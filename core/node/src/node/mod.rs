@@ -32,6 +32,7 @@ mod net;
 mod newer;
 mod nodes_file;
 pub(crate) mod observe;
+pub(crate) mod open_slots;
 pub(crate) mod pause;
 mod permission;
 mod prefetch;
@@ -41,6 +42,7 @@ mod rename;
 pub(crate) mod reply_buffer;
 mod sentinel_driver;
 mod shutdown;
+pub(crate) mod slot_migration;
 pub mod stats;
 pub mod status;
 pub(crate) mod tracking;
@@ -48,6 +50,8 @@ mod traffic;
 mod turn;
 mod unsupported;
 mod weight;
+
+pub use slot_migration::SlotMigration;
 
 use crate::acl::Acl;
 use crate::command_table::{self, CommandId};
@@ -108,6 +112,8 @@ pub(crate) enum ConnUse {
     MasterHandshake,
     /// A target of MIGRATE.
     Migration,
+    /// The other side of an atomic slot migration, unless it is a client.
+    SlotJob,
     /// A server or another Sentinel that a Sentinel watches.
     Watched,
 }
@@ -195,6 +201,7 @@ pub struct Node {
     sentinel: Option<Box<sentinel_driver::SentinelPart>>,
     pub(crate) config_rewrite: Option<config_file::ConfigRewrite>,
     pub(crate) migrations: migrate::Migrations,
+    pub(crate) slot_jobs: slot_migration::SlotJobs,
     pub(crate) slowlog: observe::Slowlog,
     pub(crate) traffic: traffic::Traffic,
     pub(crate) latency: observe::Latency,
@@ -282,6 +289,7 @@ impl Node {
             sentinel: None,
             config_rewrite: None,
             migrations: migrate::Migrations::default(),
+            slot_jobs: slot_migration::SlotJobs::default(),
             slowlog: observe::Slowlog::default(),
             traffic: traffic::Traffic::default(),
             latency: observe::Latency::default(),

@@ -72,7 +72,9 @@ impl Node {
         self.host.tls.is_some()
             && match self.conns.get(conn) {
                 Some(ConnUse::Bus | ConnUse::Migration) => self.config.tls_cluster,
-                Some(ConnUse::MasterHandshake | ConnUse::Watched) => self.config.tls_replication,
+                Some(ConnUse::MasterHandshake | ConnUse::Watched | ConnUse::SlotJob) => {
+                    self.config.tls_replication
+                }
                 Some(ConnUse::Client(_)) | None => false,
             }
     }
@@ -82,6 +84,7 @@ impl Node {
             Some(ConnUse::Bus) => self.bus_connected(conn, &local),
             Some(ConnUse::MasterHandshake) => self.master_connected(conn),
             Some(ConnUse::Migration) => self.migration_connected(conn),
+            Some(ConnUse::SlotJob) => self.slot_link_connected(conn),
             Some(ConnUse::Watched) => self.with_sentinel(|sentinel| sentinel.connected(conn, &local)),
             Some(ConnUse::Client(_)) | None => {}
         }
@@ -94,6 +97,7 @@ impl Node {
             Some(ConnUse::Bus) => self.bus_received(conn, bytes),
             Some(ConnUse::MasterHandshake) => self.master_received(conn, bytes),
             Some(ConnUse::Migration) => self.migration_received(conn, &bytes),
+            Some(ConnUse::SlotJob) => self.slot_link_received(conn, &bytes),
             Some(ConnUse::Watched) => self.with_sentinel(|sentinel| sentinel.received(conn, &bytes)),
             None => {}
         }
@@ -112,6 +116,7 @@ impl Node {
             }
             Some(ConnUse::Bus) => self.bus_sent(conn, bytes),
             Some(ConnUse::Migration) => self.migration_sent(conn, bytes),
+            Some(ConnUse::SlotJob) => self.slot_link_sent(conn, bytes),
             Some(ConnUse::MasterHandshake | ConnUse::Watched) | None => {}
         }
     }
@@ -123,6 +128,7 @@ impl Node {
             Some(ConnUse::Watched) => self.with_sentinel(|sentinel| sentinel.closed(conn)),
             Some(ConnUse::MasterHandshake) => self.master_lost(conn, error),
             Some(ConnUse::Migration) => self.migration_closed(conn, error),
+            Some(ConnUse::SlotJob) => self.slot_link_closed(conn, error),
             None => {}
         }
     }
@@ -466,6 +472,7 @@ impl Node {
         self.end_tracking(id);
         let Some(client) = self.clients.remove(&id) else { return };
         match client.role {
+            Role::Normal if client.imports_slots => self.import_client_gone(id),
             Role::Normal => {}
             Role::Replica(_) => self.replica_gone(&client),
             Role::Master => {

@@ -16,6 +16,8 @@ pub(crate) enum Purpose {
     Shutdown,
     /// A manual failover.
     Failover,
+    /// The handover of an atomic slot migration.
+    SlotMigration,
 }
 
 /// What a pause holds back; a later one is stricter.
@@ -39,7 +41,7 @@ struct Pause {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pauses {
     /// By [`Purpose`].
-    running: [Option<Pause>; 3],
+    running: [Option<Pause>; 4],
     /// What held when it was last looked at.
     reach: Reach,
     /// Clients whose commands are held back, in the order they came in.

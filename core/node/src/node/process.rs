@@ -155,6 +155,7 @@ impl Node {
         client.last_command = command.name();
         let in_multi = client.multi.is_some();
         let obey = client.is_master();
+        let imports = client.imports_slots;
         let is_replica_client = client.replica().is_some();
         let proto = reply.proto();
         let (subscribed, takes_redirects) = (client.subscribed(), client.extras.accepts_redirects);
@@ -185,7 +186,7 @@ impl Node {
             return Err(Error::fixed("Command not allowed inside a transaction"));
         }
         self.check_permission(id, command, args)?;
-        if self.config.cluster_enabled && !obey && (has_keys(command) || is_exec) {
+        if self.config.cluster_enabled && !obey && !imports && (has_keys(command) || is_exec) {
             self.check_route(id, command, args)?;
         }
         if takes_redirects && let Some(error) = self.redirection_for(id, is_write, is_read) {
@@ -218,7 +219,7 @@ impl Node {
                 checked => checked?,
             }
         }
-        if is_write && !obey {
+        if is_write && !obey && !imports {
             self.check_good_replicas()?;
         }
         if is_write && !obey && self.is_replica() && self.config.replica_read_only {
@@ -266,6 +267,9 @@ impl Node {
             self.queue_command(id, command_flags, args);
             reply.status("QUEUED");
             return Ok(());
+        }
+        if imports && is_write {
+            self.count_imported(id);
         }
         self.call(id, command, args, reply, CallKind::Client);
         Ok(())

@@ -222,6 +222,9 @@ impl Node {
                     continue;
                 }
             }
+            if !self.slot_jobs.is_idle() {
+                self.advance_slot_jobs();
+            }
             self.handle_blocked_timeouts();
             self.before_sleep_cluster();
             self.fast_expire_cycle();
@@ -230,6 +233,9 @@ impl Node {
             self.tell_prefixes();
             self.evict_clients();
             self.before_sleep_sentinel();
+            if !self.slot_jobs.is_idle() {
+                self.send_exports();
+            }
             self.flush_aof();
             if self.stalled() {
                 self.turn.replies_due = true;

@@ -9,6 +9,7 @@ use super::aof::manifest::{Manifest, ManifestStep};
 use super::aof::reader::{Command, ReadError, Reader};
 use super::disk::{DiskResult, Outbox, Sequence, join};
 use super::rdb::reader::{RdbError, RdbItem, RdbReadOptions, RdbReader, RdbReplInfo};
+use super::rdb::slot_states::SlotStates;
 use super::rdb::{RdbLeftOut, RdbOrigin};
 use crate::config::{Config, VersionedConfig};
 use crate::host::limits::DISK_READ_LEN_MAX;
@@ -169,6 +170,8 @@ pub struct Loader {
     started_us: u64,
     result: Loaded,
     left_out: RdbLeftOut,
+    /// What the last RDB file said about slots, until the node takes it.
+    pub(crate) slots: SlotStates,
 }
 
 impl Loader {
@@ -239,6 +242,7 @@ impl Loader {
             loaded_before: 0,
             started_us: now.mono_us,
             result: Loaded::default(),
+            slots: SlotStates::default(),
             left_out: RdbLeftOut::default(),
         }
     }
@@ -725,6 +729,7 @@ impl Loader {
         let Parser::Rdb(reader) = &mut file.parser else { return };
         (self.progress.keys_loaded, self.progress.keys_expired) = reader.counts();
         self.progress.rdb_used_memory = reader.used_memory();
+        self.slots = std::mem::take(&mut reader.slots);
         if !reader.left_out().is_empty() {
             self.result.not_whole.push(file.path.clone());
             self.left_out = reader.left_out().clone();

@@ -261,6 +261,7 @@ impl Node {
         let hello = format!("+FULLRESYNC {} {}\r\n", self.repl.replid, self.repl.offset);
         self.note(|node| Note::SendsSnapshot { offset: node.repl.offset });
         let source = self.rdb_source_for(filter, format);
+        let source = self.with_open_slots(source);
         let eof_mark = streamed.then(|| self.rng.hex(40));
         // A length must go first, and nothing is kept: the snapshot is encoded twice.
         let (header, measuring) = match (&eof_mark, self.for_child(source.clone())) {

@@ -87,8 +87,12 @@ behaviors! {
     }
 
     "Slot migration" {
-        ReplicatesSetslot: VALKEY_9, "`CLUSTER SETSLOT` reaches the replicas before it takes effect, so an open slot survives a failover.";
-        ImportsSlotsAtomically: REDIS_8, "`CLUSTER MIGRATION IMPORT`, sent to the target, moves whole slots at once.";
+        ReplicatesSetslot: VALKEY_9, "`CLUSTER SETSLOT` reaches the replicas first and fails with `NOREPLICAS` if they do not acknowledge it within `TIMEOUT` (2 s), so replicas know the open slots and answer `ASK`.";
+        OpenSlotsFollowFailovers: VALKEY_9, "An open slot stays open, with the new master, when its source or its target fails over.";
+        TakesAbandonedSlots: VALKEY_9, "A master that is importing a slot takes it when the source stops claiming it.";
+        PropagatesLostSlotDeletes: SINCE_7_2, "When a master loses a slot, its keys are deleted on the replicas and in the AOF too.";
+        DeletesForeignKeysAtStart: AFTER_7_2, "A master that starts with keys of another master's slot deletes them, instead of marking the slot as importing.";
+        ImportsSlotsAtomically: REDIS_8, "`CLUSTER MIGRATION IMPORT`, sent to the target, moves whole slots at once, and retries after a failure.";
         ExportsSlotsAtomically: VALKEY_9, "`CLUSTER MIGRATESLOTS`, sent to the source, moves whole slots at once.";
     }
 

@@ -103,6 +103,7 @@ impl<'a> Fold<'a> {
             survey.datasets.iter().map(|(.., holding)| holding.clone()).collect();
         holdings.extend(ledger.nodes.iter().flat_map(Known::holdings_at_rest));
         holdings.extend(ledger.shipped.values().map(|(_, holding)| holding.clone()));
+        holdings.extend(ledger.transfers.values().flat_map(super::transfers::Transfer::holdings));
         let intact: Vec<Holding> =
             holdings.iter().filter_map(|holding| Some(holding.spoiled.as_ref()?.intact.clone())).collect();
         holdings.extend(intact);

@@ -165,6 +165,13 @@ impl Ledger {
             Note::Renamed { from, to } => self.moves.renamed(from, to),
             Note::SavesNextChange => known.saves_next_change = true,
             Note::TookSlot { slot, from } => self.took_slot(procs, slot, &from),
+            Note::DroppedEverywhere(changes) => self.dropped_everywhere(index, node, changes),
+            Note::Exports { job, keys } => self.export_began(index, node, job, &keys),
+            Note::Imported { job, from, slots, change } => {
+                let span = self.place(index, &change);
+                self.add(index, span, change.position);
+                self.import_ended(procs, &job, &from, &slots, span.end());
+            }
         }
     }
 
@@ -180,15 +187,25 @@ impl Ledger {
         }
     }
 
+    /// Gives a node's change its place on a line.
+    fn place(&mut self, index: u32, change: &Change) -> Span {
+        let in_stream = Pos { line: self.nodes[index as usize].stream, at: change.offset };
+        self.lines.place(index, change.streamed.then_some(in_stream))
+    }
+
     fn changed(&mut self, index: u32, node: &Node, change: Change, client: Option<(ConnRef, u32)>) {
-        let known = &self.nodes[index as usize];
-        let span =
-            self.lines.place(index, change.streamed.then_some(Pos { line: known.stream, at: change.offset }));
-        let pos = span.end();
+        let span = self.place(index, &change);
+        let (known, pos) = (&self.nodes[index as usize], span.end());
         for key in self.moves.with_former_names(&change.moved, node.databases()) {
             self.moves.hop(key, Hop { pos, arrives: false }, &known.memory);
         }
         self.add(index, span, change.position);
+        if let Some(place) = &change.transferred {
+            self.transferred(place, change.key.as_ref().map(KeyId::of), span);
+            if place.arrives {
+                return;
+            }
+        }
         if let (Some((_, name)), Some(checksum), None) = (&change.key, change.checksum, client)
             && let Some((keys, from)) = self.shipped.remove(&(name.clone(), checksum))
         {
@@ -242,6 +259,13 @@ impl Ledger {
         }
         let from = self.nodes[index as usize].memory.clone();
         self.hop_here(index, keys.into_iter(), false, &from);
+        let to = self.nodes[index as usize].memory.clone();
+        self.ended(index, from, to, End::SlotLost, Reads::Nothing);
+    }
+
+    fn dropped_everywhere(&mut self, index: u32, node: &Node, changes: Vec<Change>) {
+        let from = self.nodes[index as usize].memory.clone();
+        changes.into_iter().for_each(|change| self.changed(index, node, change, None));
         let to = self.nodes[index as usize].memory.clone();
         self.ended(index, from, to, End::SlotLost, Reads::Nothing);
     }

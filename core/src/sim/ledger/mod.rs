@@ -2,7 +2,7 @@
 //!
 //! Each node has three datasets: the one in memory, the one that its files would bring back after a kill, and the one that they would bring
 //! back after a loss of power. Each write has a place on a line (`lines.rs`), and a dataset is a few ranges of places (`holding.rs`). The ranges
-//! go where the data goes: into a stream, a snapshot, a file, a copy of that file (`follow.rs`, `files.rs`), or with one key (`moves.rs`).
+//! go where the data goes: into a stream, a snapshot, a file, a copy of that file (`follow.rs`, `files.rs`), or with one key (`moves.rs`, `transfers.rs`).
 //! An uploaded snapshot is known by its bytes (`dumps.rs`).
 //! Nothing is concluded from a replication id or a role. What comes of a damaged file cannot be known, so it is loaded on trial (`trial.rs`).
 //! Tests compare all of this with a search of the values (`search.rs`). The far past is folded, so that the ledger stays small (`fold.rs`).
@@ -26,6 +26,7 @@ mod report;
 mod search;
 mod single;
 mod survey;
+mod transfers;
 mod trial;
 mod unreadable;
 
@@ -89,6 +90,8 @@ pub struct Ledger {
     pub(crate) is_fold_due: bool,
     /// By the name of the key and the checksum of its payload.
     shipped: BTreeMap<(Box<[u8]>, u64), Shipment>,
+    /// Atomic slot migrations, by name.
+    transfers: BTreeMap<String, transfers::Transfer>,
     /// Looked up three times for each write. Nothing depends on its order.
     replies: HashMap<ConnRef, Replies, BuildHasherDefault<ConnHasher>>,
     /// What each write found and left, if the ledger is to be compared with a search.
@@ -196,6 +199,7 @@ impl Ledger {
     pub(crate) fn trim(&mut self, procs: &[Process], open: impl Fn(ConnRef) -> bool) {
         self.trimmed_us = self.now.0;
         self.replies.retain(|&conn, _| open(conn));
+        self.forget_ended_transfers(procs);
         for (known, process) in self.nodes.iter_mut().zip(procs) {
             known.files.forget_removed(&process.disk);
         }
@@ -210,7 +214,8 @@ impl Ledger {
         floors.into_iter().for_each(|(line, floor)| self.lines.all[line].drop_details(floor));
         let borders = || {
             let mut borders = (*self.past.borders).clone();
-            let at_rest = self.nodes.iter().flat_map(Known::holdings_at_rest);
+            let in_transfer = self.transfers.values().flat_map(transfers::Transfer::holdings);
+            let at_rest = self.nodes.iter().flat_map(Known::holdings_at_rest).chain(in_transfer);
             for holding in at_rest.chain(datasets.into_iter().map(|(.., holding)| holding)) {
                 borders.extend(holding.borders());
             }

@@ -92,6 +92,13 @@ impl Moves {
         self.edit(key, from, hop.pos.at).hops.entry(key).or_default().push((hop, from.clone()));
     }
 
+    /// Takes back the last hop of a key, if it is an arrival: the key was not complete yet.
+    pub fn undo_arrival(&mut self, key: KeyId) {
+        if let Some(hops) = self.edit(key, &Holding::default(), 0).hops.get_mut(&key) {
+            hops.pop_if(|(hop, _)| hop.arrives);
+        }
+    }
+
     /// A slot has a new owner, while the old one has `from`, and still the keys `left`.
     pub fn hand_over(&mut self, slot: u16, from: &Holding, left: BTreeSet<KeyId>) {
         let any = KeyId(u64::from(slot) << 48);

@@ -41,6 +41,7 @@ pub(super) const CHANGES: &[Change] = &[
     change(SINCE_7_2, &["blmove", "blpop", "brpop", "brpoplpush", "bzpopmax", "bzpopmin", "wait"], |it| {
         it.flags &= !NOSCRIPT
     }),
+    change(VALKEY_9, &["cluster|setslot"], |it| it.flags |= MAY_REPLICATE),
     change(SINCE_7_2, &["cluster|shards", "cluster|slots"], |it| it.flags |= LOADING),
     change(SINCE_7_2, &["command|getkeys", "command|getkeysandflags"], |it| it.arity = -3),
     change(SINCE_7_2, &["latency|reset"], |it| {

@@ -24,7 +24,9 @@ impl Node {
     }
 
     fn has_late_fields(&self, db: usize, key: &[u8]) -> bool {
-        !self.loading() && self.dbs[db].may_have_late_fields(key, self.running.time_ms)
+        !self.loading()
+            && self.dbs[db].may_have_late_fields(key, self.running.time_ms)
+            && !self.slot_jobs.hides(key)
     }
 
     /// The value at a key without the expired fields that this node may not remove; None if there are no such fields, or if the

@@ -17,6 +17,7 @@ pub mod packed;
 pub mod payload;
 pub(crate) mod readable;
 pub mod reader;
+pub(crate) mod slot_states;
 mod stream;
 mod templates;
 #[cfg(test)]

@@ -6,6 +6,7 @@
 use super::encode::{Body, Encoder, push_len};
 use super::format::{AUTHOR_FIELD, Format};
 use super::opcode;
+use super::slot_states::SlotStates;
 use crate::config::{Config, MaxmemoryPolicy};
 use crate::host::Now;
 use crate::persist::crc64::Crc64;
@@ -58,6 +59,7 @@ pub struct RdbOptions {
     /// A slice ends after each key, so that the writer can sleep there (`rdb-key-save-delay`).
     one_key_a_slice: bool,
     usage: Usage,
+    pub(crate) slots: SlotStates,
     pub(crate) format: Format,
 }
 
@@ -83,6 +85,7 @@ impl RdbOptions {
             functions: Vec::new(),
             one_key_a_slice: config.rdb_key_save_delay > 0,
             usage,
+            slots: SlotStates::default(),
             format: Format::default(),
         }
     }
@@ -120,6 +123,11 @@ impl RdbWriter {
             body: None,
             keys: 0,
         }
+    }
+
+    /// Adds the cluster's open slots to a file that has not been begun.
+    pub(crate) fn add_open_slots(&mut self, text: String) {
+        Rc::make_mut(&mut self.options).slots.open = text;
     }
 
     /// How many keys are written so far.
@@ -164,6 +172,7 @@ impl RdbWriter {
             aux("repl-offset", repl.offset.to_string().as_bytes());
         }
         aux("aof-base", if options.aof_base { b"1" } else { b"0" });
+        options.slots.write(&mut self.encoder, out, options.format.header(expiring).starts_with("VALKEY"));
         for code in &options.functions {
             out.push(opcode::FUNCTION2);
             self.encoder.push_string(out, code);

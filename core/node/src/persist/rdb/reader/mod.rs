@@ -6,6 +6,7 @@
 
 use super::decode::{Cursor, DecodeError, module_name, no_module};
 use super::readable::Readable;
+use super::slot_states::{SavedImport, SlotStates};
 use super::templates::{self, Templates};
 use super::value::Value;
 use super::{RdbLeftOut, RdbOrigin, RdbProduct, VERSION, VERSION_MAX, modules, opcode};
@@ -117,6 +118,7 @@ pub struct RdbReader {
     empty_skipped: u64,
     used_memory: u64,
     repl: RdbReplInfo,
+    pub(crate) slots: SlotStates,
 }
 
 /// What one record brings.
@@ -130,7 +132,7 @@ enum Record {
     /// Modules have kept something about the key that this record brings.
     WithoutMeta(Box<Record>),
     Template(u64, Rc<[Str]>),
-    SlotImport(String),
+    SlotImport(SavedImport),
     Header(RdbProduct, i64),
     Footer,
     Checksum(u64),
@@ -161,6 +163,7 @@ impl RdbReader {
             empty_skipped: 0,
             used_memory: 0,
             repl: RdbReplInfo::default(),
+            slots: SlotStates::default(),
         }
     }
 
@@ -321,7 +324,7 @@ impl RdbReader {
                 (0..3).try_for_each(|_| cursor.length().map(|_| ()))?;
                 Record::Nothing
             }
-            opcode::SLOT_IMPORT if cursor.is_valkey() => slot_import(cursor)?,
+            opcode::SLOT_IMPORT if cursor.is_valkey() => Record::SlotImport(SavedImport::read(cursor)?),
             opcode::HASH_TEMPLATE if !cursor.is_valkey() => {
                 let (number, fields) = templates::read_template(cursor)?;
                 Record::Template(number, fields)
@@ -422,9 +425,15 @@ impl RdbReader {
             Record::Template(number, fields) => {
                 self.templates.insert(number, fields);
             }
-            Record::SlotImport(slots) => out.warning(format!(
+            Record::SlotImport(import) => {
+                let slots: Vec<String> =
+                    import.ranges.iter().map(|(first, last)| format!("{first}-{last}")).collect();
+                let slots = slots.join(", ");
+                out.warning(format!(
                 "The RDB file was saved while slots {slots} were being moved to the node: not all of their keys are in it"
-            )),
+            ));
+                self.slots.imports.push(import);
+            }
             Record::Header(product, version) => self.header(product, version, out)?,
             Record::Select(db) if db >= self.options.databases as u64 => {
                 return Err(RdbError::Databases(self.options.databases));
@@ -460,16 +469,6 @@ impl RdbReader {
         }
         Ok(None)
     }
-}
-
-/// Slots that were being moved to the node when it saved: the name of the job and the first and last slots.
-fn slot_import(cursor: &mut Cursor<'_>) -> Result<Record, DecodeError> {
-    cursor.skip_string()?;
-    let mut slots = Vec::new();
-    for _ in 0..cursor.length()? {
-        slots.push(format!("{}-{}", cursor.length()?, cursor.length()?));
-    }
-    Ok(Record::SlotImport(slots.join(", ")))
 }
 
 /// What opcodes before a key say about it.

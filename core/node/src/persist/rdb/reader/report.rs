@@ -84,6 +84,7 @@ impl RdbReader {
             out.notice(format!("RDB '{}': {text}", String::from_utf8_lossy(key)));
             return;
         }
+        self.slots.read_aux(key, &text);
         match key.to_ascii_lowercase().as_slice() {
             b"repl-stream-db" => self.repl.stream_db = Some(leading_integer(value) as i32),
             b"repl-id" if value.len() == 40 => self.repl.id = Some(text.into_owned()),

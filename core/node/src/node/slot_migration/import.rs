@@ -1,0 +1,240 @@
+//! The target's side and its replicas': executing the source's commands, taking the slots, and cleaning up after a failure.
+
+use super::{Role, State};
+use crate::cluster::peers::Name;
+use crate::cluster::slots::{SLOTS, key_slot};
+use crate::exec::Error;
+use crate::host::{Listener, LogLevel};
+use crate::node::Node;
+use crate::node::client::{ClientId, ReplyMode};
+use crate::note::{Change, Note, Transferred};
+use crate::persist::rdb::slot_states::SavedImport;
+
+/// How long a Redis 8 target waits before it tries again, in milliseconds.
+const RETRY_MS: i64 = 1000;
+
+impl Node {
+    /// A source has sent ESTABLISH as this client.
+    pub(crate) fn accept_import(&mut self, id: ClientId, name: Name, source: Name, ranges: Vec<(u16, u16)>) {
+        let at = self.add_slot_job(name, Role::Target, Some(source), ranges);
+        self.begin_import(at, id);
+        self.send_to_peer(at, b"+OK\r\n".to_vec());
+    }
+
+    /// `CLUSTER MIGRATION IMPORT`. Returns the job's name.
+    pub(crate) fn start_pull(&mut self, source: Name, ranges: Vec<(u16, u16)>) -> Name {
+        let name = Name::random(&mut self.rng);
+        let at = self.add_slot_job(name, Role::Target, Some(source), ranges);
+        self.connect_slot_job(at);
+        name
+    }
+
+    /// The source has agreed to a PULL. Its connection becomes a client, which needs no password.
+    pub(super) fn pull_accepted(&mut self, at: usize) {
+        let Some(link) = self.slot_jobs.running[at].link.take() else { return };
+        let id = self.new_client(link.conn, Listener::Client, String::new(), String::new());
+        if let Some(client) = self.clients.get_mut(&id) {
+            (client.authenticated, client.user) = (true, None);
+        }
+        self.begin_import(at, id);
+        self.client_received(id, link.input);
+    }
+
+    fn begin_import(&mut self, at: usize, id: ClientId) {
+        if let Some(client) = self.clients.get_mut(&id) {
+            (client.imports_slots, client.reply_mode) = (true, ReplyMode::Off);
+        }
+        let job = &mut self.slot_jobs.running[at];
+        (job.client, job.state) = (Some(id), State::AwaitingAck);
+        let (text, slots) = (format!("New slot import job created: {job}."), job.slots.clone());
+        self.log(LogLevel::Notice, text);
+        // The snapshot adds to keys, so leftovers of an earlier owner would corrupt them.
+        self.delete_foreign_keys(slots.iter());
+        let words = self.opening_words(at, "ESTABLISH", "SOURCE");
+        self.tell_shard(&words.iter().map(Vec::as_slice).collect::<Vec<_>>());
+    }
+
+    /// Tells the replicas about an import. Valkey also tells its append-only file.
+    fn tell_shard(&mut self, args: &[&[u8]]) -> Change {
+        self.propagate_own(0, args, self.pulls_slots())
+    }
+
+    /// Tracks an import that the master or a file tells of.
+    pub(crate) fn track_import(&mut self, name: Name, ranges: Vec<(u16, u16)>) {
+        if self.slot_jobs.find(|job| job.name == name).is_none() {
+            self.add_slot_job(name, Role::Replica, None, ranges);
+        }
+    }
+
+    /// The running imports, for a snapshot.
+    pub(in crate::node) fn saved_imports(&self) -> Vec<SavedImport> {
+        let imports =
+            self.slot_jobs.live().filter(|job| job.role != Role::Source && job.state >= State::AwaitingAck);
+        let widened =
+            |ranges: &[(u16, u16)]| ranges.iter().map(|&(first, last)| (first.into(), last.into())).collect();
+        imports.map(|job| SavedImport { name: job.name.to_string(), ranges: widened(&job.ranges) }).collect()
+    }
+
+    /// Tracks the imports of a loaded snapshot. Malformed ones are skipped.
+    pub(in crate::node) fn track_saved_imports(&mut self, imports: Vec<SavedImport>) {
+        for SavedImport { name, ranges } in imports {
+            let is_valid = ranges.len() <= SLOTS
+                && ranges.iter().all(|&(first, last)| first <= last && last < SLOTS as u64);
+            if let Some(name) = Name::parse(name.as_bytes()).filter(|_| is_valid) {
+                self.track_import(
+                    name,
+                    ranges.iter().map(|&(first, last)| (first as u16, last as u16)).collect(),
+                );
+            }
+        }
+    }
+
+    /// A master has loaded its files: the imports that they tell of are over.
+    pub(in crate::node) fn end_loaded_imports(&mut self) {
+        if self.is_master() {
+            (0..self.slot_jobs.running.len()).for_each(|at| self.fail_slot_job(at, "Process restarted"));
+            self.advance_slot_jobs();
+        }
+    }
+
+    /// The index of the job that a client is the source of.
+    pub(crate) fn import_of(&self, id: ClientId) -> Option<usize> {
+        self.slot_jobs.find(|job| job.client == Some(id))
+    }
+
+    /// A source's write is about to be executed.
+    pub(in crate::node) fn count_imported(&mut self, id: ClientId) {
+        if let Some(at) = self.import_of(id) {
+            let job = &mut self.slot_jobs.running[at];
+            job.commands += u64::from(job.state > State::Snapshot);
+        }
+    }
+
+    /// Where a client's change stands in a migration, for the ledger.
+    pub(in crate::node) fn place_in_transfer(
+        &self,
+        id: ClientId,
+        change: &Change,
+    ) -> Option<Box<Transferred>> {
+        let at = self.import_of(id).or_else(|| self.export_of(key_slot(&change.key.as_ref()?.1)))?;
+        let job = &self.slot_jobs.running[at];
+        Some(Box::new(Transferred {
+            job: job.name.to_string(),
+            arrives: job.role != Role::Source,
+            commands: job.commands,
+        }))
+    }
+
+    /// A command has failed. If a source sent it, the target's keys differ from the source's, and the import fails.
+    pub(in crate::node) fn check_imported_command(&mut self, id: ClientId, name: &[u8], error: &Error) {
+        let Some(at) = self.import_of(id) else { return };
+        if error.0.starts_with(b"-OOM") {
+            return self.fail_slot_job(at, "Ran out of memory (OOM) during slot import");
+        }
+        let (name, text) = (String::from_utf8_lossy(name), String::from_utf8_lossy(&error.0));
+        let text = format!(
+            "== CRITICAL == This slot-import-target is sending an error to its slot-import-source: '{text}' after processing the command '{name}'"
+        );
+        self.log(LogLevel::Warning, text);
+        self.fail_slot_job(
+            at,
+            "Failed to process command during slot migration. Check logs for more information",
+        );
+    }
+
+    /// A client's connection is gone.
+    pub(in crate::node) fn import_client_gone(&mut self, id: ClientId) {
+        let Some(at) = self.import_of(id) else { return };
+        self.slot_jobs.running[at].client = None;
+        self.connection_lost(at);
+    }
+
+    pub(super) fn advance_import(&mut self, at: usize) {
+        let (is_master, job) = (self.is_master(), &self.slot_jobs.running[at]);
+        let owns = |name: Option<Name>| {
+            self.cluster().zip(name).is_some_and(|(cluster, name)| cluster.owns_all(&name, &job.slots))
+        };
+        match job.state {
+            State::Tracking if is_master => self.fail_slot_job(at, "A failover occurred during slot import"),
+            State::Tracking => {}
+            _ if !is_master => self.hand_import_to_successor(at),
+            State::CleaningUp => {}
+            State::Retrying => self.retry_pull(at),
+            _ if owns(job.target) => {
+                self.fail_slot_job(at, "Slots were unexpectedly assigned to myself during import")
+            }
+            _ if !owns(job.source) => self.fail_slot_job(at, "Slots are no longer owned by source node"),
+            State::Granted if !self.slot_jobs.prevents_failover => self.take_imported_slots(at),
+            _ => {}
+        }
+        if self.slot_jobs.running[at].state == State::CleaningUp {
+            let (slots, cluster) = (self.slot_jobs.running[at].slots.iter(), self.cluster());
+            let foreign =
+                slots.filter(|&slot| cluster.is_some_and(|cluster| !cluster.myself().slots.contains(slot)));
+            self.delete_foreign_keys(foreign.collect::<Vec<u16>>());
+            self.conclude_slot_job(at);
+        }
+    }
+
+    /// The target has become a replica. Its new master deletes the imported keys, or a full sync does.
+    fn hand_import_to_successor(&mut self, at: usize) {
+        if self.slot_jobs.running[at].state < State::AwaitingAck {
+            return self.end_slot_job(at, State::Cancelled, "Cancelled due to switching to replica");
+        }
+        self.close_job_link(at);
+        self.set_job_state(at, State::Tracking);
+        let job = &mut self.slot_jobs.running[at];
+        (job.role, job.source, job.target) = (Role::Replica, None, None);
+    }
+
+    fn take_imported_slots(&mut self, at: usize) {
+        let job = &self.slot_jobs.running[at];
+        let slots = job.slots.clone();
+        let text =
+            format!("Slot migration {job} completed successfully. This node is now the owner of the slots");
+        self.with_cluster(|cluster, cx| cluster.claim_imported(cx, &slots));
+        self.log(LogLevel::Notice, text);
+        self.end_slot_job(at, State::Success, "");
+    }
+
+    pub(super) fn import_ended(&mut self, at: usize) {
+        if !self.is_master() || self.loading() {
+            return;
+        }
+        let job = &self.slot_jobs.running[at];
+        let (name, message, state, source) = (job.name, job.message.clone(), job.state, job.source);
+        let outcome = if state == State::Success { "SUCCESS" } else { "FAILED" };
+        let words =
+            ["CLUSTER", "SYNCSLOTS", "FINISH", "STATE", outcome, "NAME", name.as_str(), "MESSAGE", &message];
+        let change = self.tell_shard(&words.map(str::as_bytes)[..if message.is_empty() { 7 } else { 9 }]);
+        match (state, source) {
+            (State::Success, Some(from)) => self.note(|node| {
+                let slots = node.slot_jobs.running[at].slots.iter().collect();
+                Note::Imported { job: name.to_string(), from: from.to_string(), slots, change }
+            }),
+            (State::Failed, Some(_)) if self.pulls_slots() => {
+                self.slot_jobs.running[at].state = State::Retrying
+            }
+            _ => {}
+        }
+    }
+
+    /// Begins the next attempt when it is due, with whichever master has the slots now.
+    fn retry_pull(&mut self, at: usize) {
+        let (now_ms, job) = (self.now.wall_ms(), &self.slot_jobs.running[at]);
+        let Some(cluster) = self.cluster().filter(|_| now_ms - job.updated_ms >= RETRY_MS) else { return };
+        let owner = job.slots.iter().next().and_then(|slot| cluster.other_owner(slot));
+        let Some(source) = owner.filter(|owner| cluster.owns_all(owner, &job.slots)) else {
+            // Slots have no owner for a moment when a demotion is heard of before the promotion.
+            if job.slots.iter().all(|slot| cluster.slots().owner(slot).is_some()) {
+                self.end_slot_job(at, State::Cancelled, "Cancelled due to slots configuration updated");
+            }
+            return;
+        };
+        let job = &mut self.slot_jobs.running[at];
+        (job.source, job.started_ms, job.acked_ms, job.commands) = (Some(source), now_ms, now_ms, 0);
+        job.retries += 1;
+        self.set_job_state(at, State::Connecting);
+        self.connect_slot_job(at);
+    }
+}

@@ -1,0 +1,211 @@
+//! One migration, as one of its nodes sees it.
+
+use super::link::Link;
+use super::slots_of;
+use super::snapshot::SlotSnapshot;
+use crate::cluster::peers::Name;
+use crate::cluster::slots::SlotSet;
+use crate::node::client::ClientId;
+use std::fmt;
+
+/// A node's part in a migration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Source,
+    Target,
+    /// It knows of the import from its master or from a file.
+    Replica,
+}
+
+/// How far a job is, in the order in which a job passes its states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum State {
+    /// A target of Redis 8 waits for its next attempt.
+    Retrying,
+    Connecting,
+    Authenticating,
+    Establishing,
+    /// The target waits for the source's first ACK, and the source for the end of the turn, when it takes the snapshot.
+    AwaitingAck,
+    Snapshot,
+    /// The source has sent the snapshot.
+    Streaming,
+    /// The source has been asked to pause, and has too much of the stream left to send.
+    AwaitingDrain,
+    /// The target has asked for the pause.
+    AwaitingPaused,
+    /// The source has paused writes.
+    Paused,
+    /// The target has all writes.
+    AwaitingGrant,
+    /// The target may take the slots.
+    Granted,
+    /// The only running state of [`Role::Replica`].
+    Tracking,
+    CleaningUp,
+    Success,
+    Cancelled,
+    Failed,
+}
+
+impl State {
+    /// Valkey's name for it. The target has another one for [`State::Snapshot`].
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            State::Connecting => "connecting",
+            State::Authenticating => "reading-auth-response",
+            State::Establishing => "reading-establish-response",
+            State::AwaitingAck => "waiting-for-ack",
+            State::Snapshot => "snapshotting",
+            State::Streaming => "replicating",
+            State::AwaitingDrain => "waiting-to-pause",
+            State::AwaitingPaused => "waiting-for-paused",
+            State::Paused => "failover-paused",
+            State::AwaitingGrant => "failover-requested",
+            State::Granted => "failover-granted",
+            State::Tracking => "occurring-on-primary",
+            State::CleaningUp => "cleaning-up",
+            State::Success => "success",
+            State::Cancelled => "cancelled",
+            State::Retrying | State::Failed => "failed",
+        }
+    }
+}
+
+/// A migration. Instants are wall-clock milliseconds.
+#[derive(Clone)]
+pub(crate) struct Job {
+    pub name: Name,
+    pub role: Role,
+    pub source: Option<Name>,
+    pub target: Option<Name>,
+    /// In the order of the command.
+    pub ranges: Vec<(u16, u16)>,
+    pub slots: SlotSet,
+    pub state: State,
+    /// The state after [`State::CleaningUp`].
+    pub(super) outcome: State,
+    /// Why it failed.
+    pub message: String,
+    pub retries: u32,
+    pub created_ms: i64,
+    /// When the present attempt began.
+    pub started_ms: i64,
+    pub updated_ms: i64,
+    /// When the other side last sent an ACK.
+    pub acked_ms: i64,
+    pub(super) ack_sent_ms: i64,
+    /// On the source: when the pause of writes began, and when it ends at the latest.
+    pub pause: Option<(i64, i64)>,
+    /// The source's connection, and that of a Redis 8 target until the source has agreed.
+    pub(super) link: Option<Link>,
+    /// The source, as a client of the target.
+    pub client: Option<ClientId>,
+    /// What the source has yet to send of the snapshot.
+    pub(super) snapshot: Option<Box<SlotSnapshot>>,
+    /// The writes that the source has yet to send.
+    pub stream: Vec<u8>,
+    /// The database that `stream` has selected.
+    pub(super) stream_db: Option<usize>,
+    /// How many commands of the stream the source has queued, or the target has executed.
+    pub(super) commands: u64,
+    /// How many keys of the snapshot the source has sent, and how many it has.
+    pub(super) keys: (u64, u64),
+    /// How many bytes the source has sent.
+    pub(super) bytes: u64,
+}
+
+impl Job {
+    pub(super) fn new(
+        name: Name,
+        role: Role,
+        (source, target): (Option<Name>, Option<Name>),
+        ranges: Vec<(u16, u16)>,
+        now_ms: i64,
+    ) -> Job {
+        Job {
+            name,
+            role,
+            source,
+            target,
+            slots: slots_of(&ranges),
+            ranges,
+            state: if role == Role::Replica { State::Tracking } else { State::Connecting },
+            outcome: State::Failed,
+            message: String::new(),
+            retries: 0,
+            created_ms: now_ms,
+            started_ms: now_ms,
+            updated_ms: now_ms,
+            acked_ms: now_ms,
+            ack_sent_ms: now_ms,
+            pause: None,
+            link: None,
+            client: None,
+            snapshot: None,
+            stream: Vec::new(),
+            stream_db: None,
+            commands: 0,
+            keys: (0, 0),
+            bytes: 0,
+        }
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.state >= State::Success
+    }
+
+    /// The other side.
+    pub(super) fn peer(&self) -> Option<Name> {
+        if self.role == Role::Source { self.target } else { self.source }
+    }
+
+    /// Its state in CLUSTER GETSLOTMIGRATIONS.
+    pub fn valkey_state(&self) -> &'static str {
+        if (self.role, self.state) == (Role::Target, State::Snapshot) {
+            "receiving-snapshot"
+        } else {
+            self.state.name()
+        }
+    }
+
+    /// Its state in CLUSTER MIGRATION STATUS: the nearest one that Redis 8 shows.
+    pub fn redis_state(&self) -> &'static str {
+        match (self.state, self.role) {
+            (State::Connecting, _) => "connecting",
+            (State::Authenticating, _) => "auth-reply",
+            (State::Establishing | State::AwaitingAck, _) => "syncslots-reply",
+            (State::Success, _) => "completed",
+            (State::Cancelled, _) => "canceled",
+            (State::CleaningUp, _) if self.outcome == State::Cancelled => "canceled",
+            (State::Retrying | State::CleaningUp | State::Failed, _) => "failed",
+            (State::Paused | State::Granted, Role::Source) => "stream-eof",
+            (_, Role::Source) => "send-bulk-and-stream",
+            (State::Snapshot, _) => "accumulate-buffer",
+            _ => "ready-to-stream",
+        }
+    }
+
+    /// An error as Redis 8 reports it. There, the snapshot has a connection of its own.
+    pub(super) fn with_redis_state(&self, message: &str) -> String {
+        let channel = if self.state == State::Snapshot { "rdbchannel-transfer" } else { "none" };
+        format!("{message} (state: {}, rdb_channel_state: {channel})", self.redis_state())
+    }
+}
+
+/// How the log names it.
+impl fmt::Display for Job {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (operation, side) =
+            if self.role == Role::Source { ("export", "target") } else { ("import", "source") };
+        let (name, peer, slots) = (self.name, self.peer(), ranges_text(&self.ranges));
+        let peer = peer.as_ref().map_or("unknown", Name::as_str);
+        write!(f, "{{name: {name}, operation: {operation}, {side}_node_id: {peer}, slots: {slots}}}")
+    }
+}
+
+/// Ranges as replies show them: `0-9 4601-4601`.
+pub(crate) fn ranges_text(ranges: &[(u16, u16)]) -> String {
+    let texts: Vec<String> = ranges.iter().map(|(first, last)| format!("{first}-{last}")).collect();
+    texts.join(" ")
+}

@@ -1,0 +1,300 @@
+//! Atomic slot migration: whole slots move to another master, and change their owner at one instant.
+//!
+//! The source connects to the target and sends the slots' keys as commands (the snapshot), then every later write to them (the stream).
+//! The target executes both, and passes them on to its replicas and its append-only file. It hides those keys, and neither expires nor evicts
+//! them. When it has caught up, the source pauses writes, and the target takes the slots under a new config epoch. The source deletes its
+//! keys when gossip tells it so. If anything fails before that, the source still has every key, and the target deletes what it got.
+//!
+//! The two sides talk in Valkey's `CLUSTER SYNCSLOTS` commands:
+//!
+//! | source | target |
+//! | --- | --- |
+//! | `ESTABLISH SOURCE id NAME job SLOTSRANGE first last …` | `+OK`, the only reply |
+//! | `ACK`, the snapshot, `SNAPSHOT-EOF`, the stream | `REQUEST-PAUSE` |
+//! | `PAUSED` | `REQUEST-FAILOVER` |
+//! | `FAILOVER-GRANTED` | |
+//!
+//! The target's replicas get `ESTABLISH` and, at the end, `FINISH`. Between the two they track the import, so that a promoted replica can
+//! delete its keys.
+//!
+//! In Redis 8 the target begins, and retries after a failure. Its protocol is not public, so our Redis 8 target connects to the source and sends
+//! our own `PULL` in place of `ESTABLISH`. The rest is the same.
+
+mod export;
+mod import;
+mod job;
+mod link;
+mod snapshot;
+mod view;
+
+pub(crate) use job::{Job, Role, State, ranges_text};
+pub use view::SlotMigration;
+
+use super::Node;
+use crate::cluster::peers::Name;
+use crate::cluster::slots::{SlotSet, key_slot};
+use crate::exec::Error;
+use crate::host::LogLevel;
+use crate::version::Behavior;
+
+/// How often each side shows that it is alive, in milliseconds.
+const ACK_PERIOD_MS: i64 = 1000;
+
+/// A node's migrations.
+#[derive(Clone, Default)]
+pub(crate) struct SlotJobs {
+    /// Oldest first. The methods of the node name a job by its index here, which holds until the end of the turn.
+    pub running: Vec<Job>,
+    /// Oldest first.
+    pub ended: Vec<Job>,
+    /// `DEBUG SLOTMIGRATION PREVENT-PAUSE`
+    pub prevents_pause: bool,
+    /// `DEBUG SLOTMIGRATION PREVENT-FAILOVER`
+    pub prevents_failover: bool,
+}
+
+impl SlotJobs {
+    #[inline]
+    pub fn is_idle(&self) -> bool {
+        self.running.is_empty()
+    }
+
+    /// The jobs that have not ended.
+    pub fn live(&self) -> impl Iterator<Item = &Job> {
+        self.running.iter().filter(|job| !job.has_ended())
+    }
+
+    /// All jobs, newest first.
+    pub fn all(&self) -> impl Iterator<Item = &Job> {
+        self.running.iter().rev().chain(self.ended.iter().rev())
+    }
+
+    /// Whether the keys of a slot are being imported.
+    pub fn hides_slot(&self, slot: u16) -> bool {
+        self.live().any(|job| job.role != Role::Source && job.slots.contains(slot))
+    }
+
+    /// Whether a key is being imported.
+    #[inline]
+    pub fn hides(&self, key: &[u8]) -> bool {
+        !self.is_idle() && self.hides_slot(key_slot(key))
+    }
+
+    /// The index of the first live job that fits.
+    pub fn find(&self, fits: impl Fn(&Job) -> bool) -> Option<usize> {
+        self.running.iter().position(|job| !job.has_ended() && fits(job))
+    }
+}
+
+impl Node {
+    /// Whether the target begins a migration, as in Redis 8.
+    fn pulls_slots(&self) -> bool {
+        self.has(Behavior::ImportsSlotsAtomically)
+    }
+
+    /// Whether this version has atomic slot migration.
+    pub(crate) fn migrates_atomically(&self) -> bool {
+        self.pulls_slots() || self.has(Behavior::ExportsSlotsAtomically)
+    }
+
+    /// How many keys of a database are being imported, and how many of those have a TTL.
+    pub(crate) fn hidden_keys(&self, db: usize, counts_ttls: bool) -> (usize, usize) {
+        let imports = self.slot_jobs.live().filter(|job| job.role != Role::Source);
+        let db = &self.dbs[db];
+        imports.flat_map(|job| job.slots.iter()).fold((0, 0), |(keys, ttls), slot| {
+            let expiring =
+                db.slot_keys(slot).take_while(|_| counts_ttls).filter_map(|key| db.get_expire(key));
+            (keys + db.slot_len(slot), ttls + expiring.count())
+        })
+    }
+
+    /// Refuses a SETSLOT that would interfere with an atomic migration.
+    pub(crate) fn check_no_slot_job(&self, slot: u16) -> Result<(), Error> {
+        let mut jobs = self.slot_jobs.live();
+        if self.pulls_slots() {
+            return match jobs.any(|job| job.slots.contains(slot)) {
+                true => Err(Error::new(format!(
+                    "Slot {slot} is currently in an active atomic slot migration. CLUSTER SETSLOT cannot be used at this time. To perform \
+                     a legacy slot migration instead, first cancel the ongoing task with CLUSTER MIGRATION CANCEL"
+                ))),
+                false => Ok(()),
+            };
+        }
+        match jobs.map(|job| job.role != Role::Source).max() {
+            Some(true) => Err(Error::fixed("Slot import in progress.")),
+            Some(false) => Err(Error::fixed("Slot export in progress.")),
+            None => Ok(()),
+        }
+    }
+
+    /// Adds a job, and returns its index. `peer` is the other side, which a replica does not know.
+    fn add_slot_job(&mut self, name: Name, role: Role, peer: Option<Name>, ranges: Vec<(u16, u16)>) -> usize {
+        let me = self.cluster().map(|cluster| cluster.myself().name).filter(|_| peer.is_some());
+        let (source, target) = if role == Role::Source { (me, peer) } else { (peer, me) };
+        let job = Job::new(name, role, (source, target), ranges, self.now.wall_ms());
+        // A retry of Redis 8 has the name of the attempt before it.
+        self.slot_jobs.ended.retain(|ended| ended.name != name);
+        self.slot_jobs.running.push(job);
+        self.slot_jobs.running.len() - 1
+    }
+
+    fn set_job_state(&mut self, at: usize, state: State) {
+        let job = &mut self.slot_jobs.running[at];
+        let text = format!("Slot migration {job} state transition: {} -> {}", job.state.name(), state.name());
+        (job.state, job.updated_ms) = (state, self.now.wall_ms());
+        self.log(LogLevel::Notice, text);
+    }
+
+    /// Ends a job. An import that has not succeeded ends only at the end of the turn, when its keys are deleted.
+    pub(crate) fn end_slot_job(&mut self, at: usize, outcome: State, message: &str) {
+        let (is_cleaner, pulls) = (self.is_master() && !self.loading(), self.pulls_slots());
+        let job = &mut self.slot_jobs.running[at];
+        if job.has_ended() || (job.state == State::CleaningUp && outcome == State::Failed) {
+            return;
+        }
+        job.outcome = outcome;
+        job.message =
+            if pulls && !message.is_empty() { job.with_redis_state(message) } else { message.into() };
+        let cleans_up = job.role != Role::Source && outcome != State::Success && is_cleaner;
+        self.close_job_link(at);
+        if cleans_up {
+            self.set_job_state(at, State::CleaningUp)
+        } else {
+            self.conclude_slot_job(at)
+        }
+        self.open_turn();
+    }
+
+    fn fail_slot_job(&mut self, at: usize, message: &str) {
+        self.end_slot_job(at, State::Failed, message);
+    }
+
+    fn conclude_slot_job(&mut self, at: usize) {
+        let outcome = self.slot_jobs.running[at].outcome;
+        self.set_job_state(at, outcome);
+        let job = &self.slot_jobs.running[at];
+        let message = if job.message.is_empty() { "none" } else { &job.message };
+        let text = format!("Slot migration {job} finished. State: {}, Message: {message}", outcome.name());
+        let role = job.role;
+        self.log(if outcome == State::Failed { LogLevel::Warning } else { LogLevel::Notice }, text);
+        if role == Role::Source { self.export_ended(at) } else { self.import_ended(at) }
+    }
+
+    /// Cancels the jobs that fit, and returns how many there were. A source that has granted the handover cannot take it back: if it resumed
+    /// writes, the target would not get them.
+    pub(crate) fn cancel_slot_jobs(&mut self, message: &str, fits: impl Fn(&Job) -> bool) -> usize {
+        let mut count = 0;
+        for at in 0..self.slot_jobs.running.len() {
+            let job = &self.slot_jobs.running[at];
+            let is_granted = job.role == Role::Source && job.state == State::Granted;
+            if !job.has_ended() && !is_granted && fits(job) {
+                self.end_slot_job(at, State::Cancelled, message);
+                count += 1;
+            }
+        }
+        count
+    }
+
+    /// The dataset is being emptied or replaced, which ends every job.
+    pub(super) fn flush_slot_jobs(&mut self) {
+        let by_command = self.running.depth > 0;
+        for at in 0..self.slot_jobs.running.len() {
+            match (by_command, self.pulls_slots()) {
+                (true, true) => self.end_slot_job(at, State::Cancelled, "Cancelled due to FLUSHALL"),
+                (true, false) => self.fail_slot_job(at, "Data was flushed"),
+                (false, _) => self.fail_slot_job(at, "Full resynchronization occurred"),
+            }
+        }
+    }
+
+    /// Lets each job react to timeouts, and to changes of roles and of slot owners.
+    pub(super) fn advance_slot_jobs(&mut self) {
+        if self.loading() {
+            return;
+        }
+        for at in 0..self.slot_jobs.running.len() {
+            self.check_job_link(at);
+            let job = &self.slot_jobs.running[at];
+            match job.role {
+                _ if job.has_ended() => {}
+                Role::Source => self.advance_export(at),
+                Role::Target | Role::Replica => self.advance_import(at),
+            }
+        }
+        let kept_max = self.slot_job_log_len();
+        let jobs = &mut self.slot_jobs;
+        jobs.ended.extend(jobs.running.extract_if(.., |job| job.has_ended()));
+        jobs.ended.drain(..jobs.ended.len().saturating_sub(kept_max));
+    }
+
+    fn slot_job_log_len(&self) -> usize {
+        let newer = &self.config.newer;
+        let len = match self.pulls_slots() {
+            true => newer.cluster_slot_migration_max_archived_tasks,
+            false => newer.cluster_slot_migration_log_max_len,
+        };
+        usize::try_from(len).unwrap_or(usize::MAX)
+    }
+
+    /// Fails a job whose peer is silent, and sends this side's ACK when it is due.
+    fn check_job_link(&mut self, at: usize) {
+        let (now_ms, job) = (self.now.wall_ms(), &mut self.slot_jobs.running[at]);
+        if job.link.is_none() && job.client.is_none() || job.state == State::Granted {
+            return;
+        }
+        let last_read_s =
+            job.client.and_then(|id| self.clients.get(&id)).map(|client| client.last_interaction_s);
+        if now_ms / 1000 - last_read_s.unwrap_or(job.acked_ms / 1000) > i64::from(self.config.repl_timeout) {
+            self.fail_slot_job(at, "Timed out after too long with no interaction");
+        } else if job.state >= State::Snapshot && now_ms - job.ack_sent_ms >= ACK_PERIOD_MS {
+            job.ack_sent_ms = now_ms;
+            self.send_syncslots(at, "ACK");
+        }
+    }
+
+    /// Takes in a message of the other side.
+    pub(crate) fn take_syncslots(&mut self, at: usize, word: &[u8]) {
+        let job = &mut self.slot_jobs.running[at];
+        let (role, state) = (job.role, job.state);
+        match (word.to_ascii_lowercase().as_slice(), role, state) {
+            (b"capa", ..) => {}
+            (b"ack", ..) => {
+                job.acked_ms = self.now.wall_ms();
+                if (role, state) == (Role::Target, State::AwaitingAck) {
+                    self.set_job_state(at, State::Snapshot);
+                }
+            }
+            (b"snapshot-eof", Role::Target, State::Snapshot) => {
+                self.send_syncslots(at, "REQUEST-PAUSE");
+                self.set_job_state(at, State::AwaitingPaused);
+            }
+            (b"request-pause", Role::Source, State::Streaming) => {
+                self.set_job_state(at, State::AwaitingDrain)
+            }
+            (b"paused", Role::Target, State::AwaitingPaused) => {
+                self.send_syncslots(at, "REQUEST-FAILOVER");
+                self.set_job_state(at, State::AwaitingGrant);
+            }
+            (b"request-failover", Role::Source, State::Paused) => self.grant_handover(at),
+            (b"failover-granted", Role::Target, State::AwaitingGrant) => {
+                self.set_job_state(at, State::Granted)
+            }
+            (
+                b"snapshot-eof" | b"request-pause" | b"paused" | b"request-failover" | b"failover-granted",
+                ..,
+            ) => {
+                self.fail_slot_job(at, "Unexpected state machine transition");
+            }
+            _ => self.fail_slot_job(at, "Unknown SYNCSLOTS subcommand used"),
+        }
+    }
+}
+
+/// The slots of some ranges.
+pub(crate) fn slots_of(ranges: &[(u16, u16)]) -> SlotSet {
+    let mut slots = SlotSet::default();
+    for slot in ranges.iter().flat_map(|&(first, last)| first..=last) {
+        slots.insert(slot);
+    }
+    slots
+}

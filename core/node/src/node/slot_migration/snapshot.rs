@@ -1,0 +1,56 @@
+//! The keys of some slots as they were at one instant, as the commands that build them.
+
+use crate::note::DbKey;
+use crate::persist::rdb::commands::push_object;
+use crate::resp::encode_command;
+use crate::store::Db;
+use crate::store::num::I64Text;
+
+/// What is left to send.
+#[derive(Clone)]
+pub(super) struct SlotSnapshot {
+    /// Clones, which share their memory with the live databases.
+    dbs: Vec<Db>,
+    /// The slots that have not been begun, last first.
+    slots: Vec<u16>,
+    /// The rest of the present slot.
+    keys: Vec<DbKey>,
+    selected: Option<usize>,
+    /// When the next key may be sent (monotonic, microseconds), under `rdb-key-save-delay`.
+    pub next_key_us: u64,
+}
+
+impl SlotSnapshot {
+    pub fn new(dbs: &[Db], mut slots: Vec<u16>, now_us: u64) -> SlotSnapshot {
+        slots.reverse();
+        SlotSnapshot { dbs: dbs.to_vec(), slots, keys: Vec::new(), selected: None, next_key_us: now_us }
+    }
+
+    /// Appends the commands of the next key. Returns false if there is none.
+    pub fn push_key(&mut self, out: &mut Vec<u8>) -> bool {
+        let (db, key) = loop {
+            if let Some(next) = self.keys.pop() {
+                break next;
+            }
+            let Some(slot) = self.slots.pop() else { return false };
+            for (number, db) in self.dbs.iter().enumerate() {
+                self.keys.extend(db.slot_keys(slot).map(|key| (number, key[..].into())));
+            }
+        };
+        push_select(out, &mut self.selected, db);
+        if let Some(object) = self.dbs[db].get(&key) {
+            push_object(out, &key, object);
+        }
+        if let Some(at_ms) = self.dbs[db].get_expire(&key) {
+            encode_command(out, &[&b"PEXPIREAT"[..], &key, I64Text::new(at_ms).as_slice()]);
+        }
+        true
+    }
+}
+
+/// Appends a SELECT, unless that database is selected.
+pub(super) fn push_select(out: &mut Vec<u8>, selected: &mut Option<usize>, db: usize) {
+    if selected.replace(db) != Some(db) {
+        encode_command(out, &[&b"SELECT"[..], I64Text::new(db as i64).as_slice()]);
+    }
+}
