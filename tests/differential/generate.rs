@@ -12,22 +12,22 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Both sides start with this: encodings give way early, events are published, everything is written down.
-const CONF: &str = "save \"\"\nappendonly yes\nappendfsync no\nnotify-keyspace-events KEA\nhash-max-listpack-entries 6\n\
+pub const CONF: &str = "save \"\"\nappendonly yes\nappendfsync no\nnotify-keyspace-events KEA\nhash-max-listpack-entries 6\n\
     hash-max-listpack-value 30\nset-max-intset-entries 6\nzset-max-listpack-entries 6\nzset-max-listpack-value 30\n\
     list-max-listpack-size 5\nstream-node-max-entries 5\n";
 
-const AOF: &str = "appendonlydir/appendonly.aof.1.incr.aof";
+pub const AOF: &str = "appendonlydir/appendonly.aof.1.incr.aof";
 
 /// How many commands go over in one piece.
-const BATCH: usize = 200;
+pub const BATCH: usize = 200;
 /// After so many differences there is no point in going on.
 const DIFFERENCES_MAX: usize = 12;
 
-const COMMANDER: u32 = 1;
-const LISTENER: u32 = 2;
+pub const COMMANDER: u32 = 1;
+pub const LISTENER: u32 = 2;
 
 /// Templates by the type of key they are made for.
-const TEMPLATES: &[(char, &str)] = &[
+pub const TEMPLATES: &[(char, &str)] = &[
     ('s', "SET {K} {V}"),
     ('s', "SET {K} {V} {NX|XX|GET|KEEPTTL|} {NX|XX|GET|KEEPTTL|EXAT 99999999999|PXAT 9999999999999|}"),
     ('s', "SETNX {K} {V}"),
@@ -230,7 +230,7 @@ const KEYS: &[&str] = &[
 ];
 
 /// Random numbers from a seed, by splitmix64.
-struct Draw(u64);
+pub struct Draw(pub u64);
 
 impl Draw {
     fn below(&mut self, bound: usize) -> usize {
@@ -366,8 +366,8 @@ impl Draw {
         }
     }
 
-    fn command(&mut self) -> Vec<Vec<u8>> {
-        let (kind, template) = self.pick(TEMPLATES);
+    pub fn command(&mut self, templates: &[(char, &str)]) -> Vec<Vec<u8>> {
+        let (kind, template) = self.pick(templates);
         let mut args = Vec::new();
         let mut rest = template;
         while !rest.is_empty() {
@@ -399,7 +399,7 @@ impl Draw {
     }
 }
 
-fn comparison(name: &[u8]) -> Compare {
+pub fn comparison(name: &[u8]) -> Compare {
     match name {
         b"HGETALL" | b"HSCAN" | b"ZSCAN" => Compare::Pairs,
         b"SMEMBERS" | b"SUNION" | b"SDIFF" | b"SINTER" | b"SSCAN" | b"SPOP" | b"HKEYS" | b"HVALS"
@@ -408,14 +408,14 @@ fn comparison(name: &[u8]) -> Compare {
     }
 }
 
-fn ask(side: &mut impl Side, line: &str) -> Tree {
+pub fn ask(side: &mut impl Side, line: &str) -> Tree {
     let args: Vec<Vec<u8>> = line.split(' ').map(|word| word.as_bytes().to_vec()).collect();
     side.send(COMMANDER, &request(&args));
     side.reply(COMMANDER, Duration::from_secs(2)).unwrap_or_else(|| panic!("{line} is not answered"))
 }
 
 /// Every key with its type, encoding, time to live and content.
-fn state(side: &mut impl Side) -> BTreeMap<String, String> {
+pub fn state(side: &mut impl Side) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for key in KEYS {
         let kind = ask(side, &format!("TYPE {key}"));
@@ -450,7 +450,7 @@ pub fn compare(count: usize, seed: u64) {
     ours.send(LISTENER, &listen);
     real.send(LISTENER, &listen);
     while history.len() < count && differences.len() < DIFFERENCES_MAX {
-        let batch: Vec<Vec<Vec<u8>>> = (0..BATCH).map(|_| draw.command()).collect();
+        let batch: Vec<Vec<Vec<u8>>> = (0..BATCH).map(|_| draw.command(TEMPLATES)).collect();
         let bytes: Vec<u8> = batch.iter().flat_map(|args| request(args)).collect();
         ours.send(COMMANDER, &bytes);
         real.send(COMMANDER, &bytes);
@@ -518,7 +518,7 @@ pub fn compare(count: usize, seed: u64) {
 }
 
 /// The last commands that name a key of `args`.
-fn past(history: &[Vec<Vec<u8>>], args: &[Vec<u8>]) -> String {
+pub fn past(history: &[Vec<Vec<u8>>], args: &[Vec<u8>]) -> String {
     let names = |word: &Vec<u8>| KEYS.iter().any(|key| key.as_bytes() == word.as_slice());
     let keys: Vec<&Vec<u8>> = args.iter().filter(|word| names(word)).collect();
     let mut last: Vec<String> = history

@@ -15,6 +15,7 @@ mod recorded;
 mod resp;
 mod script;
 mod servers;
+mod versions;
 
 use recorded::{Exchange, Recording};
 use script::Judge;
@@ -65,6 +66,14 @@ fn against_recording(name: &str, text: &str) {
     same(name, text, &mut Judge::Recorded(Recording::parse(&said), Exchange::default()));
 }
 
+/// How many commands to generate, and from which seed.
+fn count_and_seed() -> (usize, u64) {
+    let number = |name: &str, usual| {
+        std::env::var(name).map_or(usual, |text| text.parse().unwrap_or_else(|_| panic!("{name}: no number")))
+    };
+    (number("VITRINE_DIFF_COMMANDS", 20_000), number("VITRINE_DIFF_SEED", 1) as u64)
+}
+
 macro_rules! scripts {
     ($($name:ident),* $(,)?) => {
         /// With redis-server 7.0.15 beside the engine.
@@ -79,12 +88,8 @@ macro_rules! scripts {
             #[test]
             #[ignore = "needs redis-server 7.0.15"]
             fn generated() {
-                let number = |name: &str, usual| {
-                    std::env::var(name)
-                        .map_or(usual, |text| text.parse().unwrap_or_else(|_| panic!("{name}: no number")))
-                };
-                let (count, seed) = (number("VITRINE_DIFF_COMMANDS", 20_000), number("VITRINE_DIFF_SEED", 1));
-                super::generate::compare(count, seed as u64);
+                let (count, seed) = super::count_and_seed();
+                super::generate::compare(count, seed);
             }
         }
 

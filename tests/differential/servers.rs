@@ -5,7 +5,7 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -59,6 +59,11 @@ pub struct Real {
 impl Real {
     /// Starts one in a folder of its own; `conf` are directives, one a line.
     pub fn start(conf: &str) -> Real {
+        Real::start_program(&redis::program("redis-server"), conf)
+    }
+
+    /// The same with another binary.
+    pub fn start_program(program: &Path, conf: &str) -> Real {
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let dir = std::env::temp_dir().join(format!("vitrine-differential-{}-{number}", std::process::id()));
@@ -66,7 +71,7 @@ impl Real {
         let server = Server::start(&dir.join("log"), START_MAX, |port| {
             let conf = format!("port {port}\nbind 127.0.0.1\ndir {}\n{conf}", dir.display());
             std::fs::write(dir.join("redis.conf"), conf).unwrap();
-            let mut command = Command::new(redis::program("redis-server"));
+            let mut command = Command::new(program);
             command.arg(dir.join("redis.conf")).stdin(Stdio::null());
             command
         })

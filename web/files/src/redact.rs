@@ -104,7 +104,7 @@ pub fn hide_invalid_lines(scenario: &mut Scenario) {
 pub fn redacted(text: &str) -> String {
     let text = text.lines().next().unwrap_or_default().trim_end_matches(['.', ' ']);
     let is_public = |word: &str| {
-        command_table::lookup(word.as_bytes()).is_some() || config::lookup(word.as_bytes()).is_some()
+        command_table::lookup_any(word.as_bytes()).is_some() || config::lookup(word.as_bytes()).is_some()
     };
     let mut quotes = text.match_indices(" '").map(|(at, _)| at);
     let secret = quotes.find(|at| !text[at + 2..].split('\'').next().is_some_and(is_public));

@@ -4,7 +4,7 @@
 //! nil. The writes of a transaction count when EXEC replies. Writes made by a server-side script are not
 //! visible here. Nor is durability, which needs the engine's ledger.
 
-use vitrine_core::command_table::{flags, lookup};
+use vitrine_core::command_table::{flags, lookup_any};
 use vitrine_core::resp::Value;
 use vitrine_protocol::shared::words::split_args;
 
@@ -39,7 +39,7 @@ impl Acks {
 
     /// Returns the number of writes acknowledged by a reply to `args`.
     pub fn answered(&mut self, args: &[Vec<u8>], reply: &Value) -> u64 {
-        let Some(command) = args.first().and_then(|name| lookup(name)) else { return 0 };
+        let Some(command) = args.first().and_then(|name| lookup_any(name)) else { return 0 };
         let is_write = command.has(flags::WRITE);
         let done = |value: &Value| !matches!(value, Value::Error(_) | Value::Null);
         match (command.name(), reply) {

@@ -77,7 +77,9 @@ const ENGINE: &[Part] = &[
             "vitrine_node::persist::rdb::commands::",
             "vitrine_node::store::hash::",
             "vitrine_node::store::longdouble::",
+            "vitrine_node::store::short_float::",
             "vitrine_node::store::stream::",
+            "vitrine_node::store::xxh3::",
             "vitrine_node::store::zset::",
         ],
         except: &[

@@ -5,6 +5,7 @@ use super::string::{integer_or, read_string, string_len_max, write_string};
 use crate::exec::{Done, Error, Exec, notify};
 use crate::store::num::parse_i64;
 use crate::store::{Object, Str, StrValue};
+use crate::version::Behavior;
 use smallvec::SmallVec;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -99,6 +100,14 @@ fn bitop(exec: &mut Exec<'_>) -> Done {
         |result, source| combine_bytes(result, source, |a, b| a | b)
     } else if is("XOR") {
         |result, source| combine_bytes(result, source, |a, b| a ^ b)
+    } else if exec.node.has(Behavior::HasMoreBitOperators)
+        && ["DIFF", "DIFF1", "ANDOR", "ONE"].into_iter().any(is)
+    {
+        if exec.args.len() == 4 && !is("ONE") {
+            let name = exec.args[1].to_ascii_uppercase();
+            return Err(Error::quoting("BITOP ", &name, " must be called with at least two source keys."));
+        }
+        |_, _| {}
     } else if is("NOT") {
         if exec.args.len() != 4 {
             return Err(Error::fixed("BITOP NOT must be called with a single source key."));
@@ -127,6 +136,9 @@ fn bitop(exec: &mut Exec<'_>) -> Done {
     if invert {
         result.iter_mut().for_each(|byte| *byte = !*byte);
     }
+    if exec.node.has(Behavior::HasMoreBitOperators) {
+        combine_with_rest(exec, &mut result, &sources[1..]);
+    }
     if len > 0 {
         exec.set(destination, Object::Str(StrValue::Raw(Str::from(result))));
         exec.notify(notify::STRING, "set", destination);
@@ -137,6 +149,44 @@ fn bitop(exec: &mut Exec<'_>) -> Done {
         exec.dirty(1);
     }
     exec.reply.integer(len as i64);
+    Ok(())
+}
+
+/// Applies an operator of Redis 8 to the first source, which is in `result`. Does nothing for the others.
+fn combine_with_rest(exec: &Exec<'_>, result: &mut [u8], rest: &[Str]) {
+    // From the first source's bits, those set in any other, and those set in more than one other.
+    let combine: fn(u8, u8, u8) -> u8 = match exec.args[1].to_ascii_lowercase().as_slice() {
+        b"diff" => |first, any, _| first & !any,
+        b"diff1" => |first, any, _| !first & any,
+        b"andor" => |first, any, _| first & any,
+        b"one" => |first, any, many| (first ^ any) & !many,
+        _ => return,
+    };
+    for (at, byte) in result.iter_mut().enumerate() {
+        let others = rest.iter().filter_map(|source| source.get(at));
+        let (any, many) = others.fold((0, 0), |(any, many), other| (any | other, many | any & other));
+        *byte = combine(*byte, any, many);
+    }
+}
+
+/// Checks the range of BITCOUNT or BITPOS, which begins at argument `at`.
+fn check_range(exec: &Exec<'_>, at: usize, needs_end: bool) -> Done {
+    let given = exec.args.len() - at;
+    if given > 3 || (given == 1 && needs_end) {
+        return Err(Error::SYNTAX);
+    }
+    if given > 0 {
+        exec.integer(at)?;
+    }
+    if given > 1 && needs_end {
+        exec.integer(at + 1)?;
+    }
+    if given > 2 {
+        unit_is_bit(exec, at + 2)?;
+    }
+    if given > 1 {
+        exec.integer(at + 1)?;
+    }
     Ok(())
 }
 
@@ -176,12 +226,17 @@ fn bit_range(len: usize, start: i64, end: i64, by_bit: bool) -> Option<(u64, u64
 
 /// `BITCOUNT key [start end [BYTE | BIT]]`
 fn bitcount(exec: &mut Exec<'_>) -> Done {
+    let needs_end = !exec.node.has(Behavior::CountsBitsToEnd);
+    if exec.node.has(Behavior::ChecksBitRangesFirst) {
+        check_range(exec, 2, needs_end)?;
+    }
     let Some(value) = read_string(exec, exec.args[1])? else {
         exec.reply.integer(0);
         return Ok(());
     };
     let (start, end, by_bit) = match exec.args.len() {
         2 => (0, -1, false),
+        3 if !needs_end => (exec.integer(2)?, -1, false),
         argc @ (4 | 5) => {
             let (start, end) = (exec.integer(2)?, exec.integer(3)?);
             if start < 0 && end < 0 && start > end {
@@ -236,6 +291,9 @@ fn bitpos(exec: &mut Exec<'_>) -> Done {
         1 => true,
         _ => return Err(Error::fixed("The bit argument must be 1 or 0.")),
     };
+    if exec.node.has(Behavior::ChecksBitRangesFirst) {
+        check_range(exec, 3, false)?;
+    }
     let Some(value) = read_string(exec, exec.args[1])? else {
         // A key that is not there is an endless row of zeros.
         exec.reply.integer(if wanted { -1 } else { 0 });

@@ -182,7 +182,7 @@ fn object(exec: &mut Exec<'_>) -> Done {
     let text = format!(
         "Value at:0x0 refcount:{} encoding:{} serializedlength:{} lru:{} lru_seconds_idle:{idle_s}{extra}",
         if shared { i32::MAX } else { 1 },
-        entry.object.encoding(),
+        exec.node.encoding_of(&entry.object),
         serialized_len(&entry.object, exec.config().rdbcompression),
         entry.lru,
     );
@@ -288,7 +288,7 @@ fn protocol(exec: &mut Exec<'_>) -> Done {
 /// `DEBUG LISTPACK key` and `DEBUG QUICKLIST key`: Redis prints the structure where its standard output goes.
 fn printed(exec: &mut Exec<'_>, what: &str) -> Done {
     let Some(object) = exec.raw_db().get(exec.args[2]) else { return Err(Error::NO_SUCH_KEY) };
-    if object.encoding() != what {
+    if exec.node.encoding_of(object) != what {
         return Err(Error::new(format!("Not a {what} encoded object.")));
     }
     let text = format!("{what} of {} bytes", serialized_len(object, false));

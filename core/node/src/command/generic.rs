@@ -5,13 +5,14 @@
 //! deletion, so that a replica that gets the command late does not live in another time.
 
 use super::Handlers;
-use super::scan_args::{ScanArgs, reply_cursor};
+use super::scan_args::{ScanArgs, Scanned, reply_cursor};
 use crate::config::MaxmemoryPolicy;
 use crate::cost::Work;
 use crate::exec::{Done, Error, Exec, notify};
 use crate::node::keys::lfu_counter;
 use crate::store::num::I64Text;
 use crate::store::{Object, Str, StrValue, glob};
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("copy", copy),
@@ -65,6 +66,22 @@ pub(super) fn expire_time_error(exec: &Exec<'_>) -> Error {
 /// where that is the master's or the file's affair (`checkAlreadyExpired`).
 pub(super) fn already_expired(exec: &Exec<'_>, at_ms: i64) -> bool {
     at_ms <= exec.now_ms() && exec.decides_expiry()
+}
+
+/// Deletes a key, if it exists, that a command has given a time in the past.
+pub(super) fn delete_past_due(exec: &mut Exec<'_>, key: &[u8]) {
+    if exec.remove(key).is_none() {
+        return;
+    }
+    exec.dirty(1);
+    exec.propagate_as(&[delete_verb(exec.config().lazyfree_lazy_expire), key]);
+    exec.modified(key);
+    if exec.node.has(Behavior::CountsPastTtlAsExpiry) {
+        exec.node.stats.expired_keys += 1;
+        exec.notify(notify::EXPIRED, "expired", key);
+    } else {
+        exec.notify(notify::GENERIC, "del", key);
+    }
 }
 
 /// The command that a deletion is propagated as.
@@ -189,11 +206,7 @@ fn expire_generic(exec: &mut Exec<'_>, unit: Unit, relative: bool) -> Done {
         return Ok(());
     }
     if already_expired(exec, at) {
-        exec.remove(key);
-        exec.dirty(1);
-        exec.propagate_as(&[delete_verb(exec.config().lazyfree_lazy_expire), key]);
-        exec.modified(key);
-        exec.notify(notify::GENERIC, "del", key);
+        delete_past_due(exec, key);
     } else {
         exec.set_expire(key, at);
         if relative || unit == Unit::Seconds {
@@ -286,7 +299,7 @@ fn keys(exec: &mut Exec<'_>) -> Done {
 
 /// `SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]`
 fn scan(exec: &mut Exec<'_>) -> Done {
-    let options = ScanArgs::parse(exec, 1, true)?;
+    let options = ScanArgs::parse(exec, 1, Scanned::Keys)?;
     let mut cursor = options.cursor;
     let mut found: Vec<(Str, bool)> = Vec::new();
     let mut rounds = options.count.saturating_mul(SCAN_ROUNDS_PER_COUNT);
@@ -305,7 +318,9 @@ fn scan(exec: &mut Exec<'_>) -> Done {
     // Expired keys go before the reply begins, but only those that MATCH and TYPE let through.
     found.retain(|(key, _)| !exec.node.slot_jobs.hides(key));
     found.retain(|(key, right_type)| {
-        options.matches(key) && *right_type && !exec.node.expire_if_needed(exec.db, key, exec.client)
+        let is_checked =
+            options.matches(key) && (*right_type || exec.node.has(Behavior::ExpiresKeysBeforeScanType));
+        is_checked && !exec.node.expire_if_needed(exec.db, key, exec.client) && *right_type
     });
     reply_cursor(exec, cursor);
     exec.reply.array(found.len());
@@ -453,7 +468,7 @@ fn object_key<'a>(exec: &mut Exec<'a>) -> Option<&'a [u8]> {
 /// `OBJECT ENCODING key`
 fn object_encoding(exec: &mut Exec<'_>) -> Done {
     if let Some(key) = object_key(exec) {
-        let encoding = exec.raw_db().get(key).map_or("", Object::encoding);
+        let encoding = exec.raw_db().get(key).map_or("", |object| exec.node.encoding_of(object));
         exec.reply.bulk_str(encoding);
     }
     Ok(())

@@ -4,10 +4,11 @@ use super::sort_range::sort_range;
 use super::{Handlers, sorted_set, store_or_delete};
 use crate::cost::Work;
 use crate::exec::{Done, Error, Exec, Propagation, notify};
-use crate::store::geo::{Place, Shape};
+use crate::store::geo::{Place, Shape, polygon};
 use crate::store::num::parse_i64;
 use crate::store::zset::{AddOptions, ScoreRange};
-use crate::store::{Object, Str, Zset, float};
+use crate::store::{Object, Str, Zset};
+use crate::version::Behavior;
 use std::cmp::Ordering;
 use std::rc::Rc;
 
@@ -27,7 +28,7 @@ pub(super) const HANDLERS: Handlers = &[
 const NO_MEMBER: Error = Error::fixed("could not decode requested zset member");
 
 fn number(exec: &Exec<'_>, index: usize, error: Error) -> Result<f64, Error> {
-    float::parse_f64(exec.args[index]).ok_or(error)
+    sorted_set::parse_score(exec, exec.args[index]).ok_or(error)
 }
 
 /// The longitude and latitude from an argument on.
@@ -68,7 +69,8 @@ fn geoadd(exec: &mut Exec<'_>) -> Done {
     for index in (first..exec.args.len()).step_by(3) {
         scores.push(place(exec, index)?.score().to_string());
     }
-    let mut args: Vec<&[u8]> = vec![b"zadd"];
+    let mut args: Vec<&[u8]> =
+        vec![if exec.node.has(Behavior::SearchesPolygons) { b"ZADD" } else { b"zadd" }];
     args.extend_from_slice(&exec.args[1..first]);
     for (score, triple) in scores.iter().zip(exec.args[first..].chunks(3)) {
         args.extend([score.as_bytes(), triple[2]]);
@@ -149,8 +151,13 @@ fn geopos(exec: &mut Exec<'_>) -> Done {
 
 fn reply_place(exec: &mut Exec<'_>, place: Place) {
     exec.reply.array(2);
-    exec.reply.human_double(place.longitude);
-    exec.reply.human_double(place.latitude);
+    for degrees in [place.longitude, place.latitude] {
+        if exec.node.has(Behavior::PrintsShortCoordinates) {
+            exec.reply.double(degrees);
+        } else {
+            exec.reply.human_double(degrees);
+        }
+    }
 }
 
 // --- searches ---
@@ -212,8 +219,24 @@ fn rectangle(exec: &Exec<'_>, index: usize, query: &mut Query) -> Done {
     Ok(())
 }
 
-fn of_member(zset: &Zset, member: &[u8]) -> Result<Place, Error> {
-    zset.score(member).map(Place::of_score).ok_or(NO_MEMBER)
+/// Reads the number of vertices and the vertices. Returns how many arguments those are.
+fn vertices(exec: &Exec<'_>, index: usize, query: &mut Query) -> Result<usize, Error> {
+    let count = exec.integer(index).ok().and_then(|count| i32::try_from(count).ok());
+    let count = count.ok_or(Error::fixed("invalid number of vertices"))?.max(0) as usize;
+    if count < 3 || count > (exec.args.len() - index - 1) / 2 {
+        return Err(Error::fixed("GEOSEARCH BYPOLYGON must have at least 3 vertices"));
+    }
+    let vertices = (0..count).map(|i| place(exec, index + 1 + 2 * i)).collect::<Result<Vec<_>, _>>()?;
+    (query.middle, query.unit) = (Some(polygon::center(&vertices)), 1.0);
+    query.shape = Some(Shape::Polygon { vertices });
+    Ok(1 + 2 * count)
+}
+
+fn of_member(exec: &Exec<'_>, zset: &Zset, member: &[u8]) -> Result<Place, Error> {
+    zset.score(member).map(Place::of_score).ok_or_else(|| match exec.node.has(Behavior::HasValkeyErrors) {
+        true => Error::quoting("member ", member, " does not exist"),
+        false => NO_MEMBER,
+    })
 }
 
 /// Reads the arguments. Without a sorted set, a member has no place, and there is nothing to find.
@@ -227,7 +250,7 @@ fn parse(exec: &Exec<'_>, form: SearchCommand, zset: Option<&Zset>) -> Result<Qu
         }
         SearchCommand::RadiusByMember { .. } => {
             if let Some(zset) = zset {
-                query.middle = Some(of_member(zset, exec.args[2])?);
+                query.middle = Some(of_member(exec, zset, exec.args[2])?);
                 circle(exec, 3, &mut query)?;
             }
             5
@@ -246,7 +269,14 @@ fn parse(exec: &Exec<'_>, form: SearchCommand, zset: Option<&Zset>) -> Result<Qu
     while at < exec.args.len() {
         let left = exec.args.len() - at;
         let by_place = query.middle.is_some() && !query.by_member;
+        let by_polygon = matches!(query.shape, Some(Shape::Polygon { .. }));
+        let takes_polygon =
+            searches && (by_polygon || (query.shape.is_none() && !by_place && !query.by_member));
         match exec.args[at].to_ascii_lowercase().as_slice() {
+            b"bypolygon" if left > 2 && takes_polygon && exec.node.has(Behavior::SearchesPolygons) => {
+                at += vertices(exec, at + 1, &mut query)?
+            }
+            b"fromlonlat" | b"byradius" | b"bybox" if by_polygon => return Err(Error::SYNTAX),
             b"withdist" => query.with_distance = true,
             b"withhash" => query.with_hash = true,
             b"withcoord" => query.with_place = true,
@@ -268,7 +298,7 @@ fn parse(exec: &Exec<'_>, form: SearchCommand, zset: Option<&Zset>) -> Result<Qu
             b"storedist" if form == SearchCommand::SearchStore => query.store = Some((1, true)),
             b"frommember" if left > 1 && searches && !by_place => {
                 if let Some(zset) = zset {
-                    query.middle = Some(of_member(zset, exec.args[at + 1])?);
+                    query.middle = Some(of_member(exec, zset, exec.args[at + 1])?);
                 }
                 query.by_member = true;
                 at += 1;
@@ -289,6 +319,12 @@ fn parse(exec: &Exec<'_>, form: SearchCommand, zset: Option<&Zset>) -> Result<Qu
         }
         at += 1;
     }
+    check(exec, &query, searches)?;
+    Ok(query)
+}
+
+/// Checks that the options are complete and fit together.
+fn check(exec: &Exec<'_>, query: &Query, searches: bool) -> Done {
     let missing = |what: &str| {
         Error::quoting(&format!("exactly one of {what} can be specified for "), exec.args[0], "")
     };
@@ -302,16 +338,21 @@ fn parse(exec: &Exec<'_>, form: SearchCommand, zset: Option<&Zset>) -> Result<Qu
         return Err(missing("FROMMEMBER or FROMLONLAT"));
     }
     if searches && query.shape.is_none() {
-        return Err(missing("BYRADIUS and BYBOX"));
+        let has_polygons = exec.node.has(Behavior::SearchesPolygons);
+        return Err(missing(if has_polygons {
+            "BYRADIUS, BYBOX and BYPOLYGON"
+        } else {
+            "BYRADIUS and BYBOX"
+        }));
     }
     if query.any && query.count == 0 {
         return Err(Error::fixed("the ANY argument requires COUNT argument"));
     }
-    Ok(query)
+    Ok(())
 }
 
 /// All members inside the shape, cell by cell; with ANY no more than are wanted.
-fn find(exec: &mut Exec<'_>, zset: &Zset, middle: Place, shape: Shape, query: &Query) -> Vec<FoundMember> {
+fn find(exec: &mut Exec<'_>, zset: &Zset, middle: Place, shape: &Shape, query: &Query) -> Vec<FoundMember> {
     let limit = if query.any { query.count } else { usize::MAX };
     let (mut found, mut seen) = (Vec::new(), 0);
     for cell in shape.cells(middle) {
@@ -336,7 +377,7 @@ fn search(exec: &mut Exec<'_>, form: SearchCommand) -> Done {
     let key = exec.args[if form == SearchCommand::SearchStore { 2 } else { 1 }];
     let zset: Option<Rc<Zset>> = exec.shared(key)?;
     let query = parse(exec, form, zset.as_deref())?;
-    let mut found = match (zset, query.middle, query.shape) {
+    let mut found = match (zset, query.middle, &query.shape) {
         (Some(zset), Some(middle), Some(shape)) => find(exec, &zset, middle, shape, &query),
         _ => Vec::new(),
     };

@@ -10,6 +10,7 @@ use crate::rng::Rng;
 use crate::store::listpack::Value;
 use crate::store::longdouble::LongDouble;
 use crate::store::{Hash, Object, Str, num};
+use crate::version::Behavior;
 use std::rc::Rc;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -85,6 +86,9 @@ fn hsetnx(exec: &mut Exec<'_>) -> Done {
     }
     hash.prepare([field, value], &limits);
     hash.set(field, value, &limits);
+    if hash.expiring_len() > 0 && exec.node.has(Behavior::HasValkeyFieldTtls) {
+        propagate_value(exec, value, None);
+    }
     exec.reply.integer(1);
     exec.modified(key);
     exec.notify(notify::HASH, "hset", key);
@@ -210,7 +214,12 @@ fn hincrby(exec: &mut Exec<'_>) -> Done {
     };
     let sum = sum.inspect_err(|_| drop_if_empty(exec, key))?;
     let hash = hash_or_new(exec.node, exec.db, key, exec.client)?;
-    hash.update(field, num::I64Text::new(sum).as_slice(), &limits);
+    let text = num::I64Text::new(sum);
+    hash.update(field, text.as_slice(), &limits);
+    let expire_at = (hash.expiring_len() > 0).then(|| hash.expire_at(field));
+    if let Some(expire_at) = expire_at.filter(|_| exec.node.has(Behavior::HasValkeyFieldTtls)) {
+        propagate_value(exec, text.as_slice(), expire_at);
+    }
     exec.reply.integer(sum);
     exec.modified(key);
     exec.notify(notify::HASH, "hincrby", key);
@@ -249,15 +258,24 @@ fn hincrbyfloat(exec: &mut Exec<'_>) -> Done {
     exec.modified(key);
     exec.notify(notify::HASH, "hincrbyfloat", key);
     exec.dirty(1);
-    if let Some(at_ms) = expire_at {
-        // HSET would take the field's time to live away.
-        let at_ms = num::I64Text::new(at_ms);
-        let when = [&b"HSETEX"[..], key, b"PXAT", at_ms.as_slice(), b"FIELDS", b"1"];
-        exec.propagate_as(&[&when[..], &[field, text.as_bytes()]].concat());
+    if exec.node.has(Behavior::HasRedisFieldTtls) {
+        exec.propagate_as(&[b"HSETEX", key, b"KEEPTTL", b"FIELDS", b"1", field, text.as_bytes()]);
     } else {
-        exec.propagate_as(&[b"HSET", key, field, text.as_bytes()]);
+        propagate_value(exec, text.as_bytes(), expire_at);
     }
     Ok(())
+}
+
+/// Propagates the value that the command has left in its field.
+fn propagate_value(exec: &mut Exec<'_>, value: &[u8], expire_at: Option<i64>) {
+    let (key, field) = (exec.args[1], exec.args[2]);
+    match expire_at.map(num::I64Text::new) {
+        // HSET would take the field's time to live away.
+        Some(at_ms) => {
+            exec.propagate_as(&[b"HSETEX", key, b"PXAT", at_ms.as_slice(), b"FIELDS", b"1", field, value])
+        }
+        None => exec.propagate_as(&[b"HSET", key, field, value]),
+    }
 }
 
 /// Fields are drawn with their values.
@@ -329,10 +347,12 @@ fn hscan(exec: &mut Exec<'_>) -> Done {
         }
     });
     reply_cursor(exec, next);
-    exec.reply.array(pairs.len() * 2);
+    exec.reply.array(pairs.len() * if scan.only_names { 1 } else { 2 });
     for (field, value) in pairs {
         exec.reply.bulk(&field);
-        exec.reply.bulk(&value);
+        if !scan.only_names {
+            exec.reply.bulk(&value);
+        }
     }
     Ok(())
 }

@@ -1,50 +1,66 @@
-//! Hash fields that expire: HEXPIRE to HGETDEL, as Redis 7.4 and 8.0 and Valkey 9.0 document them.
+//! Hash fields that expire: HEXPIRE to HGETDEL on a Redis 7.0 node, as Redis 7.4 and 8.0 and Valkey 9.0 document them.
 //!
 //! What is written down and sent to replicas names the instant, never a time to live, and where a command of 7.0 says the same (HSET,
 //! HDEL), it is that one.
 
 use super::Handlers;
+use super::field_ttl::{self, Verb};
 use crate::exec::{Done, Error, Exec, notify};
 use crate::store::num::{I64Text, parse_i64};
 use crate::store::{Hash, Object};
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
-    ("hexpire", |exec| hexpire(exec, Clock { seconds: true, absolute: false })),
-    ("hpexpire", |exec| hexpire(exec, Clock { seconds: false, absolute: false })),
-    ("hexpireat", |exec| hexpire(exec, Clock { seconds: true, absolute: true })),
-    ("hpexpireat", |exec| hexpire(exec, Clock { seconds: false, absolute: true })),
-    ("httl", |exec| httl(exec, Clock { seconds: true, absolute: false })),
-    ("hpttl", |exec| httl(exec, Clock { seconds: false, absolute: false })),
-    ("hexpiretime", |exec| httl(exec, Clock { seconds: true, absolute: true })),
-    ("hpexpiretime", |exec| httl(exec, Clock { seconds: false, absolute: true })),
-    ("hpersist", hpersist),
-    ("hgetex", hgetex),
-    ("hsetex", hsetex),
-    ("hgetdel", hgetdel),
+    ("hexpire", |exec| run(exec, Verb::Expire(Clock { seconds: true, absolute: false }))),
+    ("hpexpire", |exec| run(exec, Verb::Expire(Clock { seconds: false, absolute: false }))),
+    ("hexpireat", |exec| run(exec, Verb::Expire(Clock { seconds: true, absolute: true }))),
+    ("hpexpireat", |exec| run(exec, Verb::Expire(Clock { seconds: false, absolute: true }))),
+    ("httl", |exec| run(exec, Verb::Ttl(Clock { seconds: true, absolute: false }))),
+    ("hpttl", |exec| run(exec, Verb::Ttl(Clock { seconds: false, absolute: false }))),
+    ("hexpiretime", |exec| run(exec, Verb::Ttl(Clock { seconds: true, absolute: true }))),
+    ("hpexpiretime", |exec| run(exec, Verb::Ttl(Clock { seconds: false, absolute: true }))),
+    ("hpersist", |exec| run(exec, Verb::Persist)),
+    ("hgetex", |exec| run(exec, Verb::GetEx)),
+    ("hsetex", |exec| run(exec, Verb::SetEx)),
+    ("hgetdel", |exec| run(exec, Verb::GetDel)),
 ];
 
-/// The replies for one field.
-const NO_SUCH_FIELD: i64 = -2;
-const DOES_NOT_EXPIRE: i64 = -1;
-const CONDITION_NOT_MET: i64 = 0;
-const DONE: i64 = 1;
-const DELETED: i64 = 2;
+fn run(exec: &mut Exec<'_>, verb: Verb) -> Done {
+    if exec.node.has(Behavior::HasRedisFieldTtls) || exec.node.has(Behavior::HasValkeyFieldTtls) {
+        return field_ttl::run(exec, verb);
+    }
+    match verb {
+        Verb::Expire(clock) => hexpire(exec, clock),
+        Verb::Ttl(clock) => httl(exec, clock),
+        Verb::Persist => hpersist(exec),
+        Verb::GetEx => hgetex(exec),
+        Verb::SetEx => hsetex(exec),
+        Verb::GetDel => hgetdel(exec),
+    }
+}
 
-const COUNT_WRONG: Error =
+/// The replies for one field.
+pub(super) const NO_SUCH_FIELD: i64 = -2;
+pub(super) const DOES_NOT_EXPIRE: i64 = -1;
+pub(super) const CONDITION_NOT_MET: i64 = 0;
+pub(super) const DONE: i64 = 1;
+pub(super) const DELETED: i64 = 2;
+
+pub(super) const COUNT_WRONG: Error =
     Error::fixed("numfields should be greater than 0 and match the provided number of fields");
 
 /// How a command counts time.
-#[derive(Clone, Copy)]
-struct Clock {
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Clock {
     /// In seconds, else in milliseconds.
-    seconds: bool,
+    pub seconds: bool,
     /// From the Unix epoch, else from now.
-    absolute: bool,
+    pub absolute: bool,
 }
 
 impl Clock {
     /// The instant in milliseconds that a number means; None if it is negative or too big.
-    fn instant_ms(self, number: i64, now_ms: i64) -> Option<i64> {
+    pub fn instant_ms(self, number: i64, now_ms: i64) -> Option<i64> {
         let ms = if self.seconds { number.checked_mul(1000)? } else { number };
         let at_ms = if self.absolute { ms } else { ms.checked_add(now_ms)? };
         (number >= 0).then_some(at_ms)
@@ -97,12 +113,12 @@ fn expiry_option(exec: &Exec<'_>, at: usize) -> Result<Option<Expiry>, Error> {
 }
 
 /// Whether fields with this instant go at once. A replica and a node that loads wait for the deletion to come.
-fn is_past(exec: &Exec<'_>, at_ms: i64) -> bool {
+pub(super) fn is_past(exec: &Exec<'_>, at_ms: i64) -> bool {
     at_ms <= exec.now_ms() && exec.decides_expiry()
 }
 
 /// Sets when fields expire, which are there.
-fn set_expire(exec: &mut Exec<'_>, key: &[u8], fields: &[&[u8]], at_ms: Option<i64>) {
+pub(super) fn set_expire(exec: &mut Exec<'_>, key: &[u8], fields: &[&[u8]], at_ms: Option<i64>) {
     let limits = exec.node.limits.clone();
     exec.node.key_changes(exec.db, key);
     for field in fields {
@@ -128,13 +144,13 @@ fn remove(exec: &mut Exec<'_>, key: &[u8], fields: &[&[u8]], event: &str) {
 }
 
 /// Propagates a command with `FIELDS` and these fields at its end.
-fn propagate(exec: &mut Exec<'_>, head: &[&[u8]], fields: &[&[u8]], width: usize) {
+pub(super) fn propagate(exec: &mut Exec<'_>, head: &[&[u8]], fields: &[&[u8]], width: usize) {
     let count = I64Text::new((fields.len() / width) as i64);
     let args = [head, &[b"FIELDS", count.as_slice()], fields].concat();
     exec.propagate_as(&args);
 }
 
-fn propagate_deletion(exec: &mut Exec<'_>, key: &[u8], fields: &[&[u8]]) {
+pub(super) fn propagate_deletion(exec: &mut Exec<'_>, key: &[u8], fields: &[&[u8]]) {
     exec.propagate_as(&[&[b"HDEL", key], fields].concat());
 }
 

@@ -10,6 +10,7 @@ use super::{Handlers, clip};
 use crate::exec::{Done, Error, Exec, notify};
 use crate::store::quicklist::End;
 use crate::store::{List, Object, Str, num};
+use crate::version::Behavior;
 use std::rc::Rc;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -154,6 +155,7 @@ fn linsert(exec: &mut Exec<'_>) -> Done {
         exec.reply.integer(0);
         return Ok(());
     };
+    list.expect_element(value.len());
     let place = list.iter().position(|element| element.with(|bytes| bytes == pivot));
     let Some(place) = place else {
         exec.reply.integer(-1);
@@ -173,6 +175,7 @@ fn lset(exec: &mut Exec<'_>) -> Done {
     let index = num::parse_i64(exec.args[2]);
     let Some(list) = exec.write_list(key)? else { return Err(Error::NO_SUCH_KEY) };
     let index = index.ok_or(Error::NOT_INTEGER)?;
+    list.expect_element(value.len());
     if !list.set(index, value) {
         return Err(Error::INDEX_OUT_OF_RANGE);
     }
@@ -221,7 +224,8 @@ fn ltrim(exec: &mut Exec<'_>) -> Done {
 
 fn lrem(exec: &mut Exec<'_>) -> Done {
     let (key, value) = (exec.args[1], exec.args[3]);
-    let count = exec.integer(2)?;
+    let count =
+        if exec.node.has(Behavior::RejectsSmallestCount) { exec.signed_count(2)? } else { exec.integer(2)? };
     let from = if count < 0 { End::Tail } else { End::Head };
     let Some(list) = exec.write_list(key)? else {
         exec.reply.integer(0);
@@ -248,7 +252,8 @@ fn lpos(exec: &mut Exec<'_>) -> Done {
     while index < exec.args.len() {
         let more = index + 1 < exec.args.len();
         if exec.arg_is(index, "rank") && more {
-            rank = exec.integer(index + 1)?;
+            let is_strict = exec.node.has(Behavior::RejectsSmallestRank);
+            rank = if is_strict { exec.signed_count(index + 1)? } else { exec.integer(index + 1)? };
             if rank == 0 {
                 return Err(Error::fixed(
                     "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to \

@@ -14,16 +14,19 @@ mod client;
 mod client_filter;
 mod client_options;
 mod cluster;
+mod cluster_scan;
 mod command_introspection;
 mod commandlog;
 mod config;
 mod connection;
 mod debug;
+mod field_ttl;
 mod generic;
 mod geo;
 mod hash;
 mod hash_expiry;
 mod hyperloglog;
+mod increx;
 mod info;
 mod info_newer;
 mod list;
@@ -53,8 +56,11 @@ mod sorted_set_range;
 mod stream;
 mod stream_group;
 mod stream_info;
+mod stream_progress;
 mod stream_read;
+mod stream_references;
 mod string;
+mod string_conditional;
 mod syncslots;
 mod tracking;
 mod transactions;
@@ -107,7 +113,11 @@ const GROUPS: &[Handlers] = &[
     stream_group::HANDLERS,
     stream_info::HANDLERS,
     stream_read::HANDLERS,
+    stream_references::HANDLERS,
     string::HANDLERS,
+    string_conditional::HANDLERS,
+    increx::HANDLERS,
+    cluster_scan::HANDLERS,
     transactions::HANDLERS,
     sorted_set::HANDLERS,
     sorted_set_combine::HANDLERS,

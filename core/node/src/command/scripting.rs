@@ -6,6 +6,7 @@ use crate::persist::rdb::functions;
 use crate::script::{Call, flags};
 use crate::store::glob::matches;
 use crate::store::num::parse_i64;
+use crate::version::Behavior;
 
 pub(super) const HANDLERS: Handlers = &[
     ("eval", |exec| eval(exec, false)),
@@ -18,6 +19,7 @@ pub(super) const HANDLERS: Handlers = &[
     ("script|help", script_help),
     ("script|kill", |exec| kill(exec, true)),
     ("script|load", script_load),
+    ("script|show", script_show),
     ("fcall", |exec| fcall(exec, false)),
     ("fcall_ro", |exec| fcall(exec, true)),
     ("function|delete", function_delete),
@@ -31,7 +33,12 @@ pub(super) const HANDLERS: Handlers = &[
     ("function|stats", function_stats),
 ];
 
-const NO_SCRIPT: Error = Error::fixed("-NOSCRIPT No matching script. Please use EVAL.");
+fn no_script(exec: &Exec<'_>) -> Error {
+    Error::fixed(match exec.node.has(Behavior::HasValkeyErrors) {
+        true => "-NOSCRIPT No matching script.",
+        false => "-NOSCRIPT No matching script. Please use EVAL.",
+    })
+}
 
 /// How many of the arguments are keys.
 fn key_count(exec: &Exec<'_>, bad_number: Error) -> Result<usize, Error> {
@@ -66,11 +73,15 @@ fn eval(exec: &mut Exec<'_>, reads_only: bool) -> Done {
 fn evalsha(exec: &mut Exec<'_>, reads_only: bool) -> Done {
     tell_monitors(exec);
     if exec.args[1].len() != 40 {
-        return Err(NO_SCRIPT);
+        return Err(no_script(exec));
     }
     let keys = key_count(exec, Error::NOT_INTEGER)?;
-    let (sha, flags) =
-        exec.node.scripts.find(exec.args[1]).map(|(sha, script)| (sha, script.flags)).ok_or(NO_SCRIPT)?;
+    let (sha, flags) = exec
+        .node
+        .scripts
+        .find(exec.args[1])
+        .map(|(sha, script)| (sha, script.flags))
+        .ok_or_else(|| no_script(exec))?;
     run(exec, Call::Script(sha), flags, reads_only, keys)
 }
 
@@ -94,6 +105,12 @@ fn kill(exec: &mut Exec<'_>, is_eval: bool) -> Done {
 fn script_load(exec: &mut Exec<'_>) -> Done {
     let sha = exec.node.scripts.add(exec.args[2])?;
     exec.reply.bulk(&sha);
+    Ok(())
+}
+
+fn script_show(exec: &mut Exec<'_>) -> Done {
+    let body = exec.node.scripts.find(exec.args[2]).and_then(|(_, script)| script.body.clone());
+    exec.reply.bulk(&body.ok_or_else(|| no_script(exec))?);
     Ok(())
 }
 

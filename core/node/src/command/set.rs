@@ -1,11 +1,13 @@
 //! Sets: SADD to SSCAN (t_set.c 7.0.15).
 
 use super::Handlers;
+use super::generic::delete_verb;
 use super::random::{self, Urn};
 use super::scan_args::{ScanArgs, reply_cursor};
 use crate::exec::{Done, Error, Exec, notify};
 use crate::rng::Rng;
 use crate::store::{Object, Set, Str};
+use crate::version::Behavior;
 use std::rc::Rc;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -192,7 +194,8 @@ fn spop(exec: &mut Exec<'_>) -> Done {
         }
         exec.remove(key);
         exec.notify(notify::GENERIC, "del", key);
-        exec.propagate_as(&[b"DEL", key]);
+        let is_lazy = exec.config().lazyfree_lazy_server_del && exec.node.has(Behavior::UnlinksPoppedSets);
+        exec.propagate_as(&[delete_verb(is_lazy), key]);
         exec.modified(key);
         exec.dirty(len as u64);
         return Ok(());

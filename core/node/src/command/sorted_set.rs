@@ -11,7 +11,8 @@ use crate::rng::Rng;
 use crate::store::float::{d2string, format_g17, parse_f64};
 use crate::store::listpack::Value;
 use crate::store::zset::{AddOptions, Added, LexBound, LexRange, ScoreRange};
-use crate::store::{Object, Str, Zset};
+use crate::store::{Object, Str, Zset, short_float};
+use crate::version::Behavior;
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -56,6 +57,13 @@ impl End {
     }
 }
 
+/// Parses a score or a coordinate.
+pub(super) fn parse_score(exec: &Exec<'_>, text: &[u8]) -> Option<f64> {
+    let is_refused =
+        exec.node.has(Behavior::RejectsHexScores) && text.iter().any(|byte| matches!(byte, b'x' | b'X'));
+    parse_f64(text).filter(|_| !is_refused)
+}
+
 pub(super) fn add(exec: &mut Exec<'_>, always_incr: bool) -> Done {
     let mut options = AddOptions { incr: always_incr, ..AddOptions::default() };
     let mut changed_counts = false;
@@ -86,8 +94,11 @@ pub(super) fn add(exec: &mut Exec<'_>, always_incr: bool) -> Done {
         return Err(Error::fixed("INCR option supports a single increment-element pair"));
     }
     // Every score is read before anything is added: the command does all or nothing.
-    let scores: Vec<f64> =
-        pairs.chunks(2).map(|pair| parse_f64(pair[0])).collect::<Option<_>>().ok_or(Error::NOT_FLOAT)?;
+    let scores: Vec<f64> = pairs
+        .chunks(2)
+        .map(|pair| parse_score(exec, pair[0]))
+        .collect::<Option<_>>()
+        .ok_or(Error::NOT_FLOAT)?;
 
     let key = exec.args[1];
     if exec.write_zset(key)?.is_none() {
@@ -252,14 +263,26 @@ fn zmscore(exec: &mut Exec<'_>) -> Done {
     Ok(())
 }
 
+/// `ZRANK key member [WITHSCORE]`. The arity of Redis 7.0 leaves no room for the option.
 fn rank(exec: &mut Exec<'_>, reverse: bool) -> Done {
-    let member = exec.args[2];
-    let rank = exec.read_zset(exec.args[1])?.and_then(|zset| {
-        let (rank, _) = zset.rank(member)?;
-        Some(if reverse { zset.len() - 1 - rank } else { rank })
+    let (member, with_score) = (exec.args[2], exec.args.len() > 3);
+    if exec.args.len() > 4 {
+        return Err(Error::arity(exec.command.name()));
+    } else if with_score && !exec.arg_is(3, "withscore") {
+        return Err(Error::SYNTAX);
+    }
+    let found = exec.read_zset(exec.args[1])?.and_then(|zset| {
+        let (rank, score) = zset.rank(member)?;
+        Some((if reverse { zset.len() - 1 - rank } else { rank }, score))
     });
-    match rank {
-        Some(rank) => exec.reply.integer(rank as i64),
+    match found {
+        Some((rank, score)) if with_score => {
+            exec.reply.array(2);
+            exec.reply.integer(rank as i64);
+            exec.reply.double(score);
+        }
+        Some((rank, _)) => exec.reply.integer(rank as i64),
+        None if with_score => exec.reply.null_array(),
         None => exec.reply.null(),
     }
     Ok(())
@@ -268,7 +291,11 @@ fn rank(exec: &mut Exec<'_>, reverse: bool) -> Done {
 fn zscan(exec: &mut Exec<'_>) -> Done {
     let Some((scan, zset)) = ScanArgs::of_key::<Zset>(exec)? else { return Ok(()) };
     // A listpack has the text of a score, the other encoding prints it anew, each in its own way.
-    let text = if matches!(*zset, Zset::Pack(_)) { d2string } else { format_g17 };
+    let text = match *zset {
+        Zset::Pack(_) if exec.node.has(Behavior::PrintsShortDoubles) => short_float::text,
+        Zset::Pack(_) => d2string,
+        Zset::Tree { .. } => format_g17,
+    };
     let mut pairs: Vec<(Str, String)> = Vec::new();
     let next = zset.scan(scan.cursor, scan.count, |member, score| {
         if member.with(|bytes| scan.matches(bytes)) {
@@ -276,10 +303,12 @@ fn zscan(exec: &mut Exec<'_>) -> Done {
         }
     });
     reply_cursor(exec, next);
-    exec.reply.array(pairs.len() * 2);
+    exec.reply.array(pairs.len() * if scan.only_names { 1 } else { 2 });
     for (member, score) in &pairs {
         exec.reply.bulk(member);
-        exec.reply.bulk(score.as_bytes());
+        if !scan.only_names {
+            exec.reply.bulk(score.as_bytes());
+        }
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use crate::exec::{Done, Error, Exec, notify};
 use crate::store::float::parse_f64;
 use crate::store::zset::AddOptions;
 use crate::store::{Object, Set, Str, Zset};
+use crate::version::Behavior;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -42,13 +43,19 @@ enum Aggregate {
     Sum,
     Min,
     Max,
+    /// The sum of the weights.
+    Count,
 }
 
 impl Aggregate {
+    fn weigh(self, score: f64, weight: f64) -> f64 {
+        if matches!(self, Aggregate::Count) { weight } else { score * weight }
+    }
+
     /// `inf` and `-inf` add up to 0.
     fn join(self, score: f64, other: f64) -> f64 {
         match self {
-            Aggregate::Sum => or_zero(score + other),
+            Aggregate::Sum | Aggregate::Count => or_zero(score + other),
             Aggregate::Min if other < score => other,
             Aggregate::Max if other > score => other,
             Aggregate::Min | Aggregate::Max => score,
@@ -156,7 +163,7 @@ fn combine(exec: &mut Exec<'_>, operation: Operation, outcome: ResultUse) -> Don
             let mut all: BTreeMap<Str, f64> = BTreeMap::new();
             for source in &sources {
                 source.members.for_each(|member, score| {
-                    let score = or_zero(source.weight * score);
+                    let score = or_zero(options.aggregate.weigh(score, source.weight));
                     all.entry(member)
                         .and_modify(|sum| *sum = options.aggregate.join(*sum, score))
                         .or_insert(score);
@@ -206,6 +213,7 @@ fn options(
                 b"sum" => Aggregate::Sum,
                 b"min" => Aggregate::Min,
                 b"max" => Aggregate::Max,
+                b"count" if exec.node.has(Behavior::AggregatesByCount) => Aggregate::Count,
                 _ => return Err(Error::SYNTAX),
             };
         } else if outcome == ResultUse::Reply && exec.arg_is(index, "withscores") {
@@ -228,10 +236,10 @@ fn options(
 fn intersect(sources: &[WeightedInput], aggregate: Aggregate, mut visit: impl FnMut(Str, f64) -> bool) {
     let [first, others @ ..] = sources else { return };
     first.members.for_each(|member, score| {
-        let mut joined = or_zero(first.weight * score);
+        let mut joined = or_zero(aggregate.weigh(score, first.weight));
         for other in others {
             match other.members.score(&member) {
-                Some(score) => joined = aggregate.join(joined, score * other.weight),
+                Some(score) => joined = aggregate.join(joined, aggregate.weigh(score, other.weight)),
                 None => return true,
             }
         }

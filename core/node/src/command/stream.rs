@@ -3,13 +3,15 @@
 //! What goes to replicas and to the append-only file is what happened: the id that an entry got, and where an approximate trim has stopped.
 
 use super::Handlers;
+use super::stream_references::references_at;
 use crate::exec::{Done, Error, Exec, notify};
 use crate::resp::reply::{Reply, printed};
 use crate::store::listpack::LEN_MAX;
 use crate::store::num::parse_i64;
 use crate::store::stream::block::Entry;
-use crate::store::stream::{Entries, Id, Trim};
+use crate::store::stream::{Entries, Id, References, Trim};
 use crate::store::{Object, Stream};
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("xadd", xadd),
@@ -119,12 +121,18 @@ pub(super) fn push_id(reply: &mut Reply, id: Id) {
 
 /// Writes an entry: its id, and its fields and values in turn.
 pub(super) fn push_entry(reply: &mut Reply, entry: &Entry<'_>) {
-    reply.array(2);
+    push_entry_with(reply, entry, &[]);
+}
+
+/// Writes an entry with more numbers after its fields.
+pub(super) fn push_entry_with(reply: &mut Reply, entry: &Entry<'_>, numbers: &[i64]) {
+    reply.array(2 + numbers.len());
     push_id(reply, entry.id);
     reply.array(2 * entry.len);
     for piece in entry.pieces() {
         piece.with(|bytes| reply.bulk(bytes));
     }
+    numbers.iter().for_each(|number| reply.integer(*number));
 }
 
 /// Writes entries as an array: `count` at the most, all if that is 0.
@@ -146,6 +154,7 @@ struct AddOrTrimOptions {
     /// The most entries to trim; 0 is no limit.
     limit: u64,
     no_mkstream: bool,
+    references: Option<References>,
     /// The id that was given, and whether it has a number of its own.
     id: Option<(Id, bool)>,
     /// The argument that is the id.
@@ -154,9 +163,16 @@ struct AddOrTrimOptions {
 
 impl AddOrTrimOptions {
     fn parse(exec: &Exec<'_>, xadd: bool) -> Result<AddOrTrimOptions, Error> {
-        let mut options =
-            AddOrTrimOptions { trim: None, approx: false, limit: 0, no_mkstream: false, id: None, id_at: 0 };
-        let mut limit = None;
+        let mut options = AddOrTrimOptions {
+            trim: None,
+            approx: false,
+            limit: 0,
+            no_mkstream: false,
+            references: None,
+            id: None,
+            id_at: 0,
+        };
+        let (mut limit, is_newer) = (None, exec.node.has(Behavior::ManagesPendingReferences));
         let mut at = 2;
         while at < exec.args.len() {
             let more = exec.args.len() - 1 - at;
@@ -185,6 +201,12 @@ impl AddOrTrimOptions {
                 limit = Some(given.map_err(|_| Error::fixed("The LIMIT argument must be >= 0."))?);
             } else if xadd && exec.arg_is(at, "nomkstream") {
                 options.no_mkstream = true;
+            } else if is_newer && options.references.is_none() && references_at(exec, at).is_some() {
+                options.references = references_at(exec, at);
+            } else if xadd && is_newer && (exec.arg_is(at, "idmp") || exec.arg_is(at, "idmpauto")) {
+                return Err(Error::fixed(
+                    "IDMP and IDMPAUTO are not supported by Vitrine. Use a real Redis 8 server",
+                ));
             } else if xadd {
                 options.id = Some(parse(exec.args[at], 0, true, true).ok_or(INVALID_ID)?);
                 break;
@@ -194,6 +216,12 @@ impl AddOrTrimOptions {
             at += 1;
         }
         options.id_at = at;
+        options.with_limit(exec, limit, xadd)
+    }
+
+    /// Checks that the options fit together, and sets the limit from the one that was given.
+    fn with_limit(self, exec: &Exec<'_>, limit: Option<u64>, xadd: bool) -> Result<AddOrTrimOptions, Error> {
+        let mut options = self;
         if options.trim.is_none() && limit.is_some_and(|limit| limit > 0) {
             return Err(Error::fixed(
                 "syntax error, LIMIT cannot be used without specifying a trimming strategy",
@@ -222,7 +250,10 @@ impl AddOrTrimOptions {
     /// Trims, and gives how many entries went and what an exact trim would have been told to do the same.
     fn trim(&self, stream: &mut Stream) -> (u64, Option<(usize, String)>) {
         let Some((to, at)) = self.trim else { return (0, None) };
-        let gone = stream.trim(to, self.approx, self.limit);
+        let gone = match self.references {
+            None | Some(References::Keep) => stream.trim(to, self.approx, self.limit),
+            Some(rule) => stream.trim_by_rule(to, self.limit, rule),
+        };
         let exact = self.approx.then(|| match to {
             Trim::Len(_) => stream.log.len.to_string(),
             Trim::From(_) => stream.log.edge(true).text(),
@@ -380,8 +411,12 @@ fn xsetid(exec: &mut Exec<'_>) -> Done {
         at += 2;
     }
     let key = exec.args[1];
+    let checks_deleted = exec.node.has(Behavior::ChecksXsetidAgainstDeleted);
     let Some(stream) = exec.write_stream(key)? else { return Err(Error::NO_SUCH_KEY) };
     let log = &mut stream.log;
+    if checks_deleted && last_id < log.max_deleted_id {
+        return Err(Error::fixed("The ID specified in XSETID is smaller than current max_deleted_entry_id"));
+    }
     if log.len > 0 && last_id < log.top() {
         return Err(Error::fixed("The ID specified in XSETID is smaller than the target stream top item"));
     }

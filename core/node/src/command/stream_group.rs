@@ -1,13 +1,15 @@
 //! Groups of consumers: XGROUP, XACK, XPENDING, XCLAIM, XAUTOCLAIM (t_stream.c 7.0.15).
 
 use super::stream::{any_id, bound, count_at, entry_id, entry_ids, push_entry, push_id};
-use super::stream_read::{created, no_group, propagate_claim, propagate_place};
+use super::stream_info::is_released;
+use super::stream_read::{created, no_group, propagate_claim, propagate_place, redelivered};
 use super::{Handlers, bad_subcommand, help};
 use crate::exec::{Done, Error, Exec, notify};
 use crate::resp::reply::{Reply, printed};
 use crate::store::num;
 use crate::store::stream::{Group, Id, Log, Nack};
 use crate::store::{Object, Str, Stream};
+use crate::version::{Behavior, Version};
 
 pub(crate) const HANDLERS: Handlers = &[
     ("xgroup|create", xgroup),
@@ -66,7 +68,11 @@ fn xgroup(exec: &mut Exec<'_>) -> Done {
         return Err(bad_subcommand(exec));
     }
     let Some(arg) = exec.args.get(4).copied() else { return destroy(exec, key, group_name) };
+    let is_capped = exec.node.has(Behavior::CapsEntriesRead);
     let found = exec.node.found_as::<Stream>(exec.db, key);
+    if is_capped {
+        read = read.min(found.as_ref().map_or(0, |stream| stream.log.entries_added as i64));
+    }
     let last_id = found.as_ref().map_or(Id::MIN, |stream| stream.log.last_id);
     if create {
         let id = if arg == b"$" { last_id } else { entry_id(arg)? };
@@ -195,7 +201,7 @@ fn xpending(exec: &mut Exec<'_>) -> Done {
         range =
             Some((min_idle, bound(args[at], false)?, bound(args[at + 1], true)?, count, args.get(at + 3)));
     }
-    let (key, name) = (args[1], args[2]);
+    let (key, name, version) = (args[1], args[2], exec.node.config.version());
     let reply = &mut *exec.reply;
     let stream = exec.node.read_as::<Stream>(exec.db, key, exec.client)?;
     let group = stream.and_then(|stream| stream.group(name)).ok_or_else(|| no_group(key, name, ""))?;
@@ -210,7 +216,12 @@ fn xpending(exec: &mut Exec<'_>) -> Done {
         };
         push_id(reply, first);
         push_id(reply, last);
-        let busy = || group.consumers().iter().filter(|consumer| consumer.pending > 0);
+        let busy = || {
+            group
+                .consumers()
+                .iter()
+                .filter(|consumer| consumer.pending > 0 && !is_released(version, &consumer.name))
+        };
         reply.array(busy().count());
         for consumer in busy() {
             reply.array(2);
@@ -219,7 +230,9 @@ fn xpending(exec: &mut Exec<'_>) -> Done {
         }
         return Ok(());
     };
-    let wanted = |nack: &Nack| min_idle == 0 || now_ms.wrapping_sub(nack.time_ms) >= min_idle;
+    let wanted = |nack: &Nack| {
+        min_idle == 0 || is_released(version, &nack.owner) || now_ms.wrapping_sub(nack.time_ms) >= min_idle
+    };
     let pending: &mut dyn Iterator<Item = (Id, &Nack)> = match consumer {
         Some(name) => &mut group.pending_from(name, start),
         None => &mut group.pending.from(start),
@@ -234,8 +247,9 @@ fn xpending(exec: &mut Exec<'_>) -> Done {
             len += 1;
             reply.array(4);
             push_id(reply, id);
-            reply.bulk(&nack.owner);
-            reply.integer(now_ms.wrapping_sub(nack.time_ms).max(0));
+            let is_released = is_released(version, &nack.owner);
+            reply.bulk(if is_released { b"" } else { &nack.owner });
+            reply.integer(if is_released { -1 } else { now_ms.wrapping_sub(nack.time_ms).max(0) });
             reply.integer(nack.count as i64);
         }
     }
@@ -245,6 +259,7 @@ fn xpending(exec: &mut Exec<'_>) -> Done {
 
 /// A claim under way.
 struct Claim<'a> {
+    version: Version,
     consumer: &'a [u8],
     now_ms: i64,
     min_idle: i64,
@@ -257,8 +272,8 @@ struct Claim<'a> {
     just_id: bool,
     /// The consumer has been seen, and whether it is new.
     seen: Option<bool>,
-    /// What became of the entries: their ids as they are propagated.
-    done: Vec<(Vec<u8>, Nack)>,
+    /// What became of the entries: their ids as they are propagated, with `None` for an XACK.
+    done: Vec<(Vec<u8>, Option<Nack>)>,
 }
 
 /// What a claim made of an entry.
@@ -271,13 +286,21 @@ enum Claimed {
 }
 
 impl Claim<'_> {
+    fn begin(&mut self, group: &mut Group) {
+        if self.version.has(Behavior::TracksConsumerActivity) {
+            self.seen = Some(group.see(self.consumer, self.now_ms));
+        }
+    }
+
     fn take(&mut self, log: &Log, group: &mut Group, id: Id, shown: &[u8], reply: &mut Reply) -> Claimed {
         let Some(entry) = log.get(id) else {
             let Some(nack) = group.acknowledge(id) else { return Claimed::Nothing };
-            self.done.push((shown.to_vec(), nack));
+            let is_acknowledged = self.version.has(Behavior::ManagesPendingReferences);
+            self.done.push((shown.to_vec(), Some(nack).filter(|_| !is_acknowledged)));
             return Claimed::Deleted;
         };
         let count = match group.pending.get(id) {
+            Some(nack) if is_released(self.version, &nack.owner) => nack.count,
             Some(nack) if self.min_idle > 0 && self.now_ms.wrapping_sub(nack.time_ms) < self.min_idle => {
                 return Claimed::Nothing;
             }
@@ -288,14 +311,15 @@ impl Claim<'_> {
         if self.seen.is_none() {
             self.seen = Some(group.see(self.consumer, self.now_ms));
         }
-        let again = count.wrapping_add(u64::from(!self.just_id));
+        group.set_active_ms(self.consumer, self.now_ms);
+        let again = redelivered(self.version, count, !self.just_id);
         let nack = Nack {
             time_ms: self.time_ms,
             count: self.retries.unwrap_or(again),
             owner: Str::from(self.consumer),
         };
         group.assign(id, nack.clone());
-        self.done.push((shown.to_vec(), nack));
+        self.done.push((shown.to_vec(), Some(nack)));
         if self.just_id {
             push_id(reply, id);
         } else {
@@ -311,7 +335,10 @@ impl Claim<'_> {
             created(exec, key);
         }
         for (id, nack) in &self.done {
-            propagate_claim(exec, group, key, id, nack, last_id);
+            match nack {
+                Some(nack) => propagate_claim(exec, group, key, id, nack, last_id),
+                None => exec.propagate_as(&[b"XACK", key, group, id]),
+            }
         }
         exec.dirty(self.done.len() as u64);
         self.done.len()
@@ -321,7 +348,7 @@ impl Claim<'_> {
 /// `XCLAIM key group consumer min-idle-time id [id …] [IDLE ms] [TIME ms] [RETRYCOUNT count] [FORCE] [JUSTID] [LASTID id]`
 fn xclaim(exec: &mut Exec<'_>) -> Done {
     let (args, now_ms) = (exec.args, exec.now_ms());
-    let (key, name) = (args[1], args[2]);
+    let (key, name, version) = (args[1], args[2], exec.node.config.version());
     if !has_group(exec)? {
         return Err(no_group(key, name, ""));
     }
@@ -329,6 +356,7 @@ fn xclaim(exec: &mut Exec<'_>) -> Done {
     let min_idle = number(4, "Invalid min-idle-time argument for XCLAIM")?;
     let ids: Vec<Id> = args[5..].iter().map_while(|arg| entry_id(arg).ok()).collect();
     let mut claim = Claim {
+        version,
         consumer: args[3],
         now_ms,
         min_idle,
@@ -371,6 +399,7 @@ fn xclaim(exec: &mut Exec<'_>) -> Done {
     }
     exec.propagate_nothing();
     let Some((log, group, reply)) = group_mut(exec) else { return Ok(()) };
+    claim.begin(group);
     let moved = last_id > group.last_id;
     group.last_id = group.last_id.max(last_id);
     let begin = reply.begin();
@@ -390,7 +419,7 @@ fn xclaim(exec: &mut Exec<'_>) -> Done {
 /// `XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]`
 fn xautoclaim(exec: &mut Exec<'_>) -> Done {
     let (args, now_ms) = (exec.args, exec.now_ms());
-    let (key, name) = (args[1], args[2]);
+    let (key, name, version) = (args[1], args[2], exec.node.config.version());
     let found = exec.read(key).cloned();
     let min_idle =
         num::parse_i64(args[4]).ok_or(Error::fixed("Invalid min-idle-time argument for XAUTOCLAIM"))?;
@@ -420,6 +449,7 @@ fn xautoclaim(exec: &mut Exec<'_>) -> Done {
         return Err(Error::fixed("Insufficient memory, failed allocating transient memory, COUNT too high."));
     }
     let mut claim = Claim {
+        version,
         consumer: args[3],
         now_ms,
         min_idle,
@@ -430,6 +460,7 @@ fn xautoclaim(exec: &mut Exec<'_>) -> Done {
         seen: None,
         done: Vec::new(),
     };
+    claim.begin(group);
     let (mut given_len, mut deleted) = (0, Vec::new());
     let mut attempts = count * ATTEMPTS;
     let mut here = group.pending.from(start).next().map(|(id, _)| id);

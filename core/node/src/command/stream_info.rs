@@ -2,11 +2,13 @@
 
 use super::stream::{count_at, push_entries, push_entry, push_id};
 use super::stream_group::no_group_of_key;
+use super::stream_progress::lag;
 use super::{Handlers, bad_subcommand, help};
 use crate::exec::{Done, Error, Exec};
 use crate::resp::reply::Reply;
 use crate::store::Stream;
-use crate::store::stream::{Group, Id, Nack};
+use crate::store::stream::{Consumer, Group, Id, Nack, RELEASED};
+use crate::version::{Behavior, Version};
 use std::rc::Rc;
 
 pub(crate) const HANDLERS: Handlers = &[
@@ -18,6 +20,25 @@ pub(crate) const HANDLERS: Handlers = &[
 
 /// How many entries and pending ones FULL shows without a count.
 const FULL_COUNT: usize = 10;
+
+/// What Redis 8 shows for a stream without idempotent producers.
+const IDMP_FIELDS: &[(&str, i64)] = &[
+    ("idmp-duration", 100),
+    ("idmp-maxsize", 100),
+    ("pids-tracked", 0),
+    ("iids-tracked", 0),
+    ("iids-added", 0),
+    ("iids-duplicates", 0),
+];
+
+/// Whether a consumer's name stands for "released by XNACK".
+pub(super) fn is_released(version: Version, owner: &[u8]) -> bool {
+    version.has(Behavior::ManagesPendingReferences) && owner == RELEASED
+}
+
+fn consumers(version: Version, group: &Group) -> Vec<&Consumer> {
+    group.consumers().iter().filter(|consumer| !is_released(version, &consumer.name)).collect()
+}
 
 fn stream(exec: &mut Exec<'_>) -> Result<Rc<Stream>, Error> {
     exec.shared(exec.args[2])?.ok_or(Error::NO_SUCH_KEY)
@@ -42,15 +63,15 @@ fn number_or_null(reply: &mut Reply, name: &str, value: Option<i64>) {
 }
 
 /// How far a group has come, in three fields.
-fn progress(reply: &mut Reply, stream: &Stream, group: &Group) {
+fn progress(version: Version, reply: &mut Reply, stream: &Stream, group: &Group) {
     id(reply, "last-delivered-id", group.last_id);
     number_or_null(reply, "entries-read", Some(group.entries_read).filter(|&read| read != -1));
-    number_or_null(reply, "lag", group.lag(&stream.log));
+    number_or_null(reply, "lag", lag(version, group, &stream.log));
 }
 
 /// `XINFO STREAM key [FULL [COUNT count]]`
 fn xinfo_stream(exec: &mut Exec<'_>) -> Done {
-    let stream = stream(exec)?;
+    let (stream, version) = (stream(exec)?, exec.node.config.version());
     let mut full = None;
     if exec.args.len() > 3 {
         let counted = exec.args.len() == 6 && exec.arg_is(4, "count");
@@ -61,7 +82,8 @@ fn xinfo_stream(exec: &mut Exec<'_>) -> Done {
         full = Some(if counted && !negative { count_at(exec, 5)? } else { FULL_COUNT });
     }
     let (log, reply) = (&stream.log, &mut *exec.reply);
-    reply.map(if full.is_some() { 9 } else { 10 });
+    let idmp = if version.has(Behavior::ManagesPendingReferences) { IDMP_FIELDS } else { &[] };
+    reply.map(idmp.len() + if full.is_some() { 9 } else { 10 });
     number(reply, "length", log.len as i64);
     number(reply, "radix-tree-keys", log.blocks.len() as i64);
     number(reply, "radix-tree-nodes", stream.radix_nodes() as i64);
@@ -69,6 +91,7 @@ fn xinfo_stream(exec: &mut Exec<'_>) -> Done {
     id(reply, "max-deleted-entry-id", log.max_deleted_id);
     number(reply, "entries-added", log.entries_added as i64);
     id(reply, "recorded-first-entry-id", log.first_id);
+    idmp.iter().for_each(|(name, value)| number(reply, name, *value));
     let Some(count) = full else {
         number(reply, "groups", stream.group_count() as i64);
         for (name, back) in [("first-entry", false), ("last-entry", true)] {
@@ -85,76 +108,104 @@ fn xinfo_stream(exec: &mut Exec<'_>) -> Done {
     reply.bulk_str("groups");
     reply.array(stream.groups().len());
     for (name, group) in stream.groups() {
-        reply.map(7);
+        let released = version
+            .has(Behavior::ManagesPendingReferences)
+            .then(|| group.pending_from(RELEASED, Id::MIN).count());
+        reply.map(7 + usize::from(released.is_some()));
         reply.bulk_str("name");
         reply.bulk(name);
-        progress(reply, &stream, group);
-        push_pending(reply, group.pending.len(), group.pending.iter(), count, true);
+        progress(version, reply, &stream, group);
+        number(reply, "pel-count", group.pending.len() as i64);
+        if let Some(released) = released {
+            number(reply, "nacked-count", released as i64);
+        }
+        push_pending(version, reply, group.pending.len(), group.pending.iter(), count, true);
         reply.bulk_str("consumers");
-        reply.array(group.consumers().len());
-        for consumer in group.consumers() {
-            reply.map(4);
+        let (consumers, shows_activity) =
+            (consumers(version, group), version.has(Behavior::TracksConsumerActivity));
+        reply.array(consumers.len());
+        for consumer in consumers {
+            reply.map(4 + usize::from(shows_activity));
             reply.bulk_str("name");
             reply.bulk(&consumer.name);
             number(reply, "seen-time", consumer.seen_ms);
-            push_pending(reply, consumer.pending, group.pending_from(&consumer.name, Id::MIN), count, false);
+            if shows_activity {
+                number(reply, "active-time", group.active_ms(&consumer.name));
+            }
+            number(reply, "pel-count", consumer.pending as i64);
+            push_pending(
+                version,
+                reply,
+                consumer.pending,
+                group.pending_from(&consumer.name, Id::MIN),
+                count,
+                false,
+            );
         }
     }
     Ok(())
 }
 
-/// How much is pending, and the first `count` of it (all if 0), with their owners or without.
+/// The first `count` pending entries (all if 0), with their owners or without.
 fn push_pending<'a>(
+    version: Version,
     reply: &mut Reply,
     len: usize,
     pending: impl Iterator<Item = (Id, &'a Nack)>,
     count: usize,
     owners: bool,
 ) {
-    number(reply, "pel-count", len as i64);
     reply.bulk_str("pending");
     let shown = if count == 0 { len } else { count.min(len) };
     reply.array(shown);
     for (id, nack) in pending.take(shown) {
         reply.array(if owners { 4 } else { 3 });
         push_id(reply, id);
+        let is_released = is_released(version, &nack.owner);
         if owners {
-            reply.bulk(&nack.owner);
+            reply.bulk(if is_released { b"" } else { &nack.owner });
         }
-        reply.integer(nack.time_ms);
+        reply.integer(if is_released { 0 } else { nack.time_ms });
         reply.integer(nack.count as i64);
     }
 }
 
 /// `XINFO GROUPS key`
 fn xinfo_groups(exec: &mut Exec<'_>) -> Done {
-    let stream = stream(exec)?;
+    let (stream, version) = (stream(exec)?, exec.node.config.version());
     let reply = &mut *exec.reply;
     reply.array(stream.groups().len());
     for (name, group) in stream.groups() {
         reply.map(6);
         reply.bulk_str("name");
         reply.bulk(name);
-        number(reply, "consumers", group.consumer_count() as i64);
+        let hidden = usize::from(is_released(version, RELEASED) && group.has(RELEASED));
+        number(reply, "consumers", (group.consumer_count() - hidden) as i64);
         number(reply, "pending", group.pending.len() as i64);
-        progress(reply, &stream, group);
+        progress(version, reply, &stream, group);
     }
     Ok(())
 }
 
 /// `XINFO CONSUMERS key group`
 fn xinfo_consumers(exec: &mut Exec<'_>) -> Done {
-    let stream = stream(exec)?;
+    let (stream, version) = (stream(exec)?, exec.node.config.version());
     let (key, name, now_ms) = (exec.args[2], exec.args[3], exec.now_ms());
     let group = stream.group(name).ok_or_else(|| no_group_of_key(name, key))?;
     let reply = &mut *exec.reply;
-    reply.array(group.consumers().len());
-    for consumer in group.consumers() {
-        reply.map(3);
+    let (consumers, shows_activity) =
+        (consumers(version, group), version.has(Behavior::TracksConsumerActivity));
+    reply.array(consumers.len());
+    for consumer in consumers {
+        reply.map(3 + usize::from(shows_activity));
         reply.bulk_str("name");
         reply.bulk(&consumer.name);
         number(reply, "pending", consumer.pending as i64);
         number(reply, "idle", now_ms.wrapping_sub(consumer.seen_ms).max(0));
+        if shows_activity {
+            let active_ms = group.active_ms(&consumer.name);
+            number(reply, "inactive", if active_ms == -1 { -1 } else { now_ms.wrapping_sub(active_ms) });
+        }
     }
     Ok(())
 }

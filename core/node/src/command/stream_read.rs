@@ -7,11 +7,13 @@
 //! id, not by its last living entry, as in Redis: a stream whose new entries were deleted at once gives it an empty list.
 
 use super::Handlers;
-use super::stream::{count_at, entry_id, push_entries, push_entry, push_id};
+use super::stream::{count_at, entry_id, push_entries, push_entry, push_entry_with, push_id};
+use super::stream_progress::advance;
 use crate::exec::{Done, Error, Exec, notify};
-use crate::resp::reply::printed;
-use crate::store::stream::{Id, Nack};
+use crate::resp::reply::{Reply, printed};
+use crate::store::stream::{Group, Id, Log, Nack, RELEASED};
 use crate::store::{Object, Str, Stream, num};
+use crate::version::{Behavior, Version};
 
 pub(crate) const HANDLERS: Handlers = &[("xread", xread), ("xreadgroup", xread)];
 
@@ -27,6 +29,8 @@ struct Ask<'a> {
     /// The most entries of a stream; 0 is all.
     count: usize,
     no_ack: bool,
+    /// CLAIM: for how many milliseconds a pending entry must have been idle to be taken.
+    claim: Option<i64>,
     keys: &'a [&'a [u8]],
     ids: &'a [&'a [u8]],
 }
@@ -35,12 +39,13 @@ impl<'a> Ask<'a> {
     fn parse(exec: &Exec<'a>) -> Result<Ask<'a>, Error> {
         let args: &'a [&'a [u8]] = exec.args;
         let grouped = exec.command.name() == "xreadgroup";
-        let mut ask = Ask { group: None, block: None, count: 0, no_ack: false, keys: &[], ids: &[] };
+        let mut ask =
+            Ask { group: None, block: None, count: 0, no_ack: false, claim: None, keys: &[], ids: &[] };
         let mut at = 1;
         while at < args.len() {
             let more = args.len() - 1 - at;
             if exec.arg_is(at, "block") && more > 0 {
-                if exec.node.scripts.is_calling() {
+                if exec.node.scripts.is_calling() && !exec.node.has(Behavior::ReadsLastEntry) {
                     return Err(Error::quoting(
                         "",
                         args[0],
@@ -60,27 +65,31 @@ impl<'a> Ask<'a> {
             } else if exec.arg_is(at, "streams") && more > 0 {
                 let rest = &args[at + 1..];
                 if !rest.len().is_multiple_of(2) {
-                    return Err(Error::fixed(
-                        "Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
-                    ));
+                    return Err(unbalanced(exec, grouped));
                 }
                 (ask.keys, ask.ids) = rest.split_at(rest.len() / 2);
                 break;
             } else if exec.arg_is(at, "group") && more >= 2 {
-                if !grouped {
-                    return Err(Error::fixed(
-                        "The GROUP option is only supported by XREADGROUP. You called XREAD instead.",
-                    ));
-                }
+                only_for_groups("GROUP", grouped)?;
                 ask.group = Some((args[at + 1], args[at + 2]));
                 at += 2;
             } else if exec.arg_is(at, "noack") {
-                if !grouped {
-                    return Err(Error::fixed(
-                        "The NOACK option is only supported by XREADGROUP. You called XREAD instead.",
-                    ));
-                }
+                only_for_groups("NOACK", grouped)?;
                 ask.no_ack = true;
+            } else if exec.arg_is(at, "claim")
+                && more > 0
+                && exec.node.has(Behavior::ManagesPendingReferences)
+            {
+                only_for_groups("CLAIM", grouped)?;
+                at += 1;
+                let ms = exec
+                    .integer(at)
+                    .map_err(|_| Error::fixed("min-idle-time is not an integer or out of range"))?;
+                ask.claim = Some(
+                    Some(ms)
+                        .filter(|ms| *ms >= 0)
+                        .ok_or(Error::fixed("min-idle-time must be a positive integer"))?,
+                );
             } else {
                 return Err(Error::SYNTAX);
             }
@@ -104,6 +113,7 @@ fn xread(exec: &mut Exec<'_>) -> Done {
     if let Some(ready) = exec.ready_key {
         return serve_waiting(exec, ask, ready);
     }
+    let (version, now_ms) = (exec.node.config.version(), exec.now_ms());
     let mut after = Vec::with_capacity(ask.keys.len());
     for (&key, &id) in ask.keys.iter().zip(ask.ids) {
         let stream = exec.read_stream(key)?;
@@ -112,23 +122,7 @@ fn xread(exec: &mut Exec<'_>) -> Done {
         {
             return Err(no_group(key, group, " in XREADGROUP with GROUP option"));
         }
-        after.push(match printed(id, id.len()) {
-            b"$" if ask.group.is_some() => {
-                return Err(Error::fixed(
-                    "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this \
-                     consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just \
-                     return an empty result set.",
-                ));
-            }
-            b"$" => stream.map_or(Id::MIN, |stream| stream.log.last_id),
-            b">" if ask.group.is_none() => {
-                return Err(Error::fixed(
-                    "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
-                ));
-            }
-            b">" => Id::MAX,
-            id => entry_id(id)?,
-        });
+        after.push(position(id, stream, ask.group.is_some(), version)?);
     }
     let begin = exec.reply.begin();
     let mut served = 0;
@@ -139,7 +133,16 @@ fn xread(exec: &mut Exec<'_>) -> Done {
         if let Some((group, _)) = ask.group.filter(|_| !history) {
             after = stream.group(group).map_or(Id::MAX, |group| group.last_id);
         }
-        if !history && (stream.log.len == 0 || stream.log.top() <= after) {
+        let claims = || {
+            let group = ask.group.and_then(|(name, _)| stream.group(name));
+            ask.claim
+                .zip(group)
+                .is_some_and(|(ms, group)| !group.claimable(&stream.log, now_ms, ms).is_empty())
+        };
+        if !history && (stream.log.len == 0 || stream.log.top() <= after) && !claims() {
+            if exec.node.has(Behavior::TracksConsumerActivity) && see_consumer(exec, &ask, key) {
+                propagate_consumer_last(exec, &ask, key);
+            }
             continue;
         }
         served += 1;
@@ -176,6 +179,57 @@ fn xread(exec: &mut Exec<'_>) -> Done {
     Ok(())
 }
 
+/// Returns the ID after which to read; the greatest ID for `>`.
+fn position(id: &[u8], stream: Option<&Stream>, is_grouped: bool, version: Version) -> Result<Id, Error> {
+    let reads_last = version.has(Behavior::ReadsLastEntry);
+    Ok(match printed(id, id.len()) {
+        [mark @ (b'$' | b'+')] if is_grouped && (reads_last || *mark == b'$') => {
+            let mark = char::from(*mark);
+            return Err(Error::new(format!(
+                "The {mark} ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying \
+             a proper ID, or use the > ID to get new messages. The {mark} ID would just return an empty result set."
+            )));
+        }
+        b"+" if reads_last => match stream.map(|stream| &stream.log) {
+            Some(log) if log.len > 0 && version.has(Behavior::ReadsLastIdOnly) => {
+                log.last_id.prev().unwrap_or(Id::MIN)
+            }
+            Some(log) if log.len > 0 => log.top().prev().unwrap_or(Id::MIN),
+            _ => Id::MIN,
+        },
+        b"$" => stream.map_or(Id::MIN, |stream| stream.log.last_id),
+        b">" if !is_grouped => {
+            return Err(Error::fixed(
+                "The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
+            ));
+        }
+        b">" => Id::MAX,
+        id => entry_id(id)?,
+    })
+}
+
+fn unbalanced(exec: &Exec<'_>, is_grouped: bool) -> Error {
+    let (name, ids) = match is_grouped {
+        _ if !exec.node.has(Behavior::RerunsBlockedReads) => ("XREAD", " or '$'"),
+        true => ("'xreadgroup'", " or '>'"),
+        false if exec.node.has(Behavior::ManagesPendingReferences) => ("'xread'", ", '+', or '$'"),
+        false => ("'xread'", " or '$'"),
+    };
+    Error::new(format!(
+        "Unbalanced {name} list of streams: for each stream key an ID{ids} must be specified."
+    ))
+}
+
+/// Rejects an option of XREADGROUP in XREAD.
+fn only_for_groups(option: &str, is_grouped: bool) -> Done {
+    match is_grouped {
+        true => Ok(()),
+        false => Err(Error::new(format!(
+            "The {option} option is only supported by XREADGROUP. You called XREAD instead."
+        ))),
+    }
+}
+
 /// `-NOGROUP`, of a key or a group that is not there.
 pub(super) fn no_group(key: &[u8], group: &[u8], after: &str) -> Error {
     let [key, group] = [key, group].map(|name| printed(name, name.len()));
@@ -187,6 +241,15 @@ pub(super) fn no_group(key: &[u8], group: &[u8], after: &str) -> Error {
 fn serve_waiting(exec: &mut Exec<'_>, mut ask: Ask<'_>, ready: &[u8]) -> Done {
     let after = ask.keys.iter().position(|key| *key == ready).map(|at| ask.ids[at]);
     let found = if exec.exists(ready) { exec.raw_db().get(ready) } else { None };
+    if let Some((name, _)) = ask.group.filter(|_| exec.node.has(Behavior::RerunsBlockedReads)) {
+        match found {
+            Some(Object::Stream(stream)) if stream.group(name).is_some() => {}
+            Some(Object::Stream(_)) | None => {
+                return Err(no_group(ready, name, " in XREADGROUP with GROUP option"));
+            }
+            Some(_) => return Err(Error::WRONG_TYPE),
+        }
+    }
     let (last_id, after) = match (found, ask.group) {
         (Some(Object::Stream(stream)), Some((name, _))) => match stream.group(name) {
             Some(group) => (stream.log.last_id, group.last_id),
@@ -203,7 +266,7 @@ fn serve_waiting(exec: &mut Exec<'_>, mut ask: Ask<'_>, ready: &[u8]) -> Done {
     if last_id <= after {
         return Ok(());
     }
-    if ask.count == 0 {
+    if ask.count == 0 && !exec.node.has(Behavior::RerunsBlockedReads) {
         ask.count = BLOCKED_COUNT;
     }
     if exec.reply.is_resp3() {
@@ -220,70 +283,128 @@ fn serve_waiting(exec: &mut Exec<'_>, mut ask: Ask<'_>, ready: &[u8]) -> Done {
 /// group's books (`streamReplyWithRange`).
 fn serve(exec: &mut Exec<'_>, ask: &Ask<'_>, key: &[u8], after: Id, history: bool) -> Done {
     let start = after.next().unwrap_or(Id::MIN);
-    let now_ms = exec.now_ms();
-    let reply = &mut *exec.reply;
     let Some((group_name, consumer)) = ask.group else {
         if let Some(Object::Stream(stream)) = exec.node.dbs[exec.db].get(key) {
-            push_entries(reply, stream.log.range(start, Id::MAX, false), ask.count);
+            push_entries(exec.reply, stream.log.range(start, Id::MAX, false), ask.count);
         }
         return Ok(());
     };
+    let (now_ms, version) = (exec.now_ms(), exec.node.config.version());
+    let is_new = see_consumer(exec, ask, key);
     let found = exec.node.found_as::<Stream>(exec.db, key).and_then(|stream| stream.group_mut(group_name));
     let Some((log, group)) = found else { return Ok(()) };
-    let is_new = group.see(consumer, now_ms);
     let count = if ask.count == 0 { usize::MAX } else { ask.count };
-    let mut claimed = Vec::new();
-    let mut moved = false;
+    let before = group.last_id;
+    let mut delivery =
+        Delivery { version, now_ms, owner: Str::from(consumer), reply: exec.reply, pending: Vec::new() };
     if history {
-        let ids = group.pending_of(consumer, start, count);
-        reply.array(ids.len());
-        for id in ids {
-            match log.get(id) {
-                Some(entry) => {
-                    push_entry(reply, &entry);
-                    if let Some(nack) = group.pending.get_mut(id) {
-                        nack.time_ms = now_ms;
-                        nack.count = nack.count.wrapping_add(1);
-                    }
-                }
-                None => {
-                    reply.array(2);
-                    push_id(reply, id);
-                    reply.null_array();
-                }
-            }
-        }
+        delivery.repeat(log, group, start, count);
     } else {
-        let owner = Str::from(consumer);
-        let begin = reply.begin();
-        let mut len = 0;
-        for entry in log.range(start, Id::MAX, false).take(count) {
-            moved |= group.read_on(log, entry.id);
-            push_entry(reply, &entry);
-            len += 1;
-            if !ask.no_ack {
-                let nack = Nack { time_ms: now_ms, count: 1, owner: owner.clone() };
-                group.assign(entry.id, nack.clone());
-                claimed.push((entry.id, nack, group.last_id));
-            }
-        }
-        reply.end_array(begin, len);
+        delivery.deliver(ask, log, group, start, count);
     }
-    let (last_id, read) = (group.last_id, group.entries_read);
-    if is_new {
-        created(exec, key);
-        if ask.no_ack {
-            exec.propagate_as(&[b"XGROUP", b"CREATECONSUMER", key, group_name, consumer]);
-        }
+    let (pending, last_id, read) = (delivery.pending, group.last_id, group.entries_read);
+    for (id, nack, last_id) in &pending {
+        let last_id = if version.has(Behavior::ManagesPendingReferences) { before } else { *last_id };
+        propagate_claim(exec, group_name, key, id.text().as_bytes(), nack, last_id);
     }
-    for (id, nack, last_id) in &claimed {
-        propagate_claim(exec, group_name, key, id.text().as_bytes(), nack, *last_id);
-    }
-    if moved && ask.no_ack {
+    if last_id != before && (ask.no_ack || version.has(Behavior::PropagatesEntriesRead)) {
         propagate_place(exec, group_name, key, last_id, read);
+    }
+    if is_new && (ask.no_ack || pending.is_empty()) {
+        propagate_consumer_last(exec, ask, key);
     }
     exec.dirty(1);
     Ok(())
+}
+
+/// Entries on their way to a consumer.
+struct Delivery<'a> {
+    version: Version,
+    now_ms: i64,
+    owner: Str,
+    reply: &'a mut Reply,
+    /// What has become pending, each with the group's last ID at that moment.
+    pending: Vec<(Id, Nack, Id)>,
+}
+
+impl Delivery<'_> {
+    /// Writes entries that the consumer already has pending.
+    fn repeat(&mut self, log: &Log, group: &mut Group, start: Id, count: usize) {
+        let ids = group.pending_of(&self.owner, start, count);
+        self.reply.array(ids.len());
+        for id in ids {
+            let Some(entry) = log.get(id) else {
+                self.reply.array(2);
+                push_id(self.reply, id);
+                self.reply.null_array();
+                continue;
+            };
+            push_entry(self.reply, &entry);
+            if let Some(nack) = group.pending.get_mut(id) {
+                (nack.time_ms, nack.count) = (self.now_ms, redelivered(self.version, nack.count, true));
+            }
+        }
+    }
+
+    /// Writes the entries that CLAIM takes from others, and then new ones.
+    fn deliver(&mut self, ask: &Ask<'_>, log: &Log, group: &mut Group, start: Id, count: usize) {
+        let begin = self.reply.begin();
+        let mut len = 0;
+        let claimable = ask.claim.map(|min_idle_ms| group.claimable(log, self.now_ms, min_idle_ms));
+        for id in claimable.into_iter().flatten().take(count) {
+            let (Some(entry), Some(nack)) = (log.get(id), group.pending.get(id)) else { continue };
+            let since_ms = if *nack.owner == *RELEASED { 0 } else { nack.time_ms };
+            let deliveries = nack.count;
+            push_entry_with(self.reply, &entry, &[self.now_ms.saturating_sub(since_ms), deliveries as i64]);
+            self.assign(group, id, redelivered(self.version, deliveries, true));
+            len += 1;
+        }
+        for entry in log.range(start, Id::MAX, false).take(count - len) {
+            advance(self.version, group, log, entry.id);
+            push_entry_with(self.reply, &entry, if ask.claim.is_some() { &[0, 0] } else { &[] });
+            len += 1;
+            if !ask.no_ack {
+                self.assign(group, entry.id, 1);
+            }
+        }
+        if !self.pending.is_empty() {
+            group.set_active_ms(&self.owner, self.now_ms);
+        }
+        self.reply.end_array(begin, len);
+    }
+
+    fn assign(&mut self, group: &mut Group, id: Id, count: u64) {
+        let nack = Nack { time_ms: self.now_ms, count, owner: self.owner.clone() };
+        group.assign(id, nack.clone());
+        self.pending.push((id, nack, group.last_id));
+    }
+}
+
+/// Returns an entry's delivery count after another delivery, if that `counts`. The count that XNACK FATAL sets stays.
+pub(super) fn redelivered(version: Version, count: u64, counts: bool) -> u64 {
+    let is_fatal = count == i64::MAX as u64 && version.has(Behavior::ManagesPendingReferences);
+    count.wrapping_add(u64::from(counts && !is_fatal))
+}
+
+/// Notes that the consumer has asked, and creates it if it is new. Returns whether it is.
+fn see_consumer(exec: &mut Exec<'_>, ask: &Ask<'_>, key: &[u8]) -> bool {
+    let (Some((name, consumer)), now_ms) = (ask.group, exec.now_ms()) else { return false };
+    let found = exec.node.found_as::<Stream>(exec.db, key).and_then(|stream| stream.group_mut(name));
+    let is_new = found.is_some_and(|(_, group)| group.see(consumer, now_ms));
+    if is_new {
+        created(exec, key);
+        if ask.no_ack && !exec.node.has(Behavior::ManagesPendingReferences) {
+            exec.propagate_as(&[b"XGROUP", b"CREATECONSUMER", key, name, consumer]);
+        }
+    }
+    is_new
+}
+
+/// Redis 8 propagates a new consumer after the read, unless an XCLAIM implies it.
+fn propagate_consumer_last(exec: &mut Exec<'_>, ask: &Ask<'_>, key: &[u8]) {
+    if let Some((name, consumer)) = ask.group.filter(|_| exec.node.has(Behavior::ManagesPendingReferences)) {
+        exec.propagate_as(&[b"XGROUP", b"CREATECONSUMER", key, name, consumer]);
+    }
 }
 
 /// A consumer came into being.

@@ -5,11 +5,13 @@
 //! the append-only file come to the same data whenever they run it.
 
 use super::Handlers;
-use super::generic::{Unit, already_expired, delete_verb, expire_time_error};
+use super::generic::{Unit, already_expired, delete_past_due, delete_verb, expire_time_error};
+use super::string_conditional::Comparison;
 use crate::exec::{Done, Error, Exec, notify};
 use crate::store::longdouble::LongDouble;
 use crate::store::num::{I64Text, parse_i64};
 use crate::store::{Object, Str, StrValue};
+use crate::version::Behavior;
 
 pub(crate) const HANDLERS: Handlers = &[
     ("append", append),
@@ -78,20 +80,15 @@ fn check_len(exec: &Exec<'_>, len: u64, more: usize) -> Result<(), Error> {
 
 /// The condition that SET's NX and XX make.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Condition {
+pub(super) enum Condition {
     Always,
     Absent,
     Present,
-    /// IFEQ and IFNE of newer servers, which only a master or a file may use: whether the value must equal this argument or differ.
-    Compared {
-        argument: usize,
-        equal: bool,
-    },
 }
 
 /// What SET and GETEX may say about the time to live.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Ttl {
+pub(super) enum Ttl {
     Default,
     Keep,
     Persist,
@@ -101,33 +98,52 @@ enum Ttl {
     At(usize, Unit),
 }
 
+impl Ttl {
+    pub fn is_pxat(self) -> bool {
+        matches!(self, Ttl::At(_, Unit::Milliseconds))
+    }
+}
+
 #[derive(Clone, Copy)]
-struct SetOptions {
-    condition: Condition,
-    ttl: Ttl,
+pub(super) struct SetOptions {
+    pub condition: Condition,
+    /// With the argument to compare with.
+    comparison: Option<(Comparison, usize)>,
+    pub ttl: Ttl,
     get: bool,
 }
 
-/// The options of SET (`for_set`) and GETEX, from argument `from` on (`parseExtendedStringArgumentsOrReply`). The same
+const NO_OPTIONS: SetOptions =
+    SetOptions { condition: Condition::Always, comparison: None, ttl: Ttl::Default, get: false };
+
+/// The command whose options are parsed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Syntax {
+    Set,
+    Getex,
+    Msetex,
+}
+
+/// The options of SET, GETEX and MSETEX, from argument `from` on (`parseExtendedStringArgumentsOrReply`). The same
 /// option given twice is no error, two that exclude each other are.
-fn parse_options(exec: &Exec<'_>, from: usize, for_set: bool) -> Result<SetOptions, Error> {
-    let mut options = SetOptions { condition: Condition::Always, ttl: Ttl::Default, get: false };
+pub(super) fn parse_options(exec: &Exec<'_>, from: usize, syntax: Syntax) -> Result<SetOptions, Error> {
+    let (mut options, for_set) = (NO_OPTIONS, syntax != Syntax::Getex);
     let mut index = from;
     while index < exec.args.len() {
         let has_next = index + 1 < exec.args.len();
         let is = |word| exec.arg_is(index, word);
         let ttl = options.ttl;
-        if for_set && is("NX") && matches!(options.condition, Condition::Always | Condition::Absent) {
+        // Redis 8 accepts NX and XX after a comparison, though not before it.
+        let takes_condition =
+            for_set && (options.comparison.is_none() || exec.node.has(Behavior::SetsByDigest));
+        if takes_condition && is("NX") && matches!(options.condition, Condition::Always | Condition::Absent) {
             options.condition = Condition::Absent;
-        } else if for_set && is("XX") && matches!(options.condition, Condition::Always | Condition::Present) {
+        } else if takes_condition
+            && is("XX")
+            && matches!(options.condition, Condition::Always | Condition::Present)
+        {
             options.condition = Condition::Present;
-        } else if for_set && (is("IFEQ") || is("IFNE")) {
-            if !has_next || options.condition != Condition::Always || !exec.must_obey() {
-                return Err(Error::SYNTAX);
-            }
-            options.condition = Condition::Compared { argument: index + 1, equal: is("IFEQ") };
-            index += 1;
-        } else if for_set && is("GET") {
+        } else if syntax == Syntax::Set && is("GET") {
             options.get = true;
         } else if for_set && is("KEEPTTL") && matches!(ttl, Ttl::Default | Ttl::Keep) {
             options.ttl = Ttl::Keep;
@@ -144,7 +160,14 @@ fn parse_options(exec: &Exec<'_>, from: usize, for_set: bool) -> Result<SetOptio
             } else if is("PXAT") {
                 Ttl::At(value, Unit::Milliseconds)
             } else {
-                return Err(Error::SYNTAX);
+                let fits =
+                    |it: &Comparison| options.comparison.is_none_or(|(old, _)| old == *it && takes_condition);
+                let is_in_place = syntax == Syntax::Set && has_next && options.condition == Condition::Always;
+                let comparison =
+                    Comparison::at(exec, index).filter(|it| is_in_place && fits(it) && it.is_accepted(exec));
+                options.comparison = Some((comparison.ok_or(Error::SYNTAX)?, value));
+                index += 2;
+                continue;
             };
             let allowed = match (ttl, new) {
                 (Ttl::Default, _) => true,
@@ -163,7 +186,7 @@ fn parse_options(exec: &Exec<'_>, from: usize, for_set: bool) -> Result<SetOptio
 }
 
 /// The instant in milliseconds that an EX, PX, EXAT or PXAT asks for (`getExpireMillisecondsOrReply`).
-fn expire_at(exec: &Exec<'_>, ttl: Ttl) -> Result<Option<i64>, Error> {
+pub(super) fn expire_at(exec: &Exec<'_>, ttl: Ttl) -> Result<Option<i64>, Error> {
     let (index, unit, base) = match ttl {
         Ttl::In(index, unit) => (index, unit, exec.now_ms()),
         Ttl::At(index, unit) => (index, unit, 0),
@@ -189,22 +212,29 @@ enum Set {
 fn set_generic(exec: &mut Exec<'_>, value_index: usize, options: SetOptions) -> Result<Set, Error> {
     let (key, value) = (exec.args[1], exec.args[value_index]);
     let at = expire_at(exec, options.ttl)?;
+    // Before GET replies, because the comparison may fail.
+    let holds = match options.comparison {
+        Some(_) if options.condition == Condition::Absent && exec.exists(key) => false,
+        Some((comparison, argument)) => comparison.holds(exec, key, exec.args[argument])?,
+        None => true,
+    };
     if options.get {
         match read_string(exec, key)? {
             Some(old) => reply_string(exec, &old),
             None => exec.reply.null(),
         }
     }
-    if options.condition == Condition::Always {
+    if !holds {
+        return Ok(Set::Refused);
+    } else if options.condition == Condition::Always {
         // A key past its time is gone before it is replaced, and that is told.
         exec.node.expire_if_needed(exec.db, key, exec.client);
-    } else if let Condition::Compared { argument, equal } = options.condition {
-        let wanted = exec.args[argument];
-        if write_string(exec, key)?.is_some_and(|old| old.with(|bytes| bytes == wanted)) != equal {
-            return Ok(Set::Refused);
-        }
     } else if exec.exists(key) != (options.condition == Condition::Present) {
         return Ok(Set::Refused);
+    }
+    if at.is_some_and(|at| exec.node.has(Behavior::SkipsExpiredWrites) && already_expired(exec, at)) {
+        delete_past_due(exec, key);
+        return Ok(Set::Done);
     }
     let object = Object::string(value);
     if options.ttl == Ttl::Keep {
@@ -214,18 +244,25 @@ fn set_generic(exec: &mut Exec<'_>, value_index: usize, options: SetOptions) -> 
     }
     exec.dirty(1);
     exec.notify(notify::STRING, "set", key);
+    let is_foreign = options.comparison.is_some() && !exec.node.has(Behavior::SetsIfEqual);
     if let Some(at) = at {
         exec.set_expire(key, at);
-        exec.propagate_as(&[b"SET", key, value, b"PXAT", I64Text::new(at).as_slice()]);
+        if is_foreign || !options.ttl.is_pxat() || !exec.node.has(Behavior::PropagatesPxatAsSent) {
+            exec.propagate_as(&[b"SET", key, value, b"PXAT", I64Text::new(at).as_slice()]);
+        }
         exec.notify(notify::GENERIC, "expire", key);
-    } else if let Condition::Compared { .. } = options.condition {
+    } else if is_foreign {
         // Redis 7.0 can read this node's own append-only file.
         let plain: [&[u8]; 4] = [b"SET", key, value, b"KEEPTTL"];
         exec.propagate_as(if options.ttl == Ttl::Keep { &plain } else { &plain[..3] });
     } else if options.get {
         let args = exec.args.iter().enumerate();
         let kept: Vec<&[u8]> = args
-            .filter(|(index, arg)| *index < 3 || !arg.eq_ignore_ascii_case(b"GET"))
+            .filter(|(index, arg)| {
+                *index < 3
+                    || options.comparison.is_some_and(|(_, at)| at == *index)
+                    || !arg.eq_ignore_ascii_case(b"GET")
+            })
             .map(|(_, arg)| *arg)
             .collect();
         exec.propagate_as(&kept);
@@ -235,7 +272,7 @@ fn set_generic(exec: &mut Exec<'_>, value_index: usize, options: SetOptions) -> 
 
 /// `SET key value [NX | XX] [GET] [EX seconds | PX milliseconds | EXAT at | PXAT at-ms | KEEPTTL]`
 fn set(exec: &mut Exec<'_>) -> Done {
-    let options = parse_options(exec, 3, true)?;
+    let options = parse_options(exec, 3, Syntax::Set)?;
     let done = set_generic(exec, 2, options)?;
     match (done, options.get) {
         (_, true) => {}
@@ -247,7 +284,7 @@ fn set(exec: &mut Exec<'_>) -> Done {
 
 /// `SETNX key value`
 fn setnx(exec: &mut Exec<'_>) -> Done {
-    let options = SetOptions { condition: Condition::Absent, ttl: Ttl::Default, get: false };
+    let options = SetOptions { condition: Condition::Absent, ..NO_OPTIONS };
     let done = set_generic(exec, 2, options)?;
     exec.reply.integer(i64::from(done == Set::Done));
     Ok(())
@@ -255,7 +292,7 @@ fn setnx(exec: &mut Exec<'_>) -> Done {
 
 /// `SETEX key seconds value`, `PSETEX key milliseconds value`
 fn setex_generic(exec: &mut Exec<'_>, unit: Unit) -> Done {
-    let options = SetOptions { condition: Condition::Always, ttl: Ttl::In(2, unit), get: false };
+    let options = SetOptions { ttl: Ttl::In(2, unit), ..NO_OPTIONS };
     set_generic(exec, 3, options)?;
     exec.reply.ok();
     Ok(())
@@ -272,7 +309,10 @@ fn get(exec: &mut Exec<'_>) -> Done {
 
 /// `GETEX key [EX seconds | PX milliseconds | EXAT at | PXAT at-ms | PERSIST]`
 fn getex(exec: &mut Exec<'_>) -> Done {
-    let options = parse_options(exec, 2, false)?;
+    let options = parse_options(exec, 2, Syntax::Getex)?;
+    if exec.node.has(Behavior::HasValkeyErrors) {
+        expire_at(exec, options.ttl)?;
+    }
     let key = exec.args[1];
     let Some(value) = read_string(exec, key)? else {
         exec.reply.null();
@@ -282,12 +322,7 @@ fn getex(exec: &mut Exec<'_>) -> Done {
     reply_string(exec, &value);
     match at {
         Some(at) if matches!(options.ttl, Ttl::At(..)) && already_expired(exec, at) => {
-            let verb = delete_verb(exec.config().lazyfree_lazy_expire);
-            exec.remove(key);
-            exec.propagate_as(&[verb, key]);
-            exec.modified(key);
-            exec.notify(notify::GENERIC, "del", key);
-            exec.dirty(1);
+            delete_past_due(exec, key);
         }
         Some(at) => {
             exec.set_expire(key, at);
@@ -312,7 +347,8 @@ fn getdel(exec: &mut Exec<'_>) -> Done {
     let key = exec.args[1];
     get(exec)?;
     if exec.remove(key).is_some() {
-        exec.propagate_as(&[delete_verb(exec.config().lazyfree_lazy_user_del), key]);
+        let is_lazy = exec.config().lazyfree_lazy_user_del && !exec.node.has(Behavior::UnlinksPoppedSets);
+        exec.propagate_as(&[delete_verb(is_lazy), key]);
         exec.modified(key);
         exec.notify(notify::GENERIC, "del", key);
         exec.dirty(1);

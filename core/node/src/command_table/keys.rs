@@ -58,6 +58,8 @@ pub fn keys_of<A: ArgList + ?Sized>(id: CommandId, args: &A) -> KeyRefs {
         GetKeys::None if id.is_newer() && id.has(MOVABLE_KEYS) => {
             keys_by_specs(id.spec(), args).unwrap_or_default()
         }
+        // The first cursor belongs to no slot.
+        GetKeys::None if id.is_newer() && id.name() == "clusterscan" && args.arg(1) == b"0" => KeyRefs::new(),
         GetKeys::None => keys_in_range(id, args.argc()),
         procedure => keys_by_procedure(procedure, args),
     }

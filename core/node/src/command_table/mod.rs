@@ -38,7 +38,7 @@ pub use keys::{
 };
 pub(crate) use newer::{ID_COUNT, id_count};
 #[doc(hidden)]
-pub use newer::{lookup_full_in, lookup_in, resolve_any, resolve_in};
+pub use newer::{lookup_any, lookup_full_in, lookup_in, resolve_any, resolve_in};
 
 /// Flags of a command (`CMD_…`, server.h 7.0.15), as bits of [`CommandSpec::flags`].
 pub mod flags {

@@ -4,7 +4,7 @@
 use super::VersionedConfig;
 use super::kinds::Value;
 use super::table::flags::{HIDDEN, IMMUTABLE, MULTI_ARG, NONE, PROTECTED};
-use super::table::{BOOL, Directive, INT_MAX, LONG_MAX, TEXT, int, one_of, uint, umemory};
+use super::table::{BOOL, Directive, INT_MAX, LONG_MAX, TEXT, int, one_of, umemory};
 use crate::version::Versions;
 
 /// A flag of this table only: any value but the default would guard, hold or route data, so it must not be ignored.
@@ -39,8 +39,6 @@ const FIRST: Value = Value::Enum(0);
 kept! {
     SINCE_7_2 "cluster-ping-interval" = Int(0), int(0, LONG_MAX), HIDDEN;
     SINCE_7_2 "locale-collate" = EMPTY, TEXT;
-    SINCE_7_2 "set-max-listpack-entries" = Int(128), uint(0, LONG_MAX);
-    SINCE_7_2 "set-max-listpack-value" = Int(64), uint(0, LONG_MAX);
     REDIS_7_2 "lua-enable-deprecated-api" = NO, BOOL, HIDDEN | IMMUTABLE;
 
     AFTER_7_2 "max-new-connections-per-cycle" = Int(10), int(1, 1000);

@@ -83,6 +83,10 @@ directives! {
     VALKEY_9, import_mode: bool = false, "import-mode", BOOL;
 
     // Commands and data types
+    "The most members of a set whose encoding is listpack."
+    SINCE_7_2, set_max_listpack_entries: u64 = 128, "set-max-listpack-entries", uint(0, LONG_MAX);
+    "The longest member, in bytes, of a set whose encoding is listpack."
+    SINCE_7_2, set_max_listpack_value: u64 = 64, "set-max-listpack-value", uint(0, LONG_MAX);
 
     // Other
     "Whether CLUSTER SLOT-STATS counts CPU time and bytes."

@@ -7,6 +7,7 @@ use crate::cost::Work;
 use crate::exec::{Error, notify};
 use crate::store::object::Typed;
 use crate::store::{Db, Object};
+use crate::version::Behavior;
 use std::rc::Rc;
 
 /// The use counter of a new key, so that it is not the first to go (`LFU_INIT_VAL`).
@@ -351,6 +352,9 @@ impl Node {
     /// command did it.
     pub(crate) fn signal_modified(&mut self, db: usize, key: &[u8], by: Option<ClientId>) {
         self.dbs[db].fields_changed(key);
+        if self.has(Behavior::PacksListsAndSets) {
+            self.track_encoding(db, key);
+        }
         if !self.watched.is_empty() {
             self.touch_watched(db, key);
         }

@@ -15,6 +15,7 @@ mod dataset;
 mod direct_load;
 mod disk;
 mod divergence;
+mod encoding;
 mod evict;
 mod expire;
 mod fields;
@@ -240,7 +241,7 @@ impl Node {
         let dbs = (0..config.databases.max(1)).map(|_| Db::new(seed, config.cluster_enabled)).collect();
         let limits = store_limits(&config, seed);
         let repl = Replication::new(&mut rng);
-        let acl = Acl::new(&config);
+        let (acl, version) = (Acl::new(&config), config.version());
         let command_count = command_table::id_count(config.version());
         let mut node = Node {
             config: Rc::new(config),
@@ -282,7 +283,7 @@ impl Node {
             shutdown_asked: None,
             shutdown_hurries: false,
             loads: loading::Loads::default(),
-            scripts: Scripts::default(),
+            scripts: Scripts::new(version),
             acl,
             acl_job: None,
             cluster: None,

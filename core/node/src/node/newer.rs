@@ -2,15 +2,18 @@
 
 use super::Node;
 use super::client::ClientId;
+use crate::command_table::lookup_in;
 use crate::resp::reply::Reply;
 use crate::store::num::parse_i64;
+use crate::version::Version;
 
-/// `MSETEX numkeys key value [key value …] [NX | XX] [expiry]` as a SET for each key; None for any other command.
+/// `MSETEX numkeys key value [key value …] [NX | XX] [expiry]` as a SET for each key; None for any other command, and if the version
+/// has MSETEX.
 ///
 /// NX and XX are left out: a server passes the command on only if they held.
-pub(super) fn as_sets<'a>(args: &[&'a [u8]]) -> Option<Vec<Vec<&'a [u8]>>> {
+pub(super) fn as_sets<'a>(version: Version, args: &[&'a [u8]]) -> Option<Vec<Vec<&'a [u8]>>> {
     let [name, count, rest @ ..] = args else { return None };
-    if !name.eq_ignore_ascii_case(b"msetex") {
+    if !name.eq_ignore_ascii_case(b"msetex") || lookup_in(version, name).is_some() {
         return None;
     }
     let count = usize::try_from(parse_i64(count)?).ok().filter(|count| *count > 0)?;

@@ -183,7 +183,12 @@ impl Node {
             return Err(Error::fixed("-NOAUTH Authentication required."));
         }
         if in_multi && command.flags() & flags::NO_MULTI != 0 {
-            return Err(Error::fixed("Command not allowed inside a transaction"));
+            let name = if self.has(Behavior::HasValkeyErrors) {
+                format!(" '{}'", command.name())
+            } else {
+                String::new()
+            };
+            return Err(Error::new(format!("Command{name} not allowed inside a transaction")));
         }
         self.check_permission(id, command, args)?;
         if self.config.cluster_enabled && !obey && !imports && (has_keys(command) || is_exec) {
@@ -290,6 +295,7 @@ impl Node {
         };
         let ready_key = if let CallKind::Retry(key) = kind { Some(key) } else { None };
         let (dirty_before, offset_before) = (self.dirty, self.repl.offset);
+        reply.has_short_doubles = self.has(Behavior::PrintsShortDoubles);
         let (spent_before, reply_before) = (self.cpu.spent_ns(), reply.len());
         let measured_before = self.stopwatch_ns();
         let (db, no_touch) =

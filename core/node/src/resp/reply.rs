@@ -52,6 +52,8 @@ pub struct Deferred {
 pub struct Reply {
     out: Vec<u8>,
     proto: u8,
+    /// Doubles are printed as since Redis 7.2.
+    pub(crate) has_short_doubles: bool,
     errors: u64,
     last_error_at: usize,
 }
@@ -64,7 +66,7 @@ impl Reply {
 
     /// Goes on at the end of `out`, to a client that speaks RESP version `proto`, 2 or 3.
     pub fn over(out: Vec<u8>, proto: u8) -> Reply {
-        Reply { out, proto, errors: 0, last_error_at: 0 }
+        Reply { out, proto, has_short_doubles: false, errors: 0, last_error_at: 0 }
     }
 
     /// The version of RESP that is written, 2 or 3.
@@ -278,6 +280,8 @@ impl Reply {
         if value == (value as i64) as f64 && value.abs() < 1e15 && !(value == 0.0 && value.is_sign_negative())
         {
             self.double_text(I64Text::new(value as i64).as_slice());
+        } else if self.has_short_doubles {
+            self.double_text(crate::store::short_float::text(value).as_bytes());
         } else {
             self.double_text(format_g17(value).as_bytes());
         }

@@ -7,10 +7,7 @@ use super::Sha;
 use crate::lua::{
     Args, Fault, HostCall, HostFunction, Lua, Native, Outcome, Table, TableId, Value, json, library,
 };
-
-/// What this server says it is.
-const VERSION: &str = "7.0.15";
-const VERSION_NUMBER: f64 = 0x0007_000f as f64;
+use crate::version::{Behavior, Version};
 
 #[derive(Clone, Debug)]
 pub(super) struct Engine {
@@ -57,12 +54,13 @@ const SCRIPTS: [(&str, Native); 3] = [
 const LOADING: [(&str, Native); 1] =
     [("register_function", |lua, args| host(lua, args, HostFunction::RegisterFunction))];
 
-const CONSTANTS: [(&str, f64); 10] = [
+/// The log levels come first: a library that is being loaded sees only those.
+const LEVELS: usize = 4;
+const CONSTANTS: [(&str, f64); 9] = [
     ("LOG_DEBUG", 0.0),
     ("LOG_VERBOSE", 1.0),
     ("LOG_NOTICE", 2.0),
     ("LOG_WARNING", 3.0),
-    ("REDIS_VERSION_NUM", VERSION_NUMBER),
     ("REPL_NONE", 0.0),
     ("REPL_AOF", 1.0),
     ("REPL_SLAVE", 2.0),
@@ -71,7 +69,7 @@ const CONSTANTS: [(&str, f64); 10] = [
 ];
 
 impl Engine {
-    pub fn new() -> Engine {
+    pub fn new(version: Version) -> Engine {
         let mut lua = Lua::new();
         let script_globals = library::open(&mut lua);
         let known = lua.heap.new_table(Table::default());
@@ -87,19 +85,32 @@ impl Engine {
         let tables = [
             (script_globals, [&SHARED[..], &RUNNING, &SCRIPTS].concat(), CONSTANTS.len()),
             (leads[0], [&SHARED[..], &RUNNING].concat(), CONSTANTS.len()),
-            (leads[1], [&SHARED[..], &LOADING].concat(), 5),
+            (leads[1], [&SHARED[..], &LOADING].concat(), LEVELS),
         ];
         let meta = lua.heap.new_table(Table::default());
         library::register(&mut lua, meta, &[("__index", no_such_variable)]);
         for (globals, functions, constants) in tables {
             let redis = lua.heap.new_table(Table::default());
             library::register(&mut lua, redis, &functions);
-            for (name, number) in &CONSTANTS[..constants] {
+            // The order of insertion decides the order of `pairs`.
+            let release = redis_release(version);
+            let numbered = [("REDIS_VERSION_NUM", release_number(release))];
+            for (name, number) in
+                CONSTANTS[..LEVELS].iter().chain(&numbered).chain(&CONSTANTS[LEVELS..constants])
+            {
                 lua.set_field(redis, name, Value::Number(*number));
             }
-            let version = lua.text(VERSION.as_bytes());
-            lua.set_field(redis, "REDIS_VERSION", version);
+            let release = lua.text(release.as_bytes());
+            lua.set_field(redis, "REDIS_VERSION", release);
             lua.set_field(globals, "redis", Value::Table(redis));
+            if version.has(Behavior::HasServerTable) {
+                for (name, text) in [("SERVER_NAME", "valkey"), ("VALKEY_VERSION", version.release())] {
+                    let text = lua.text(text.as_bytes());
+                    lua.set_field(redis, name, text);
+                }
+                lua.set_field(redis, "VALKEY_VERSION_NUM", Value::Number(release_number(version.release())));
+                lua.set_field(globals, "server", Value::Table(redis));
+            }
             lua.heap.table_mut(globals).metatable = Some(meta);
             if constants < CONSTANTS.len() {
                 lua.heap.table_mut(redis).metatable = Some(meta);
@@ -201,6 +212,16 @@ impl Engine {
         let redis = self.lua.heap.get(variables, name);
         self.lua.set_field(self.globals_with_server, "server", redis);
     }
+}
+
+/// The release of Redis that a version says it is. Valkey names the one that it was forked from.
+fn redis_release(version: Version) -> &'static str {
+    if version.has(Behavior::HasServerTable) { "7.2.4" } else { version.release() }
+}
+
+/// Returns a release as 0x00MMmmpp.
+fn release_number(release: &str) -> f64 {
+    release.split('.').fold(0, |number, part| number << 8 | part.parse::<u32>().unwrap_or(0)).into()
 }
 
 /// Keeps scripts from changing a table and all that can be reached from it.

@@ -11,6 +11,7 @@ mod values;
 
 use crate::exec::Error;
 use crate::node::client::OwnedArgs;
+use crate::version::{Behavior, Version};
 use engine::Engine;
 use library::Libraries;
 pub(crate) use library::Policy;
@@ -50,11 +51,14 @@ pub(crate) mod flags {
 #[derive(Clone, Debug)]
 pub(crate) struct Script {
     pub flags: u8,
+    /// Its source, on versions that can show it.
+    pub body: Option<std::rc::Rc<[u8]>>,
 }
 
 /// All that a node knows of scripts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Scripts {
+    version: Version,
     /// Made for the first script.
     engine: Option<Box<Engine>>,
     cache: BTreeMap<Sha, Script>,
@@ -65,6 +69,10 @@ pub(crate) struct Scripts {
 }
 
 impl Scripts {
+    pub fn new(version: Version) -> Scripts {
+        Scripts { version, ..Scripts::default() }
+    }
+
     /// Whether a script has begun and not ended.
     pub fn is_running(&self) -> bool {
         self.running.is_some()
@@ -131,7 +139,7 @@ impl Scripts {
     }
 
     fn engine(&mut self) -> &mut Engine {
-        self.engine.get_or_insert_with(|| Box::new(Engine::new()))
+        self.engine.get_or_insert_with(|| Box::new(Engine::new(self.version)))
     }
 
     /// Makes a script known; gives its name.
@@ -149,7 +157,10 @@ impl Scripts {
             Error::new([b"Error compiling script (new function): ", &message[..]].concat())
         })?;
         self.bodies_len += body.len();
-        self.cache.insert(sha, Script { flags });
+        self.cache.insert(
+            sha,
+            Script { flags, body: self.version.has(Behavior::HasServerTable).then(|| body.into()) },
+        );
         Ok(sha)
     }
 

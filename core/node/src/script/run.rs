@@ -17,6 +17,7 @@ use crate::propagate::{Audience, Pending};
 use crate::resp::reply::Reply;
 use crate::store::float::reply_text;
 use crate::store::slot::key_slot;
+use crate::version::Behavior;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -374,6 +375,7 @@ impl Node {
         let Some(running) = self.scripts.running.take() else { return };
         let Some(mut engine) = self.scripts.engine.take() else { return };
         let errors_before = reply.errors();
+        reply.has_short_doubles = self.has(Behavior::PrintsShortDoubles);
         match event {
             Event::Done(value) => {
                 let mut errors = Vec::new();
@@ -381,7 +383,7 @@ impl Node {
                 errors.iter().for_each(|error| self.stats.count_error(code_of(error)));
             }
             Event::Failed(uncaught) => {
-                let (text, is_counted) = message(&mut engine.lua, &uncaught, running.call.name());
+                let (text, is_counted) = message(self, &mut engine.lua, &uncaught, running.call.name());
                 if !is_counted {
                     self.stats.count_error(code_of(&text));
                 }
@@ -404,7 +406,7 @@ impl Node {
         let number = |lua: &Lua| call.arguments.first().and_then(|value| lua.number_of(*value));
         match call.what {
             HostFunction::Call { protected } => {
-                let args = match command_args(lua, &call.arguments) {
+                let args = match command_args(self, lua, &call.arguments) {
                     Ok(args) => args,
                     Err(text) if protected => return Ok(vec![lua.error_table(&with_code(text.as_bytes()))]),
                     Err(text) => return Err(error(lua, text)),
@@ -460,7 +462,7 @@ impl Node {
                 }
             }
             HostFunction::CheckPermission => {
-                let args = match command_args(lua, &call.arguments) {
+                let args = match command_args(self, lua, &call.arguments) {
                     Ok(args) => args,
                     Err(text) => return Err(error(lua, text)),
                 };
@@ -504,18 +506,29 @@ impl Node {
         Ok(Vec::new())
     }
 
+    fn script_error(&self, of_redis: &'static str, of_valkey: &'static str) -> &'static str {
+        if self.has(Behavior::HasValkeyErrors) { of_valkey } else { of_redis }
+    }
+
     /// Runs a command for the script. Fails with the text of the reason why it may not.
     fn call_for_script(&mut self, args: &[&[u8]]) -> Called {
+        let unknown = self
+            .script_error("Unknown Redis command called from script", "Unknown command called from script");
         let Resolved::Command(command) = self.renames.resolve(args) else {
-            return Err(b"Unknown Redis command called from script".to_vec());
+            return Err(unknown.into());
         };
         if self.handler(command).is_none() {
-            return Err(b"Unknown Redis command called from script".to_vec());
+            return Err(unknown.into());
         }
         let checked = if command.takes(args.len()) {
             self.check_script_command(command, args)
         } else {
-            Err(b"Wrong number of args calling Redis command from script".to_vec())
+            Err(self
+                .script_error(
+                    "Wrong number of args calling Redis command from script",
+                    "Wrong number of args calling command from script",
+                )
+                .into())
         };
         if let Err(text) = checked {
             self.stats.commands[command.index()].rejected += 1;
@@ -554,7 +567,10 @@ impl Node {
             (running.client, running.flags, running.is_obeyed, running.wrote);
         let refused = |text: &str| Err(text.as_bytes().to_vec());
         if command.has(command_flags::NOSCRIPT) && !self.debug.allow_all_in_scripts {
-            return refused("This Redis command is not allowed from script");
+            return refused(self.script_error(
+                "This Redis command is not allowed from script",
+                "This Valkey command is not allowed from script",
+            ));
         }
         let is_stale = self.is_replica() && !self.repl.link_up() && !self.config.replica_serve_stale_data;
         if is_stale && !command.has(command_flags::STALE) {
@@ -623,7 +639,8 @@ impl Node {
 
     /// Runs the text of a library, which registers its functions.
     pub(super) fn run_library(&mut self, text: &[u8], fuel: u64, sees_server: bool) -> Result<Load, Error> {
-        let mut engine = *self.scripts.engine.take().unwrap_or_else(|| Box::new(Engine::new()));
+        let mut engine =
+            *self.scripts.engine.take().unwrap_or_else(|| Box::new(Engine::new(self.config.version())));
         let before = engine.lua.kept.len();
         let result = self.run_text(&mut engine, text, fuel, sees_server);
         engine.lua.kept.truncate(before);
@@ -678,17 +695,29 @@ fn code_of(text: &[u8]) -> &[u8] {
 const STALE: &str = "-MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 
 /// The arguments of `redis.call`: texts, and numbers in full precision.
-fn command_args<'a>(lua: &'a Lua, arguments: &[Value]) -> Result<Vec<Cow<'a, [u8]>>, &'static str> {
+fn command_args<'a>(
+    node: &Node,
+    lua: &'a Lua,
+    arguments: &[Value],
+) -> Result<Vec<Cow<'a, [u8]>>, &'static str> {
     if arguments.is_empty() {
-        return Err("Please specify at least one argument for this redis lib call");
+        return Err(node.script_error(
+            "Please specify at least one argument for this redis lib call",
+            "Please specify at least one argument for this call",
+        ));
     }
+    let print =
+        if node.has(Behavior::PrintsShortDoubles) { crate::store::short_float::text } else { reply_text };
     let args = arguments.iter().map(|argument| match argument {
         Value::Str(text) => Some(Cow::Borrowed(lua.heap.strings.get(*text))),
-        Value::Number(number) => Some(Cow::Owned(reply_text(*number).into_bytes())),
+        Value::Number(number) => Some(Cow::Owned(print(*number).into_bytes())),
         _ => None,
     });
     let args: Option<Vec<_>> = args.collect();
-    args.ok_or("Lua redis lib command arguments must be strings or integers")
+    args.ok_or(node.script_error(
+        "Lua redis lib command arguments must be strings or integers",
+        "Command arguments must be strings or integers",
+    ))
 }
 
 /// The message of an error that has no place, and whether the statistics have it already.
@@ -701,14 +730,15 @@ fn plain_message(lua: &mut Lua, value: Value) -> (Vec<u8>, bool) {
 }
 
 /// The reply to a script that has failed.
-fn message(lua: &mut Lua, uncaught: &Uncaught, name: &[u8]) -> (Vec<u8>, bool) {
+fn message(node: &Node, lua: &mut Lua, uncaught: &Uncaught, name: &[u8]) -> (Vec<u8>, bool) {
     let Some((source, line)) = &uncaught.place else {
         let why = lua.text_of(uncaught.value).unwrap_or_else(|| (*b"execution failure").into());
         return ([b"ERR Error running script ", name, b", ", &why].concat(), false);
     };
     let (text, is_counted) = plain_message(lua, uncaught.value);
     let line = format!(":{line}.");
-    ([&text[..], b" script: ", name, b", on ", source, line.as_bytes()].concat(), is_counted)
+    let name = if node.has(Behavior::HasValkeyErrors) { Vec::new() } else { [name, b", "].concat() };
+    ([&text[..], b" script: ", &name, b"on ", source, line.as_bytes()].concat(), is_counted)
 }
 
 /// `redis.register_function`

@@ -36,8 +36,10 @@ pub mod ranktree;
 pub(crate) mod remains;
 mod room;
 pub mod set;
+pub(crate) mod short_float;
 pub mod slot;
 pub mod stream;
+pub(crate) mod xxh3;
 pub mod zset;
 
 pub use bytes::Str;

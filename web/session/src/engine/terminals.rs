@@ -86,7 +86,7 @@ impl Terminals {
 /// Returns true if a scenario command was typed without its prefix, as if it were a Redis command.
 fn lacks_prefix(line: &str) -> bool {
     let word = line.split_whitespace().next().unwrap_or_default();
-    command_table::lookup(word.as_bytes()).is_none()
+    command_table::lookup_any(word.as_bytes()).is_none()
         && matches!(parse_line(line), Ok(Command::Act(_) | Command::Time(_)))
 }
 

@@ -214,3 +214,9 @@ pub fn resolve_any(name: &[u8], second: Option<&[u8]>) -> Resolved {
     let mut results = Version::ALL.iter().map(|version| resolve_in(*version, name, second));
     results.find(|it| matches!(it, Resolved::Command(_))).unwrap_or(oldest)
 }
+
+/// [`lookup`] in the first version that has the command.
+#[doc(hidden)]
+pub fn lookup_any(name: &[u8]) -> Option<CommandId> {
+    Version::ALL.iter().find_map(|version| lookup_in(*version, name))
+}

@@ -4,6 +4,7 @@
 use super::decode::{Cursor, DecodeError, corrupt};
 use super::encode::{Encoder, push_len};
 use super::value_type::{STREAM_LISTPACKS, STREAM_LISTPACKS_3, STREAM_LISTPACKS_4, STREAM_LISTPACKS_5};
+use crate::store::stream::RELEASED;
 use crate::store::stream::block::{Head, is_valid};
 use crate::store::stream::{Group, Id, IdMap, Log, Nack};
 use crate::store::{Listpack, Object, Str, Stream};
@@ -147,9 +148,6 @@ fn take_all(cursor: &mut Cursor<'_>, numbers: &mut [u64]) -> Result<(), DecodeEr
     Ok(())
 }
 
-/// The consumer that gets what others have given back (Redis 8.8): here every pending entry has one.
-const RELEASED: &[u8] = b"xnack";
-
 /// A stream of any of its types. Those after 5.0's also say what was added and deleted.
 pub(super) fn read(cursor: &mut Cursor<'_>, kind: u8) -> Result<Object, DecodeError> {
     let counted = kind != STREAM_LISTPACKS;
@@ -232,8 +230,7 @@ fn group(cursor: &mut Cursor<'_>, mut group: Group, kind: u8) -> Result<Group, D
             return corrupt(2542, "Duplicate stream consumer detected.");
         }
         if kind >= STREAM_LISTPACKS_3 {
-            // When it last got an entry; 7.0 knows when it last asked.
-            cursor.take(8)?;
+            group.set_active_ms(&owner, i64::from_le_bytes(cursor.array()?));
         }
         for _ in 0..cursor.length()? {
             let id = Id::from_bytes(cursor.array()?);

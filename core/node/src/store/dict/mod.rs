@@ -38,6 +38,8 @@ const SEGMENT_MAX: usize = 192;
 pub const SCAN_BITS: u32 = 39;
 /// Bytes of the counts of an `Rc`.
 const COUNTS_LEN: usize = 16;
+/// The bit of `Root::marked` behind [`Dict::has_outgrown`].
+const OUTGROWN: u32 = 1 << 31;
 
 #[derive(Clone)]
 enum Directory<V> {
@@ -83,7 +85,12 @@ impl<V> Dict<V> {
     /// How many values the owner has marked with [`Dict::mark`].
     #[inline]
     pub(super) fn marked(&self) -> usize {
-        self.0.marked as usize
+        (self.0.marked & !OUTGROWN) as usize
+    }
+
+    /// Whether the value has been too big for a compact encoding.
+    pub(crate) fn has_outgrown(&self) -> bool {
+        self.0.marked & OUTGROWN != 0
     }
 
     /// Whether there is no entry.
@@ -337,6 +344,11 @@ impl<V> Dict<V> {
 }
 
 impl<V: Clone> Dict<V> {
+    /// See [`Dict::has_outgrown`].
+    pub(crate) fn set_outgrown(&mut self) {
+        Rc::make_mut(&mut self.0).marked |= OUTGROWN;
+    }
+
     /// Counts values that the owner has marked, or has no more.
     pub(super) fn mark(&mut self, change: i32) {
         let root = Rc::make_mut(&mut self.0);

@@ -51,7 +51,9 @@ struct Slot {
 pub struct List {
     nodes: VecDeque<Slot>,
     len: usize,
-    fill: i32,
+    fill: i16,
+    /// Whether it was too big for a single listpack after its last change. Only versions with that encoding read this.
+    pub(crate) has_outgrown: bool,
     /// From this many bytes on an element gets a node of its own.
     packed_threshold: u32,
 }
@@ -104,7 +106,8 @@ impl List {
             // Most lists never have a second node, and a deque would begin with room for four.
             nodes: VecDeque::with_capacity(1),
             len: 0,
-            fill: limits.list_max_listpack_size.clamp(-5, FILL_MAX) as i32,
+            fill: limits.list_max_listpack_size.clamp(-5, FILL_MAX) as i16,
+            has_outgrown: false,
             packed_threshold: u32::try_from(limits.list_packed_threshold).unwrap_or(u32::MAX),
         }
     }
@@ -154,6 +157,22 @@ impl List {
                 SIZE_CLASSES.get(class).is_some_and(|&max| bytes <= max)
             }
         }
+    }
+
+    /// Whether Redis 7.2 would store it as a single listpack. A list that has outgrown that must shrink to half of the limit.
+    pub(crate) fn is_compact(&self) -> bool {
+        let factor = if self.has_outgrown { 2 } else { 1 };
+        match self.nodes.front().map(|slot| &*slot.node) {
+            Some(Node::Packed(pack)) if self.nodes.len() == 1 => {
+                self.within(pack.byte_len() * factor, self.len * factor)
+            }
+            other => other.is_none(),
+        }
+    }
+
+    /// LSET and LINSERT leave the listpack encoding if one more element would not fit, even if they then add none.
+    pub(crate) fn expect_element(&mut self, len: usize) {
+        self.has_outgrown |= !self.has_room(self.nodes.front(), len);
     }
 
     /// Whether a node takes one more element of `len` bytes.

@@ -34,6 +34,8 @@ pub struct Consumer {
 struct Member {
     /// When it last did something (wall clock, milliseconds).
     seen_ms: i64,
+    /// When it last got an entry; -1 if never.
+    active_ms: i64,
     pending: IdMap<()>,
 }
 
@@ -89,8 +91,24 @@ impl Group {
             member.seen_ms = now_ms;
             return false;
         }
-        members.insert(Str::from(name), Member { seen_ms: now_ms, pending: IdMap::default() });
+        members.insert(Str::from(name), Member { seen_ms: now_ms, active_ms: -1, pending: IdMap::default() });
         true
+    }
+
+    pub(super) fn seen_ms(&self, name: &[u8]) -> Option<i64> {
+        Some(self.members.get(name)?.seen_ms)
+    }
+
+    /// When a consumer last got an entry (wall clock, milliseconds); -1 if never.
+    pub(crate) fn active_ms(&self, name: &[u8]) -> i64 {
+        self.members.get(name).map_or(-1, |member| member.active_ms)
+    }
+
+    /// See [`Group::active_ms`].
+    pub(crate) fn set_active_ms(&mut self, name: &[u8], at_ms: i64) {
+        if let Some(member) = self.members.get_mut(name) {
+            member.active_ms = at_ms;
+        }
     }
 
     /// Takes a consumer out with all that it has pending; gives how much that was.

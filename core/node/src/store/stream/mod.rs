@@ -9,6 +9,7 @@ pub mod block;
 mod group;
 mod idmap;
 mod radix;
+mod references;
 
 use super::bytes::Str;
 use super::limits::NodeSize;
@@ -18,6 +19,7 @@ pub use group::{Consumer, Group, Nack};
 pub use idmap::IdMap;
 pub use radix::radix_nodes;
 pub(super) use radix::scale;
+pub(crate) use references::{RELEASED, References};
 use std::cell::{Cell, OnceCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;

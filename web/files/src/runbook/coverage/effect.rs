@@ -18,7 +18,8 @@ const ROUNDS_MAX: usize = 12;
 
 /// Administrative subcommands that only read.
 const READ_ONLY_SUBCOMMANDS: &str = "get list len role lastsave replicas slaves master masters sentinels ckquorum myid latest doctor \
-    history histogram graph users getuser help get-master-addr-by-name info-cache pending-scripts count-failure-reports";
+    history histogram graph users getuser help get-master-addr-by-name info-cache pending-scripts count-failure-reports \
+    getslotmigrations primary primaries get-primary-addr-by-name";
 /// Programs that always count as a change.
 const CHANGING_PROGRAMS: &str = "kill pkill killall reboot poweroff shutdown halt mkfs redis-server valkey-server redis-sentinel \
     valkey-sentinel ansible ansible-playbook helm salt terraform supervisorctl redis-trib.rb iptables";
@@ -58,7 +59,7 @@ pub fn is_in(list: &str, word: &str) -> bool {
 pub fn changes_server(words: &[&str]) -> bool {
     let (name, second) = (words[0], words.get(1).copied());
     let reads = second.is_none_or(|second| is_in(READ_ONLY_SUBCOMMANDS, second));
-    match command_table::resolve(name.as_bytes(), second.map(str::as_bytes)) {
+    match command_table::resolve_any(name.as_bytes(), second.map(str::as_bytes)) {
         _ if is_in("eval evalsha fcall exec", name) => true,
         _ if name == "sentinel" => !reads,
         Resolved::Command(command) if command.has(flags::WRITE) => true,
@@ -74,7 +75,7 @@ fn of_redis(words: &[String]) -> Effect {
     let lower: Vec<String> = words.iter().take(2).map(|word| word.to_lowercase()).collect();
     let words: Vec<&str> = lower.iter().map(String::as_str).collect();
     let is_container =
-        |name: &str| command_table::lookup(name.as_bytes()).is_some_and(|it| it.is_container());
+        |name: &str| command_table::lookup_any(name.as_bytes()).is_some_and(|it| it.is_container());
     match words[..] {
         [] => Effect::No,
         ["flushall" | "flushdb", ..] => Effect::Destroys,

@@ -162,7 +162,7 @@ fn shell_prompt(line: &str) -> Option<(Option<&str>, &str)> {
 
 /// Returns whether a word is the name of a Redis command.
 pub fn is_redis_command(word: &str) -> bool {
-    command_table::lookup(word.as_bytes()).is_some()
+    command_table::lookup_any(word.as_bytes()).is_some()
 }
 
 /// Parses a line as a code fence. Returns the fence and its info string.

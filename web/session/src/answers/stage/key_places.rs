@@ -2,7 +2,7 @@
 
 use crate::memory::Memory;
 use std::rc::Rc;
-use vitrine_core::command_table::{Resolved, keys_of, resolve};
+use vitrine_core::command_table::{Resolved, keys_of, resolve_any};
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::NodeIndex;
@@ -57,7 +57,7 @@ fn only_key(world: &World) -> Option<Vec<u8>> {
 
 fn first_key(line: &str) -> Option<Vec<u8>> {
     let args = words::split_args(line).ok()?;
-    let Resolved::Command(command) = resolve(args.first()?, args.get(1).map(Vec::as_slice)) else {
+    let Resolved::Command(command) = resolve_any(args.first()?, args.get(1).map(Vec::as_slice)) else {
         return None;
     };
     let keys = command.takes(args.len()).then(|| keys_of(command, &args[..]))?;

@@ -22,7 +22,7 @@ const SENTINEL_ASKS: [&str; 11] = [
 ];
 
 fn command(words: &[Vec<u8>]) -> Option<CommandId> {
-    match command_table::resolve(words.first()?, words.get(1).map(Vec::as_slice)) {
+    match command_table::resolve_any(words.first()?, words.get(1).map(Vec::as_slice)) {
         Resolved::Command(id) => Some(id),
         Resolved::Unknown | Resolved::UnknownSub(_) => None,
     }

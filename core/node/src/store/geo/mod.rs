@@ -1,6 +1,8 @@
 //! Places on Earth as numbers (geohash.c and geohash_helper.c 7.0.15): the bits of longitude and latitude take turns, so that places with a common
 //! beginning lie in the same cell. The score of a member is such a number with 52 bits.
 
+pub mod polygon;
+
 use std::f64::consts::PI;
 
 /// Bits for each of longitude and latitude in a score.
@@ -79,16 +81,20 @@ fn bits_of(score: f64) -> u64 {
 }
 
 /// What is searched around a place, in metres.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
     Circle { radius: f64 },
     Box { width: f64, height: f64 },
+    Polygon { vertices: Vec<Place> },
 }
 
 impl Shape {
     /// How far a place is from the middle, if it is inside.
-    pub fn distance_within(self, middle: Place, place: Place) -> Option<f64> {
-        match self {
+    pub fn distance_within(&self, middle: Place, place: Place) -> Option<f64> {
+        match *self {
+            Shape::Polygon { ref vertices } => {
+                polygon::contains(vertices, place).then(|| middle.distance(place))
+            }
             Shape::Circle { radius } => Some(middle.distance(place)).filter(|distance| *distance <= radius),
             Shape::Box { width, height } => {
                 let beside = Place { latitude: place.latitude, ..middle };
@@ -100,9 +106,10 @@ impl Shape {
     }
 
     /// The cells that hold all that is inside.
-    pub fn cells(self, middle: Place) -> Vec<Cell> {
+    pub fn cells(&self, middle: Place) -> Vec<Cell> {
         let bounds = self.bounds(middle);
-        let radius = match self {
+        let radius = match *self {
+            Shape::Polygon { .. } => polygon::radius(bounds, middle),
             Shape::Circle { radius } => radius,
             Shape::Box { width, height } => {
                 ((width / 2.0) * (width / 2.0) + (height / 2.0) * (height / 2.0)).sqrt()
@@ -140,8 +147,9 @@ impl Shape {
         cells
     }
 
-    fn bounds(self, middle: Place) -> Area {
-        let (width, height) = match self {
+    fn bounds(&self, middle: Place) -> Area {
+        let (width, height) = match *self {
+            Shape::Polygon { ref vertices } => return polygon::bounds(vertices),
             Shape::Circle { radius } => (radius, radius),
             Shape::Box { width, height } => (width / 2.0, height / 2.0),
         };

@@ -1,0 +1,92 @@
+//! CLUSTERSCAN of Valkey 9: SCAN over the whole cluster. The cursor has a hash tag, so clients route it like a key.
+//!
+//! A step returns whole slots. The cursor thus only names the next slot, and stays valid after a failover.
+
+use super::Handlers;
+use super::scan_args::{ScanArgs, Scanned};
+use crate::cost::Work;
+use crate::exec::{Done, Error, Exec};
+use crate::store::Str;
+use crate::store::slot::key_slot;
+
+pub(super) const HANDLERS: Handlers = &[("clusterscan", clusterscan)];
+
+const LAST_SLOT: u16 = 16383;
+
+/// `CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot]`
+fn clusterscan(exec: &mut Exec<'_>) -> Done {
+    if exec.node.cluster().is_none() {
+        return Err(Error::fixed("This instance has cluster support disabled"));
+    }
+    let options = ScanArgs::options(exec, 2, Scanned::Cluster, 0)?;
+    let matched = options.pattern.and_then(slot_of_pattern);
+    let only = options.slot.or(matched);
+    let is_futile = matched.is_some_and(|slot| only != Some(slot));
+    if exec.args[1] == b"0" {
+        return reply(exec, Some(only.unwrap_or(0)).filter(|_| !is_futile), &[]);
+    }
+    let mut slot = slot_of_cursor(exec.args[1]).ok_or(Error::fixed("Invalid cursor"))?;
+    if options.slot.is_some_and(|wanted| wanted != slot) {
+        return Err(Error::fixed("Cursor slot mismatch with SLOT argument"));
+    }
+    if let Some(matched) = matched.filter(|matched| *matched != slot) {
+        return reply(exec, Some(matched).filter(|_| !is_futile && matched > slot), &[]);
+    }
+    let owner = |slot| exec.node.cluster().and_then(|cluster| cluster.other_owner(slot));
+    let first_owner = owner(slot);
+    let mut keys: Vec<Str> = Vec::new();
+    let next = loop {
+        keys.extend(exec.raw_db().slot_keys(slot).cloned());
+        if only.is_some() || slot == LAST_SLOT {
+            break None;
+        }
+        slot += 1;
+        if keys.len() >= options.count || owner(slot) != first_owner {
+            break Some(slot);
+        }
+    };
+    exec.node.work(Work::ScannedKeys, keys.len());
+    keys.retain(|key| {
+        let has_type = |name: &[u8]| {
+            exec.raw_db().get(key).is_some_and(|it| name.eq_ignore_ascii_case(it.type_name().as_bytes()))
+        };
+        options.matches(key) && options.type_name.is_none_or(has_type) && exec.exists(key)
+    });
+    reply(exec, next, &keys)
+}
+
+fn reply(exec: &mut Exec<'_>, next: Option<u16>, keys: &[Str]) -> Done {
+    exec.reply.array(2);
+    exec.reply.bulk(&next.map_or(b"0".to_vec(), |slot| [b"0-{", &tag_of(slot)[..], b"}-0"].concat()));
+    exec.reply.array(keys.len());
+    keys.iter().for_each(|key| exec.reply.bulk(key));
+    Ok(())
+}
+
+/// A cursor is `fingerprint-{tag}-position`. A position from a real server restarts its slot, as another node's does there.
+fn slot_of_cursor(cursor: &[u8]) -> Option<u16> {
+    let mut parts = cursor.splitn(3, |byte| *byte == b'-').skip(1);
+    let (tag, position) = (parts.next()?, parts.next()?);
+    std::str::from_utf8(position).ok()?.parse::<u64>().ok().map(|_| key_slot(tag))
+}
+
+/// Returns the slot of all keys that a pattern matches, if they have only one.
+fn slot_of_pattern(pattern: &[u8]) -> Option<u16> {
+    let Some(wildcard) = pattern.iter().position(|byte| b"*?[\\".contains(byte)) else {
+        return Some(key_slot(pattern));
+    };
+    let prefix = &pattern[..wildcard];
+    let tag = &prefix[prefix.iter().position(|byte| *byte == b'{')? + 1..];
+    (tag.iter().position(|byte| *byte == b'}')? > 0).then(|| key_slot(prefix))
+}
+
+/// Returns the first of the shortest alphanumeric strings that hash to a slot.
+fn tag_of(slot: u16) -> Vec<u8> {
+    const DIGITS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+    let mut tags = (1..=3).flat_map(|len| (0..62_usize.pow(len)).map(move |number| (len as usize, number)));
+    let found = tags.find_map(|(len, number)| {
+        let digits = [number / (62 * 62), number / 62 % 62, number % 62].map(|digit| DIGITS[digit]);
+        (key_slot(&digits[3 - len..]) == slot).then(|| digits[3 - len..].to_vec())
+    });
+    found.unwrap_or_default()
+}

@@ -1,0 +1,75 @@
+//! The compact encodings that came after Redis 7.0: `listpack` for lists and sets, and `listpackex` for hashes with field TTLs.
+//!
+//! The values are stored as on 7.0. A value has the compact name while it is within the limits and has never outgrown them.
+
+use super::Node;
+use crate::store::{Dict, Hash, Object, Set};
+use crate::version::Behavior;
+use std::rc::Rc;
+
+impl Node {
+    /// Returns the name that OBJECT ENCODING shows.
+    pub(crate) fn encoding_of(&self, object: &Object) -> &'static str {
+        match self.is_compact(object) {
+            Some(true) if matches!(object, Object::Hash(_)) => "listpackex",
+            Some(true) => "listpack",
+            _ => object.encoding(),
+        }
+    }
+
+    /// Returns `None` if the value has no newer encoding to be in or to leave.
+    fn is_compact(&self, object: &Object) -> Option<bool> {
+        if !self.has(Behavior::PacksListsAndSets) {
+            return None;
+        }
+        let (newer, limits) = (&self.config.newer, &self.limits);
+        match object {
+            Object::List(list) => Some(list.is_compact()),
+            Object::Set(set) => match &**set {
+                Set::Table(dict) if !dict.has_outgrown() => {
+                    let (entries, bytes) = (newer.set_max_listpack_entries, newer.set_max_listpack_value);
+                    Some(fits(dict, entries as usize, bytes as usize, |()| 0))
+                }
+                _ => None,
+            },
+            Object::Hash(hash) if self.has(Behavior::PacksExpiringHashes) => match &**hash {
+                Hash::Table(dict) if !dict.has_outgrown() => Some(fits(
+                    dict,
+                    limits.hash_max_listpack_entries,
+                    limits.hash_max_listpack_value,
+                    |value| value.len(),
+                )),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// Records whether a key that has just changed has outgrown its compact encoding.
+    pub(super) fn track_encoding(&mut self, db: usize, key: &[u8]) {
+        let Some(object) = self.dbs[db].get(key) else { return };
+        let Some(is_compact) = self.is_compact(object) else { return };
+        let was_compact = !matches!(object, Object::List(list) if list.has_outgrown);
+        if is_compact == was_compact {
+            return;
+        }
+        match self.dbs[db].get_entry_mut(key).map(|entry| &mut entry.object) {
+            Some(Object::List(list)) => Rc::make_mut(list).has_outgrown = !is_compact,
+            Some(Object::Set(set)) => {
+                if let Set::Table(dict) = Rc::make_mut(set) {
+                    dict.set_outgrown();
+                }
+            }
+            Some(Object::Hash(hash)) => {
+                if let Hash::Table(dict) = Rc::make_mut(hash) {
+                    dict.set_outgrown();
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn fits<V>(dict: &Dict<V>, entries: usize, bytes: usize, len_of: fn(&V) -> usize) -> bool {
+    dict.len() <= entries && dict.iter().all(|(name, value)| name.len().max(len_of(value)) <= bytes)
+}

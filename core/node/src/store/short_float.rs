@@ -1,0 +1,98 @@
+//! Doubles as Redis 7.2 and later print them.
+//!
+//! The digits come from Loitsch's Grisu2. They always read back as the same double, but are not always the fewest or the nearest, so
+//! Rust's own formatting would sometimes print other ones.
+
+use super::float::{as_i64, d2string};
+use super::longdouble::LongDouble;
+use std::sync::OnceLock;
+
+/// Scaling uses every eighth power of ten from this one on.
+const FIRST_POWER: i32 = -348;
+const POWERS: usize = 87;
+
+/// Returns the text of a double.
+pub(crate) fn text(value: f64) -> String {
+    if !value.is_finite() || as_i64(value).is_some() {
+        return d2string(value);
+    }
+    let (digits, scale) = digits(value.abs());
+    let digits = digits.to_string();
+    let len = digits.len() as i32;
+    let exponent = scale + len - 1;
+    let zeros = |count: i32| "0".repeat(count as usize);
+    let body = if (0..=7).contains(&scale) {
+        digits + &zeros(scale)
+    } else if scale >= 0 || (scale <= -7 && exponent.abs() >= 4) {
+        let (first, rest) = digits.split_at(1);
+        format!("{first}{}{rest}e{exponent:+}", if rest.is_empty() { "" } else { "." })
+    } else if exponent < 0 {
+        format!("0.{}{digits}", zeros(-exponent - 1))
+    } else {
+        let (whole, fraction) = digits.split_at(exponent as usize + 1);
+        format!("{whole}.{fraction}")
+    };
+    if value < 0.0 { format!("-{body}") } else { body }
+}
+
+/// Returns a power of ten as a 64-bit mantissa and a binary exponent.
+fn power(index: i32) -> (u64, i32) {
+    static CACHE: [OnceLock<(u64, i32)>; POWERS] = [const { OnceLock::new() }; POWERS];
+    *CACHE[index as usize].get_or_init(|| {
+        match LongDouble::parse(format!("1e{}", FIRST_POWER + 8 * index).as_bytes()) {
+            Some(LongDouble::Finite { mantissa, exponent, .. }) => (mantissa, exponent),
+            _ => (0, 0),
+        }
+    })
+}
+
+/// Returns the digits of a positive double, and the power of ten of the last one.
+fn digits(value: f64) -> (u64, i32) {
+    let (biased, fraction) = ((value.to_bits() >> 52) as i32, value.to_bits() & ((1 << 52) - 1));
+    let (mantissa, exponent) =
+        if biased == 0 { (fraction, -1074) } else { (fraction | 1 << 52, biased - 1075) };
+    // In quarters of the last bit: the value, and the midpoints to its neighbors.
+    let middle = 4 * mantissa;
+    let (low, high) = (middle - if fraction == 0 { 1 } else { 2 }, middle + 2);
+    let shift = high.leading_zeros();
+    let exponent = exponent - 2 - shift as i32;
+
+    let estimate = (f64::from(-exponent - POWERS as i32) * std::f64::consts::LOG10_2) as i32;
+    let mut index = ((estimate - FIRST_POWER) / 8).clamp(0, POWERS as i32 - 1);
+    let point = loop {
+        match -(exponent + power(index).1 + 64) {
+            ..32 => index -= 1,
+            61.. => index += 1,
+            point => break point,
+        }
+    };
+    let scaled = |it: u64| (u128::from(it << shift) * u128::from(power(index).0) + (1 << 63)) >> 64;
+    let high = scaled(high) - 1;
+    let (mut width, mut distance) = (high - scaled(low) - 1, high - scaled(middle));
+
+    // Takes digits off the upper bound until what remains is within the interval.
+    let (mut digits, mut rest, mut place) = (0, high, 9);
+    let mut unit = 1_000_000_000_u128 << point;
+    loop {
+        digits = digits * 10 + (rest / unit) as u64;
+        rest %= unit;
+        if rest < width || (rest == width && place >= 0) {
+            break;
+        }
+        if place > 0 {
+            unit /= 10;
+        } else {
+            (rest, width, distance) = (rest * 10, width * 10, distance * 10);
+        }
+        place -= 1;
+    }
+    // Then moves down towards the value.
+    while rest < distance
+        && width - rest >= unit
+        && (rest + unit < distance || distance - rest > rest + unit - distance)
+    {
+        digits -= 1;
+        rest += unit;
+    }
+    (digits, place - FIRST_POWER - 8 * index)
+}

@@ -1,0 +1,84 @@
+//! What Redis 8 does with the pending references of entries: rules for deleting entries, and entries that XNACK has released.
+
+use super::{Group, Id, Log, Nack, Stream, Trim};
+use crate::store::bytes::Str;
+use std::rc::Rc;
+
+/// The consumer that holds released entries, so that every pending entry has one in memory and in files. Redis 8 nodes hide it.
+pub(crate) const RELEASED: &[u8] = b"xnack";
+
+/// What a deletion does about groups.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum References {
+    /// KEEPREF: the entry stays pending.
+    Keep,
+    /// DELREF: it is removed from every group.
+    Delete,
+    /// ACKED: it is deleted only if every group has read and acknowledged it.
+    Acked,
+}
+
+impl Stream {
+    /// Whether a group has the entry pending, or has not read it yet.
+    pub(crate) fn is_referenced(&self, id: Id) -> bool {
+        self.groups.values().any(|group| group.last_id < id || group.pending.get(id).is_some())
+    }
+
+    /// Removes an entry from every group. Returns whether any had it pending.
+    pub(crate) fn drop_references(&mut self, id: Id) -> bool {
+        self.listed.take();
+        let groups = self.groups.values_mut().filter(|group| group.pending.get(id).is_some());
+        groups.filter_map(|group| Rc::make_mut(group).acknowledge(id)).count() > 0
+    }
+
+    /// As [`Stream::trim`], but entry by entry, even if the trim is approximate.
+    pub(crate) fn trim_by_rule(&mut self, to: Trim, limit: u64, rule: References) -> u64 {
+        let (mut gone, mut doomed) = (0, Vec::new());
+        for (number, (first, pack)) in self.log.blocks.iter().enumerate() {
+            if limit > 0 && gone + super::Head::of(pack).live > limit {
+                break;
+            }
+            let end = self.log.blocks.get(number + 1).and_then(|(next, _)| next.prev()).unwrap_or(Id::MAX);
+            let is_due = |id: Id, gone: u64| match to {
+                Trim::Len(len) => self.log.len - gone > len,
+                Trim::From(from) => id < from,
+            };
+            if !is_due(*first, gone) {
+                break;
+            }
+            for entry in self.log.range(*first, end, false) {
+                if is_due(entry.id, gone) && (rule != References::Acked || !self.is_referenced(entry.id)) {
+                    doomed.push(entry.id);
+                    gone += 1;
+                }
+            }
+        }
+        // Unlike XDEL, a trim leaves this alone.
+        let max_deleted_id = self.log.max_deleted_id;
+        for id in doomed {
+            self.drop_references(id);
+            self.delete(id);
+        }
+        self.log.max_deleted_id = max_deleted_id;
+        gone
+    }
+}
+
+impl Group {
+    /// Makes an entry pending without a consumer. Its delivery time becomes its place in the queue of released entries.
+    pub(crate) fn release(&mut self, id: Id, count: u64) {
+        let place = self.seen_ms(RELEASED).map_or(0, |last| last.saturating_add(1));
+        self.see(RELEASED, place);
+        self.assign(id, Nack { time_ms: place, count, owner: Str::from(RELEASED) });
+    }
+
+    /// Returns the entries that XREADGROUP CLAIM may take: released ones first, then those that have been idle for longest.
+    pub(crate) fn claimable(&self, log: &Log, now_ms: i64, min_idle_ms: i64) -> Vec<Id> {
+        let is_idle =
+            |nack: &Nack| *nack.owner == *RELEASED || now_ms.saturating_sub(nack.time_ms) >= min_idle_ms;
+        let idle = self.pending.iter().filter(|(id, nack)| is_idle(nack) && log.get(*id).is_some());
+        let mut idle: Vec<(i64, Id)> = idle.map(|(id, nack)| (nack.time_ms, id)).collect();
+        idle.sort_unstable();
+        idle.into_iter().map(|(_, id)| id).collect()
+    }
+}
