@@ -329,7 +329,7 @@ impl<S: Source> Aof<S> {
         match self.state {
             AofState::Off => false,
             AofState::On => true,
-            AofState::WaitRewrite => self.rewriting(),
+            AofState::WaitRewrite => self.rewriting() || matches!(self.errand, Some(Errand::Adopting { .. })),
         }
     }
 

@@ -24,7 +24,7 @@ impl<S: Source> Aof<S> {
         ];
         let store = manifest.store(folder, &config.appendfilename);
         steps.extend(store.map(|(step, request)| (LoggedStep::Manifest(step), request)));
-        // It takes no changes in this state, and the node makes none while it is busy.
+        // Changes wait in the buffer until the incremental file is open.
         self.state = AofState::WaitRewrite;
         (self.closed_size, self.rewrite_base_size) = (size, size);
         self.errand = Some(Errand::Adopting { sequence: Sequence::start(steps, out), manifest, base, incr });
@@ -52,6 +52,8 @@ impl<S: Source> Aof<S> {
                     out.disk(DiskRequest::Rename { from: join(folder, &base), to });
                 }
             }
+            // The snapshot of that rewrite will have what is in the buffer.
+            self.tail.close();
             (self.closed_size, self.scheduled) = (0, true);
             return;
         }
