@@ -124,7 +124,7 @@ fn write_batch(
                 encoder.push_string(out, &consumer.name);
                 out.extend_from_slice(&consumer.seen_ms.to_le_bytes());
                 if encoder.format.stream_type() >= STREAM_LISTPACKS_3 {
-                    out.extend_from_slice(&consumer.seen_ms.to_le_bytes());
+                    out.extend_from_slice(&group.active_ms(&consumer.name).to_le_bytes());
                 }
                 push_len(out, consumer.pending as u64);
                 written += 1;
