@@ -9,6 +9,7 @@ pub mod outgoing;
 pub mod path;
 pub mod readiness;
 pub mod redact;
+mod release;
 pub mod runbook;
 pub mod secrets;
 mod shell;

@@ -8,6 +8,7 @@ use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::scenario::{Command, Head};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::{Action, Scenario, World};
+use vitrine_core::version::Version;
 use vitrine_core::{command_table, config};
 
 /// The options of a `sentinel` line.
@@ -33,13 +34,14 @@ fn first_word(line: &str) -> Option<&str> {
 fn hide_in_conf(conf: &mut String) {
     let parse = if conf.starts_with(CONF_MARK) { Config::parse_sentinel } else { Config::parse };
     let is_valid = parse(conf).is_ok();
+    let mark = Version::marked_in(conf).unwrap_or_default().mark();
     let lines = conf.lines().map(|line| {
         let redacted = redacted_line(line);
         let shown = match line.split_whitespace().collect::<Vec<_>>()[..] {
             [first, option, ..] if first.eq_ignore_ascii_case("sentinel") => {
                 if is_among(SENTINEL_OPTIONS, option) { line } else { "sentinel invalid-option" }
             }
-            _ if is_valid || parse(line).is_ok() => line,
+            _ if is_valid || parse(&format!("{line}\n{mark}")).is_ok() => line,
             _ => redacted.split(' ').next().unwrap_or_default(),
         };
         hide_in_rules(shown) + "\n"
@@ -80,6 +82,7 @@ pub fn hide_invalid_lines(scenario: &mut Scenario) {
     scenario.setup.nodes.iter_mut().for_each(|node| hide_in_conf(&mut node.conf));
     for step in &mut scenario.steps {
         match &mut step.what {
+            Command::Act(action) if action.version().is_some() && action.written_conf().is_none() => {}
             Command::Act(Action::WriteConf { conf, .. } | Action::Restart { conf: Some(conf), .. }) => {
                 hide_in_conf(conf)
             }

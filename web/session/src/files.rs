@@ -348,7 +348,12 @@ fn offer_seen(offer: &Offer) -> OfferSeen {
             from: servers.from.clone(),
             says: servers.to_string(),
             missing: servers.missing.iter().map(ToString::to_string).collect(),
-            notes: servers.notes.iter().map(ToString::to_string).collect(),
+            notes: servers
+                .versions
+                .iter()
+                .cloned()
+                .chain(servers.notes.iter().map(ToString::to_string))
+                .collect(),
         },
         Offer::Keys(sets) => {
             OfferSeen::Keys { paths: sets.iter().map(|set| set.path().to_owned()).collect() }

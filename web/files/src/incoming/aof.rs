@@ -4,8 +4,9 @@
 //! client, and its clock stands still long before anything can expire.
 
 use super::brought::{Brought, Reading};
-use super::keys::{Item, Key, read_problem, reader};
+use super::keys::{Item, Key, read_problem, reader, writer_of};
 use super::note::Problem;
+use super::version;
 use std::collections::VecDeque;
 use std::io::Read;
 use std::rc::Rc;
@@ -15,6 +16,7 @@ use vitrine_core::persist::disk::Outbox;
 use vitrine_core::persist::rdb::RdbLeftOut;
 use vitrine_core::persist::rdb::reader::{RdbItem, RdbReader};
 use vitrine_core::store::Snapshot;
+use vitrine_core::version::Version;
 
 /// The folder and the name that the node looks for.
 const FOLDER: &str = "appendonlydir";
@@ -43,9 +45,10 @@ pub(super) fn manifest(files: &[Brought], has_base: bool, name: &str) -> (Vec<St
 }
 
 /// A node without a world around it.
-pub(super) fn lone_node(now: Now) -> Result<Node, Problem> {
+pub(super) fn lone_node(now: Now, version: Version) -> Result<Node, Problem> {
     let options = NodeOptions {
-        conf_text: "appendonly yes\nsave \"\"\ndatabases 10000\nauto-aof-rewrite-percentage 0\n".into(),
+        conf_text: "appendonly yes\nsave \"\"\ndatabases 10000\nauto-aof-rewrite-percentage 0\n".to_owned()
+            + &version::mark_line(version),
         conf_path: None,
         seed: 1,
         pid: 1,
@@ -80,7 +83,8 @@ impl AofLoad {
     pub fn new(files: &[Brought], has_base: bool) -> Result<AofLoad, Problem> {
         let (names, manifest) = manifest(files, has_base, NAME);
         let now = Now { mono_us: 0, wall_us: 1_000_000 };
-        let node = lone_node(now)?;
+        let chosen = version::of_dumps(files.first().and_then(writer_of).iter()).unwrap_or_default();
+        let node = lone_node(now, chosen.version)?;
         let files =
             names.into_iter().map(|name| format!("{FOLDER}/{name}")).zip(files.iter().cloned()).collect();
         let manifest = manifest.into_bytes();

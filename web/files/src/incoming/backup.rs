@@ -37,7 +37,7 @@ impl<'a> Files<'a> {
             *files.views.entry(folder_of(view.path())).or_default() += 1;
         }
         for file in incoming.of_kind(&Kind::RedisConf) {
-            let conf = conf::read_file(file, &incoming.found)?;
+            let conf = conf::read_file(file, incoming)?;
             files.confs.entry(folder_of(file.path())).or_default().push((file, conf));
         }
         Ok(files)
@@ -101,7 +101,7 @@ pub(super) fn cluster(
             }
             None => {
                 let text = format!("port {}\nappendonly yes\ncluster-node-timeout 5000\n", node.port);
-                Conf { text, ..Conf::default() }
+                conf::read(&text, "", &[], &incoming.chosen)
             }
         };
         if !conf.config().cluster_enabled {

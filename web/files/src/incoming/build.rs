@@ -12,6 +12,7 @@ use super::note::{Note, Problem};
 use super::servers::Servers;
 use super::shard_file::ShardFile;
 use super::survey::{Progress, Report};
+use super::version;
 use super::words;
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::io::Read;
@@ -78,6 +79,11 @@ impl Build {
                 Build::new(Setup::cluster(seed, shards as usize, replicas as usize, NODE_TIMEOUT_MS))
             }
         };
+        let products: Vec<_> = sets.iter().filter_map(KeySet::writer).collect();
+        if let Some(chosen) = version::of_dumps(products.iter()) {
+            build.ready.setup.nodes.iter_mut().for_each(|node| node.set_version(chosen.version));
+            build.ready.notes.push(Note::Say(chosen.note));
+        }
         build.form(seed);
         match (choice.layout, sets) {
             (Layout::OneNode, [set]) => {
@@ -106,7 +112,8 @@ impl Build {
         servers.check()?;
         let mut build = Build::new(servers.setup(seed));
         servers.gaps().record(&mut build.ready.setup);
-        build.ready.notes.clone_from(&servers.notes);
+        let versions = servers.versions.iter().cloned().map(Note::Say);
+        build.ready.notes = versions.chain(servers.notes.iter().cloned()).collect();
         let mut zones: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for (zone, server) in servers.nodes.iter().filter_map(|server| Some((server.zone()?, server))) {
             zones.entry(zone).or_default().push(server.name.clone());

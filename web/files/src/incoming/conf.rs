@@ -6,17 +6,19 @@
 use super::brought::Brought;
 use super::newer;
 use super::note::Note;
-use super::recognise::{Found, Kind, read_text};
+use super::recognise::{Found, Incoming, Kind, read_text};
 use super::text::Encoding;
+use super::version::Chosen;
 use super::words;
 use crate::redact::redacted_line;
 use std::collections::BTreeMap;
 use vitrine_core::command_table::{self, Resolved};
 use vitrine_core::config::text::{glob_matches, quote, split_args};
-use vitrine_core::config::{Config, ConfigError, SENTINEL_PORT, lookup};
+use vitrine_core::config::{Config, ConfigError, SENTINEL_PORT, lookup, lookup_in};
 use vitrine_core::host::Now;
 use vitrine_core::node::{Node, NodeOptions};
 use vitrine_core::sim::sentinels::CONF_MARK;
+use vitrine_core::version::Version;
 
 /// How deep files may include one another, and how long they may get together.
 const DEPTH_MAX: u32 = 8;
@@ -27,7 +29,8 @@ pub(super) const LEFT_OUT: &str = "# not here: ";
 /// Whether a word, in small letters, begins a line of some redis.conf.
 pub(crate) fn is_directive(word: &str) -> bool {
     const OTHERS: [&str; 5] = ["include", "user", "loadmodule", "rename-command", "sentinel"];
-    lookup(word.as_bytes()).is_some() || OTHERS.contains(&word) || newer::version_of(word).is_some()
+    let is_known = lookup(word.as_bytes()).is_some() || newer::is_simulated(word);
+    is_known || OTHERS.contains(&word) || newer::version_of(word).is_some()
 }
 
 /// The configuration of a node.
@@ -39,6 +42,8 @@ pub(super) struct Conf {
     pub files: BTreeMap<String, Vec<u8>>,
     /// What is different from what its author wrote.
     pub notes: Vec<Note>,
+    /// The version that it was read as.
+    pub chosen: Chosen,
 }
 
 impl Conf {
@@ -54,7 +59,8 @@ impl Conf {
 
     /// What some lines say by themselves, in a file of its kind.
     fn parse_lines(&self, lines: &str) -> Result<Config, ConfigError> {
-        if self.is_sentinel() { Config::parse_sentinel(lines) } else { Config::parse(lines) }
+        let lines = format!("{lines}\n{}", self.chosen.mark_line());
+        if self.is_sentinel() { Config::parse_sentinel(&lines) } else { Config::parse(&lines) }
     }
 
     /// Why the engine does not take a line in it, if it does not.
@@ -107,32 +113,36 @@ pub(super) fn find<'a>(found: &'a [Found], from: &str, path: &str) -> Option<&'a
 }
 
 /// Reads a brought redis.conf.
-pub(super) fn read(text: &str, path: &str, found: &[Found]) -> Conf {
-    read_into(Conf::default(), text, path, found)
+pub(super) fn read(text: &str, path: &str, found: &[Found], chosen: &Chosen) -> Conf {
+    read_into(Conf { chosen: chosen.clone(), ..Conf::default() }, text, path, found)
 }
 
 /// Reads a brought sentinel.conf.
-pub(super) fn read_sentinel(text: &str, path: &str, found: &[Found]) -> Conf {
-    let conf = Conf { text: CONF_MARK.to_owned(), ..Conf::default() };
+pub(super) fn read_sentinel(text: &str, path: &str, found: &[Found], chosen: &Chosen) -> Conf {
+    let conf = Conf { text: CONF_MARK.to_owned(), chosen: chosen.clone(), ..Conf::default() };
     read_into(conf, text.strip_prefix(CONF_MARK).unwrap_or(text), path, found)
 }
 
-fn read_into(conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
+fn read_into(mut conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
+    conf.chosen = conf.chosen.or_own(Chosen::marked_in(text));
     let mut reader = ConfReader { conf, found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
     reader.lines(text, path, 0);
     reader.ports();
     let ConfReader { mut conf, newer, .. } = reader;
-    let newer = newer.into_iter().map(|(version, directives)| Note::Newer { version, directives });
+    let simulated = conf.chosen.version;
+    conf.text += &conf.chosen.mark_line();
+    let newer = newer.into_iter().map(|(version, directives)| Note::Newer { version, simulated, directives });
     conf.notes.splice(0..0, newer);
     accept(&mut conf, path);
     conf
 }
 
 /// The same for a file.
-pub(super) fn read_file(file: &Brought, found: &[Found]) -> Result<Conf, super::note::Problem> {
+pub(super) fn read_file(file: &Brought, incoming: &Incoming) -> Result<Conf, super::note::Problem> {
+    let Incoming { found, chosen, .. } = incoming;
     let (text, encoding) = read_text(file)?;
     let is_sentinel = found.iter().any(|it| it.kind == Kind::SentinelConf && it.file.path() == file.path());
-    let mut conf = if is_sentinel { read_sentinel } else { read }(&text, file.path(), found);
+    let mut conf = if is_sentinel { read_sentinel } else { read }(&text, file.path(), found, chosen);
     // In a comment it does not matter.
     let counts = |line: &str| !line.is_ascii() && !line.trim_start().starts_with('#');
     if encoding == Encoding::Windows1252 && conf.text.lines().any(counts) {
@@ -163,6 +173,8 @@ enum LineVerdict {
     Done,
 }
 
+/// Why announced addresses are left out.
+const OWN_ADDRESSES: &str = "simulated nodes have their own addresses";
 /// Why Redis rejects a comment after a directive.
 const COMMENT: &str = "a comment must be on its own line";
 
@@ -182,6 +194,9 @@ impl ConfReader<'_> {
             // Word processors and web pages leave spaces that only look like one.
             let raw = raw.replace(['\u{a0}', '\u{feff}', '\0'], " ");
             let line = raw.trim();
+            if Version::name_in_mark(line).is_some() {
+                continue;
+            }
             if line.is_empty() || line.starts_with('#') {
                 self.push(&raw);
                 continue;
@@ -222,6 +237,28 @@ impl ConfReader<'_> {
         }
     }
 
+    /// Returns whether the simulated version has a directive.
+    fn has(&self, name: &str) -> bool {
+        lookup_in(self.conf.chosen.version, name.as_bytes()).is_some()
+    }
+
+    /// Handles a directive of another version. Returns `None` for any other.
+    fn foreign(&mut self, name: &str, value: &str) -> Option<LineVerdict> {
+        if self.has(name) {
+            return None;
+        }
+        let owner = Version::ALL.iter().find(|&&version| lookup_in(version, name.as_bytes()).is_some());
+        let since = newer::version_of(name).or(owner.map(|owner| owner.product()))?;
+        if self.conf.chosen.is_exact && owner.is_some() {
+            return Some(LineVerdict::Reject("this directive belongs to another version"));
+        }
+        if let Some(old) = newer::old_name(name) {
+            return Some(LineVerdict::Change(format!("{old} {}", quote(value.as_bytes()))));
+        }
+        self.newer.entry(since).or_default().push(name.to_owned());
+        Some(LineVerdict::Drop(None))
+    }
+
     /// Reports the first comment after a directive. A file that has one usually has many.
     fn note_comment(&mut self, place: &str, line: &str) {
         if !self.conf.notes.iter().any(|note| matches!(note, Note::Rejected { why, .. } if why == COMMENT)) {
@@ -233,9 +270,7 @@ impl ConfReader<'_> {
     fn check_replaced(&mut self, line: &str, name: &str, values: &[String], place: &str) {
         let why = if name == "include" || newer::old_name(name).is_some() {
             (values.len() != 1).then(|| "it takes one argument".to_owned())
-        } else if newer::version_of(name).is_none()
-            && (name.starts_with("tls-") || lookup(name.as_bytes()).is_some())
-        {
+        } else if self.has(name) || (name.starts_with("tls-") && newer::version_of(name).is_none()) {
             self.conf.parse_lines(line).err().map(|error| error.reason)
         } else {
             None
@@ -289,12 +324,8 @@ impl ConfReader<'_> {
 
     fn line(&mut self, name: &str, values: &[String], path: &str, depth: u32) -> LineVerdict {
         let value = values.first().map_or("", String::as_str);
-        if let Some(old) = newer::old_name(name) {
-            return LineVerdict::Change(format!("{old} {}", quote(value.as_bytes())));
-        }
-        if let Some(version) = newer::version_of(name) {
-            self.newer.entry(version).or_default().push(name.to_owned());
-            return LineVerdict::Drop(None);
+        if let Some(verdict) = self.foreign(name, value) {
+            return verdict;
         }
         let why = match name {
             "include" => return self.include(value, path, depth),
@@ -322,14 +353,24 @@ impl ConfReader<'_> {
                 );
             }
             "rename-command" => {
+                let version = self.conf.chosen.version;
                 let known = |name: &String| {
-                    !matches!(command_table::resolve(name.as_bytes(), None), Resolved::Unknown)
+                    !matches!(command_table::resolve_in(version, name.as_bytes(), None), Resolved::Unknown)
                 };
                 return match values {
                     [from, _] if !known(from) => LineVerdict::Reject("there is no such command"),
                     [_, to] if known(to) => LineVerdict::Reject("a command with the new name already exists"),
                     _ => LineVerdict::Keep,
                 };
+            }
+            name if newer::is_simulated(name) => {
+                // The real server accepts values that are not simulated.
+                let config = self.conf.parse_lines(&format!("{name} {}", quote(value.as_bytes())));
+                match config.ok().and_then(|config| Some(config.missing.first()?.why)) {
+                    Some(why) => why.into(),
+                    None if name.starts_with("cluster-announce-client-") => OWN_ADDRESSES.into(),
+                    None => return LineVerdict::Keep,
+                }
             }
             name if name.contains('.') => "it configures a module, and modules are not supported".into(),
             "protected-mode" if value.eq_ignore_ascii_case("yes") => return LineVerdict::Drop(None),
@@ -341,7 +382,7 @@ impl ConfReader<'_> {
             | "replica-announce-port"
             | "slave-announce-ip"
             | "slave-announce-port"
-            | "bind-source-addr" => "simulated nodes have their own addresses".into(),
+            | "bind-source-addr" => OWN_ADDRESSES.into(),
             _ => return LineVerdict::Keep,
         };
         LineVerdict::Drop(Some(why))
@@ -481,6 +522,10 @@ fn comment_out(conf: &mut Conf, lines: &BTreeMap<u32, String>, path: &str) {
 mod tests {
     use super::*;
 
+    fn read(text: &str, path: &str, found: &[Found]) -> Conf {
+        super::read(text, path, found, &Chosen::default())
+    }
+
     fn notes(conf: &Conf) -> Vec<String> {
         conf.notes.iter().map(Note::to_string).collect()
     }
@@ -497,8 +542,8 @@ mod tests {
         assert_eq!(
             notes(&conf),
             [
-                "set-max-listpack-entries first appeared in Redis 7.2; the simulated nodes are Redis 7.0, so it is ignored.",
-                "commandlog-reply-larger-than first appeared in Valkey 8.1; the simulated nodes are Redis 7.0, so it is ignored.",
+                "set-max-listpack-entries is from Redis 7.2. The simulated Redis 7.0 lacks it, so it is ignored.",
+                "commandlog-reply-larger-than is from Valkey 8.1. The simulated Redis 7.0 lacks it, so it is ignored.",
             ]
         );
     }

@@ -93,6 +93,14 @@ pub(super) fn product_of(head: &[u8]) -> (Product, bool) {
     (product, before_commands)
 }
 
+/// What wrote a file, if it begins with a dump.
+pub(super) fn writer_of(file: &Brought) -> Option<Product> {
+    /// The auxiliary fields that name the server come first.
+    const HEAD_LEN: usize = 256;
+    let head = file.head(HEAD_LEN).ok()?;
+    matches!(Magic::of(&head), Magic::Known).then(|| product_of(&head).0)
+}
+
 /// The data of one server: a dump, or an append-only file with its parts.
 #[derive(Clone, Debug)]
 pub struct KeySet {
@@ -140,6 +148,11 @@ impl KeySet {
             Parts::Dump(_, product) => Some(product),
             Parts::Aof { .. } => None,
         }
+    }
+
+    /// What wrote the dump, or the base of the append-only file.
+    pub(super) fn writer(&self) -> Option<Product> {
+        self.product().cloned().or_else(|| writer_of(self.files().next()?))
     }
 
     /// Whether the same folder has newer data, which a server would read instead.
@@ -367,7 +380,8 @@ impl KeyReader {
                     take(Item::Key(Key { db, name: key, object, expire_at_ms, idle_s, freq }))?;
                 }
                 Ok(Some(RdbItem::Function(code))) => {
-                    let tried = super::aof::lone_node(Now::default())?.try_library(&code, reader.origin());
+                    let tried = super::aof::lone_node(Now::default(), Default::default())?
+                        .try_library(&code, reader.origin());
                     tried.map_err(|why| Problem::NotLoaded { log: vec![why] })?;
                     take(Item::Function(code))?;
                 }

@@ -52,6 +52,7 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod text;
+mod version;
 pub(crate) mod words;
 
 pub use crate::redact::redacted_line;

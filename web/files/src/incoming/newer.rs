@@ -3,6 +3,11 @@
 //! Those of Valkey are what `CONFIG GET *` of its releases gives and its own config.c has (BSD); those of Redis 7.4 and later are in its release notes
 //! and its documentation.
 
+use std::collections::BTreeSet;
+use std::sync::LazyLock;
+use vitrine_core::config::{directives_of, lookup};
+use vitrine_core::version::Version;
+
 /// The name of each directive, by version.
 const NEWER: &[(&str, &[&str])] = &[
     (
@@ -90,6 +95,16 @@ const RENAMED: [(&str, &str); 2] = [("primaryauth", "masterauth"), ("primaryuser
 pub(super) fn version_of(directive: &str) -> Option<&'static str> {
     let listed = NEWER.iter().find(|(_, names)| names.contains(&directive)).map(|(version, _)| *version);
     listed.or_else(|| MODULES.iter().any(|prefix| directive.starts_with(prefix)).then_some("Redis 8.0"))
+}
+
+/// Returns whether a simulated version has a lowercase directive that Redis 7.0 lacks. It is called for every line of a text.
+pub(super) fn is_simulated(directive: &str) -> bool {
+    static NAMES: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+        let all = Version::ALL.iter().flat_map(|&version| directives_of(version));
+        let names = all.flat_map(|directive| [Some(directive.name), directive.alias]).flatten();
+        names.filter(|name| lookup(name.as_bytes()).is_none()).collect()
+    });
+    NAMES.contains(directive)
 }
 
 /// What Redis 7.0 calls a directive that only has another name since.

@@ -4,6 +4,7 @@
 
 use super::words;
 use std::fmt;
+use vitrine_core::version::Version;
 
 /// Why a file cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -211,6 +212,8 @@ pub enum Note {
     Newer {
         /// The version: `Redis 7.2`.
         version: &'static str,
+        /// The version that lacks them.
+        simulated: Version,
         /// The directives, in order.
         directives: Vec<String>,
     },
@@ -269,15 +272,14 @@ pub enum Note {
 impl fmt::Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Note::Newer { version, directives } => write!(
-                f,
-                "{} first appeared in {version}; the simulated nodes are Redis 7.0, so {} ignored.",
-                words::list(directives),
-                if directives.len() == 1 { "it is" } else { "they are" }
-            ),
+            Note::Newer { version, simulated, directives } => {
+                let (are, them, they) = if directives.len() == 1 { ("is", "it", "it") } else { ("are", "them", "they") };
+                let names = words::list(directives);
+                write!(f, "{names} {are} from {version}. The simulated {simulated} lacks {them}, so {they} {are} ignored.")
+            }
             Note::Rejected { place, text, why } => write!(
                 f,
-                "Redis 7.0 would not start with `{text}` ({place}): {}. The error is ignored here; fix the line.",
+                "The server would not start with `{text}` ({place}): {}. The error is ignored here; fix the line.",
                 why.trim_end_matches('.')
             ),
             Note::LineLeftOut { line: 0, text, why } => write!(f, "`{text}` is ignored: {why}."),
@@ -295,7 +297,7 @@ impl fmt::Display for Note {
             ),
             Note::ModuleKeys { keys, modules } => write!(
                 f,
-                "{} of {} cannot be used: Redis 7.0 has no such type without its module. They stay in your file.",
+                "{} of {} cannot be used: the simulated servers have no such type. They stay in your file.",
                 words::count(*keys, "key", "keys"),
                 words::list(modules)
             ),

@@ -7,6 +7,7 @@ use super::keys::{KeySet, Magic, collect_keys, product_of};
 use super::note::{ArchiveProblem, Problem};
 use super::survey::Product;
 use super::text::{self, Encoding, TEXT_LEN_MAX};
+use super::version::{self, Chosen};
 use super::{archive, conf, kubernetes, nodes_conf, pasted, words};
 use crate::runbook;
 use std::fmt;
@@ -104,6 +105,8 @@ pub struct Incoming {
     pub found: Vec<Found>,
     /// The data among them: each dump, and each append-only file with its parts.
     pub keys: Vec<KeySet>,
+    /// The version of the servers that name none of their own.
+    pub(super) chosen: Chosen,
 }
 
 impl Incoming {
@@ -141,7 +144,7 @@ pub fn recognise(files: Vec<Brought>) -> Incoming {
     find_runbooks(&mut opening.found);
     pasted::find(&mut opening.found);
     let keys = collect_keys(&opening.found);
-    Incoming { found: opening.found, keys }
+    Incoming { chosen: version::of_files(&opening.found), found: opening.found, keys }
 }
 
 const LEFTOVER: Problem = Problem::Foreign {

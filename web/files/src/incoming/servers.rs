@@ -154,6 +154,8 @@ pub struct Servers {
     pub(super) assumptions: Vec<String>,
     /// What to tell before.
     pub notes: Vec<Note>,
+    /// Which versions are simulated and why, as sentences. Empty if the files name none.
+    pub versions: Vec<String>,
     /// The paths of the files that a docker-compose.yml names and that were read, such as start scripts.
     pub read: BTreeSet<String>,
     /// The shards of the cluster that they are.
@@ -280,7 +282,7 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
         // Users alone need a server.
         let text =
             format!("port 6379\nappendonly yes\n{}", directive("aclfile", words::file_name(users.path())));
-        let conf = conf::read(&text, users.path(), &incoming.found);
+        let conf = conf::read(&text, users.path(), &incoming.found, &incoming.chosen);
         let mut servers = Servers { from: users.path().to_owned(), ..Servers::default() };
         let keys = pick(incoming.keys.iter(), &conf.config()).cloned();
         servers.add("A1".into(), users.path(), &conf, keys);
@@ -295,7 +297,7 @@ pub(super) fn configured(files: &[&super::Brought], incoming: &Incoming) -> Resu
     // What another file includes is no server of its own.
     let confs: Vec<(String, Conf)> = files
         .iter()
-        .map(|file| Ok((file.path().to_owned(), conf::read_file(file, &incoming.found)?)))
+        .map(|file| Ok((file.path().to_owned(), conf::read_file(file, incoming)?)))
         .collect::<Result<_, Problem>>()?;
     let included: BTreeSet<&str> = confs
         .iter()
@@ -387,6 +389,9 @@ impl Servers {
         self.name_uses.insert(base.to_ascii_lowercase(), number);
         self.name_uses.insert(name.to_ascii_lowercase(), 1);
         self.take_notes(&name, conf);
+        if !conf.chosen.note.is_empty() && !self.versions.contains(&conf.chosen.note) {
+            self.versions.push(conf.chosen.note.clone());
+        }
         self.nodes.push(Server {
             name,
             role: Role::Alone,

@@ -45,14 +45,22 @@ pub struct RealServers {
 /// # Errors
 /// The servers cannot be at this place: why, in a sentence.
 pub fn real_servers(world: &World, place: &Place, wall_us: u64) -> Result<RealServers, String> {
-    let servers = Server::all(world, place, wall_us)?;
+    let mut servers = Server::all(world, place, wall_us)?;
     let versions = Versions::that_read(servers.iter().filter_map(Server::dump_head));
+    let versions = servers.iter().fold(versions, |all, server| all.and(Versions::from(server.version)));
     let mut remarks: Vec<String> = servers.iter().flat_map(|server| server.remarks.clone()).collect();
     let slots = servers.iter().filter_map(|server| server.slots_assigned);
     // Every node has its own view; the one that knows most is right.
     let is_whole = slots.max().is_none_or(|slots| slots == texts::SLOTS);
     if !is_whole {
         remarks.push("Some slots are unassigned, so the cluster does not serve all keys.".to_owned());
+    }
+    if servers.iter().any(|server| server.version != servers[0].version) {
+        servers.iter_mut().for_each(Server::name_version);
+        remarks.push(format!(
+            "The nodes run {}. docker-compose.yml keeps each node's version; the scripts start one program for all.",
+            vitrine_core::sim::versions::phrase(&world.versions())
+        ));
     }
     remarks.extend(Server::sentinel_remarks(&servers, place));
     let mut archive = Archive::new(wall_us);

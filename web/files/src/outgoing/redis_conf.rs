@@ -4,7 +4,7 @@ use vitrine_core::config::lookup;
 use vitrine_core::config::text::split_args;
 
 /// Lines about the machine, which is another one now.
-const MACHINE: [&str; 22] = [
+const MACHINE: [&str; 26] = [
     "port",
     "bind",
     "bind-source-addr",
@@ -19,6 +19,10 @@ const MACHINE: [&str; 22] = [
     "cluster-announce-tls-port",
     "cluster-announce-bus-port",
     "cluster-announce-hostname",
+    "cluster-announce-client-ipv4",
+    "cluster-announce-client-ipv6",
+    "cluster-announce-client-port",
+    "cluster-announce-client-tls-port",
     "cluster-preferred-endpoint-type",
     "dir",
     "logfile",

@@ -14,6 +14,7 @@ use vitrine_core::sim::World;
 use vitrine_core::sim::handover::Handover;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::{Life, ProgramKind};
+use vitrine_core::version::Version;
 
 /// The names that a server gives its files by itself.
 const DUMP: &str = "dump.rdb";
@@ -29,6 +30,8 @@ const HEAD_LEN: usize = 16;
 pub struct Server {
     /// The folder of its files: its name, as far as every system can have it.
     pub folder: String,
+    /// The version that it was simulated as.
+    pub version: Version,
     /// Its port.
     pub port: u16,
     /// What its default user logs in with; empty without a password.
@@ -110,7 +113,9 @@ impl Server {
             state.set_password(password);
         }
         let mut remarks = Vec::new();
-        for user in state.drop_later_rules() {
+        let has_later_commands =
+            vitrine_core::command_table::lookup_in(state.version(), b"hexpire").is_some();
+        for user in if has_later_commands { Vec::new() } else { state.drop_later_rules() } {
             remarks.push(format!(
                 "On {folder}, the user {user} had rules for individual commands that Redis 7.0 lacks, \
                  such as HEXPIRE. These commands are denied now: on a newer server, allow them again with \
@@ -148,6 +153,7 @@ impl Server {
         let conf = changed(&state.redis_conf(), &Changes { first, keep_files: false, without: &[] });
         Server {
             folder,
+            version: state.version(),
             port: place.port(index),
             password,
             slots_assigned,
@@ -187,6 +193,7 @@ impl Server {
         let config = Config::parse(&text).unwrap_or_default();
         let password = config.requirepass.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         Server {
+            version: world.version_of(world.name_of_host(index as u32)).unwrap_or_default(),
             port: place.port(index),
             password: place.password.clone().or(password).unwrap_or_default(),
             slots_assigned: config.cluster_enabled.then_some(0),
@@ -214,6 +221,7 @@ impl Server {
             conf.remarks.push(format!("does not start in the simulation: {why}"));
         }
         Server {
+            version: world.version_of(world.name_of_host(index as u32)).unwrap_or_default(),
             port: place.port(index),
             password: conf.password,
             slots_assigned: None,
@@ -224,6 +232,13 @@ impl Server {
             files: Vec::new(),
             state: None,
             folder,
+        }
+    }
+
+    /// Names its version in its configuration. Without that, an import would give it the version of the others.
+    pub fn name_version(&mut self) {
+        if Version::marked_in(&self.conf).is_none() {
+            self.conf += &(self.version.mark() + "\n");
         }
     }
 

@@ -4,6 +4,7 @@ use super::Versions;
 use super::place::{Place, TO_BUS};
 use super::server::Server;
 use std::net::IpAddr;
+use vitrine_core::version::Version;
 
 /// How many slots a cluster has.
 pub const SLOTS: u32 = 16_384;
@@ -27,7 +28,7 @@ pub fn all(
     let (first, last) = (place.port(0), place.port(servers.len().saturating_sub(1)));
     let ports = if first == last { format!("port {first}") } else { format!("ports {first} to {last}") };
     let clustered = servers.iter().any(|server| server.slots_assigned.is_some());
-    let program = if versions.redis.is_some() { "redis" } else { "valkey" };
+    let usual = servers.first().map(|server| server.version).unwrap_or_default();
     let entry =
         servers.iter().filter(|server| !server.is_sentinel).min_by_key(|server| !server.is_named_master);
     let words = [
@@ -41,8 +42,8 @@ pub fn all(
         ("@VERSIONS@", versions.to_string()),
         ("@REDIS@", number(versions.redis)),
         ("@VALKEY@", number(versions.valkey)),
-        ("@IMAGE@", versions.image()),
-        ("@PROGRAM@", program.to_owned()),
+        ("@IMAGE@", versions.image(usual)),
+        ("@PROGRAM@", usual.product().to_ascii_lowercase()),
         ("@PUBLISHED@", published(place, first, last, clustered)),
         (
             "@FOLDERS@",
@@ -61,7 +62,10 @@ pub fn all(
                 format!("  @{{ Folder = '{folder}'; Port = {port}; Password = {password}; Conf = '{conf}' }}")
             }),
         ),
-        ("@SERVICES@", servers.iter().map(|server| service(server, program)).collect::<Vec<_>>().join("\n")),
+        (
+            "@SERVICES@",
+            servers.iter().map(|server| service(server, usual, versions)).collect::<Vec<_>>().join("\n"),
+        ),
     ];
     let fill = |template: &str| filled(template, &words);
     // PowerShell on Windows reads a file without a byte-order mark in the encoding of the country.
@@ -93,15 +97,19 @@ fn about_sentinels(place: &Place, servers: &[Server]) -> String {
     )
 }
 
-/// A server's entry in docker-compose.yml.
-fn service(server: &Server, program: &str) -> String {
-    let folder = &server.folder;
+/// A server's entry in docker-compose.yml. `usual` is the version of the shared part.
+fn service(server: &Server, usual: Version, versions: &Versions) -> String {
+    let (folder, program) = (&server.folder, server.version.product().to_ascii_lowercase());
     // Quoted, because YAML reads `7000`, `no` and `null` as other things than names.
     let name = folder.to_ascii_lowercase();
     let mut text = format!("  \"{name}\":\n    <<: *server\n    volumes: [\"./{folder}:/data\"]");
-    if server.is_sentinel {
+    if server.version != usual {
+        text += &format!("\n    image: {}", versions.image(server.version));
+    }
+    if server.is_sentinel || server.version != usual {
+        let conf = if server.is_sentinel { "sentinel.conf\", \"--sentinel" } else { "redis.conf" };
         text += &format!(
-            "\n    command: [\"{program}-server\", \"sentinel.conf\", \"--sentinel\", \"--bind\", \"*\", \"--protected-mode\", \"no\"]"
+            "\n    command: [\"{program}-server\", \"{conf}\", \"--bind\", \"*\", \"--protected-mode\", \"no\"]"
         );
     }
     text

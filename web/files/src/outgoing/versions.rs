@@ -1,6 +1,8 @@
 //! Which servers can read the files, by what these hold.
 
 use std::fmt;
+use vitrine_core::version::Behavior;
+use vitrine_core::version::Version;
 
 /// The oldest Redis and Valkey that read something, as major and minor version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,21 +20,36 @@ impl Versions {
     /// Those that read an append-only file of several parts, and all these dumps, of which the first bytes are given.
     pub fn that_read(heads: impl IntoIterator<Item = Vec<u8>>) -> Versions {
         let first = Versions { redis: Some((7, 0)), valkey: Some((7, 2)) };
-        heads.into_iter().map(|head| of_dump(&head)).fold(first, |all, one| Versions {
-            redis: all.redis.zip(one.redis).map(|(a, b)| a.max(b)),
-            valkey: all.valkey.zip(one.valkey).map(|(a, b)| a.max(b)),
-        })
+        heads.into_iter().map(|head| of_dump(&head)).fold(first, Versions::and)
     }
 
-    /// An official container image that reads it.
-    pub(super) fn image(&self) -> String {
-        match (self.redis, self.valkey) {
-            // The version that the engine is compared with.
-            (Some((7, 0)), _) => "redis:7.0.15".to_owned(),
-            (Some((major, minor)), _) => format!("redis:{major}.{minor}"),
-            (None, Some((major, minor))) => format!("valkey/valkey:{major}.{minor}"),
-            (None, None) => "redis:latest".to_owned(),
+    /// Those that are in both.
+    pub(super) fn and(self, other: Versions) -> Versions {
+        Versions {
+            redis: self.redis.zip(other.redis).map(|(a, b)| a.max(b)),
+            valkey: self.valkey.zip(other.valkey).map(|(a, b)| a.max(b)),
         }
+    }
+
+    /// The official container image for a node of this version whose data these read.
+    pub(super) fn image(&self, version: Version) -> String {
+        match self.redis {
+            // A Redis 7.0 node writes the format of 7.4 once a hash field has a TTL.
+            Some((7, 4)) => "redis:7.4".to_owned(),
+            _ => crate::release::image_of(version),
+        }
+    }
+}
+
+/// The servers that start from the configuration and the data of a version.
+impl From<Version> for Versions {
+    fn from(version: Version) -> Versions {
+        of_dump(match () {
+            () if version.has(Behavior::WritesValkeyRdb) => b"VALKEY080",
+            () if version.has(Behavior::WritesRdb14) => b"REDIS0014",
+            () if version.has(Behavior::ReadsRdb11) => b"REDIS0011",
+            () => b"REDIS0010",
+        })
     }
 }
 
@@ -48,8 +65,7 @@ fn of_dump(head: &[u8]) -> Versions {
         Some(0..=10) => Versions { redis: Some((7, 0)), valkey: Some((7, 2)) },
         Some(11) => Versions { redis: Some((7, 2)), valkey: Some((7, 2)) },
         Some(12) => Versions { redis: Some((7, 4)), valkey: None },
-        // A later one: this table is older than it.
-        _ => Versions { redis: Some((8, 4)), valkey: None },
+        _ => Versions { redis: Some((8, 8)), valkey: None },
     }
 }
 
@@ -60,7 +76,7 @@ impl fmt::Display for Versions {
         };
         let names: Vec<String> =
             [name("Redis", self.redis), name("Valkey", self.valkey)].into_iter().flatten().collect();
-        f.write_str(&names.join(", or "))
+        f.write_str(&if names.is_empty() { "both Redis and Valkey".into() } else { names.join(", or ") })
     }
 }
 

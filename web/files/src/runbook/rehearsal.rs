@@ -476,6 +476,7 @@ impl Rehearsal {
             complete,
             verdict,
             headline,
+            version: self.version_phrase(),
             findings,
             lines,
             afterwards: self.lines.remove(&0).unwrap_or_default(),

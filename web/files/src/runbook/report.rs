@@ -16,6 +16,8 @@ pub struct Report {
     pub verdict: Verdict,
     /// A short summary of the result.
     pub headline: String,
+    /// The versions that the servers ran during the check: "Redis 7.0", or "Redis 7.2 and Valkey 9.1".
+    pub version: String,
     /// Sorted by severity, worst first, then by line.
     pub findings: Vec<Finding>,
     /// The lines that have commands.
@@ -303,11 +305,12 @@ impl fmt::Display for Finding {
 }
 
 impl Report {
-    /// Returns the duration and the client statistics as two sentences.
+    /// Returns the duration, the versions and the client statistics as two sentences.
     pub fn summary(&self) -> String {
+        let took = format!("It took {} on {}.", time(self.took_us), self.version);
         match self.clients == Clients::default() {
-            true => format!("It took {}. No client operation completed in that time.", time(self.took_us)),
-            false => format!("It took {}. Clients: {}.", time(self.took_us), self.clients),
+            true => format!("{took} No client operation completed in that time."),
+            false => format!("{took} Clients: {}.", self.clients),
         }
     }
 

@@ -81,6 +81,7 @@ impl Service {
                 if is_unknown && sounds_like_server(&self.name) { Image::Plain } else { Image::of(image) };
             self.is_before_6_2 = image::is_before_6_2(image);
             self.is_before_7 = image::is_before_7(image);
+            self.chosen = image::chosen_by(image);
             self.is_distribution = image::is_distribution(image);
             return Dockerfile::default();
         };
@@ -103,6 +104,7 @@ impl Service {
         self.image = Image::of(&built.image);
         self.is_before_6_2 = image::is_before_6_2(&built.image);
         self.is_before_7 = image::is_before_7(&built.image);
+        self.chosen = image::chosen_by(&built.image);
         self.is_distribution = image::is_distribution(&built.image);
         built
     }

@@ -1,8 +1,11 @@
 //! The images that run Redis or Valkey, and what they make of their variables.
 
 use super::super::servers::directive;
+use super::super::version::Chosen;
+use super::super::words;
 use super::command::{self, Create, Process};
 use super::service::Service;
+use crate::release::Release;
 
 /// How many nodes one container has at the most.
 const NODES_MAX: usize = 100;
@@ -48,6 +51,12 @@ impl Image {
             _ => Image::Other,
         }
     }
+}
+
+/// Chooses the version that an image's name and tag stand for.
+pub(super) fn chosen_by(image: &str) -> Option<Chosen> {
+    let source = format!("The image `{}`", words::key(image.split('@').next()?.as_bytes()));
+    Some(Chosen::of(Release::of_image(image)?, &source))
 }
 
 /// Returns true for an image such as `redis:6.0-alpine` or `redis:5`. The tag `6` means 6.2.

@@ -8,6 +8,7 @@ use super::super::protected_mode::Preset;
 use super::super::recognise::{Incoming, Kind};
 use super::super::sentinels::Source;
 use super::super::servers::{Missing, Servers, pick};
+use super::super::version::Chosen;
 use super::super::words;
 use super::clusters::{Cluster, clusters};
 use super::image::Image;
@@ -43,7 +44,7 @@ pub(super) fn offers(
     files: &Files<'_>,
     incoming: &Incoming,
 ) -> Vec<Servers> {
-    let nodes = nodes(&selection.services, files);
+    let nodes = nodes(&selection.services, files, &incoming.chosen);
     let clusters = clusters(&selection.services, &nodes);
     let name_of = |cluster: &Cluster| nodes[cluster.members[0]].service.name.as_str();
     let offer = |at: usize| {
@@ -81,8 +82,11 @@ pub(super) fn offers(
     (0..clusters.len().clamp(1, super::OFFERS_MAX)).map(offer).collect()
 }
 
-fn nodes<'a>(services: &[&'a Service], files: &Files<'_>) -> Vec<Node<'a>> {
+fn nodes<'a>(services: &[&'a Service], files: &Files<'_>, of_files: &Chosen) -> Vec<Node<'a>> {
     let chosen: Vec<&Service> = services.iter().copied().filter(|service| service.is_server()).collect();
+    // An image that names no server version is taken to match the others.
+    let of_others = chosen.iter().find_map(|service| service.chosen.clone());
+    let usual = of_files.or_own(of_others.map(|other| Chosen { is_exact: false, ..other }));
     let mut nodes = Vec::new();
     for &service in &chosen {
         // One more than fit is enough to say so.
@@ -91,7 +95,8 @@ fn nodes<'a>(services: &[&'a Service], files: &Files<'_>) -> Vec<Node<'a>> {
         }
         let mut own: Vec<(Conf, Config)> = Vec::new();
         for process in &service.processes {
-            let conf = redis_conf::conf(service, process, &chosen, files);
+            let conf =
+                redis_conf::conf(service, process, &chosen, files, &usual.or_own(service.chosen.clone()));
             let config = conf.config();
             // A script may start a server to prepare the data, and then the real one. Without its file, the port is only a guess.
             let is_known = process.conf.is_none() || process.text.is_some();

@@ -4,6 +4,7 @@ use super::super::brought::Brought;
 use super::super::conf::{self, Conf, LEFT_OUT};
 use super::super::note::Note;
 use super::super::recognise::{Found, Kind};
+use super::super::version::Chosen;
 use super::command::Process;
 use super::container::look_up;
 use super::image::{self, Image};
@@ -34,7 +35,13 @@ pub(super) struct Draft {
 }
 
 /// The configuration of a server or a Sentinel. Its notes name the files that are missing for it.
-pub(super) fn conf(service: &Service, process: &Process, all: &[&Service], files: &Files<'_>) -> Conf {
+pub(super) fn conf(
+    service: &Service,
+    process: &Process,
+    all: &[&Service],
+    files: &Files<'_>,
+    chosen: &Chosen,
+) -> Conf {
     let Draft { text, missing, mut notes } =
         if process.is_sentinel { sentinel::draft } else { draft }(service, process, all, files);
     let (mut lines, mut named) = (String::new(), Vec::new());
@@ -56,7 +63,7 @@ pub(super) fn conf(service: &Service, process: &Process, all: &[&Service], files
     let found = if named.is_empty() { Vec::new() } else { [files.found, &named].concat() };
     let found = if named.is_empty() { files.found } else { &found };
     let mut conf =
-        if process.is_sentinel { conf::read_sentinel } else { conf::read }(&lines, files.from, found);
+        if process.is_sentinel { conf::read_sentinel } else { conf::read }(&lines, files.from, found, chosen);
     conf.notes.extend(notes);
     conf.notes.iter_mut().for_each(|note| relocate(note, service, files.from));
     let others = [

@@ -1,6 +1,7 @@
 //! One service of a docker-compose.yml: which program it is, its variables, and where its files are from.
 
 use super::super::note::Note;
+use super::super::version::Chosen;
 use super::super::words;
 use super::command::{Create, Process};
 use super::image::Image;
@@ -16,6 +17,8 @@ pub(super) struct Service {
     pub name: String,
     pub yaml: Yaml,
     pub image: Image,
+    /// The version that its image names.
+    pub chosen: Option<Chosen>,
     /// Its image is older than Redis 6.2, which added `sentinel resolve-hostnames`.
     pub is_before_6_2: bool,
     /// Its image is older than Redis 7.0.

@@ -14,7 +14,7 @@ impl Layout {
         let servers = self.select(&|node| !node.is_sentinel && !node.is_down);
         for &at in &servers {
             if !self.nodes[at].has_file {
-                self.nodes[at].compare_with_file(&self.common_file);
+                self.nodes[at].compare_with_file(&self.common_file, self.version);
             }
         }
         let model = |is_replica: bool| {

@@ -21,7 +21,7 @@ pub(super) fn servers(facts: &Facts, from: String, found: &[Found]) -> Result<Se
     if facts.reports.iter().any(|it| it.is_sentinel() || (!it.is_conf && it.is_in_cluster() == Some(false))) {
         return Err(contradiction("cluster mode"));
     }
-    let mut layout = Layout::default();
+    let mut layout = Layout::new(facts);
     let mut members = merge(facts)?;
     check_whole(facts, &mut members)?;
     let handshakes: BTreeSet<&Address> =

@@ -3,6 +3,7 @@
 use super::super::conf::{Conf, LEFT_OUT};
 use super::super::keys::folder_of;
 use super::super::note::Problem;
+use super::super::version::Chosen;
 use super::super::words::{self, file_name};
 use super::address::Address;
 use super::members::Member;
@@ -54,6 +55,8 @@ const SYMPTOMS: [&str; 8] = [
 #[derive(Default)]
 pub(super) struct Facts {
     pub reports: Vec<Report>,
+    /// The version of the servers whose own `INFO` is unknown.
+    pub chosen: Chosen,
     /// The nodes of a cluster, once for each output that lists them.
     pub members: Vec<Member>,
     /// The masters, replicas and Sentinels that Sentinels list.

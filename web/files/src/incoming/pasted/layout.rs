@@ -4,6 +4,7 @@ use super::super::conf;
 use super::super::note::{Note, Problem};
 use super::super::recognise::Found;
 use super::super::servers::{Missing, Servers};
+use super::super::version::Chosen;
 use super::super::words;
 use super::address::Address;
 use super::facts::{Facts, Report};
@@ -11,6 +12,7 @@ use super::settings::Settings;
 use super::{contradiction, refusal, too_many};
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::setup::NODES_MAX;
+use vitrine_core::version::Version;
 
 /// How many addresses the note on names lists.
 const NAMES_SHOWN_MAX: usize = 12;
@@ -26,6 +28,8 @@ pub(super) struct Node {
     /// The index of its master.
     pub master: Option<usize>,
     pub settings: Settings,
+    /// The version that its own `INFO` names.
+    pub chosen: Option<Chosen>,
     /// The lines that give it its role.
     pub role_lines: String,
     pub is_sentinel: bool,
@@ -44,6 +48,8 @@ pub(super) struct Node {
 #[derive(Default)]
 pub(super) struct Layout {
     pub nodes: Vec<Node>,
+    /// The version whose defaults apply when settings are compared.
+    pub version: Version,
     /// Settings whose server is unknown.
     pub common: Settings,
     /// Those of them that are from a redis.conf, which stands for all servers.
@@ -54,8 +60,8 @@ pub(super) struct Layout {
 
 impl Node {
     /// Records a gap if its running settings differ from a redis.conf.
-    pub fn compare_with_file(&mut self, file: &Settings) {
-        let names: Vec<String> = self.settings.drift(file).map(|name| format!("`{name}`")).collect();
+    pub fn compare_with_file(&mut self, file: &Settings, version: Version) {
+        let names: Vec<String> = self.settings.drift(file, version).map(|name| format!("`{name}`")).collect();
         if !names.is_empty() {
             self.gaps.insert(format!(
                 "redis.conf differs from the running server in {}. Only the running value is simulated, \
@@ -75,6 +81,10 @@ impl Node {
 }
 
 impl Layout {
+    pub fn new(facts: &Facts) -> Layout {
+        Layout { version: facts.chosen.version, ..Layout::default() }
+    }
+
     pub fn add(&mut self, node: Node) -> Result<usize, Problem> {
         if self.nodes.len() >= NODES_MAX {
             return Err(too_many(NODES_MAX));
@@ -145,10 +155,13 @@ impl Layout {
     /// Gives a report's settings to a node, or to all if its node is unknown.
     pub fn configure(&mut self, node: Option<usize>, report: &Report) -> Result<(), Problem> {
         let new = report.all_settings();
+        if let Some((at, own)) = node.zip(Chosen::of_info(|name| report.field(name))) {
+            self.nodes[at].chosen = Some(own);
+        }
         match node.map(|at| &mut self.nodes[at]) {
             _ if !report.is_conf => {}
             Some(node) => {
-                node.compare_with_file(&new);
+                node.compare_with_file(&new, self.version);
                 node.has_file = true;
             }
             None => {
@@ -158,7 +171,7 @@ impl Layout {
         }
         let old = node.map_or(&mut self.common, |at| &mut self.nodes[at].settings);
         // Running servers may have left their files behind, and configurations come last.
-        if let Some(name) = old.conflict(&new).filter(|_| !report.is_conf || node.is_none()) {
+        if let Some(name) = old.conflict(&new, self.version).filter(|_| !report.is_conf || node.is_none()) {
             let why = format!(
                 "The text has different values for `{name}` and does not say whose they are. \
                  Put a prompt such as `10.0.0.1:6379>` above each output."
@@ -179,29 +192,21 @@ impl Layout {
         }
         let down = self.select(&|node| node.is_down);
         self.say_of(&down, "listed as down, and not started here.");
-        let version = |report: &'_ Report| {
-            report.field("valkey_version").or(report.field("redis_version")).map(str::to_owned)
-        };
-        if let Some(version) = facts.reports.iter().filter_map(version).find(|it| !it.starts_with("7.0.")) {
-            self.say(&format!(
-                "The output is from version {}; the simulated nodes are Redis 7.0.",
-                words::key(version.as_bytes())
-            ));
-        }
         self.say("Output shows no data, ACL users or renamed commands, so none are taken from it.");
         let notes = self.notes.drain(..).map(Note::Say).collect();
         let missing = self.take_gaps(facts);
         let mut servers = Servers { from: from.clone(), notes, missing, ..Servers::default() };
         let mut is_default = BTreeMap::new();
         for node in self.nodes.iter_mut().filter(|node| !node.is_down) {
+            let chosen = facts.chosen.or_own(node.chosen.take());
             let text = format!(
                 "port {}\n{}{}",
                 node.address.port,
-                node.settings.text(&mut is_default),
+                node.settings.text(chosen.version, is_default.entry(chosen.version.name()).or_default()),
                 node.role_lines
             );
             let read = if node.is_sentinel { conf::read_sentinel } else { conf::read };
-            servers.add(node.name.clone(), &from, &read(&text, "", found), None);
+            servers.add(node.name.clone(), &from, &read(&text, "", found, &chosen), None);
             if let Some(server) = servers.nodes.last_mut() {
                 node.name.clone_from(&server.name);
                 (server.ip, server.machine) = (Some(node.ip.clone()), node.ip.clone());

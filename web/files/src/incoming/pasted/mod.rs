@@ -102,6 +102,7 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Option<Servers>, Problem> 
     }
     servers::check_file_counts(incoming)?;
     let (mut facts, with_files) = (Facts::default(), leads(incoming));
+    facts.chosen = incoming.chosen.clone();
     let mut confs = Vec::new();
     for Found { file, kind } in &incoming.found {
         match kind {
@@ -111,7 +112,7 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Option<Servers>, Problem> 
                 paths.push(file.path());
             }
             Kind::RedisConf | Kind::SentinelConf if with_files => {
-                confs.push((file.path(), conf::read_file(file, &incoming.found)?));
+                confs.push((file.path(), conf::read_file(file, incoming)?));
             }
             _ => {}
         }

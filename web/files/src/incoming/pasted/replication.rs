@@ -36,7 +36,8 @@ pub(super) fn servers(facts: &Facts, from: String, found: &[Found]) -> Result<Se
             "This is a cluster node, and the text does not list the others. Add the output of CLUSTER NODES.",
         ));
     }
-    let mut all = Replication { is_local: is_local(facts), ..Replication::default() };
+    let mut all =
+        Replication { layout: Layout::new(facts), is_local: is_local(facts), ..Replication::default() };
     let mut groups = Groups::read(facts, &mut all)?;
     let reports = || facts.reports.iter().filter(|report| !report.is_sentinel());
     // Masters first, because they list their replicas. Reports with an address first, so that guesses get what is left.

@@ -3,7 +3,8 @@
 use super::super::newer;
 use std::collections::BTreeMap;
 use vitrine_core::config::text::{quote, split_args};
-use vitrine_core::config::{Config, lookup};
+use vitrine_core::config::{VersionedConfig, lookup};
+use vitrine_core::version::Version;
 
 /// Directives that a configuration may have several times.
 pub(super) const REPEATABLE: [&str; 4] = ["save", "user", "rename-command", "client-output-buffer-limit"];
@@ -40,7 +41,8 @@ const PERSONAL: [&str; 4] =
 /// Returns the name that Redis 7.0 has for a directive, or the same name if it is newer.
 pub(super) fn canonical(name: &str) -> Option<&str> {
     let known = || lookup(name.as_bytes()).map(|(directive, _)| directive.name);
-    let is_other = || REPEATABLE.contains(&name) || newer::version_of(name).is_some();
+    let is_other =
+        || REPEATABLE.contains(&name) || newer::version_of(name).is_some() || newer::is_simulated(name);
     let is_word =
         name.len() > 1 && name.bytes().all(|b| matches!(b, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'));
     is_word.then(|| newer::old_name(name).or_else(known).or_else(|| is_other().then_some(name)))?
@@ -101,17 +103,17 @@ impl Settings {
     }
 
     /// Returns a directive that has another value in `other`.
-    pub fn conflict<'a>(&'a self, other: &'a Settings) -> Option<&'a str> {
-        self.conflicts(other).next()
+    pub fn conflict<'a>(&'a self, other: &'a Settings, version: Version) -> Option<&'a str> {
+        self.conflicts(other, version).next()
     }
 
     /// Returns the running settings that a redis.conf contradicts. Output shows neither users nor renamed commands.
-    pub fn drift<'a>(&'a self, file: &'a Settings) -> impl Iterator<Item = &'a str> {
+    pub fn drift<'a>(&'a self, file: &'a Settings, version: Version) -> impl Iterator<Item = &'a str> {
         let is_shown = |name: &&str| !matches!(*name, "user" | "rename-command" | "availability-zone");
-        self.conflicts(file).filter(is_shown).filter(|name| lookup(name.as_bytes()).is_some())
+        self.conflicts(file, version).filter(is_shown).filter(|name| lookup(name.as_bytes()).is_some())
     }
 
-    fn conflicts<'a>(&'a self, other: &'a Settings) -> impl Iterator<Item = &'a str> {
+    fn conflicts<'a>(&'a self, other: &'a Settings, version: Version) -> impl Iterator<Item = &'a str> {
         let differs = move |name: &&String| {
             let own = self.lines.get(*name);
             let others = other.lines.get(*name);
@@ -119,7 +121,7 @@ impl Settings {
                 && self.has(name)
                 && other.has(name)
                 && own != others
-                && parse(own) != parse(others)
+                && parse(own, version) != parse(others, version)
         };
         let rest = other.lines.keys().filter(move |name| !self.lines.contains_key(*name));
         self.lines.keys().chain(rest).filter(differs).map(String::as_str)
@@ -145,14 +147,15 @@ impl Settings {
         self.lines.len() > before
     }
 
-    /// Returns the lines that differ from Redis's defaults. `is_default` caches that for each line.
-    pub fn text(&self, is_default: &mut BTreeMap<String, bool>) -> String {
+    /// Returns the lines that differ from a version's defaults. `is_default` caches that for each line.
+    pub fn text(&self, version: Version, is_default: &mut BTreeMap<String, bool>) -> String {
         let mut text = String::new();
         for (_, lines) in self.lines.iter().filter(|(name, _)| !is_placement(name)) {
             if !is_default.contains_key(lines) {
                 let is_unset =
                     lines.ends_with(" \"\"\n") && !lines.starts_with("save") && !lines.starts_with("rename");
-                is_default.insert(lines.clone(), is_unset || parse(Some(lines)) == parse(None));
+                is_default
+                    .insert(lines.clone(), is_unset || parse(Some(lines), version) == parse(None, version));
             }
             if !is_default[lines] {
                 text += lines;
@@ -162,6 +165,7 @@ impl Settings {
     }
 }
 
-fn parse(lines: Option<&String>) -> Option<Config> {
-    Config::parse(lines.map_or("", String::as_str)).ok()
+/// Returns all settings of a server with these lines.
+fn parse(lines: Option<&String>, version: Version) -> Option<VersionedConfig> {
+    VersionedConfig::parse(&format!("{}{}", lines.map_or("", String::as_str), version.mark())).ok()
 }

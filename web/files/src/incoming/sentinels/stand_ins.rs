@@ -2,12 +2,14 @@
 
 use super::super::conf::{self, Conf};
 use super::super::servers::{Server, Servers, directive};
+use super::super::version::Chosen;
 use super::super::words;
 use super::Source;
 use super::addresses::Map;
 use super::lines::{self, ANNOUNCE_HOST, ANNOUNCE_PORT, Means, Reference, is_loopback};
 use std::collections::BTreeSet;
 use vitrine_core::sim::sentinels::CONF_MARK;
+use vitrine_core::version::Version;
 
 /// How many replicas a master gets of which the files know none, and how many Sentinels there are at least where one needs others.
 const REPLICAS: usize = 2;
@@ -158,7 +160,13 @@ fn place(servers: &mut Servers, name: String, from: usize, host: Option<&str>, t
     let conf = match text.starts_with(CONF_MARK) {
         // A copy has been read already.
         true => Conf { text: text.to_owned(), ..Conf::default() },
-        false => conf::read(text, &path, &[]),
+        false => {
+            let version = Version::marked_in(&servers.nodes[from].conf).unwrap_or_default();
+            let mut conf = conf::read(text, &path, &[], &Chosen { version, ..Chosen::default() });
+            // The note on the node that it stands beside covers it.
+            conf.chosen.note.clear();
+            conf
+        }
     };
     servers.add(name, &path, &conf, None);
     let Some(node) = servers.nodes.last_mut() else { return };

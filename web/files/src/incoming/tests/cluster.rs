@@ -125,7 +125,8 @@ fn a_configuration_takes_the_data_beside_it() {
     ];
     let one = servers(&brought(&files));
     let notes: Vec<String> = one.notes.iter().map(ToString::to_string).collect();
-    assert!(notes[0].contains("first appeared in Redis 7.2") && notes[1].contains("ann"), "{notes:?}");
+    assert!(matches!(&notes[..], [only] if only.contains("ann")), "{notes:?}");
+    assert!(one.versions[0].contains("Redis 7.2"), "{:?}", one.versions);
     let world = world(&finished(one.build(1).unwrap()));
     let keys = survey(&brought(&files[1..2]).keys).unwrap().keys;
     assert_eq!(world.node("A1").unwrap().status().keys, keys, "{}", log(&world, "A1"));

@@ -86,7 +86,7 @@ fn other_databases_move_or_are_left_out() {
     };
     let moved = spread(&incoming.keys, CLUSTER);
     assert_eq!(keys(&moved), 5);
-    assert!(moved.notes[0].to_string().contains("1 key"), "{:?}", moved.notes);
+    assert!(moved.notes[1].to_string().contains("1 key"), "{:?}", moved.notes);
     assert_eq!(
         keys(&spread(&incoming.keys, Choice { other_databases: OtherDatabases::LeaveOut, ..CLUSTER })),
         3
@@ -199,7 +199,7 @@ fn keys_of_modules_are_counted_and_left_out() {
         assert_eq!(&*report.left_out[0].key, b"bird");
         let ready = spread(&incoming.keys, choice);
         assert!(
-            ready.notes[0].to_string().starts_with("1 key of ReJSON-RL cannot be used"),
+            ready.notes.last().unwrap().to_string().starts_with("1 key of ReJSON-RL cannot be used"),
             "{:?}",
             ready.notes
         );

@@ -8,6 +8,7 @@ mod hosts;
 mod live;
 mod protected_mode;
 mod sentinels;
+mod versions;
 mod wrong;
 
 use super::*;

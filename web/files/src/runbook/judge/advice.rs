@@ -38,10 +38,7 @@ const ADVICE: &[(&str, &str)] = &[
     ),
     ("only replicate a master", "That ID belongs to a replica. Pass the ID of its master."),
     ("Can't replicate myself", "That is this node's own ID. Pass the ID of the master."),
-    (
-        "Invalid node address",
-        "`CLUSTER MEET` takes an IP address and a port. Redis 7.0 does not accept a hostname there.",
-    ),
+    ("Invalid node address", "`CLUSTER MEET` takes an IP address and a port. It does not accept a hostname."),
     ("master nodes containing keys", "Fail over to a replica, or move the slots away first."),
     ("is already busy", "The slot has an owner. Move it with `redis-cli --cluster reshard`."),
     ("is not empty", "Move its slots away first. A node that joins needs `FLUSHALL` and `CLUSTER RESET`."),
@@ -53,7 +50,7 @@ const ADVICE: &[(&str, &str)] = &[
     ("LOADING", "The node is still loading its data. Wait until `PING` returns `PONG`."),
     (
         "not allowed in cluster mode",
-        "In a cluster, use `CLUSTER REPLICATE` and `CLUSTER FAILOVER`, and only database 0.",
+        "In a cluster, use `CLUSTER REPLICATE` and `CLUSTER FAILOVER`, and only database 0. Valkey 9 has more with `cluster-databases`.",
     ),
     (
         "cluster support disabled",
@@ -67,7 +64,7 @@ const ADVICE: &[(&str, &str)] = &[
     ("protected config", "Change it in redis.conf, and restart the node."),
     ("Unknown option", "Check the name of the directive with `CONFIG GET`."),
     ("unknown command", "Check the spelling, and whether the command is for a server or for a Sentinel."),
-    ("nknown subcommand", "Check the spelling. The simulated servers have the commands of Redis 7.0."),
+    ("nknown subcommand", "Check the spelling. `COMMAND LIST` shows what this version has."),
     ("wrong number of arguments", "An argument is missing, or there is one too many."),
     ("slots are open", "Finish the migration, or run `redis-cli --cluster fix`."),
     ("slots are covered", "Start the missing master, or run `redis-cli --cluster fix`."),

@@ -39,6 +39,7 @@ impl Rehearsal {
         self.judge.nodes = now;
         self.track_keys(&before);
         self.track_failovers();
+        self.track_versions();
     }
 
     fn record_node_change(&mut self, node: u32, aspect: Aspect, text: String) {
@@ -50,7 +51,7 @@ impl Rehearsal {
         let (name, is_restarted) = (&now.name, now.starts != before.starts);
         if before.is_running() && (is_restarted || !now.is_running()) && before.is_ready && before.is_master()
         {
-            self.judge_master_stop(node, before);
+            self.judge_master_stop(node, before, now);
         }
         if is_restarted || before.life != now.life {
             let started = if !is_restarted {
@@ -60,7 +61,10 @@ impl Rehearsal {
             } else {
                 "started"
             };
-            let text = self.world.trouble_of(node).unwrap_or_else(|| format!("{name} {started}"));
+            let text = self.world.trouble_of(node).unwrap_or_else(|| match now.version == before.version {
+                true => format!("{name} {started}"),
+                false => format!("{name} {started} as {}", now.version),
+            });
             self.record_node_change(node, Aspect::Process, text + ".");
             if matches!(now.life, Life::Refused { .. } | Life::Exited { code: 1.. }) {
                 let text = format!("{name} is not running.{}", self.last_warning(name));
@@ -159,7 +163,7 @@ impl Rehearsal {
     }
 
     /// Judges the stop of a master. `judge.nodes` still holds the previous observation.
-    fn judge_master_stop(&mut self, node: u32, master: &NodeState) {
+    fn judge_master_stop(&mut self, node: u32, master: &NodeState, now: &NodeState) {
         if self.world.named_master(node).is_some_and(|named| named != node) {
             return;
         }
@@ -203,13 +207,9 @@ impl Rehearsal {
             ),
         };
         let text = format!("{name} was stopped while it was still a master.");
-        self.add_finding_at(
-            line,
-            Level::Warning,
-            Topic::NoHandover,
-            text,
-            format!("{handover} until `ROLE` on {name} says `slave`."),
-        );
+        let advice = format!("{handover} until `ROLE` on {name} says `slave`.");
+        let finding = Finding { line, level: Level::Warning, topic: Topic::NoHandover, text, advice };
+        self.report_unless_handed_over(node, master, &now.life, finding);
     }
 
     fn track_failovers(&mut self) {
@@ -242,7 +242,9 @@ impl Rehearsal {
 
     /// Reports the runtime settings that a node lost when it restarted.
     fn compare_settings(&mut self, node: u32) {
-        let Some(config) = self.world.node_at(node).map(|server| server.config().clone()) else { return };
+        let Some(config) = self.world.node_at(node).map(|server| server.versioned_config().clone()) else {
+            return;
+        };
         let (own, others): (BTreeMap<_, _>, _) =
             std::mem::take(&mut self.judge.settings).into_iter().partition(|((at, _), _)| *at == node);
         self.judge.settings = others;
@@ -311,7 +313,7 @@ impl Rehearsal {
         };
         for directive in directives {
             if let Some(value) =
-                self.world.node_at(node).and_then(|server| setting(server.config(), directive))
+                self.world.node_at(node).and_then(|server| setting(server.versioned_config(), directive))
             {
                 self.judge.settings.insert((node, directive.to_owned()), (line, value));
             }

@@ -8,9 +8,10 @@ use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::words::{count, names, ranges, short_id, time, verb};
 use crate::runbook::{Finding, Level, Topic};
 use std::collections::BTreeMap;
-use vitrine_core::config::Config;
+use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::version::{Behavior, Version};
 
 /// The maximum number of nodes whose cluster view is read. With a thousand nodes, all views together have a
 /// million entries.
@@ -143,7 +144,15 @@ impl Rehearsal {
             };
         }
         let line = forget.map(|forget| forget.line).or(replaced.map(|new| new.line)).unwrap_or(0);
-        let advice = "Read the ID while the node is still running, and send `CLUSTER FORGET` with it to every other node within 60 s.";
+        let whom = match self.all().all(|(_, state)| state.version.has(Behavior::GossipsForgottenNodes)) {
+            true => "another node, which tells the rest. Stop or reset the forgotten node",
+            false => {
+                "every other node within 60 s. Redis 7.0 needs that; from 7.2 on, and in Valkey, one node tells the rest"
+            }
+        };
+        let advice = format!(
+            "Read the ID while the node is still running, and send `CLUSTER FORGET` with it to {whom}."
+        );
         Some(finding(line, Level::Error, Topic::OldId, text, advice))
     }
 
@@ -223,6 +232,9 @@ impl Rehearsal {
         }
         let last_change =
             |node: u32| self.judge.cause(node, Aspect::Role).max(self.judge.cause(node, Aspect::Process));
+        if let Some(problem) = self.old_replica_problem(node, state) {
+            return Some(problem);
+        }
         if state.is_replica && !state.in_sync {
             let text = format!(
                 "The replica {name} is not in sync with {}.{}",
@@ -343,9 +355,10 @@ impl Rehearsal {
                 .get(node as usize)
                 .is_some_and(|state| state.is_running() && state.is_data_node);
             let includes = text.lines().any(|line| line.trim_start().starts_with("include"));
-            if runs && !includes && Config::parse(&text).is_err() {
+            if runs && !includes && VersionedConfig::parse(&text).is_err() {
+                let version = Version::marked_in(&text).unwrap_or_default();
                 let text =
-                    format!("Redis 7.0 rejects the new redis.conf of {NODE_NAMES}, so the next start fails.");
+                    format!("{version} rejects the new redis.conf of {NODE_NAMES}, so the next start fails.");
                 let advice = "Fix this file now. To see the reason, add a restart and check again.";
                 self.add_node_finding(Some(node), finding(line, Level::Warning, Topic::Config, text, advice));
             }
@@ -371,10 +384,11 @@ impl Rehearsal {
     fn report_unsaved_settings(&mut self) {
         for ((node, name), (line, _)) in std::mem::take(&mut self.judge.settings) {
             let file = self.world.read_file(&self.name(node), CONF_PATH).unwrap_or_default();
-            let saved = Config::parse(&String::from_utf8_lossy(&file))
+            let saved = VersionedConfig::parse(&String::from_utf8_lossy(&file))
                 .ok()
                 .and_then(|config| setting(&config, &name));
-            let running = self.world.node_at(node).and_then(|server| setting(server.config(), &name));
+            let running =
+                self.world.node_at(node).and_then(|server| setting(server.versioned_config(), &name));
             if saved.zip(running).is_some_and(|(saved, running)| saved != running) {
                 let text = format!(
                     "The new value of `{name}` is not in the redis.conf of {NODE_NAMES}, so the next restart loses it."

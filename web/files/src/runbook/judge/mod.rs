@@ -4,7 +4,7 @@
 //! evaluates the workload and the ledger, and `data` tracks a sample of keys. `inherited` recognises
 //! `--cluster check` complaints that predate the runbook. `logins` stops workloads that the servers reject
 //! from the start, and `lockouts` finds changes that reject only new connections. `advice` maps errors and
-//! losses to remedies.
+//! losses to remedies, and `versions` has the rules that depend on the servers' versions.
 
 pub mod advice;
 mod clients;
@@ -15,6 +15,7 @@ mod inherited;
 mod lockouts;
 mod logins;
 mod node_state;
+mod versions;
 
 pub use clients::LONG_WAIT_US;
 
@@ -23,6 +24,7 @@ use super::{Clients, Finding, Run, SECOND_US};
 use node_state::NodeState;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::scenario::show_name;
+use vitrine_core::version::Version;
 
 /// A property of a node whose changes are attributed to a line.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -80,6 +82,9 @@ pub struct Judge {
     new_ids: Vec<NewId>,
     forgotten: BTreeMap<String, Forget>,
     failovers: Vec<Failover>,
+    handovers: Vec<versions::Handover>,
+    /// The versions that nodes have run since the first line.
+    versions: Vec<Version>,
     /// Failovers that did not happen, by node. They are downgraded to warnings if a later attempt succeeds.
     failed_failovers: Vec<(u32, Finding)>,
     /// When replicas became masters, in virtual microseconds, with their names.

@@ -1,14 +1,17 @@
 //! A snapshot of the node state that the judge needs.
 
-use vitrine_core::config;
+use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::world::World;
+use vitrine_core::version::Version;
 
 /// The state of a node. A node that is down or loading keeps its last known role and ID.
 #[derive(Clone, Debug)]
 pub struct NodeState {
     pub name: String,
     pub life: Life,
+    /// The version that it runs, or last ran.
+    pub version: Version,
     /// How often its process was started.
     pub starts: u32,
     /// It is a Redis server, not a Sentinel.
@@ -41,6 +44,7 @@ impl NodeState {
         let mut state = before.cloned().unwrap_or_else(|| NodeState {
             name: entry.name,
             life: Life::Exited { code: 0 },
+            version: world.version_of(world.name_of_host(node)).unwrap_or_default(),
             starts: 0,
             is_data_node: world.program_of(node).is_some_and(|kind| kind.holds_data()),
             is_ready: false,
@@ -57,6 +61,9 @@ impl NodeState {
         });
         (state.life, state.starts, state.is_ready, state.in_sync) =
             (entry.process, entry.starts, false, false);
+        if state.life.has_process() {
+            state.version = world.version_of(&state.name).unwrap_or_default();
+        }
         state.sentinel_master =
             world.sentinel_belief(node, None).map(|master| master.address).or(state.sentinel_master);
         let Some(server) = world.node_at(node) else { return Some(state) };
@@ -89,8 +96,6 @@ impl NodeState {
 }
 
 /// Returns the value of a directive, as `CONFIG GET` does.
-pub fn setting(config: &config::Config, name: &str) -> Option<String> {
-    config::get(config, &[name.as_bytes()])
-        .pop()
-        .map(|(_, value)| String::from_utf8_lossy(&value).into_owned())
+pub fn setting(config: &VersionedConfig, name: &str) -> Option<String> {
+    config.get(&[name.as_bytes()]).pop().map(|(_, value)| String::from_utf8_lossy(&value).into_owned())
 }

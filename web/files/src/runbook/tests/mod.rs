@@ -17,6 +17,7 @@ mod reading;
 mod restores;
 mod runs;
 mod shell;
+mod versions;
 
 use super::*;
 

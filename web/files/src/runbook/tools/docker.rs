@@ -2,7 +2,9 @@
 
 use super::hosts::Place;
 use super::remote::{Attached, Remote};
+use super::upgrades::RUN_VALUED;
 use crate::labels::Label;
+use crate::release::image_of;
 use crate::runbook::shell::options::Options;
 use crate::runbook::shell::{Scope, Shell};
 use crate::runbook::words::clipped;
@@ -11,10 +13,10 @@ use crate::shell::boxed;
 use sha2::{Digest, Sha256};
 use vitrine_core::sim::Life;
 use vitrine_core::sim::view::NodeEntry;
+use vitrine_core::version::Version;
 
 /// How long `docker stop` waits before SIGKILL, in microseconds.
 const STOP_US: u64 = 10 * SECOND_US;
-const IMAGE: &str = "redis:7.0.15";
 const SHORT_ID_LEN: usize = 12;
 /// The global options that take a value. They select a daemon or a project, and are ignored because node
 /// names are unique.
@@ -26,6 +28,7 @@ const TABLE: &str = "table {{.ID}}   {{.Image}}   {{.Status}}   {{.Ports}}   {{.
 struct Container {
     entry: NodeEntry,
     name: String,
+    version: Version,
 }
 
 fn container_id(name: &str) -> String {
@@ -41,7 +44,7 @@ fn state_of(entry: &NodeEntry) -> &'static str {
 }
 
 /// Returns a field of `docker ps` or `docker inspect`.
-fn field(name: &str, Container { entry, name: own }: &Container, now_us: u64) -> Option<String> {
+fn field(name: &str, Container { entry, name: own, version }: &Container, now_us: u64) -> Option<String> {
     let seconds = now_us.saturating_sub(entry.since_us) / SECOND_US;
     let code = match entry.process {
         Life::Running | Life::Paused => 0,
@@ -55,7 +58,7 @@ fn field(name: &str, Container { entry, name: own }: &Container, now_us: u64) ->
         ".Name" => format!("/{own}"),
         ".ID" => container_id(&entry.name)[..SHORT_ID_LEN].to_owned(),
         ".Id" => container_id(&entry.name),
-        ".Image" | ".Config.Image" => IMAGE.into(),
+        ".Image" | ".Config.Image" => image_of(*version),
         ".Ports" => format!("{}/tcp", entry.port),
         ".State" | ".State.Status" => state_of(entry).into(),
         ".State.Running" => entry.process.has_process().to_string(),
@@ -97,7 +100,7 @@ fn render_template(template: &str, container: &Container, now_us: u64) -> Run<St
 
 impl Shell {
     /// Returns the container with a name or an ID.
-    fn container(&self, name: &str) -> Result<Place, String> {
+    pub(super) fn container(&self, name: &str) -> Result<Place, String> {
         let world = &self.rehearsal.world;
         let has_id = |own: &String| name.len() >= SHORT_ID_LEN && container_id(own).starts_with(name);
         let by_id = world.node_entries().into_iter().map(|entry| entry.name).find(has_id);
@@ -118,7 +121,7 @@ impl Shell {
         let entered =
             || given.iter().find(|it| *it.1 == entry.name && is_container(it.0)).map(|it| &it.0[..]);
         let name = Label::Container.of(world, node).or_else(entered).unwrap_or(&entry.name).to_owned();
-        Some(Container { entry, name })
+        Some(Container { version: world.version_of(&entry.name)?, entry, name })
     }
 
     /// Returns the nodes of the containers or services with these names; without names, all on this machine.
@@ -154,6 +157,10 @@ impl Shell {
             args.split_first().ok_or("Write `docker stop NAME` or `docker exec NAME COMMAND`.")?;
         match verb.as_str() {
             "exec" => boxed(|| self.docker_exec(is_compose, args)).await,
+            "run" if !is_compose && Options::leading(args, RUN_VALUED).has("name") => {
+                boxed(|| self.recreate_container(args)).await
+            }
+            "rm" if !is_compose && self.recreates_containers() => self.remove_containers(args),
             "run" if !is_compose => boxed(|| self.docker_run(args)).await,
             "cp" => super::usage::check("cp", args).and_then(|()| self.copy("docker", args)),
             "ps" | "ls" => self.list_containers(is_compose, args),
@@ -248,6 +255,9 @@ impl Shell {
         let nodes = self.containers(is_compose, &options.rest)?;
         let seconds = options.number("t time timeout")?;
         let grace_us = seconds.map_or(STOP_US, |seconds| (seconds as u64).saturating_mul(SECOND_US));
+        if verb == "up" && !options.has("no-recreate") {
+            self.use_edited_image(&nodes, grace_us).await?;
+        }
         if matches!(verb, "stop" | "restart") || options.has("force-recreate") {
             self.stop(&nodes, grace_us).await?;
         }

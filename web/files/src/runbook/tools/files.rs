@@ -6,6 +6,7 @@
 use super::folders::{Entry, parent};
 use super::hosts::{Place, resolve_nodes};
 use super::restores::Restores;
+use super::upgrades::Upgrades;
 use crate::runbook::coverage::effect::is_in;
 use crate::runbook::shell::options::Options;
 use crate::runbook::shell::{NAMES_MAX, Shell, backup_path, matches_glob, sed};
@@ -48,6 +49,7 @@ pub struct Files {
     /// For each backup from before the runbook, the node and the path of the dump that stands in for it.
     pub backups: BTreeMap<String, (u32, String)>,
     pub restores: Restores,
+    pub upgrades: Upgrades,
     /// A file that a program has printed, and the path that its output is redirected to.
     pub output: Option<(String, FileContent)>,
 }
@@ -358,6 +360,8 @@ impl Shell {
                     self.rehearsal.line,
                     format!("{node} uses a changed configuration file at its next start."),
                 );
+                // A restored copy of the file must not bring its old version back.
+                let conf = crate::release::without_marks(&conf);
                 self.rehearsal.act(Action::WriteConf { node, conf }).map(drop)
             }
             FileContent::Text(_)
@@ -387,6 +391,9 @@ impl Shell {
     /// Runs `sed -i`.
     pub fn edit_files(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run {
         for file in files {
+            if self.edit_image(scripts, file) {
+                continue;
+            }
             let before = self.read_file(file)?;
             let edited = sed(self, options, scripts, &before)?;
             let after = edited.text;

@@ -114,12 +114,14 @@ impl Shell {
     pub(super) async fn start_server(&mut self, name: &str, args: &[String]) -> Run {
         let options = Options::of(args, "port daemonize");
         if options.has("v version") {
-            return self.print("Redis server v=7.0.15\n");
+            let version = self.local_version();
+            return self.print(&format!("{} server v={}\n", version.product(), version.release()));
         }
         if options.only(name, "port daemonize sentinel").is_err() {
             return Err("A node starts with its redis.conf here, and accepts no other settings. Put them into the file.".into());
         }
         let nodes = self.nodes_for_unit(&format!("{name} {} {}", self.scope.folder, args.join(" ")))?;
+        self.choose_program(&nodes, name)?;
         self.start(&nodes, false).await
     }
 

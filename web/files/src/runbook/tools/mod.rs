@@ -16,6 +16,7 @@ mod restores;
 mod scenario_lines;
 mod session;
 mod systemd;
+mod upgrades;
 mod usage;
 
 pub use files::{Files, HOME};
@@ -139,6 +140,10 @@ impl Shell {
             return self.print(&size);
         }
         match name {
+            "redis-cli" | "valkey-cli" if matches!(args, [only] if only == "--version" || only == "-v") => {
+                let version = self.local_version();
+                self.print(&format!("{}-cli {}\n", version.product().to_ascii_lowercase(), version.release()))
+            }
             "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(args)).await,
             "ssh" => boxed(|| self.ssh(args)).await,
             "docker" | "docker-compose" | "podman" => boxed(|| self.docker(name, args)).await,

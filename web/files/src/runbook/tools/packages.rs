@@ -1,5 +1,6 @@
 //! Package managers and other system programs, in the few cases where they affect a server.
 
+use crate::release::Release;
 use crate::runbook::coverage::effect::is_in;
 use crate::runbook::shell::Shell;
 use crate::runbook::shell::options::Options;
@@ -15,6 +16,10 @@ pub struct PackageChange {
     removes: bool,
     /// The programs whose packages are affected.
     programs: Vec<ProgramKind>,
+    /// The release that the package names, if it names a product.
+    release: Option<Release>,
+    /// The package moves a Redis installation to Valkey, as `valkey-redis-compat` does.
+    migrates: bool,
 }
 
 /// Returns what a command does to the packages of the servers, if anything.
@@ -44,7 +49,10 @@ pub fn package_change(name: &str, args: &[String]) -> Option<PackageChange> {
         (true, false) => vec![ProgramKind::Redis],
         _ => both,
     };
-    (is_all || !named.is_empty()).then_some(PackageChange { removes, programs })
+    let releases = named.iter().filter(|it| !it.contains('$')).filter_map(|it| Release::of_package(it));
+    let (release, migrates) =
+        (releases.max_by_key(|it| it.major), named.iter().any(|it| it.contains("compat")));
+    (is_all || !named.is_empty()).then_some(PackageChange { removes, programs, release, migrates })
 }
 
 impl Shell {
@@ -52,16 +60,27 @@ impl Shell {
     pub(super) async fn change_package(&mut self, name: &str, change: PackageChange) -> Run {
         let (mut nodes, world) = (self.current_machine(name)?.nodes, &self.rehearsal.world);
         nodes.retain(|&node| world.program_of(node).is_some_and(|kind| change.programs.contains(&kind)));
+        if let Some(release) = change.release.filter(|_| !change.migrates) {
+            self.leave_other_product(&mut nodes, release, change.removes);
+        }
+        let (installed, world) = (nodes.clone(), &self.rehearsal.world);
         // An RPM restarts only running servers. Debian's package also starts stopped ones.
         nodes.retain(|&node| name.starts_with("apt") || super::machines::has_process(world, node));
         self.stop(&nodes, STOP_US).await?;
-        if change.removes || nodes.is_empty() {
+        if change.removes {
             return Ok(0);
         }
-        let text = format!(
-            "`{name}` restarts the server when it upgrades the package. The check assumes an upgrade, and keeps the version."
-        );
-        self.rehearsal.add_finding(Level::Note, Topic::Process, text, "");
+        let is_named = self.install_package(&installed, change.release)?;
+        if nodes.is_empty() {
+            return Ok(0);
+        }
+        let mut text = format!("`{name}` restarts the server when it upgrades the package.");
+        let mut advice = "";
+        if !is_named {
+            text += " The check assumes an upgrade, and keeps the version.";
+            advice = "To check the new version too, name it, as in `redis-server=6:8.8.0` or `redis-8.8.0`.";
+        }
+        self.rehearsal.add_finding(Level::Note, Topic::Process, text, advice);
         self.start(&nodes, true).await
     }
 

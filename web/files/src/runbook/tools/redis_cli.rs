@@ -173,9 +173,6 @@ pub fn port_of(text: &str) -> Result<u16, String> {
 
 impl Shell {
     pub(super) async fn redis_cli(&mut self, args: &[String]) -> Run {
-        if matches!(args, [only] if only == "--version" || only == "-v") {
-            return self.print("redis-cli 7.0.15\n");
-        }
         let mut invocation = Invocation::read(args)?;
         self.connections.sessions += 1;
         if invocation.session.password.is_some() && !invocation.is_quiet {

@@ -283,6 +283,10 @@ impl Shell {
         if self.excuses > 0 {
             return;
         }
+        let is_refusal = error.contains("ERR ");
+        if let Some(finding) = self.rehearsal.foreign_command(node, words).filter(|_| is_refusal) {
+            return self.rehearsal.add_node_finding(Some(node), finding);
+        }
         let error = clipped(error.trim_start_matches("(error) "), 1);
         let advice = match &self.empty_variable {
             Some(name)

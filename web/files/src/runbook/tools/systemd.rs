@@ -55,9 +55,11 @@ impl Shell {
         match verb {
             _ if nodes.is_empty() => Err("The unit is missing. Write `systemctl stop redis-server`.".into()),
             "stop" => self.stop(&nodes, SYSTEMD_US).await.map(|()| 0),
-            "start" => self.start(&nodes, true).await,
-            "restart" => {
-                self.stop(&nodes, SYSTEMD_US).await?;
+            "start" | "restart" => {
+                if verb == "restart" {
+                    self.stop(&nodes, SYSTEMD_US).await?;
+                }
+                self.choose_program(&nodes, &units.join(" "))?;
                 self.start(&nodes, true).await
             }
             "kill" => self.signal(&nodes, options.value("s signal").unwrap_or("TERM")),

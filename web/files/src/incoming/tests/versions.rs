@@ -1,0 +1,68 @@
+//! Which version opened files are simulated as.
+
+use super::*;
+use crate::outgoing::{Place, real_servers};
+use vitrine_core::version::Version;
+
+fn names(servers: &Servers) -> Vec<&'static str> {
+    servers.nodes.iter().map(|node| Version::marked_in(&node.conf).unwrap_or_default().name()).collect()
+}
+
+fn open(files: &[(&str, &str)]) -> Servers {
+    servers(&recognise(files.iter().map(|(path, text)| Brought::new(path, text.as_bytes())).collect()))
+}
+
+#[test]
+fn each_image_chooses_its_version_and_says_so() {
+    let compose = "services:\n  a:\n    image: redis:6.2\n  b:\n    image: redis\n  c:\n    image: valkey/valkey:8\n    \
+                   command: valkey-server --availability-zone z1 --shutdown-on-sigterm failover\n";
+    let servers = open(&[("compose.yml", compose)]);
+    assert_eq!(names(&servers), ["redis-7.0", "redis-8", "valkey-9"]);
+    assert_eq!(
+        servers.versions[0],
+        "The image `redis:6.2` names Redis 6.2. It is simulated as Redis 7.0, the nearest supported version."
+    );
+    assert!(servers.versions[1].contains("the newest") && servers.versions[2].contains("Valkey 8 itself"));
+    assert!(servers.notes.is_empty(), "{:?}", servers.notes);
+    let world = world(&finished(servers.build(1).unwrap()));
+    assert_eq!(world.node("c").unwrap().versioned_config().value_of("availability-zone"), "z1");
+}
+
+#[test]
+fn a_directive_chooses_the_version_of_all_files_unless_the_user_has() {
+    let files =
+        [("a.conf", "port 7001\nprimaryauth x\n"), ("b.conf", "port 7002\nreplicaof 127.0.0.1 7001\n")];
+    assert_eq!(names(&open(&files)), ["valkey-9", "valkey-9"]);
+    assert_eq!(names(&open(&[("redis.conf", "port 7001\nset-max-listpack-entries 9\n")])), ["redis-7.2"]);
+    let mut incoming = brought(&files.map(|(path, text)| (path, text.as_bytes())));
+    incoming.force_version(Version::Redis8);
+    let forced = servers(&incoming);
+    assert_eq!(names(&forced), ["redis-8", "redis-8"]);
+    assert!(forced.gaps().rejected[0].contains("another version"));
+}
+
+#[test]
+fn info_chooses_the_version_and_its_defaults() {
+    let info = "# Server\nredis_version:7.2.4\nvalkey_version:9.1.0\nserver_mode:standalone\ntcp_port:6379\n\
+                # Replication\nrole:master\nconnected_slaves:0\nmaster_replid:1\nrepl_backlog_size:1048576\n";
+    let servers = open(&[("pasted", info)]);
+    assert_eq!(names(&servers), ["valkey-9"]);
+    assert!(servers.nodes[0].conf.contains("repl-backlog-size 1048576"));
+}
+
+#[test]
+fn an_export_and_its_dumps_keep_their_versions() {
+    let text = "vitrine 1\nnodes A1 B1\nversion valkey-9 B1\nB1> SET color blue\nB1> SAVE\nrun for 1s\n";
+    let (mixed, _) = Scenario::parse(text).unwrap().run(u64::MAX).unwrap();
+    let saved = real_servers(&mixed, &Place::default(), NOW_MS as u64 * 1000).unwrap();
+    assert_eq!(saved.versions.to_string(), "Valkey 9.0 or later");
+    let incoming = brought(&[("servers.zip", &saved.zip)]);
+    assert_eq!(names(&servers(&incoming)), ["redis-7.0", "valkey-9"]);
+    let compose = incoming.of_kind(&Kind::Compose).next().unwrap();
+    let compose = super::super::recognise::read_text(compose).unwrap().0;
+    assert!(compose.contains("image: valkey/valkey:9.1.0\n    command: [\"valkey-server\""), "{compose}");
+    let dump = mixed.read_file("B1", "dump.rdb").unwrap();
+    let ready = spread(&brought(&[("dump.rdb", &dump)]).keys, Choice::default());
+    assert_eq!(ready.setup.versions(), [Version::Valkey9]);
+    assert_eq!(super::text(&ask(&world(&ready), "A1", "GET color")), "blue");
+}

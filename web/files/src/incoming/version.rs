@@ -1,0 +1,133 @@
+//! Which version opened files are simulated as.
+//!
+//! An image or a node's own `INFO` decides for that node. All other evidence counts for the whole setup: a replica that
+//! stayed on the default version could not sync from a master whose files name a newer one.
+
+use super::newer;
+use super::recognise::{Found, Incoming, Kind, read_text};
+use super::survey::Product;
+use super::words;
+use crate::release::Release;
+use std::collections::BTreeSet;
+use vitrine_core::config::lookup_in;
+use vitrine_core::version::Version;
+
+/// A version, and how it was chosen.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Chosen {
+    pub version: Version,
+    /// The real server is this very version, so it rejects the directives of others.
+    pub is_exact: bool,
+    /// The user chose it, and no file can change it.
+    pub is_forced: bool,
+    /// The sentence that tells the user; empty if the files name no version.
+    pub note: String,
+}
+
+impl Chosen {
+    /// Chooses the version for a release that `source` names.
+    pub fn of(release: Release, source: &str) -> Chosen {
+        let (version, is_exact) = (release.version(), release.is_simulated());
+        Chosen { version, is_exact, is_forced: false, note: release.explain(source) }
+    }
+
+    /// Chooses the version that the mark in a configuration names.
+    pub fn marked_in(conf: &str) -> Option<Chosen> {
+        let version = Version::marked_in(conf)?;
+        Some(Chosen { version, note: format!("A configuration names {version}."), ..Chosen::default() })
+    }
+
+    /// Chooses the version for the fields of `INFO`. Valkey also reports a `redis_version`.
+    pub fn of_info<'a>(field: impl Fn(&str) -> Option<&'a str>) -> Option<Chosen> {
+        let release =
+            |name: &str| Release::parse(name.starts_with('v'), field(name)?).filter(|it| it.major.is_some());
+        Some(Chosen::of(release("valkey_version").or_else(|| release("redis_version"))?, "INFO"))
+    }
+
+    /// Returns a node's own choice if it has one, unless this one is forced.
+    pub fn or_own(&self, own: Option<Chosen>) -> Chosen {
+        own.filter(|_| !self.is_forced).unwrap_or_else(|| self.clone())
+    }
+
+    /// Returns the line that gives a configuration this version. The default version needs none.
+    pub fn mark_line(&self) -> String {
+        if self.is_forced { self.version.mark() + "\n" } else { mark_line(self.version) }
+    }
+}
+
+/// Returns the line that gives a configuration a version. The default version needs none.
+pub(super) fn mark_line(version: Version) -> String {
+    if version == Version::default() { String::new() } else { version.mark() + "\n" }
+}
+
+fn rank(chosen: &Chosen) -> Option<usize> {
+    Version::ALL.iter().position(|version| *version == chosen.version)
+}
+
+/// Chooses the newest version that wrote one of these files.
+pub(super) fn of_dumps<'a>(products: impl Iterator<Item = &'a Product>) -> Option<Chosen> {
+    let chosen = |product: &Product| {
+        let is_valkey = product.name == "Valkey";
+        let named = Release::parse(is_valkey, &product.version).filter(|release| release.major.is_some());
+        let by_format = match product.format {
+            ..=10 => None,
+            11 => Release::parse(is_valkey, "7.2"),
+            _ => Release::parse(is_valkey, ""),
+        };
+        // The data may be older than the server that loads it.
+        Some(Chosen { is_exact: false, ..Chosen::of(named.or(by_format)?, "The data file") })
+    };
+    products.filter_map(chosen).max_by_key(rank)
+}
+
+/// Returns the directives that Redis 7.0 lacks in a configuration or in the output of `CONFIG GET`.
+fn newer_directives(text: &str) -> impl Iterator<Item = String> {
+    let name = |line: &str| {
+        let line = line.trim_start_matches(|c: char| c.is_ascii_digit() || " \t)\"".contains(c));
+        line.split([' ', '\t', '"']).next().unwrap_or_default().to_ascii_lowercase()
+    };
+    text.lines().map(name).filter(|name| newer::is_simulated(name))
+}
+
+fn has(version: Version, directive: &str) -> bool {
+    lookup_in(version, directive.as_bytes()).is_some()
+}
+
+/// Chooses the version of a setup by its marks, then by `INFO`, then by its dumps and directives.
+pub(super) fn of_files(found: &[Found]) -> Chosen {
+    let (mut info, mut directives) = (None, BTreeSet::new());
+    for Found { file, kind } in found {
+        let is_text = matches!(kind, Kind::RedisConf | Kind::SentinelConf | Kind::Output);
+        let Some((text, _)) = is_text.then(|| read_text(file).ok()).flatten() else { continue };
+        if let Some(marked) = Chosen::marked_in(&text) {
+            return marked;
+        }
+        let field = |name: &str| text.split_once(&format!("{name}:")).map(|(_, value)| value);
+        info = info.or_else(|| Chosen::of_info(field).filter(|_| *kind == Kind::Output));
+        directives.extend(newer_directives(&text));
+    }
+    let products = found.iter().filter_map(|found| match &found.kind {
+        Kind::Dump(product) | Kind::Aof { preamble: Some(product) } => Some(product),
+        _ => None,
+    });
+    let known = |version: Version| directives.iter().filter(|name| has(version, name)).collect::<Vec<_>>();
+    // Of equals, the last one wins, which is the oldest.
+    let version = Version::ALL.iter().rev().copied().max_by_key(|&it| known(it).len()).unwrap_or_default();
+    let dump = of_dumps(products).filter(|dump| known(dump.version).len() == known(version).len());
+    info.or(dump).unwrap_or_else(|| match &known(version)[..] {
+        [] => Chosen::default(),
+        names => {
+            let note =
+                format!("The files are simulated as {version}, because they use {}.", words::list(names));
+            Chosen { version, note, ..Chosen::default() }
+        }
+    })
+}
+
+impl Incoming {
+    /// Simulates all servers as this version, whatever the files say.
+    pub fn force_version(&mut self, version: Version) {
+        let note = format!("All servers are simulated as {version}, as you chose.");
+        self.chosen = Chosen { version, is_exact: true, is_forced: true, note };
+    }
+}

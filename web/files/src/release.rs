@@ -1,0 +1,142 @@
+//! The releases that image tags, packages, `INFO` and dumps name, and the version that simulates each.
+
+use std::fmt;
+use vitrine_core::version::Version;
+
+/// A larger first number is a date, a build number, or the 255 of a development build.
+const MAJOR_MAX: u32 = 30;
+
+/// A release of Redis or Valkey.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Release {
+    pub is_valkey: bool,
+    /// `None` means the newest.
+    pub major: Option<u32>,
+    /// `None` means the newest of its major version.
+    pub minor: Option<u32>,
+}
+
+impl Release {
+    /// Parses a version such as `7.2.4-alpine`. Text that starts with no number means the newest release.
+    pub fn parse(is_valkey: bool, text: &str) -> Option<Release> {
+        let text = text.strip_prefix('v').unwrap_or(text);
+        let end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+        let mut numbers = text[..end].split('.').map(|number| number.parse::<u32>().ok());
+        let (major, minor) = (numbers.next().flatten(), numbers.next().flatten());
+        (end == 0 || major.is_some_and(|major| major <= MAJOR_MAX)).then_some(Release {
+            is_valkey,
+            major,
+            minor,
+        })
+    }
+
+    /// Returns the release in an image such as `bitnami/redis:7.2`. The tags of other images are not server versions.
+    pub fn of_image(image: &str) -> Option<Release> {
+        let image = image.split('@').next()?.rsplit('/').next()?.to_ascii_lowercase();
+        let (name, tag) = image.split_once(':').unwrap_or((&image, ""));
+        let (product, variant) = name.split_once('-').unwrap_or((name, ""));
+        let release = Release::parse(product == "valkey", tag)?;
+        match (product, variant) {
+            ("redis" | "valkey", "" | "cluster" | "sentinel" | "bundle") => Some(release),
+            // Redis Stack ended with 7.4.
+            ("redis", "stack" | "stack-server") => {
+                Some(Release { major: release.major.or(Some(7)), ..release })
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the release of a package such as `redis-server=6:8.0.2-1` or `valkey-8.0.1`.
+    pub fn of_package(package: &str) -> Option<Release> {
+        let number = package.split(['=', '-']).find(|part| part.starts_with(|c: char| c.is_ascii_digit()));
+        // Debian's epoch comes before a colon.
+        Release::parse(package.contains("valkey"), number.and_then(|it| it.rsplit(':').next()).unwrap_or(""))
+    }
+
+    /// Returns the nearest version that is simulated.
+    pub fn version(self) -> Version {
+        match (self.is_valkey, self.major.unwrap_or(u32::MAX), self.minor.unwrap_or(u32::MAX)) {
+            (true, ..=7, _) | (false, 7, 2 | 3) => Version::Redis72,
+            (true, ..) => Version::Valkey9,
+            (false, ..=6, _) | (false, 7, 0 | 1) => Version::Redis70,
+            (false, ..) => Version::Redis8,
+        }
+    }
+
+    /// Returns whether this very release is simulated, apart from its patch level.
+    pub fn is_simulated(self) -> bool {
+        let version = format!("{}.", self.version());
+        self.major.is_some() && version.starts_with(&format!("{self}."))
+    }
+
+    /// Returns a sentence that says how it is simulated. `source` is what names it.
+    pub fn explain(self, source: &str) -> String {
+        let version = self.version();
+        let remark = match (self.is_valkey, self.major) {
+            (_, None) => return format!("{source} names no version, so the newest is simulated: {version}."),
+            _ if self.is_simulated() => "",
+            (true, Some(..=7)) => ", from which it was forked",
+            (true, Some(8)) => {
+                ", which has its directives, defaults and resharding rules. Valkey 8 itself fails over more \
+                 slowly, lacks `SHUTDOWN FAILOVER` and atomic slot migration, and writes RDB 11"
+            }
+            _ => ", the nearest supported version",
+        };
+        format!("{source} names {self}. It is simulated as {version}{remark}.")
+    }
+}
+
+impl fmt::Display for Release {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.is_valkey { "Valkey" } else { "Redis" })?;
+        self.major.map_or(Ok(()), |major| write!(f, " {major}"))?;
+        self.minor.map_or(Ok(()), |minor| write!(f, ".{minor}"))
+    }
+}
+
+/// Returns whether a version is one of Valkey.
+pub fn is_valkey(version: Version) -> bool {
+    version.product() == "Valkey"
+}
+
+/// Returns the official container image of a version.
+pub fn image_of(version: Version) -> String {
+    format!("{}:{}", if is_valkey(version) { "valkey/valkey" } else { "redis" }, version.release())
+}
+
+/// Returns a configuration without the comments that name its version.
+pub fn without_marks(conf: &str) -> String {
+    conf.split_inclusive('\n').filter(|line| Version::name_in_mark(line).is_none()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_release_has_its_nearest_version() {
+        for (image, name, is_simulated) in [
+            ("redis:6.2-alpine", "redis-7.0", false),
+            ("localhost:5000/redis:7.0.15", "redis-7.0", true),
+            ("bitnami/redis-cluster:7.2-debian-12", "redis-7.2", true),
+            ("redis:7", "redis-8", false),
+            ("redis:7.4", "redis-8", false),
+            ("redis:8-alpine3.21", "redis-8", true),
+            ("redis:8.2", "redis-8", false),
+            ("redis:alpine3.18", "redis-8", false),
+            ("redis@sha256:70", "redis-8", false),
+            ("valkey/valkey:7.2", "redis-7.2", false),
+            ("valkey/valkey:8.1", "valkey-9", false),
+            ("valkey/valkey:9.1.0", "valkey-9", true),
+        ] {
+            let release = Release::of_image(image).unwrap();
+            assert_eq!((release.version().name(), release.is_simulated()), (name, is_simulated), "{image}");
+        }
+        for image in ["shop-redis-cache:3", "redis-exporter:1.5", "redis:20240101", "debian:12"] {
+            assert_eq!(Release::of_image(image), None, "{image}");
+        }
+        let named = |package| Release::of_package(package).unwrap().to_string();
+        let packages = ["redis-server=6:8.8.0-1rl1", "redis-7.2.4", "valkey-server"];
+        assert_eq!(packages.map(named), ["Redis 8.8", "Redis 7.2", "Valkey"]);
+    }
+}

@@ -1,0 +1,138 @@
+//! The rules that depend on the servers' versions.
+
+use super::Aspect;
+use super::node_state::NodeState;
+use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::runbook::{Finding, Level, SECOND_US, Topic};
+use vitrine_core::command_table::{lookup_full_in, lookup_in};
+use vitrine_core::config;
+use vitrine_core::sim::Life;
+use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::versions::phrase;
+use vitrine_core::version::{Behavior, Version};
+
+/// How soon a replica must take over from a master that exits, in virtual microseconds. A failover that first has to
+/// detect the failure takes longer.
+const HANDOVER_US_MAX: u64 = SECOND_US / 2;
+
+/// A master that has exited cleanly, and may have told a replica to take over.
+pub(super) struct Handover {
+    master: u32,
+    at_us: u64,
+    /// What to report if no replica does.
+    finding: Finding,
+}
+
+/// Returns whether a replica can load a master's full sync.
+fn can_sync(master: Version, replica: Version) -> bool {
+    [Behavior::ReadsRdb11, Behavior::WritesRdb14].into_iter().all(|it| replica.has(it) || !master.has(it))
+}
+
+/// Returns whether a version has a command, with its subcommand, directive or option. `words` must be lowercase.
+fn accepts(version: Version, words: &[&str]) -> bool {
+    match words {
+        ["shutdown", options @ ..] if options.contains(&"failover") => {
+            version.has(Behavior::FailsOverOnShutdown)
+        }
+        ["shutdown", options @ ..] if options.contains(&"safe") => {
+            version.has(Behavior::RefusesUnsafeShutdown)
+        }
+        ["sentinel", "failover", _, "coordinated"] => version.has(Behavior::CoordinatesSentinelFailover),
+        ["config", "set", pairs @ ..] => {
+            pairs.iter().step_by(2).all(|name| config::lookup_in(version, name.as_bytes()).is_some())
+        }
+        [name, rest @ ..] => lookup_in(version, name.as_bytes()).is_some_and(|command| match rest.first() {
+            Some(sub) if command.is_container() => {
+                lookup_full_in(version, format!("{name}|{sub}").as_bytes()).is_some()
+            }
+            _ => true,
+        }),
+        [] => true,
+    }
+}
+
+impl Rehearsal {
+    /// Names the versions that the nodes have run during the check.
+    pub fn version_phrase(&self) -> String {
+        phrase(&[&self.judge.versions[..], &self.world.versions()].concat())
+    }
+
+    /// Records the nodes' versions, and reports the masters that no replica has taken over from.
+    pub(super) fn track_versions(&mut self) {
+        for state in self.judge.nodes.iter().chain(&self.judge.initial) {
+            if !self.judge.versions.contains(&state.version) {
+                self.judge.versions.push(state.version);
+            }
+        }
+        for handover in std::mem::take(&mut self.judge.handovers) {
+            let is_heir =
+                |(&node, &master): (&u32, &u32)| master == handover.master && !self.judge.is_replica(node);
+            if self.judge.former_masters.iter().any(is_heir) {
+                continue;
+            }
+            match self.now_us() < handover.at_us + HANDOVER_US_MAX {
+                true => self.judge.handovers.push(handover),
+                false => self.add_node_finding(None, handover.finding),
+            }
+        }
+    }
+
+    /// Reports a master that was stopped, unless it promotes a replica as it exits. `life` is its state now.
+    pub(super) fn report_unless_handed_over(
+        &mut self,
+        node: u32,
+        master: &NodeState,
+        life: &Life,
+        mut finding: Finding,
+    ) {
+        let is_clean = matches!(life, Life::Exited { code: 0 } | Life::Running);
+        if !is_clean || master.id.is_empty() || !master.version.has(Behavior::FailsOverOnShutdown) {
+            return self.add_node_finding(None, finding);
+        }
+        finding.advice +=
+            " `SHUTDOWN FAILOVER` also works, if all replicas run Valkey 9 and one has every write.";
+        self.judge.handovers.push(Handover { master: node, at_us: self.now_us(), finding });
+    }
+
+    /// Reports a replica that cannot load its master's full sync.
+    pub(super) fn old_replica_problem(&self, node: u32, replica: &NodeState) -> Option<Finding> {
+        let at = replica.master.filter(|_| replica.is_replica)?;
+        let master = self.judge.nodes.get(at as usize).filter(|it| !can_sync(it.version, replica.version))?;
+        let (level, result) = match replica.in_sync {
+            true => (Level::Warning, "It is in sync now, but the next full sync will fail"),
+            false => (Level::Error, "It is not in sync"),
+        };
+        let text = format!(
+            "The replica {} runs {}, and cannot load the RDB files of its master {} on {}. {result}.",
+            replica.name, replica.version, master.name, master.version
+        );
+        let changes = [node, at]
+            .into_iter()
+            .flat_map(|it| [Aspect::Role, Aspect::Process].map(|of| self.judge.cause(it, of)));
+        let advice =
+            "Upgrade the replicas first, fail over to them, and then upgrade the old masters.".into();
+        Some(Finding { line: changes.max()?, level, topic: Topic::Replication, text, advice })
+    }
+
+    /// Returns the finding for a failed command that only other versions have.
+    pub fn foreign_command(&self, node: u32, words: &[&str]) -> Option<Finding> {
+        let name = self.name(node);
+        let own = self.world.version_of(&name).filter(|&own| !accepts(own, words))?;
+        let others: Vec<Version> =
+            Version::ALL.iter().copied().filter(|&other| accepts(other, words)).collect();
+        let example = others.last()?.name();
+        let conf = self.world.read_file(&name, CONF_PATH).unwrap_or_default();
+        // Without a mark, the version may be only the default, and the real servers may have the command.
+        let is_named = Version::marked_in(&String::from_utf8_lossy(&conf)).is_some();
+        let (level, topic) =
+            if is_named { (Level::Error, Topic::Reply) } else { (Level::Unchecked, Topic::Unchecked) };
+        let text = format!(
+            "{own} on {NODE_NAMES} does not have this command or option. It exists in {}.",
+            phrase(&others)
+        );
+        let advice = format!(
+            "If your servers run another version, choose it in Free play, open files that name it, or pass `--compatibility {example}`."
+        );
+        Some(Finding { line: self.line, level, topic, text: self.with_location(text), advice })
+    }
+}

@@ -1,0 +1,90 @@
+//! Upgrades, and the rules that depend on the version.
+
+use super::*;
+
+const PAIR: &str = "nodes A1 A2\nconf all \"port 6379\\nappendonly yes\\nrepl-diskless-sync-delay 0\"\nconf A2 add \"replicaof 10.0.0.1 6379\"\nrun for 2s";
+
+fn on(version: &str, lines: &str) -> String {
+    format!("version {version}\n{lines}")
+}
+
+fn has_topic(report: &Report, topic: Topic) -> bool {
+    report.findings.iter().any(|finding| finding.topic == topic)
+}
+
+#[test]
+fn packages_images_and_programs_change_the_version() {
+    for (text, versions) in [
+        ("ssh A1 apt-get install -y redis-server=5:7.2.5-1", "Redis 7.0 and Redis 7.2"),
+        ("ssh A1 dnf -y install redis-8.2.1", "Redis 7.0 and Redis 8.8"),
+        ("ssh A1 apt upgrade -y", "Redis 7.0"),
+        ("ssh A1 systemctl restart valkey-server", "Redis 7.0"),
+        (
+            "ssh A1 'apt install valkey-server; systemctl stop redis-server; systemctl start valkey-server'",
+            "Redis 7.0 and Valkey 9.1",
+        ),
+        (
+            "sed -i 's|redis:7.0|valkey/valkey:9|' compose.yml\ndocker compose up -d A1",
+            "Redis 7.0 and Valkey 9.1",
+        ),
+        (
+            "docker stop A1\ndocker rm A1\ndocker run -d --name A1 -v data:/data redis:7.2",
+            "Redis 7.0 and Redis 7.2",
+        ),
+        (":restart A1 as redis-8", "Redis 7.0 and Redis 8.8"),
+    ] {
+        let report = check_script(ONE, text);
+        assert!(report.complete && report.ok, "{text}");
+        assert_eq!(report.version, versions, "{text}");
+    }
+}
+
+#[test]
+fn a_restored_configuration_keeps_the_upgrade_and_a_downgrade_fails() {
+    let text = "ssh A1\ncp /etc/redis/redis.conf /tmp/old\napt install redis-server=6:8.8.0\n\
+                cp /tmp/old /etc/redis/redis.conf\nredis-server --version\napt install redis-server=5:7.2.5";
+    let report = check_script(&on("redis-7.2", ONE), text);
+    assert_eq!(line(&report, 5).replies, ["Redis server v=8.8.0"]);
+    assert_eq!(assert_finding(&report, 6, Topic::Process, "A1 is not running"), Level::Error);
+}
+
+#[test]
+fn upgrading_the_master_first_leaves_a_replica_that_cannot_sync() {
+    let upgrade = |node: &str| format!("ssh {node} apt-get install -y redis-server=6:8.8.0\nsleep 2\n");
+    let report = check_script(PAIR, &upgrade("A1"));
+    assert_finding(&report, 1, Topic::Replication, "A2 runs Redis 7.0, and cannot load the RDB files");
+    assert!(!has_topic(&check_script(PAIR, &upgrade("A2")), Topic::Replication));
+}
+
+#[test]
+fn shutdown_failover_is_a_handover_on_valkey_and_unchecked_by_default() {
+    let text = "valkey-cli -h A1 -p 7001 SHUTDOWN FAILOVER";
+    let report = check_script(SIX, text);
+    assert_eq!(report.verdict, Verdict::Incomplete);
+    assert_finding(&report, 1, Topic::Unchecked, "It exists in Valkey 9.1");
+    assert_eq!(
+        assert_finding(&check_script(&on("redis-8", SIX), text), 1, Topic::Reply, "Valkey 9.1"),
+        Level::Error
+    );
+    let report = check_script(&on("valkey-9", SIX), text);
+    assert!(report.ok && !has_topic(&report, Topic::NoHandover));
+    let report = check_script(&on("valkey-9", SIX), "valkey-cli -h A1 -p 7001 SHUTDOWN");
+    assert_finding(&report, 1, Topic::NoHandover, "SHUTDOWN FAILOVER");
+}
+
+#[test]
+fn a_coordinated_sentinel_failover_needs_valkey() {
+    let sentinels = "sentinels S1 S2 S3 of mymaster quorum 2 down-after 2s\nrun for 12s";
+    let text = "valkey-cli -h S1 -p 26379 sentinel failover mymaster coordinated";
+    assert_finding(&check_script(sentinels, text), 1, Topic::Unchecked, "It exists in Valkey 9.1");
+    let report = check_script(&on("valkey-9", sentinels), text);
+    assert!(report.ok && report.clients.lost == 0);
+}
+
+#[test]
+fn one_forget_is_enough_from_7_2_on() {
+    let text = "id=$(redis-cli -h A2 -p 7004 CLUSTER MYID)\nredis-cli -h A2 -p 7004 SHUTDOWN\n\
+                redis-cli -h B1 -p 7002 CLUSTER FORGET $id";
+    assert_finding(&check_script(SIX, text), 3, Topic::OldId, "Redis 7.0 needs that");
+    assert!(!has_topic(&check_script(&on("redis-7.2", SIX), text), Topic::OldId));
+}

@@ -1,0 +1,208 @@
+//! Changes of a node's version: another package, another image, or Valkey's program in place of Redis's.
+
+use super::machines::has_process;
+use crate::path::file_name;
+use crate::release::{Release, is_valkey, without_marks};
+use crate::runbook::shell::Shell;
+use crate::runbook::shell::options::Options;
+use crate::runbook::words::clipped;
+use crate::runbook::{Level, Run, Topic};
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::sim::Action;
+use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::version::Version;
+
+/// The options of `docker run` that take a value.
+pub const RUN_VALUED: &str =
+    "e env network net link name v volume mount volumes-from p publish restart hostname ip";
+
+/// What a runbook has installed or prepared, and not yet started.
+#[derive(Default)]
+pub struct Upgrades {
+    /// For each node, the version of the other product on its machine.
+    beside: BTreeMap<u32, Version>,
+    /// The image that was written into the Compose file.
+    image: Option<Release>,
+    /// The nodes whose containers were created from that image.
+    recreated: BTreeSet<u32>,
+    /// The nodes whose containers were removed.
+    removed: BTreeSet<u32>,
+}
+
+/// Returns the replacement of a `sed` command such as `s|redis:7.0|redis:7.2|g`.
+fn replacement(script: &str) -> Option<&str> {
+    let rest = script.trim().strip_prefix('s')?;
+    let parts: Vec<&str> = rest.split(rest.chars().next()?).collect();
+    if let ["", _, replacement, "" | "g"] = parts[..] { Some(replacement) } else { None }
+}
+
+impl Shell {
+    /// Returns the version that a node would start as.
+    fn installed(&self, node: u32) -> Version {
+        let conf = self.rehearsal.world.read_file(&self.rehearsal.name(node), CONF_PATH).unwrap_or_default();
+        Version::marked_in(&String::from_utf8_lossy(&conf)).unwrap_or_default()
+    }
+
+    /// Returns the version that is installed on the current machine, or else that of the first node.
+    pub(super) fn local_version(&self) -> Version {
+        self.installed(self.scope.place.as_ref().map_or(0, |place| place.nodes[0]))
+    }
+
+    /// Makes a node start as this version from now on, with the files that it has.
+    fn install(&mut self, node: u32, version: Version) -> Run<()> {
+        if self.installed(node) == version {
+            return Ok(());
+        }
+        let node = self.rehearsal.name(node);
+        let conf = self.rehearsal.world.read_file(&node, CONF_PATH).unwrap_or_default();
+        let conf =
+            format!("{}\n{}\n", without_marks(&String::from_utf8_lossy(&conf)).trim_end(), version.mark());
+        self.rehearsal.begin_step();
+        self.rehearsal.act(Action::WriteConf { node, conf }).map(drop)
+    }
+
+    /// Installs a release, and says so if only a nearby version is simulated.
+    fn install_release(&mut self, nodes: &[u32], release: Release) -> Run<()> {
+        if !release.is_simulated() && !nodes.is_empty() {
+            let advice = "Differences between releases that are simulated as one version are not checked.";
+            self.rehearsal.add_finding(Level::Note, Topic::Process, release.explain("This line"), advice);
+        }
+        nodes.iter().try_for_each(|&node| self.install(node, release.version()))
+    }
+
+    /// Returns whether the runbook names both products' servers. If it names only one, it is taken to mean the
+    /// servers that are open, whatever they run.
+    fn changes_product(&self) -> bool {
+        let mentions = |product: &str| {
+            self.mentions(&format!("{product}-server"))
+                || ["stop", "start", "--now"].iter().any(|verb| self.mentions(&format!("{verb} {product}")))
+        };
+        mentions("redis") && mentions("valkey")
+    }
+
+    /// Removes the nodes that run the other product from those that a package affects. It is installed beside them.
+    pub(super) fn leave_other_product(&mut self, nodes: &mut Vec<u32>, release: Release, removes: bool) {
+        for node in std::mem::take(nodes) {
+            if !self.changes_product() || is_valkey(self.installed(node)) == release.is_valkey {
+                nodes.push(node);
+            } else if !removes {
+                self.files.upgrades.beside.insert(node, release.version());
+                self.rehearsal.record_output("This is installed beside the server, which keeps running.", 1);
+            }
+        }
+    }
+
+    /// Installs a package. Returns whether it names a version, or another product than the nodes run.
+    pub(super) fn install_package(&mut self, nodes: &[u32], release: Option<Release>) -> Run<bool> {
+        let is_redis = |node: &u32| !is_valkey(self.installed(*node));
+        match release.filter(|it| it.major.is_some() || (it.is_valkey && nodes.iter().any(is_redis))) {
+            Some(release) => self.install_release(nodes, release).map(|()| true),
+            None => Ok(false),
+        }
+    }
+
+    /// Switches stopped nodes to the product that a program or a unit is named after.
+    pub(super) fn choose_program(&mut self, nodes: &[u32], name: &str) -> Run<()> {
+        let wants_valkey = name.contains("valkey");
+        for &node in nodes {
+            let own = self.installed(node);
+            if has_process(&self.rehearsal.world, node)
+                || is_valkey(own) == wants_valkey
+                || !self.changes_product()
+            {
+                continue;
+            }
+            // Valkey also installs itself as redis-server, so that name alone is no switch.
+            let newest = Release::parse(true, "").filter(|_| wants_valkey).map(Release::version);
+            if let Some(version) = self.files.upgrades.beside.get(&node).copied().or(newest) {
+                self.files.upgrades.beside.insert(node, own);
+                let text = format!(
+                    "The check assumes that {version} starts with the configuration and the data directory of {own}."
+                );
+                self.assume(
+                    text,
+                    "The packages have separate directories. Make sure that the runbook copies these files.",
+                );
+                self.install(node, version)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Handles `sed -i` on a Compose file. Returns whether the edit was a change of the image.
+    pub(super) fn edit_image(&mut self, scripts: &[&str], file: &str) -> bool {
+        let name = file_name(file);
+        let is_compose = name.contains("compose") && (name.ends_with(".yml") || name.ends_with(".yaml"));
+        let ([script], true) = (scripts, is_compose) else { return false };
+        let image = replacement(script)
+            .map(|it| it.trim().trim_start_matches("image:").trim().trim_matches(['"', '\'']));
+        let Some((image, release)) = image.and_then(|it| Some((it, Release::of_image(it)?))) else {
+            return false;
+        };
+        self.assume(
+            format!("The check assumes that this gives every server the image `{}`.", clipped(image, 1)),
+            "",
+        );
+        self.files.upgrades.image = Some(release);
+        self.files.upgrades.recreated.clear();
+        true
+    }
+
+    /// Stops the containers that `docker compose up` recreates because their image has changed.
+    pub(super) async fn use_edited_image(&mut self, nodes: &[u32], grace_us: u64) -> Run<()> {
+        let Some(release) = self.files.upgrades.image else { return Ok(()) };
+        let outdated: Vec<u32> =
+            nodes.iter().copied().filter(|&node| self.files.upgrades.recreated.insert(node)).collect();
+        if !outdated.is_empty() {
+            self.assume("The check assumes that a volume keeps the files of a recreated container.", "");
+            self.stop(&outdated, grace_us).await?;
+        }
+        self.install_release(&outdated, release)
+    }
+
+    /// Returns whether the runbook has a `docker run` that can replace a removed container.
+    pub(super) fn recreates_containers(&self) -> bool {
+        self.mentions("--name") && ["-v ", "--volume", "--mount"].iter().any(|option| self.mentions(option))
+    }
+
+    /// Runs `docker rm`. The node's files stay, as in a volume.
+    pub(super) fn remove_containers(&mut self, args: &[String]) -> Run {
+        let options = Options::of(args, "");
+        options.only("docker rm", "f force")?;
+        for name in &options.rest {
+            let nodes = self.container(name)?.nodes;
+            if nodes.iter().any(|&node| has_process(&self.rehearsal.world, node)) {
+                if !options.has("f force") {
+                    return self.fail("cannot remove a running container".into(), "Stop it first.", 1);
+                }
+                self.signal(&nodes, "KILL")?;
+            }
+            self.files.upgrades.removed.extend(nodes);
+        }
+        Ok(0)
+    }
+
+    /// Runs `docker run -d --name NAME -v … IMAGE` for a container that was removed.
+    pub(super) async fn recreate_container(&mut self, args: &[String]) -> Run {
+        let options = Options::leading(args, RUN_VALUED);
+        options.only("docker run", &format!("{RUN_VALUED} d detach"))?;
+        let nodes = self.container(options.value("name").unwrap_or_default())?.nodes;
+        let release = options.rest.first().and_then(|image| Release::of_image(image));
+        let is_plain = options.has("d detach")
+            && options.has("v volume mount volumes-from")
+            && !options.rest.iter().any(|arg| arg.starts_with('-'));
+        let release = release.filter(|_| is_plain).ok_or(
+            "This form of `docker run` is not supported here. Write `docker run -d --name NAME -v VOLUME:/data IMAGE`, with the settings in redis.conf.",
+        )?;
+        if !nodes.iter().all(|node| self.files.upgrades.removed.remove(node)) {
+            return self.fail(
+                "The container name is already in use".into(),
+                "Remove the old container first.",
+                125,
+            );
+        }
+        self.assume("The check assumes that the new container has the files, the settings and the address of the old one.", "");
+        self.install_release(&nodes, release)?;
+        self.start(&nodes, false).await.map(|_| 0)
+    }
+}
