@@ -184,6 +184,7 @@ impl Grid {
         let errors = errors.into_iter().map(|why| format!("A run could not finish: {why}."));
         Report {
             setup: self.plan.setup.clone(),
+            version: self.plan.version.clone(),
             targets: self.plan.targets.clone(),
             cells: (0..self.plan.cases.len()).map(|at| self.cell(at, evidence)).collect(),
             findings: evidence.iter().map(|it| self.finding(it)).collect(),

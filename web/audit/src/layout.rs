@@ -5,6 +5,7 @@ use vitrine_core::config::Config;
 use vitrine_core::sentinel::view::Place;
 use vitrine_core::sim::World;
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_core::sim::versions::phrase;
 use vitrine_core::store::slot::{SLOTS, key_slot};
 use vitrine_files::numbers::count;
 
@@ -60,7 +61,8 @@ pub fn conf_on_disk(world: &World, node: u32) -> String {
 /// Returns the directives of a running node with their values, as `CONFIG GET *` does.
 pub fn settings_of(world: &World, node: u32) -> Vec<(String, String)> {
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-    let all = config_of(world, node).map(|config| vitrine_core::config::get(config, &[b"*"]));
+    let running = world.node_at(node).or_else(|| world.sentinel_node(node));
+    let all = running.map(|running| running.versioned_config().get(&[b"*"]));
     all.into_iter().flatten().map(|(name, value)| (text(name), text(value))).collect()
 }
 
@@ -207,6 +209,6 @@ impl Layout {
             (self.nodes.len() - self.shards.len() - replicas - sentinels, "other node", "other nodes"),
         ];
         let parts = parts.iter().filter(|part| part.0 > 0).map(|&(n, one, many)| count(n as u64, one, many));
-        format!("{kind}: {}", parts.collect::<Vec<_>>().join(", "))
+        format!("{kind}: {}, on {}", parts.collect::<Vec<_>>().join(", "), phrase(&world.versions()))
     }
 }

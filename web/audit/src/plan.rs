@@ -8,6 +8,7 @@ use crate::symmetry::{classes, signature};
 use crate::{Failure, Options, Target, TargetKind};
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::World;
+use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::workload::Pace;
 use vitrine_files::numbers::{count, names, time};
 
@@ -37,6 +38,7 @@ pub struct Case {
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
     pub setup: String,
+    pub version: String,
     pub targets: Vec<Target>,
     pub cases: Vec<Case>,
     /// What is wrong without any failure.
@@ -63,7 +65,8 @@ impl Plan {
     /// Returns the rows and cells for a world. The baseline may add more.
     pub fn outline(world: &World, layout: &Layout, options: &Options) -> Plan {
         use Failure as F;
-        let mut plan = Plan { setup: layout.describe(world), ..Plan::default() };
+        let mut plan =
+            Plan { setup: layout.describe(world), version: phrase(&world.versions()), ..Plan::default() };
         let name = |node: u32| world.name_of_host(node);
         let list = |nodes: &[u32]| names(&nodes.iter().map(|&node| name(node)).collect::<Vec<_>>());
         for &node in &layout.nodes {

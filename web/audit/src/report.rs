@@ -12,8 +12,10 @@ pub struct Report {
     pub verdict: Verdict,
     /// The result in one or two short sentences.
     pub headline: String,
-    /// What was audited: "Redis Cluster: 3 masters, 3 replicas".
+    /// What was audited: "Redis Cluster: 3 masters, 3 replicas, on Redis 7.0".
     pub setup: String,
+    /// The simulated versions: "Redis 7.0", or "Redis 7.2 and Valkey 9.1".
+    pub version: String,
     /// How far the audit is.
     pub progress: Progress,
     /// The rows of the grid.

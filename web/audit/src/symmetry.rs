@@ -1,6 +1,6 @@
 //! Finds equivalent nodes, so that only one of them has to fail.
 //!
-//! Nodes start in the same class if their role, settings, configuration file and data files are equal apart
+//! Nodes start in the same class if their version, role, settings, configuration file and data files are equal apart
 //! from their own names and addresses. Classes are then split until their members also have equivalent
 //! neighbors in their shard, host and zone (color refinement). Any doubt puts a node in a class of its own.
 
@@ -11,6 +11,7 @@ use crate::layout::{Layout, conf_on_disk, config_of};
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Action, Scope, World};
+use vitrine_core::version::Version;
 
 /// Directives whose value only names a node's own port or files.
 const OWN: [&str; 9] = [
@@ -101,6 +102,9 @@ fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
             (name != "sentinel" || !is_learned).then(|| neutral(baseline, &entry, node, name, value)),
         );
     }
+    // The installed version differs from the running one between an upgrade and the next restart.
+    let installed = Version::marked_in(&conf_on_disk(world, node));
+    lines.push(format!("{:?} {installed:?}", world.version_of(&entry.name)));
     for view in world.sentinel_view(node).map(|view| view.masters).unwrap_or_default() {
         let numbers = (view.quorum, view.down_after_ms, view.replicas.len(), view.sentinels.len());
         lines.push(format!("{} {numbers:?}", view.name));

@@ -48,6 +48,8 @@ pub struct Checked {
     pub(crate) kind: &'static str,
     pub(crate) verdict: Verdict,
     pub(crate) headline: String,
+    /// The simulated versions; empty if nothing ran, and for a lesson.
+    pub(crate) version: String,
     /// The details as text; may be empty.
     pub(crate) text: String,
     pub(crate) markdown: String,
@@ -65,12 +67,22 @@ impl Checked {
             kind,
             verdict,
             headline,
+            version: String::new(),
             text: String::new(),
             markdown: String::new(),
             report: Value::Null,
             tests: Vec::new(),
             remarks: Remarks::default(),
             scenarios: Vec::new(),
+        }
+    }
+
+    /// Returns the headline, followed by the versions that it applies to.
+    pub(crate) fn summary(&self) -> String {
+        if self.version.is_empty() {
+            self.headline.clone()
+        } else {
+            format!("{} ({})", self.headline, self.version)
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 use vitrine_core::sim::scenario::{Command, TimeCommand, parse_line};
+use vitrine_core::version::Version;
 use vitrine_files::runbook::{Inputs, Pace};
 
 /// The default limit for one scenario. It stops one that would run for years.
@@ -53,6 +54,8 @@ pub struct Request {
     /// The number of the chosen setup, from 1.
     pub(crate) setup: Option<usize>,
     pub(crate) allow_missing: bool,
+    /// The version that overrides those of the input.
+    pub(crate) version: Option<Version>,
     pub(crate) audit: vitrine_audit::Options,
     pub(crate) events_max: u64,
     pub(crate) inputs: Inputs,
@@ -147,6 +150,9 @@ impl Request {
             ("on", _) => self.on.push(value.to_owned()),
             ("setup", _) => self.setup = Some(number(value, 1)?),
             ("allow-missing", _) => self.allow_missing = true,
+            ("compatibility", _) => {
+                self.version = Some(value.parse().map_err(|_| "redis-7.0, redis-7.2, redis-8 or valkey-9")?);
+            }
             ("max-outage", _) => self.audit.max_outage_us = Some(duration(value)?),
             ("max-lost", _) => self.audit.max_lost = Some(number(value, 0)?),
             ("seeds", _) => self.audit.seeds = number(value, 1)?,

@@ -1,7 +1,7 @@
 //! Turns files into the running servers that an audit or a runbook starts from.
 
 use crate::choice::{ONLY_DATA, choose, remove_samples};
-use crate::commands::scenario::{parse, starts_code};
+use crate::commands::scenario::{on_version, parse, starts_code};
 use crate::files::{Collected, Host, Remarks, reworded};
 use crate::request::{EVENTS_MAX, Request};
 use std::collections::BTreeMap;
@@ -9,6 +9,7 @@ use vitrine_core::sim::scenario::{Command, Scenario, TimedCommand};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::Setup as Nodes;
 use vitrine_core::sim::{Action, Life, World};
+use vitrine_core::version::Version;
 use vitrine_files::gaps::{self, Gaps};
 use vitrine_files::incoming::{Found, Images, Incoming, Kind, Offer, PageFile, Server, Servers, recognise};
 use vitrine_files::readiness::is_forming;
@@ -25,6 +26,8 @@ const EXPECTED: [&str; 5] = [".conf", ".vitrine", ".rdb", ".aof", ".acl"];
 /// A setup as plain data. A world cannot move between threads, so each thread creates its own from this.
 pub(crate) struct Setup {
     source: Source,
+    /// The version that a scenario starts on instead of its own.
+    version: Option<Version>,
     pub remarks: Remarks,
 }
 
@@ -123,10 +126,11 @@ fn play(scenario: &Scenario) -> Result<World, String> {
 
 impl Setup {
     /// Returns the page's default cluster.
-    pub fn six_nodes() -> Setup {
+    pub fn six_nodes(version: Option<Version>) -> Setup {
         let note = "Assumed a default cluster of six nodes. Pass --on FILES to use your own setup.";
         Setup {
             source: Source::SixNodes,
+            version,
             remarks: Remarks { notes: vec![note.into()], ..Remarks::default() },
         }
     }
@@ -135,6 +139,9 @@ impl Setup {
     pub fn open(host: &dyn Host, operands: &[String], request: &Request) -> Result<Setup, (String, Remarks)> {
         let mut collected = Collected::of(host, operands).map_err(|why| (why, Remarks::default()))?;
         let mut incoming = recognise(std::mem::take(&mut collected.files));
+        if let Some(version) = request.version {
+            incoming.force_version(version);
+        }
         let (mut offers, mut problems) = incoming.offers();
         if remove_samples(&mut incoming, &offers, &mut collected) {
             (offers, problems) = incoming.offers();
@@ -145,6 +152,10 @@ impl Setup {
         remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));
         let source = choose(&offers, request.setup, &mut remarks).and_then(|offer| match offer {
             Offer::Servers(servers) => build(servers, host, &mut remarks),
+            Offer::Open { kind: PageFile::SavedCluster, .. } if request.version.is_some() => {
+                Err("A saved cluster keeps its versions. Remove --compatibility, or pass its exported files."
+                    .into())
+            }
             Offer::Open { kind: PageFile::SavedCluster, text, .. } => Ok(Source::SavedCluster(text.clone())),
             Offer::Open { text, .. } => Ok(Source::Scenario(text.clone())),
             Offer::Keys(_) => Err(ONLY_DATA.into()),
@@ -153,7 +164,7 @@ impl Setup {
             Ok(source) => source,
             Err(why) => return Err((why, remarks)),
         };
-        let mut setup = Setup { source, remarks };
+        let mut setup = Setup { source, version: request.version, remarks };
         let recorded = setup.recorded_gaps();
         setup.remarks.gaps.append(recorded);
         if request.allow_missing {
@@ -201,9 +212,9 @@ impl Setup {
                 }
                 start(world)
             }
-            Source::Scenario(text) => play(&parse(text)?.0),
+            Source::Scenario(text) => play(&on_version(parse(text)?.0, self.version)),
             Source::SavedCluster(text) => start(Engine::open_backup(text)?.world().clone()),
-            Source::SixNodes => play(&Scenario::new(Nodes::six_nodes(1).formed())),
+            Source::SixNodes => play(&on_version(Scenario::new(Nodes::six_nodes(1).formed()), self.version)),
         }
     }
 

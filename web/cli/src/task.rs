@@ -9,6 +9,7 @@ use crate::setup::Setup;
 use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
+use vitrine_core::version::Version;
 use vitrine_files::runbook::Inputs;
 
 /// How far a task is.
@@ -39,7 +40,7 @@ pub(crate) trait Running {
 
 pub(crate) enum Work {
     Audit { setup: Setup, options: vitrine_audit::Options },
-    Scenario { text: String, events_max: u64 },
+    Scenario { text: String, events_max: u64, version: Option<Version> },
     Runbook { text: String, setup: Arc<Setup>, inputs: Inputs, fail_on_warning: bool },
     Lesson { text: String },
     Refused(String),
@@ -63,7 +64,9 @@ impl Task {
             Work::Audit { setup, options } => {
                 Box::new(vitrine_audit::Audit::new(&setup.world()?, options.clone())?)
             }
-            Work::Scenario { text, events_max } => Box::new(scenario::Run::new(text, *events_max)?),
+            Work::Scenario { text, events_max, version } => {
+                Box::new(scenario::Run::new(text, *events_max, *version)?)
+            }
             Work::Runbook { text, setup, inputs, fail_on_warning } => {
                 Box::new(check::Runbook::new(&setup.world()?, text, inputs.clone(), *fail_on_warning)?)
             }

@@ -6,7 +6,7 @@ use crate::lab::yield_now;
 use crate::measurement::{Harm, Symptom};
 use crate::trial::Trial;
 use std::collections::BTreeSet;
-use vitrine_core::config::lookup;
+use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{quote, show_name};
 use vitrine_files::numbers::names;
@@ -65,8 +65,13 @@ pub async fn drift(trial: &Trial<'_>) -> Drift {
         // A failover changes `replicaof` on purpose.
         let shard = layout.shard_of(node).map(|at| &layout.shards[at]);
         let has_fixed_role = shard.is_some_and(|shard| shard.slot.is_none() && shard.sentinels.is_empty());
-        let is_primary =
-            |name: &str| lookup(name.as_bytes()).is_none_or(|(directive, _)| directive.name == name);
+        let version = world.version_of(world.name_of_host(node)).unwrap_or_default();
+        let is_primary = |name: &str| {
+            // A directive that Valkey has renamed goes by its name in Redis.
+            let own = lookup_in(version, name.as_bytes()).map(|(directive, _)| directive);
+            let in_redis = lookup(name.as_bytes()).or_else(|| lookup(own?.alias?.as_bytes()));
+            in_redis.map(|(directive, _)| directive).or(own).is_none_or(|directive| directive.name == name)
+        };
         let pairs = state_of(world, node).into_iter().zip(&trial.baseline.settings[node as usize]);
         let changed: Vec<(String, String)> = pairs
             .filter(|(now, before)| {

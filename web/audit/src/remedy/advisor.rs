@@ -4,7 +4,7 @@ use super::{Edit, Remedy};
 use crate::baseline::Baseline;
 use crate::health::conf_error;
 use crate::layout::{Layout, Shard, config_of};
-use vitrine_core::config::Config;
+use vitrine_core::config::{Config, VersionedConfig};
 use vitrine_core::sim::World;
 use vitrine_files::login::logins_of;
 
@@ -179,11 +179,10 @@ impl Advisor<'_> {
     /// Saves the running configuration of the servers whose file says something else.
     pub fn rewrite(&self, baseline: &Baseline) -> Remedy {
         let differs = |&node: &u32| {
-            let Ok(saved) = Config::parse(&crate::layout::conf_on_disk(self.world, node)) else {
+            let Ok(saved) = VersionedConfig::parse(&crate::layout::conf_on_disk(self.world, node)) else {
                 return false;
             };
-            let mut pairs =
-                vitrine_core::config::get(&saved, &[b"*"]).into_iter().zip(&baseline.settings[node as usize]);
+            let mut pairs = saved.get(&[b"*"]).into_iter().zip(&baseline.settings[node as usize]);
             let is_managed = |name: &str| name == "dir" || (saved.cluster_enabled && name.ends_with("of"));
             pairs.any(|((_, saved), (name, running))| saved != running.as_bytes() && !is_managed(name))
         };

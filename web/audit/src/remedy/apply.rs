@@ -4,11 +4,12 @@ use super::{Edit, Remedy};
 use crate::lab::{Lab, Step};
 use crate::layout::{conf_on_disk, is_loopback, is_sentinel};
 use crate::{Diff, Fix, SECOND_US};
-use vitrine_core::config::lookup;
+use vitrine_core::config::lookup_in;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::{Action, Target, World};
+use vitrine_core::version::Version;
 use vitrine_files::incoming::redacted_line;
 use vitrine_files::login::logins_of;
 use vitrine_files::numbers::names;
@@ -138,7 +139,8 @@ async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
             send(lab, node, format!("CONFIG SET {line}")).await?;
             let is_old = |line: &&str| {
                 let name = line.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();
-                lookup(name.as_bytes()).is_some_and(|(found, _)| found.name == directive)
+                lookup_in(Version::marked_in(&before).unwrap_or_default(), name.as_bytes())
+                    .is_some_and(|(found, _)| found.name == directive || found.alias == Some(directive))
             };
             let conf: String =
                 before.lines().filter(|it| !is_old(it)).chain([&*line]).map(|it| format!("{it}\n")).collect();

@@ -82,6 +82,7 @@ pub fn checked(name: &str, report: &Report) -> Checked {
         _ => Verdict::Incomplete,
     };
     Checked {
+        version: report.version.clone(),
         text: report.to_string(),
         markdown: report.to_markdown(),
         report: serde_json::to_value(report).unwrap_or_default(),

@@ -16,8 +16,11 @@ use vitrine_files::runbook::{self, Inputs, NeedKind, Report};
 use vitrine_session::engine::lesson_check::{LessonCheck, LessonVerdict};
 
 pub fn tasks(request: &Request, host: &dyn Host) -> Vec<Task> {
-    let setup =
-        if request.on.is_empty() { Ok(Setup::six_nodes()) } else { Setup::open(host, &request.on, request) };
+    let setup = if request.on.is_empty() {
+        Ok(Setup::six_nodes(request.version))
+    } else {
+        Setup::open(host, &request.on, request)
+    };
     let setup = match setup {
         Ok(setup) => Arc::new(setup),
         Err((why, remarks)) => {
@@ -94,6 +97,7 @@ impl Running for Runbook {
         };
         let mut checked = Checked::new("runbook", name, verdict, format!("{reason}{}", report.headline));
         checked.text = report.to_string();
+        checked.version.clone_from(&report.version);
         // The scenario may be large, so only --scenarios writes it.
         let scenario = std::mem::take(&mut report.scenario);
         checked.report = serde_json::to_value(&report).unwrap_or_default();

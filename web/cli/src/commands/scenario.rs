@@ -11,6 +11,7 @@ use std::rc::Rc;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::app::{Runner, Turn};
 use vitrine_core::sim::scenario::{Command, Condition, Player, Remark, Scenario, text_from_link};
+use vitrine_core::version::Version;
 use vitrine_files::incoming::{Kind, Offer, PageFile, recognise};
 use vitrine_protocol::shared::words::thousands;
 
@@ -41,7 +42,10 @@ pub fn tasks(request: &Request, host: &dyn Host, operand: &String) -> Vec<Task> 
             }
             _ => format!("{name}: {path}"),
         };
-        tasks.push(Task::new(&name, Work::Scenario { text, events_max: request.events_max }));
+        tasks.push(Task::new(
+            &name,
+            Work::Scenario { text, events_max: request.events_max, version: request.version },
+        ));
     }
     let mut remarks = collected.remarks;
     remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));
@@ -65,9 +69,18 @@ pub fn parse(text: &str) -> Result<(Scenario, Vec<u32>), String> {
     parsed.map_err(|why| why.to_string())
 }
 
+/// Returns a scenario on another version, if one is given.
+pub fn on_version(scenario: Scenario, version: Option<Version>) -> Scenario {
+    version.map(|version| scenario.on_version(version)).unwrap_or(scenario)
+}
+
 /// If the command starts JavaScript, returns the recording of what it sent, which may be empty.
 pub fn starts_code(command: &Command) -> Option<&str> {
     if let Command::Act(Action::StartApp { sent, .. }) = command { Some(sent) } else { None }
+}
+
+fn expects_hash(command: &Command) -> bool {
+    matches!(command, Command::Expect(it) if matches!(it.what, Condition::Hash { .. }))
 }
 
 /// Stands in for the JavaScript runner, and records that a world needed it.
@@ -94,8 +107,12 @@ pub struct Run {
 }
 
 impl Run {
-    pub fn new(text: &str, events_max: u64) -> Result<Run, String> {
-        let (scenario, lines) = parse(text)?;
+    pub fn new(text: &str, events_max: u64, version: Option<Version>) -> Result<Run, String> {
+        let (scenario, mut lines) = parse(text)?;
+        // Another version has no `expect hash`.
+        let mut steps = scenario.steps.iter();
+        lines.retain(|_| !steps.next().is_some_and(|step| version.is_some() && expects_hash(&step.what)));
+        let scenario = on_version(scenario, version);
         let (mut player, runner) = (scenario.play()?, Rc::new(NoRunner::default()));
         player.host_mut().run_apps_with(runner.clone());
         Ok(Run { scenario, lines, player, runner, events_max, events_left: events_max })
@@ -108,8 +125,7 @@ impl Run {
     /// Returns true for a hash that another version of the engine recorded, which proves nothing here.
     fn is_foreign_hash(&self, failure: &Remark) -> bool {
         let command = self.scenario.steps.get(failure.step).map(|step| &step.what);
-        matches!(command, Some(Command::Expect(it)) if matches!(it.what, Condition::Hash { .. }))
-            && self.scenario.warning().is_some()
+        command.is_some_and(expects_hash) && self.scenario.warning().is_some()
     }
 
     fn recordings(&self) -> impl Iterator<Item = &str> {
@@ -163,6 +179,7 @@ impl Run {
         };
         let as_json = |it: &&Remark| json!({ "line": self.line_of(it.step), "command": it.line, "atUs": it.at_us, "why": it.why });
         let mut checked = Checked::new("scenario", name, verdict, headline);
+        checked.version = self.player.world().version_phrase();
         checked.text = failures.iter().map(describe).collect();
         checked.report = json!({
             "passed": outcome.held,

@@ -43,7 +43,7 @@ pub fn report(results: &[Checked]) -> String {
             escape(&result.name),
             counts(std::slice::from_ref(result))
         );
-        out += &test_case(result.kind, &result.name, result.verdict, &result.headline, &text);
+        out += &test_case(result.kind, &result.name, result.verdict, &result.summary(), &text);
         out.extend(
             result
                 .tests

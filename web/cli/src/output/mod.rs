@@ -50,7 +50,7 @@ fn details(result: &Checked) -> String {
 /// Returns a result as text. The verdict comes last, where a terminal shows it.
 fn text(result: &Checked) -> String {
     let verdict = result.verdict.name().to_ascii_uppercase();
-    let verdict = format!("{verdict} {}: {}\n", result.name, result.headline);
+    let verdict = format!("{verdict} {}: {}\n", result.name, result.summary());
     let is_long = matches!(result.kind, "audit" | "runbook");
     format!("{}{}{verdict}", details(result), if is_long { "\n" } else { "" })
 }
@@ -73,6 +73,7 @@ fn json(results: &[Checked], verdict: Verdict) -> String {
             "kind": result.kind,
             "verdict": result.verdict.name(),
             "headline": result.headline,
+            "version": Some(&result.version).filter(|version| !version.is_empty()),
             "notes": result.remarks.notes,
             "problems": result.remarks.gaps.open,
             "report": result.report,
@@ -99,7 +100,7 @@ fn plain(text: &str) -> String {
 fn markdown(result: &Checked) -> String {
     let (verdict, remarks) = (result.verdict.name().to_ascii_uppercase(), &result.remarks);
     let mut out =
-        format!("**{verdict}** {}: {}\n\n{}", plain(&result.name), plain(&result.headline), result.markdown);
+        format!("**{verdict}** {}: {}\n\n{}", plain(&result.name), plain(&result.summary()), result.markdown);
     for (title, items) in
         [("Problems with the files", &remarks.gaps.open), ("Notes on the files", &remarks.notes)]
     {
