@@ -5,6 +5,7 @@ use crate::testing::{folder, lessons, text_of};
 use std::path::Path;
 use std::rc::Rc;
 use vitrine_core::sim::scenario::{Command, PREFIX, Whom, parse_line};
+use vitrine_core::version::Version;
 use vitrine_protocol::lesson::course::groups;
 use vitrine_protocol::lesson::markdown::{Block, Inline, plain};
 use vitrine_protocol::lesson::text::{Lesson, LessonPart};
@@ -50,6 +51,27 @@ fn every_lesson_can_be_done_to_its_end() {
         }
     }
     all(wrong);
+}
+
+/// Prints the lessons that end differently on another version. Their texts must say so.
+#[test]
+#[ignore = "plays every lesson on every version, and prints the differences"]
+fn lessons_on_other_versions() {
+    for (name, text) in lessons() {
+        // A lesson that names its version is about that version.
+        if text.contains("\nversion ") {
+            continue;
+        }
+        for version in Version::ALL.iter().filter(|&&version| version != Version::default()) {
+            let text =
+                text.replacen("\nvitrine 1\n", &format!("\nvitrine 1\nversion {}\n", version.name()), 1);
+            let lesson = Lesson::parse(&text).unwrap_or_else(|why| panic!("{name}.md: {why}"));
+            assert_eq!(lesson.world.setup.versions(), [*version], "{name}.md");
+            if let Err(why) = done(&lesson) {
+                println!("{name}.md differs on {version}: {why}");
+            }
+        }
+    }
 }
 
 #[test]
