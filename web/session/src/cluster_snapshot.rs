@@ -182,6 +182,7 @@ impl Gatherer {
     fn nodes(&mut self, world: &World, entries: &[NodeEntry], said: &[NodeReport]) -> Vec<Node> {
         let mut nodes: Vec<Node> = (0..entries.len()).map(|i| self.node(i, &entries[i], &said[i])).collect();
         for (i, node) in nodes.iter_mut().enumerate() {
+            node.version = world.version_of(&node.name).unwrap_or_default();
             node.p99_us = world.answers(i as u32).quantile(990);
             node.hold = said[i].as_ref().and_then(|(status, _)| hold(world, i as u32, status));
             if let Some((_, None)) = &said[i] {
@@ -329,6 +330,7 @@ fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
     Node {
         name: name.to_owned(),
         program,
+        version: Default::default(),
         id: String::new(),
         addr: String::new(),
         shard,

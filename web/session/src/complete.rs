@@ -3,7 +3,7 @@
 //! SCAN on a copy of the node.
 
 use vitrine_core::command_table::{Arg, ArgType, CommandId, keys_of, lookup, parse_args};
-use vitrine_core::config::table::directives;
+use vitrine_core::config::table::directives_of;
 use vitrine_core::config::text::split_args;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::terminal::help;
@@ -230,8 +230,8 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
         keys(world, node, found);
     }
     match id.name() {
-        "config|get" => parameters(found),
-        "config|set" if typed.is_multiple_of(2) => parameters(found),
+        "config|get" => parameters(version, found),
+        "config|set" if typed.is_multiple_of(2) => parameters(version, found),
         _ => {}
     }
     let simple = spec.iter().position(|a| a.multiple).unwrap_or(spec.len());
@@ -259,8 +259,8 @@ fn command_words(world: &World, node: Option<&str>, args: &[Vec<u8>], found: &mu
     syntax_of(version, args, typed)
 }
 
-fn parameters(found: &mut Matches) {
-    let mut all: Vec<WordHelp> = directives().map(|d| (d.name, "", d.about)).collect();
+fn parameters(version: Version, found: &mut Matches) {
+    let mut all: Vec<WordHelp> = directives_of(version).map(|d| (d.name, "", d.about)).collect();
     all.sort_unstable();
     found.add_all(&all);
 }

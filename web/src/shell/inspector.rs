@@ -108,7 +108,8 @@ fn head(props: &Props, i: usize, n: &Node) -> Html {
     } else {
         [n.addr.clone(), words::short_id(&n.id), format!("epoch\u{a0}{}", n.epoch_config)]
     };
-    let about: Vec<String> = about.into_iter().filter(|part| !part.is_empty()).collect();
+    let about: Vec<String> =
+        about.into_iter().chain([n.version.to_string()]).filter(|part| !part.is_empty()).collect();
     let menu = act.reform(move |e: MouseEvent| {
         Act::Menu(MenuTarget::Node(index), e.client_x() - 240, e.client_y() + 16)
     });

@@ -128,6 +128,7 @@ fn questions(at_us: u64) -> Vec<AnyQuestion> {
         charts::Charts { whole: true }.into(),
         code::Code { name: None }.into(),
         compare::Compare { a: 0, b: 0, at_us }.into(),
+        compare::OnVersion { version: Default::default() }.into(),
         faults::CheckLines("start C1".into()).into(),
         ledger::Ledger.into(),
         messages::UnderWay.into(),

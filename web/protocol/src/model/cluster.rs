@@ -5,6 +5,7 @@ use crate::beliefs::Beliefs;
 use crate::model::claim_len;
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::zones::{Zone, ZoneLoss};
+use vitrine_core::version::Version;
 
 /// The cluster as it is at one instant.
 #[derive(Clone, Debug, PartialEq, Default, Serialize, Deserialize)]
@@ -66,6 +67,17 @@ impl Cluster {
     /// Returns the nodes that were not removed, with their indices.
     pub fn present(&self) -> impl Iterator<Item = (usize, &Node)> {
         self.nodes.iter().enumerate().filter(|(_, node)| node.process != Process::Removed)
+    }
+
+    /// Returns the versions of the nodes that were not removed, each once.
+    pub fn versions(&self) -> Vec<Version> {
+        let is_used = |version: &Version| self.present().any(|(_, node)| node.version == *version);
+        Version::ALL.iter().copied().filter(is_used).collect()
+    }
+
+    /// Names [`Cluster::versions`]: `Redis 7.0 and Valkey 9.1`.
+    pub fn version_phrase(&self) -> String {
+        vitrine_core::sim::versions::phrase(&self.versions())
     }
 
     /// Returns the nodes, slots and partition groups as if node `gone` had never existed. Used for the ring's

@@ -3,6 +3,7 @@
 use super::{NodeIndex, Watch};
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::ProgramKind;
+use vitrine_core::version::Version;
 
 /// The [`Node::hue`] of a node that belongs to no shard.
 pub const GREY: u16 = u16::MAX;
@@ -27,6 +28,8 @@ pub struct Node {
     pub name: String,
     /// What it runs. A program without keys is neither master nor replica.
     pub program: ProgramKind,
+    /// The version that it runs, or would start as.
+    pub version: Version,
     /// The 40-character node ID; empty while it has none.
     pub id: String,
     /// The address as clients see it.
@@ -113,6 +116,7 @@ impl Node {
         Node {
             name: name.into(),
             program: ProgramKind::Redis,
+            version: Version::default(),
             id: String::new(),
             addr: String::new(),
             shard,

@@ -5,6 +5,7 @@ use crate::model::{Process, TapeItem};
 use crate::questions::Question;
 use serde::{Deserialize, Serialize};
 use vitrine_core::sim::calls::Tally;
+use vitrine_core::version::Version;
 
 /// The maximum number of keys or writes listed.
 const NAMED_MAX: usize = 8;
@@ -148,5 +149,16 @@ pub struct Says {
 }
 
 impl Question for Compare {
+    type Answer = Compared;
+}
+
+/// How the current run, up to now, differs from a repetition of it from its start on another version.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OnVersion {
+    /// The version that all nodes of the repetition start as.
+    pub version: Version,
+}
+
+impl Question for OnVersion {
     type Answer = Compared;
 }

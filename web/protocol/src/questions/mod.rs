@@ -75,6 +75,7 @@ questions! {
     Charts(charts::Charts),
     Code(code::Code),
     Compare(compare::Compare),
+    OnVersion(compare::OnVersion),
     CheckLines(faults::CheckLines),
     Ledger(ledger::Ledger),
     Writes(ledger::Writes),

@@ -20,8 +20,27 @@ pub struct SlotMap {
     pub keys: usize,
     /// The migrating and importing slots that the nodes report.
     pub moving: Vec<Moving>,
+    /// The running atomic migrations, as their sources report them.
+    pub atomic: Vec<AtomicMove>,
     /// The progress of `move-slots`, if it is running.
     pub progress: Option<Progress>,
+}
+
+/// An atomic slot migration. Its slots stay with the source until the target has all their keys.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AtomicMove {
+    /// The first and the last slot of each range.
+    pub slots: Vec<(u16, u16)>,
+    /// The source's name.
+    pub from: String,
+    /// The target's name.
+    pub to: String,
+    /// How many keys of its snapshot the source has sent.
+    pub keys: u64,
+    /// How many keys the snapshot has.
+    pub keys_total: u64,
+    /// Whether the source has paused writes for the handover.
+    pub is_paused: bool,
 }
 
 /// One node's report of a slot migration.

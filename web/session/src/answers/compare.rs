@@ -2,24 +2,27 @@
 //! the settings that differ with their cost. Both runs are replayed to that time, so this query is slow.
 
 use crate::answers::Answerable;
+use crate::cluster_snapshot::Gatherer;
 use crate::engine::Engine;
 use crate::memory::Memory;
 use std::collections::{BTreeMap, BTreeSet};
-use vitrine_core::config;
+use vitrine_core::sim::Scenario;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::ledger::{Risk, Summary, WriteView};
-use vitrine_core::sim::timeline::Comparison;
 use vitrine_core::sim::timeline::compare::NodeFacts;
+use vitrine_core::sim::timeline::{Comparison, Place};
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::{Process, TapeItem};
 use vitrine_protocol::questions::compare::{
-    Compare, Compared, KeySample, Load, Node, Run, Says, Setting, Writes,
+    Compare, Compared, KeySample, Load, Node, OnVersion, Run, Says, Setting, Writes,
 };
 use vitrine_protocol::shared::words;
 
 /// How many characters of a command are shown.
 const COMMAND_LEN_MAX: usize = 200;
+/// The longest run that is repeated from its start, in events. The engine does nothing else in the meantime.
+const REPEATED_EVENTS_MAX: u64 = 3_000_000;
 
 impl Answerable for Compare {
     fn answer(self, engine: &Engine) -> Result<Compared, String> {
@@ -33,37 +36,80 @@ impl Answerable for Compare {
             return Err(format!("The runs are identical until {when}. Choose a later time."));
         }
         let (world_a, world_b) = (time.world_at(a, at_us)?, time.world_at(b, at_us)?);
-        let Comparison { same, nodes, keys, .. } = Comparison::of(&world_a, &world_b, parted);
-        let both = keys.same + keys.changed.0;
         let before =
             time.world_at(a, parted.at_us)?.ledger_counts().map_or(0, |ledger| acknowledged(&ledger));
-        let run = |world: &World, other: &World, only: (usize, Vec<String>)| Run {
-            writes: writes_of(world, before),
-            loads: loads(world),
-            commands_only: commands_only(world, other, parted.at_us),
-            keys: both + only.0,
-            keys_only: KeySample::new(only.0, only.1),
-            tape: tape(world, parted.at_us),
-            calls: world
-                .apps()
-                .into_iter()
-                .filter_map(|app| Some((app.name, world.calls(app.client)?.tally())))
-                .collect(),
+        Ok(compared(&world_a, &world_b, parted, at_us, before))
+    }
+}
+
+impl Answerable for OnVersion {
+    fn answer(self, engine: &Engine) -> Result<Compared, String> {
+        let (world, version) = (engine.world(), self.version);
+        if world.versions_so_far() == [version] {
+            return Err(format!("This run is on {version} already."));
+        }
+        let too_long = || {
+            "This run is too long to repeat here. Go back on the timeline, or export it and use `vitrine run --compatibility`.".to_owned()
         };
-        let node = |n: &vitrine_core::sim::timeline::compare::NodeDifference| {
-            let (a, b) = (node(&world_a, &n.a), node(&world_b, &n.b));
-            (a != b).then(|| (n.node.clone(), a, b))
-        };
-        Ok(Compared {
-            at_us,
-            parted_us: parted.at_us,
-            same,
-            a: run(&world_a, &world_b, keys.only_a),
-            b: run(&world_b, &world_a, keys.only_b),
-            changed: KeySample::new(keys.changed.0, keys.changed.1),
-            nodes: nodes.iter().filter_map(node).collect(),
-            settings: settings(&world_a, &world_b),
-        })
+        if world.events() > REPEATED_EVENTS_MAX {
+            return Err(too_long());
+        }
+        let scenario = Scenario::of(world).map_err(|why| format!("This run cannot be repeated: {why}."))?;
+        // JavaScript has to run again, because it gets other replies.
+        let mut player = scenario.without_recordings().on_version(version).play_in(|mut world| {
+            let gatherer = Gatherer::new(world.setup());
+            Memory::attach(&mut world, gatherer);
+            world.run_apps_with(crate::code::runner());
+            world.keep_ledger(true);
+            world
+        })?;
+        if !player.go_on(2 * REPEATED_EVENTS_MAX) {
+            return Err(too_long());
+        }
+        if let Some(refused) = player.outcome().refused {
+            let when = words::clock_short(refused.at_us);
+            return Err(format!("On {version}, the action at {when} is not possible: {}.", refused.why));
+        }
+        Ok(compared(
+            world,
+            player.world(),
+            Place { step: 0, at_us: world.first_setup().start_us },
+            world.now_us(),
+            0,
+        ))
+    }
+}
+
+/// Compares two worlds. `before` is the number of writes that were acknowledged before they parted.
+fn compared(world_a: &World, world_b: &World, parted: Place, at_us: u64, before: u64) -> Compared {
+    let Comparison { same, nodes, keys, .. } = Comparison::of(world_a, world_b, parted);
+    let both = keys.same + keys.changed.0;
+    let run = |world: &World, other: &World, only: (usize, Vec<String>)| Run {
+        writes: writes_of(world, before),
+        loads: loads(world),
+        commands_only: commands_only(world, other, parted.at_us),
+        keys: both + only.0,
+        keys_only: KeySample::new(only.0, only.1),
+        tape: tape(world, parted.at_us),
+        calls: world
+            .apps()
+            .into_iter()
+            .filter_map(|app| Some((app.name, world.calls(app.client)?.tally())))
+            .collect(),
+    };
+    let node = |n: &vitrine_core::sim::timeline::compare::NodeDifference| {
+        let (a, b) = (node(world_a, &n.a), node(world_b, &n.b));
+        (a != b).then(|| (n.node.clone(), a, b))
+    };
+    Compared {
+        at_us,
+        parted_us: parted.at_us,
+        same,
+        a: run(world_a, world_b, keys.only_a),
+        b: run(world_b, world_a, keys.only_b),
+        changed: KeySample::new(keys.changed.0, keys.changed.1),
+        nodes: nodes.iter().filter_map(node).collect(),
+        settings: settings(world_a, world_b),
     }
 }
 
@@ -137,8 +183,9 @@ fn commands_only(world: &World, other: &World, since_us: u64) -> KeySample {
 fn settings(a: &World, b: &World) -> Vec<Setting> {
     let directives = |world: &World, node: &str| {
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-        let all = config::get(world.node(node)?.config(), &[b"*".as_slice()]);
-        Some(all.into_iter().map(|(name, value)| (text(name), text(value))).collect::<BTreeMap<_, _>>())
+        let config = world.node(node)?.versioned_config();
+        let all = config.get(&[b"*".as_slice()]).into_iter().map(|(name, value)| (text(name), text(value)));
+        Some(all.chain([("version".to_owned(), config.version().to_string())]).collect::<BTreeMap<_, _>>())
     };
     // CONFIG GET also lists directives under their old names, and the node table already shows the roles.
     let is_shown = |name: &str| {

@@ -3,7 +3,7 @@
 use crate::answers::Answerable;
 use crate::engine::Engine;
 use vitrine_core::config::table::flags;
-use vitrine_core::config::{Config as Settings, directives, get};
+use vitrine_core::config::{VersionedConfig, directives_of};
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_protocol::questions::config::{Config, Configuration, Directive};
 
@@ -15,11 +15,11 @@ impl Answerable for Config {
             .ok_or_else(|| format!("There is no node {}.", self.node))?;
         let mut in_force = Vec::new();
         if let Some(node) = world.node(&self.node) {
-            let usual = Settings::default();
-            let all = directives().filter(|directive| !directive.has(flags::HIDDEN));
+            let usual = VersionedConfig::new(node.version());
+            let all = directives_of(node.version()).filter(|directive| !directive.has(flags::HIDDEN));
             in_force.extend(all.map(|directive| Directive {
                 name: directive.name.to_owned(),
-                value: value(node.config(), directive.name),
+                value: value(node.versioned_config(), directive.name),
                 usual: value(&usual, directive.name),
                 fixed: directive.has(flags::IMMUTABLE),
                 about: directive.about.trim().to_owned(),
@@ -36,7 +36,7 @@ impl Answerable for Config {
 }
 
 /// Returns the CONFIG GET value of one directive.
-fn value(settings: &Settings, name: &str) -> String {
-    let found = get(settings, &[name.as_bytes()]).into_iter().next();
+fn value(settings: &VersionedConfig, name: &str) -> String {
+    let found = settings.get(&[name.as_bytes()]).into_iter().next();
     found.map_or_else(String::new, |(_, value)| String::from_utf8_lossy(&value).into_owned())
 }

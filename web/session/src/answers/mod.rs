@@ -63,6 +63,7 @@ pub fn answer(question: AnyQuestion, engine: &Engine) -> Result<Vec<u8>, String>
         AnyQuestion::Charts(question) => encoded(question, engine),
         AnyQuestion::Code(question) => encoded(question, engine),
         AnyQuestion::Compare(question) => encoded(question, engine),
+        AnyQuestion::OnVersion(question) => encoded(question, engine),
         AnyQuestion::CheckLines(question) => encoded(question, engine),
         AnyQuestion::Ledger(question) => encoded(question, engine),
         AnyQuestion::Writes(question) => encoded(question, engine),

@@ -7,7 +7,7 @@ use vitrine_core::node::Node;
 use vitrine_core::sim::NodeSetup;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::{NodeIndex, SLOTS};
-use vitrine_protocol::questions::slots::{MoveSide, Moving, MovingRange, SlotMap, Slots};
+use vitrine_protocol::questions::slots::{AtomicMove, MoveSide, Moving, MovingRange, SlotMap, Slots};
 use vitrine_protocol::shared::words::short_id;
 
 /// The maximum number of migrating slot ranges that the ring shows.
@@ -23,6 +23,7 @@ impl Answerable for Slots {
             levels: keys.iter().map(|&keys| level(keys)).collect(),
             keys: self.chosen.iter().flat_map(of).sum(),
             moving: moving(world, &views),
+            atomic: atomic(world, &views),
             progress: engine.slot_move_progress(),
         })
     }
@@ -57,20 +58,36 @@ pub fn density(views: &[(&NodeSetup, &Node, ClusterView)], parts: usize) -> Vec<
     keys
 }
 
+/// Returns the name of the node with an ID, or else the start of the ID.
+fn name_of(world: &World, id: &str) -> String {
+    world.node_of_id(id).map_or_else(|| short_id(id), |node| world.name_of_host(node).to_owned())
+}
+
+/// Returns the atomic migrations that their sources report.
+fn atomic(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<AtomicMove> {
+    let all = views.iter().flat_map(|(_, node, _)| node.slot_migrations());
+    all.filter(|migration| migration.is_source)
+        .map(|migration| AtomicMove {
+            from: name_of(world, &migration.source),
+            to: name_of(world, &migration.target),
+            slots: migration.slots,
+            keys: migration.keys,
+            keys_total: migration.keys_total,
+            is_paused: migration.is_paused,
+        })
+        .collect()
+}
+
 /// Returns the slot migrations that the nodes report.
 fn moving(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) -> Vec<Moving> {
     let mut out = Vec::new();
     for (setup, _, view) in views {
-        let named = |id: &str| {
-            let index = world.node_of_id(id).and_then(|i| world.setup().nodes.get(i as usize));
-            index.map_or_else(|| short_id(id), |n| n.name.clone())
-        };
         let of = |end: MoveSide| {
             move |(slot, id): &(u16, String)| Moving {
                 slot: *slot,
                 end,
                 node: setup.name.clone(),
-                other: named(id),
+                other: name_of(world, id),
             }
         };
         out.extend(view.migrating.iter().map(of(MoveSide::Migrating)));
@@ -87,6 +104,10 @@ pub fn moving_ranges(world: &World, views: &[(&NodeSetup, &Node, ClusterView)]) 
         Some(MovingRange { from: index(from)?, to: index(to)?, first: moving.slot, last: moving.slot })
     };
     let mut all: Vec<MovingRange> = moving(world, views).iter().filter_map(range).collect();
+    for migration in atomic(world, views) {
+        let Some((from, to)) = index(&migration.from).zip(index(&migration.to)) else { continue };
+        all.extend(migration.slots.iter().map(|&(first, last)| MovingRange { from, to, first, last }));
+    }
     all.sort_unstable();
     all.dedup();
     let together = |a: &MovingRange, b: &MovingRange| (a.from, a.to, a.last + 1) == (b.from, b.to, b.first);

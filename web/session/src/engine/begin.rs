@@ -395,7 +395,7 @@ impl Engine {
             self.begin.replayed = script.opened().to_vec();
         }
         if script.is_over() {
-            let final_message = final_message(script, failed);
+            let final_message = final_message(script, failed, &self.time.world().version_phrase());
             let went_well = failed == 0 && script.refused().is_none();
             let trouble = if went_well { String::new() } else { final_message.text.clone() };
             if is_failed_test {
@@ -472,15 +472,17 @@ fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
 }
 
 /// Returns the final message of a script. `failed` is the number of failed expectations.
-fn final_message(script: &Script, failed: usize) -> TermEntry {
+fn final_message(script: &Script, failed: usize, version: &str) -> TermEntry {
     if let Some(refused) = script.refused() {
         let text = format!("The scenario stopped at `{}`: {}", refused.line, refused.why);
         return TermEntry::own(TermKind::Error, text);
     }
     let text = match (script.held(), failed) {
         (0, 0) => "The scenario is over.".to_owned(),
-        (held, 0) => format!("The scenario is over. {} passed.", expectations(held)),
-        (held, failed) => format!("The scenario is over. {} passed, {failed} failed.", expectations(held)),
+        (held, 0) => format!("The scenario is over. {} passed on {version}.", expectations(held)),
+        (held, failed) => {
+            format!("The scenario is over. {} passed, {failed} failed on {version}.", expectations(held))
+        }
     };
     TermEntry::own(TermKind::Note, text)
 }

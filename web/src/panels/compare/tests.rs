@@ -5,7 +5,7 @@ use crate::panels::compare::words::{changes, cost, headline, parts};
 use vitrine_core::sim::scenario::quote;
 use vitrine_protocol::ToEngine;
 use vitrine_protocol::model::{TapeItem, TapeMark};
-use vitrine_protocol::questions::compare::{Compare, Compared};
+use vitrine_protocol::questions::compare::{Compare, Compared, OnVersion};
 use vitrine_session::answers::Answerable;
 use vitrine_session::engine::Engine;
 use vitrine_session::engine::testing::{COUNTER, app_output, played};
@@ -158,4 +158,19 @@ fn other_options_are_tried_against_the_same_fault() {
     let compared = Compare { a: 0, b: 1, at_us: end_us }.answer(&engine).unwrap();
     let rows = &compare::words::parts(&compared)[0].rows;
     assert!(rows.iter().any(|[what, a, b]| what == "shop: failed" && a != "0" && b == "0"), "{rows:?}");
+}
+
+#[test]
+fn a_run_is_repeated_on_another_version() {
+    let mut engine = vitrine_session::testing::world("cluster timeout 2s\nformed", 3000);
+    line(&mut engine, "workload load rate 20 reads 0%").unwrap();
+    pass(&mut engine, SECOND_US);
+    line(&mut engine, "crash A1").unwrap();
+    pass(&mut engine, 6 * SECOND_US);
+    let compared = told(&mut engine, OnVersion { version: "valkey-9".parse().unwrap() }).unwrap();
+    assert!(changes(&compared, 1).contains("version Valkey 9.1"), "{compared:?}");
+    assert!(compared.b.loads[0].succeeded > 0 && compared.b.writes.is_some());
+    assert!(compared.b.tape.iter().any(|item| matches!(item, TapeItem::Mark { .. })));
+    let same = told(&mut engine, OnVersion { version: Default::default() });
+    assert_eq!(same.unwrap_err(), "This run is on Redis 7.0 already.");
 }

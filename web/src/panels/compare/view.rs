@@ -14,8 +14,9 @@ use crate::widgets::markup::{icon, shard_class};
 use crate::widgets::select::Select;
 use std::rc::Rc;
 use vitrine_core::store::float::of_decimal;
+use vitrine_core::version::Version;
 use vitrine_protocol::model::{Cluster, TapeItem, Time};
-use vitrine_protocol::questions::compare::Compared;
+use vitrine_protocol::questions::compare::{Compared, OnVersion};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
@@ -66,6 +67,8 @@ pub fn Compare(props: &Props) -> Html {
     let found = use_state(|| None::<Rc<Result<Compared, String>>>);
     // The experiment that is going on, or why it could not.
     let trying = use_state(|| None::<Result<String, String>>);
+    // The version that the current run is compared with, instead of another run.
+    let version = use_state(|| None::<Version>);
     let under_way = matches!(&*trying, Some(Ok(_)));
     {
         // Once an experiment is over there is another run: it is compared with the one that it left.
@@ -78,17 +81,20 @@ pub fn Compare(props: &Props) -> Html {
     }
     {
         let (found, act) = (found.clone(), act.clone());
-        use_effect_with((*choice, under_way), move |&(choice, under_way)| {
+        use_effect_with((*choice, under_way, *version), move |&(choice, under_way, version)| {
             found.set(None);
-            let Some(ChosenRuns { a, b, at_us }) = choice.filter(|_| !under_way) else { return };
-            ask_once(&act, vitrine_protocol::questions::compare::Compare { a, b, at_us }, move |answer| {
-                found.set(Some(Rc::new(answer)))
-            });
+            let show = move |answer| found.set(Some(Rc::new(answer)));
+            if let Some(version) = version {
+                ask_once(&act, OnVersion { version }, show);
+            } else if let Some(ChosenRuns { a, b, at_us }) = choice.filter(|_| !under_way) {
+                ask_once(&act, vitrine_protocol::questions::compare::Compare { a, b, at_us }, show);
+            }
         });
     }
     let attempt = |settings: &'static [&'static str]| {
-        let (act, trying) = (act.clone(), trying.clone());
+        let (act, trying, version) = (act.clone(), trying.clone(), version.clone());
         Callback::from(move |_: MouseEvent| {
+            version.set(None);
             let trying = trying.clone();
             trying.set(Some(Ok(settings.join(" and "))));
             run_line(&act, format!("again CONFIG SET {}", settings.join(" ")), false, move |ended| {
@@ -125,8 +131,11 @@ pub fn Compare(props: &Props) -> Html {
                 { for EXPERIMENTS.into_iter().map(|e| html! {
                     <button class="btn" disabled={under_way} onclick={attempt(e)}>{ icon("i-fork") }{ format!("Repeat with {}", e.join(" and ")) }</button> }) }
             </div>
+            { version_buttons(props, &version, under_way) }
             if let Some(Err(why)) = &*trying { <p class="al" role="alert">{ why }</p> }
-            if let Some(chosen) = *choice {
+            if let Some(version) = *version {
+                { on_version(props, version, found.as_deref()) }
+            } else if let Some(chosen) = *choice {
                 <div class="row cmp__c">
                     { run_list(chosen.a, "First run", pick(false)) }<span>{ "and" }</span>
                     { run_list(chosen.b, "Second run", pick(true)) }<span>{ "at second" }</span>
@@ -145,6 +154,35 @@ pub fn Compare(props: &Props) -> Html {
                     "There is only one run so far. Use a button above, or go back on the timeline and do something different." } }</p>
             }
         </Dialog>
+    }
+}
+
+/// A toggle for each version that the cluster does not run throughout.
+fn version_buttons(props: &Props, chosen: &UseStateHandle<Option<Version>>, disabled: bool) -> Html {
+    let own = props.cluster.versions();
+    let button = |&version: &Version| {
+        let (chosen, is_pressed) = (chosen.clone(), **chosen == Some(version));
+        let onclick = Callback::from(move |_: MouseEvent| chosen.set((!is_pressed).then_some(version)));
+        html! { <button class="btn btn--sm" aria-pressed={is_pressed.to_string()} {disabled} {onclick}>{ version.to_string() }</button> }
+    };
+    html! {
+        <div class="row cmp__c"><span>{ "Or repeat the whole run on" }</span>
+            { for Version::ALL.iter().filter(|&&version| own != [version]).map(button) }</div>
+    }
+}
+
+/// The current run beside its repetition on another version, which gets the next free number.
+fn on_version(props: &Props, version: Version, found: Option<&Result<Compared, String>>) -> Html {
+    let (a, b) = (props.time.run, props.time.runs.iter().map(|run| run.number + 1).max().unwrap_or(1));
+    html! {
+        <div id="compared" aria-busy={found.is_none().to_string()}>
+            <p class="cmp__p">{ format!("Run {b} repeats run {a} on {version}, and is not added to the timeline. Random timing differs too.") }</p>
+            { match found {
+                None => html! { <p class="empty" role="status">{ "Repeating the run." }</p> },
+                Some(Err(why)) => html! { <p class="al" role="status">{ why }</p> },
+                Some(Ok(compared)) => result(props, ChosenRuns { a, b, at_us: compared.at_us }, compared),
+            } }
+        </div>
     }
 }
 

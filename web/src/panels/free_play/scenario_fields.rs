@@ -74,9 +74,7 @@ pub fn value(text: &str, (verb, word): FieldPlace) -> Option<&str> {
     match lines.iter().find(|line| line.is(verb)) {
         Some(line) => Some(line.find(word).map_or("", |(_, value)| &text[value])),
         None if lines.is_empty() => None,
-        None => {
-            (verb == "seed" || !lines.iter().any(|line| line.is("nodes") || line.is("node"))).then_some("")
-        }
+        None => (verb == word || !lines.iter().any(|line| line.is("nodes") || line.is("node"))).then_some(""),
     }
 }
 
@@ -153,6 +151,9 @@ mod tests {
         // Nodes that are named one by one are no cluster, and a link is no text.
         assert_eq!(value("vitrine 1\nnodes A1\n", SHARDS), None);
         assert_eq!(value("vitrine 1\nnodes A1\n", SEED), Some(""));
+        let valkey = with_value("vitrine 1\nnodes A1\n", ("version", "version"), "valkey-9");
+        assert_eq!(Scenario::parse(&valkey).unwrap().setup.nodes[0].version().name(), "valkey-9");
+        assert_eq!(with_value(&valkey, ("version", "version"), ""), "vitrine 1\nnodes A1\n");
         let blank = "vitrine 1\ncluster shards\u{a0}3 timeout 5s\n";
         assert_eq!(with_value(blank, TIMEOUT, ""), "vitrine 1\ncluster shards\u{a0}3\n");
         assert_eq!((value("https://example.org/#s=x", SEED), value("", SHARDS)), (None, None));

@@ -12,7 +12,9 @@ use crate::state::act::Act;
 use crate::state::asking::ask;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::notice::bring_back;
+use crate::widgets::select::Select;
 use vitrine_core::sim::setup::NODES_MAX;
+use vitrine_core::version::Version;
 use vitrine_protocol::shared::new_cluster::{SIX_NODES, scenario_text};
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, ToHost};
@@ -83,6 +85,7 @@ const PRESETS: [Preset; 14] = [
 ];
 
 const SEED: FieldPlace = ("seed", "seed");
+const VERSION: FieldPlace = ("version", "version");
 /// The fields: names, where their values stand, what they are if nothing is said, and what they mean.
 const FIELDS: [(&str, FieldPlace, &str, &str); 4] = [
     ("Masters", ("cluster", "shards"), "3", "Use 3 or more to survive the loss of one"),
@@ -118,6 +121,21 @@ fn use_before(act: &Callback<Act>) -> UseStateHandle<String> {
         );
     });
     before
+}
+
+/// The list of versions. The default one needs no line in the scenario.
+fn version_field(text: &UseStateHandle<String>) -> Html {
+    let Some(named) = scenario_fields::value(text, VERSION) else { return Html::default() };
+    let value_for = |version: Version| if version == Version::default() { "" } else { version.name() };
+    let value = named.parse().map_or(named, |version| value_for(version)).to_owned();
+    let text = text.clone();
+    let onchange =
+        Callback::from(move |e: Event| text.set(scenario_fields::with_value(&text, VERSION, &value_of(&e))));
+    html! {
+        <label><span>{ "Version" }</span><Select id="scenario-version" {value} {onchange}>
+            { for Version::ALL.iter().map(|&version| html! { <option value={value_for(version)}>{ version.to_string() }</option> }) }
+        </Select></label>
+    }
 }
 
 #[component]
@@ -177,7 +195,8 @@ pub fn Topology(props: &Props) -> Html {
                         let text = text.clone();
                         html! { <button type="button" onclick={Callback::from(move |_: MouseEvent| {
                             let seed = scenario_fields::value(&text, SEED).filter(|seed| !seed.is_empty()).map_or_else(another, str::to_owned);
-                            text.set(scenario_text(&seed, lines));
+                            let version = scenario_fields::value(&text, VERSION).unwrap_or_default();
+                            text.set(scenario_fields::with_value(&scenario_text(&seed, lines), VERSION, version));
                         })}><b>{ name }</b><small>{ help }</small></button> }
                     }) }</div>
                 <div class="wl__f">
@@ -188,6 +207,7 @@ pub fn Topology(props: &Props) -> Html {
                             placeholder={value.map(|_| usual)} disabled={value.is_none()}
                             oninput={Callback::from(move |e: InputEvent| text.set(scenario_fields::with_value(&text, place, &value_of(&e))))} /></label> }
                     }) }
+                    { version_field(&text) }
                 </div>
                 <p class="dim" id="topology-limits">{ format!("At most {} nodes in total. A thousand need 2 GB of memory.", words::thousands(NODES_MAX as u64)) }</p>
                 <div class="topo__c">

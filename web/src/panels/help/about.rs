@@ -33,7 +33,7 @@ pub fn view() -> Html {
         <h3 class="help__h">{ "About" }</h3>
         <p class="help__about" id="about">{ "Vitrine is an independent reimplementation of Redis that runs as a simulation in this tab. \
             It is not affiliated with or endorsed by Redis Ltd. It follows Redis 7.0.15: automated tests compare its replies and files \
-            with those of the real server. Timing is simulated, so it does not predict your servers' performance. See " }
+            with those of the real server. A node can also behave as Redis 7.2, Redis 8 or Valkey 9. Timing is simulated, so it does not predict your servers' performance. See " }
             { link("link", "manual/compatibility.html".into(), "the differences from Redis") }{ "." }</p>
     </> }
 }

@@ -22,12 +22,14 @@ pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Call
     };
     owners.sort_by_key(|&i| (c.nodes[i].shard, i));
     owners.dedup();
+    let is_mixed = c.versions().len() > 1;
     let nodes = words::count(c.present().count(), "node", "nodes");
     html! {
         <>
         <div class="insp__h insp__h--plain"><div><h2>{ if outside { "The nodes" } else { "The cluster" } }</h2>
             <p>{ if outside { format!("{nodes} · no cluster") } else { format!("{nodes} · {} of {} slots served · epoch {}",
-                words::thousands(c.slots_served().into()), words::thousands(SLOTS.into()), c.epoch) } }</p></div></div>
+                words::thousands(c.slots_served().into()), words::thousands(SLOTS.into()), c.epoch) } }
+                if !c.nodes.is_empty() { { format!(" · {}", c.version_phrase()) } }</p></div></div>
         <div class="pane">
             if c.nodes.is_empty() {
                 <p class="empty">{ "The engine is starting. Nodes will appear here." }</p>
@@ -60,7 +62,7 @@ pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Call
             <div class="h3">{ "Nodes" }<span>{ "address, role in its own view" }</span></div>
             <div class="rows">{ for c.present().map(|(i, n)| html! { <>
                 <span><button onclick={act.reform(move |_| Act::Select(Some(i as NodeIndex)))}>{ format!("{} {}", n.name, n.addr) }</button></span>
-                <span>{ n.role() }</span></> }) }</div>
+                <span>{ n.role() }if is_mixed { { format!(", {}", n.version) } }</span></> }) }</div>
             <p class="note">{ "Click a node to see its keys, its view of the other nodes, its replication, disk, configuration and log." }</p>
             }
         </div>

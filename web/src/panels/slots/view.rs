@@ -12,7 +12,7 @@ use std::rc::Rc;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_protocol::model::{Cluster, SLOTS};
-use vitrine_protocol::questions::slots::{MoveSide, Moving, Progress};
+use vitrine_protocol::questions::slots::{AtomicMove, MoveSide, Moving, Progress};
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, ToEngine};
 use yew::prelude::*;
@@ -82,6 +82,7 @@ pub fn SlotMap(props: &Props) -> Html {
     let told = use_answer(Some(question), props.beat / 2, &props.act);
     let map = known(&told);
     let moving = map.map_or(&[][..], |map| &map.moving);
+    let atomic = map.map_or(&[][..], |map| &map.atomic);
     let progress = map.and_then(|map| map.progress.as_ref());
     let busy = progress.is_some() || *own == Move::Runs;
     let begin = {
@@ -117,7 +118,7 @@ pub fn SlotMap(props: &Props) -> Html {
     html! {
         <div class="slots">
             <Map cluster={c.clone()} levels={map.map_or_else(Vec::new, |map| map.levels.clone())}
-                moving={moving.iter().map(|m| (m.slot, m.slot)).collect::<Vec<_>>()} chosen={choice.set.clone()} {choose} />
+                moving={moving.iter().map(|m| (m.slot, m.slot)).chain(atomic.iter().flat_map(|m| m.slots.clone())).collect::<Vec<_>>()} chosen={choice.set.clone()} {choose} />
             <div class="keys__f"><label class="field"><span>{ "slots" }</span>
                 <input id="slot-ranges" value={(*text).clone()} placeholder="0-99, 200" spellcheck="false" autocomplete="off" oninput={typed(&text).reform(Event::from)} /></label>
                 <label class="field"><span>{ "to" }</span><Select id="slot-target" label="Target" value={to.to_owned()} onchange={typed(&target)}>{ for masters.iter().map(|m| html! {
@@ -136,6 +137,7 @@ pub fn SlotMap(props: &Props) -> Html {
                 _ => Html::default(),
             } }
             if !moving.is_empty() { <p class="note">{ format!("Moving: {}", ways(moving).join("; ")) }</p> }
+            { for atomic.iter().take(WAYS_MAX).map(|m| html! { <p class="note">{ describe_atomic(m) }</p> }) }
             </div>
         </div>
     }
@@ -151,6 +153,16 @@ fn remark(choice: &ChosenSlots, to: &str, busy: bool) -> Html {
     }
     let has = if choice.left == 0 { "all".to_owned() } else { words::thousands(choice.has as u64) };
     html! { <p class="note" id="slot-has">{ format!("{to} already has {has} of these slots.") }</p> }
+}
+
+/// Describes the progress of an atomic migration.
+fn describe_atomic(migration: &AtomicMove) -> String {
+    let AtomicMove { slots, from, to, keys, keys_total, is_paused } = migration;
+    let state = if *is_paused { "has paused writes for the handover" } else { "still serves them" };
+    let slots = words::ranges(slots);
+    format!(
+        "Moving atomically: {slots} from {from} to {to}. {from} has sent {keys} of {keys_total} keys, and {state}."
+    )
 }
 
 /// How far a move is.

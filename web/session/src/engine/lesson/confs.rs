@@ -7,6 +7,7 @@ use vitrine_core::sentinel::Sentinel;
 use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, nearest};
+use vitrine_core::version::Version;
 use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::lesson::text::{Lesson, Task};
 
@@ -50,8 +51,10 @@ fn mistake(program: ProgramKind, conf: &str, text: &str, from: u32) -> Option<Pr
     // Quotes are escaped when a redis.conf is written on one line.
     let start = wrong.split('"').next().unwrap_or(name);
     let line = lines().find(|(_, line)| line.contains(start)).map_or(from, |(number, _)| number);
-    let is_known = name.eq_ignore_ascii_case("sentinel") || table::lookup(name.as_bytes()).is_some();
-    let advice = match nearest(name, table::directives().map(|directive| directive.name)) {
+    let version = Version::marked_in(conf).unwrap_or_default();
+    let is_known =
+        name.eq_ignore_ascii_case("sentinel") || table::lookup_in(version, name.as_bytes()).is_some();
+    let advice = match nearest(name, table::directives_of(version).map(|directive| directive.name)) {
         Some(meant) if !is_known && meant != name => format!("Did you mean `{meant}`?"),
         _ => format!("Redis says: {}.", error.reason.trim_end_matches('.')),
     };
@@ -84,7 +87,9 @@ pub fn in_lines(lesson: &Lesson, text: &str) -> Option<Problem> {
     all.find_map(|(number, command)| {
         let (name, conf) = written_by(command)?;
         let node = lesson.world.setup.nodes.iter().find(|node| node.name == name);
-        mistake(node.map(|node| node.program()).unwrap_or_default(), conf, text, number)
+        let version = Version::marked_in(conf).or(node.map(|node| node.version())).unwrap_or_default();
+        let conf = format!("{conf}\n{}", version.mark());
+        mistake(node.map(|node| node.program()).unwrap_or_default(), &conf, text, number)
     })
 }
 

@@ -112,7 +112,7 @@ fn a_shared_run_is_the_same_to_the_last_byte_wherever_it_is_opened() {
         assert!(!other.pace.playing, "the end is there to be looked at");
         assert!(other.head().contains("seed 5") && !other.head().contains("crash"), "{}", other.head());
         let said = shown(&mut other);
-        assert!(said.contains("The scenario is over. 1\u{a0}expectation passed."), "{said}");
+        assert!(said.contains("The scenario is over. 1\u{a0}expectation passed on Redis 7.0."), "{said}");
         assert!(
             said.contains("SET color blue") && said.contains("OK\n"),
             "it is typed again, and answered: {said}"

@@ -9,7 +9,9 @@ use crate::state::faults;
 use crate::state::faults::{Family, On, ROWS, Row, Subject, name_of, rows_of};
 use crate::state::overlays::{MenuTarget, Sheet};
 use crate::state::tray::Tab;
-use vitrine_core::sim::scenario::{Command, Whom, parse_line};
+use vitrine_core::sim::Action;
+use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
+use vitrine_core::version::Version;
 use vitrine_protocol::model::{ActiveFault, Belief, Boot, Cluster, LinkState, Node, NodeIndex, Process};
 use vitrine_protocol::questions::messages::Message;
 use vitrine_protocol::shared::words;
@@ -251,12 +253,16 @@ fn zone_menu(at: u16, c: &Cluster) -> Option<Menu> {
     Some((title(zone), words::count(zone.nodes.len(), "node", "nodes"), out))
 }
 
-/// What changes which nodes the world has.
+/// What changes which nodes the world has, and which version they run.
 fn machines(i: NodeIndex, n: &Node) -> Vec<MenuItem> {
     if n.process == Process::Removed {
         return Vec::new();
     }
-    vec![
+    let restart = |&version: &Version| {
+        line("i-restart", &format!("Restart as {version}"), &line_of(&Action::restart_as(&n.name, version)))
+    };
+    let restarts = Version::ALL.iter().filter(|&&version| version != n.version).map(restart);
+    let others = [
         MenuItem::Do("i-plus", "Add nodes like this …".into(), Todo::Sheet(Sheet::AddNodes(Some(i)))),
         MenuItem::Do("i-side", "Zones …".into(), Todo::Sheet(Sheet::Zones)),
         line(
@@ -264,7 +270,8 @@ fn machines(i: NodeIndex, n: &Node) -> Vec<MenuItem> {
             "Remove, with its disk",
             &format!("remove-node {}", vitrine_protocol::faults::name_in_line(&n.name)),
         ),
-    ]
+    ];
+    others.into_iter().chain(restarts).collect()
 }
 
 fn client_moves(client: &Client, node: Option<&str>, c: &Cluster, looked: Looked) -> Vec<MenuItem> {
