@@ -2,7 +2,7 @@
 
 use super::*;
 
-const PAIR: &str = "nodes A1 A2\nconf all \"port 6379\\nappendonly yes\\nrepl-diskless-sync-delay 0\"\nconf A2 add \"replicaof 10.0.0.1 6379\"\nrun for 2s";
+const PAIR: &str = "nodes A1 A2\nconf all \"port 6379\\nappendonly yes\\nrepl-diskless-sync-delay 1\"\nconf A2 add \"replicaof 10.0.0.1 6379\"\nrun for 3s";
 
 fn on(version: &str, lines: &str) -> String {
     format!("version {version}\n{lines}")
