@@ -52,6 +52,7 @@ causes! {
     Unreadable: Flaw, "unreadable", "configuration", "Acknowledged writes cannot be read";
     Eviction: Flaw, "eviction", "memory-full", "The new master evicts most keys";
     DoesNotStart: Flaw, "does-not-start", "configuration", "A node does not start again";
+    RoleReturns: Flaw, "role-returns", "sentinel", "A promoted replica restarts as a replica";
     UnsavedVitalConfig: Flaw, "unsaved-vital-config", "configuration", "A restart changes the configuration of logins, roles or durability";
     UnsavedConfig: Flaw, "unsaved-config", "configuration", "A restart changes the configuration";
     NoPersistence: Flaw, "no-persistence", "empty-master", "A master restarts empty";

@@ -223,6 +223,9 @@ fn link_problem(world: &World, node: u32) -> Option<Problem> {
         problem.is_transient = true;
     } else if let Some(line) = warnings(world, node).first() {
         problem.text += &format!(": “{}”", redacted(&line.text));
+        if line.text.contains("unknown command 'SYNC'") {
+            problem.cause = Cause::SyncFails;
+        }
     }
     Some(problem)
 }

@@ -52,7 +52,11 @@ impl Lab {
 
     pub fn act(&mut self, action: impl Into<Action>) -> Step<Option<u32>> {
         self.work += 16;
-        self.world.act(action.into())
+        let action = action.into();
+        if let Some(restoring) = vitrine_files::startup::before(&self.world, &action) {
+            self.world.act(restoring)?;
+        }
+        self.world.act(action)
     }
 
     /// Adds latency between each looping replica and its master. Redis 7.0 reconnects at once after `NOAUTH`,

@@ -7,8 +7,10 @@ use crate::lab::Step;
 use crate::layout::config_of;
 use crate::symmetry::running_settings;
 use vitrine_core::sim::{Action, Fault};
+use vitrine_files::startup::returns_as_replica;
 
-/// Returns the replicas that a failover may promote, and whose settings differ from their master's.
+/// Returns the replicas that a failover may promote, and whose settings differ from their master's or
+/// make them replicas again at every start.
 pub fn differing_replicas(baseline: &Baseline) -> Vec<u32> {
     let mut found = Vec::new();
     for shard in baseline.layout.shards.iter().filter(|it| it.slot.is_some() || !it.sentinels.is_empty()) {
@@ -20,7 +22,8 @@ pub fn differing_replicas(baseline: &Baseline) -> Vec<u32> {
         };
         let of_master = running_settings(baseline, shard.master);
         let replicas = shard.replicas.iter().copied().filter(|&node| may_be_promoted(node));
-        found.extend(replicas.filter(|&node| running_settings(baseline, node) != of_master));
+        let returns = |node: u32| returns_as_replica(baseline.world(), baseline.world().name_of_host(node));
+        found.extend(replicas.filter(|&node| returns(node) || running_settings(baseline, node) != of_master));
     }
     found.retain(|&node| baseline.problems.iter().all(|problem| problem.node != node));
     found

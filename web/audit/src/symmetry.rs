@@ -105,6 +105,7 @@ fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
     // The installed version differs from the running one between an upgrade and the next restart.
     let installed = Version::marked_in(&conf_on_disk(world, node));
     lines.push(format!("{:?} {installed:?}", world.version_of(&entry.name)));
+    lines.extend(vitrine_files::startup::marks_of(world, &entry.name));
     for view in world.sentinel_view(node).map(|view| view.masters).unwrap_or_default() {
         let numbers = (view.quorum, view.down_after_ms, view.replicas.len(), view.sentinels.len());
         lines.push(format!("{} {numbers:?}", view.name));

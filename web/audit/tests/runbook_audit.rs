@@ -283,3 +283,9 @@ fn a_longer_outage_and_a_larger_loss_are_notes() {
     let report = check(&always, &set("A1", "appendfsync everysec"));
     assert!(has_finding(&report, Level::Note, "writes are now lost, up from 0"));
 }
+
+#[test]
+fn a_replica_with_a_setting_of_its_own_only_inherits_its_masters_flaws() {
+    let text = "redis-cli -h db3 config set slowlog-max-len 256\nredis-cli -h db3 config rewrite";
+    assert!(has_remark(&assert_sound(&group("sentinel-group"), text), "no worse than before"));
+}

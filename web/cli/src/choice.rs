@@ -15,7 +15,11 @@ fn servers_of(offer: &Offer) -> Option<&Servers> {
 /// Removes the documentation and templates that would compete with a Compose file, unless that reads them or
 /// the user named them. Returns true if there were any.
 pub(crate) fn remove_samples(incoming: &mut Incoming, offers: &[Offer], collected: &mut Collected) -> bool {
-    let is_sample = |path: &str| SAMPLES.iter().any(|end| path.to_ascii_lowercase().ends_with(end));
+    let is_sample = |path: &str| {
+        // The ending may precede another, as in `redis.template.conf`.
+        let name = file_name(path).to_ascii_lowercase() + ".";
+        SAMPLES.iter().any(|end| name.contains(&format!("{end}.")))
+    };
     // Notes and scripts may consist mostly of directives.
     let is_conf = |path: &str| file_name(path).to_ascii_lowercase().contains("conf");
     let is_compose = |from: &str| {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::rc::Rc;
 use vitrine_files::gaps::Gaps;
-use vitrine_files::incoming::{Brought, Found, Kind, Problem, ReadAt, is_leftover};
+use vitrine_files::incoming::{Brought, Found, ReadAt};
 
 /// The most bytes that are read from standard input or a pipe.
 pub const STREAM_LEN_MAX: usize = 256 << 20;
@@ -217,14 +217,11 @@ impl Collected {
         let mut ignored = Vec::new();
         for found in unused {
             let path = found.file.path();
-            let is_damaged = match &found.kind {
-                Kind::Unusable(Problem::Unknown | Problem::Empty | Problem::Foreign { .. }) => false,
-                kind => matches!(kind, Kind::Unusable(_)),
-            };
-            let is_expected = expected.iter().any(|end| path.to_ascii_lowercase().ends_with(end));
-            let is_gap = (is_damaged || is_expected) && !is_leftover(path);
             // The name of a gzip file has lost its ending.
-            if is_gap || self.named.contains(path) || self.named.contains(&format!("{path}.gz")) {
+            if found.is_needed(expected)
+                || self.named.contains(path)
+                || self.named.contains(&format!("{path}.gz"))
+            {
                 self.remarks.gaps.open.push(format!("Not used: {}", reworded(found)));
             } else {
                 ignored.push(path);

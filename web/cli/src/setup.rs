@@ -11,7 +11,7 @@ use vitrine_core::sim::setup::Setup as Nodes;
 use vitrine_core::sim::{Action, Life, World};
 use vitrine_core::version::Version;
 use vitrine_files::gaps::{self, Gaps};
-use vitrine_files::incoming::{Found, Images, Incoming, Kind, Offer, PageFile, Server, Servers, recognise};
+use vitrine_files::incoming::{Found, Images, Offer, PageFile, Servers, recognise};
 use vitrine_files::readiness::is_forming;
 use vitrine_session::engine::{Engine, begin};
 
@@ -20,8 +20,6 @@ const SECOND_US: u64 = 1_000_000;
 const START_S: u32 = 15;
 /// How long new servers may take to load their data and form a cluster, in virtual seconds.
 const START_S_MAX: u32 = 600;
-/// A file with one of these endings is meant to be used, so ignoring it leaves a gap.
-const EXPECTED: [&str; 5] = [".conf", ".vitrine", ".rdb", ".aof", ".acl"];
 
 /// A setup as plain data. A world cannot move between threads, so each thread creates its own from this.
 pub(crate) struct Setup {
@@ -36,22 +34,6 @@ enum Source {
     Scenario(String),
     SavedCluster(String),
     SixNodes,
-}
-
-/// Returns the files that belong to no setup.
-fn unused<'a>(incoming: &'a Incoming, offers: &'a [Offer]) -> impl Iterator<Item = &'a Found> {
-    let all =
-        || offers.iter().filter_map(|offer| if let Offer::Servers(it) = offer { Some(it) } else { None });
-    let loads_users = |node: &Server| node.conf.to_ascii_lowercase().contains("aclfile");
-    let is_unused = move |found: &&Found| match found.kind {
-        _ if all().any(|servers| servers.read.contains(found.file.path())) => false,
-        Kind::Unusable(_) | Kind::Lesson | Kind::Runbook => true,
-        Kind::Acl => !all().flat_map(|servers| &servers.nodes).any(loads_users),
-        // Servers have their own note about data that they do not load.
-        Kind::Dump(_) | Kind::Aof { .. } => all().next().is_none(),
-        _ => false,
-    };
-    incoming.found.iter().filter(is_unused)
 }
 
 fn build(servers: &Servers, host: &dyn Host, remarks: &mut Remarks) -> Result<Source, String> {
@@ -146,7 +128,7 @@ impl Setup {
         if remove_samples(&mut incoming, &offers, &mut collected) {
             (offers, problems) = incoming.offers();
         }
-        collected.report_unused(unused(&incoming, &offers), &EXPECTED);
+        collected.report_unused(incoming.unused(&offers), &Found::SETUP_ENDINGS);
         let mut remarks = collected.remarks;
         remarks.notes.extend(incoming.notes().iter().map(|note| reworded(note)));
         remarks.gaps.open.extend(problems.iter().map(|problem| reworded(problem)));

@@ -58,10 +58,14 @@ impl Doubt {
     }
 }
 
-/// Whether a line of a configuration records or accepts gaps.
+/// Whether a line of a configuration records or accepts gaps, or marks what returns at every start.
 pub(crate) fn is_marked(line: &str) -> bool {
     let Some(rest) = line.trim().strip_prefix(MARK) else { return false };
-    rest.starts_with(GAP) || rest.starts_with(REJECTED) || rest == GUESSED || line.trim() == ACCEPT
+    line.starts_with(crate::startup::MARK)
+        || rest.starts_with(GAP)
+        || rest.starts_with(REJECTED)
+        || rest == GUESSED
+        || line.trim() == ACCEPT
 }
 
 /// Returns false if a scenario or a saved cluster cannot have gaps. That saves building its world to find out.

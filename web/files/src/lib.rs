@@ -13,3 +13,4 @@ mod release;
 pub mod runbook;
 pub mod secrets;
 mod shell;
+pub mod startup;

@@ -7,6 +7,7 @@ use crate::engine::Engine;
 use crate::memory::Memory;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::{Action, World};
+use vitrine_files::gaps::Gaps;
 use vitrine_files::incoming::{
     Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Obstacle, Offer,
     OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
@@ -34,6 +35,8 @@ pub struct FileImport {
     /// A running import into the displayed world, with its request ID.
     change: Option<(u32, Change)>,
     offers: Vec<Offer>,
+    /// The files that could not be used. They are gaps of any setup that is built from the others.
+    unused: Gaps,
     survey: Option<Survey>,
     report: Report,
     /// The slot owners in the displayed world.
@@ -76,6 +79,10 @@ impl FileImport {
         let notes = incoming.notes();
         let notes =
             notes.iter().map(ToString::to_string).chain(problems.iter().map(ToString::to_string)).collect();
+        let needed = incoming.unused(&offers).filter(|found| found.is_needed(&Found::SETUP_ENDINGS));
+        let open =
+            needed.map(|found| format!("Not used: {found}")).chain(problems.iter().map(ToString::to_string));
+        let unused = Gaps { open: open.collect(), ..Gaps::default() };
         let state = FilesState {
             files: files_seen(&incoming, &offers),
             offers: offers.iter().map(offer_seen).collect(),
@@ -89,6 +96,7 @@ impl FileImport {
             only,
             change: None,
             offers,
+            unused,
             survey,
             report,
             claims: Vec::new(),
@@ -221,7 +229,9 @@ impl FileImport {
                 Ok(progress) if progress.finished => {
                     // The nodes still have to load their files.
                     self.reads(Reading { makes: true, done: progress.total, total: progress.total });
-                    let engine = world_of(making.build.finish(), &making.from, making.remarks, self.wall_us);
+                    let mut ready = making.build.finish();
+                    self.unused.record(&mut ready.setup);
+                    let engine = world_of(ready, &making.from, making.remarks, self.wall_us);
                     self.made(making.id, engine.map(Box::new))
                 }
                 Ok(progress) => {

@@ -5,7 +5,7 @@ use super::timeout_of;
 use crate::TargetKind;
 use crate::cause::Cause;
 use crate::health::is_about_auth;
-use crate::layout::{Shard, TIMEOUT_US_MAX};
+use crate::layout::{Shard, TIMEOUT_US_MAX, conf_on_disk};
 use crate::redact::redacted;
 use crate::trial::Trial;
 use vitrine_core::cluster::waits::TakeoverWait;
@@ -103,6 +103,28 @@ fn twin_of(trial: &Trial, shard: &Shard, sentinel: u32) -> Option<String> {
     Some(format!(" It ignores {}, which has the same `sentinel myid`.", world.name_of_host(*twin)))
 }
 
+/// Returns a sentence on an ACL that keeps a Sentinel from discovering the others.
+fn denied_hello(trial: &Trial, shard: &Shard, sentinel: u32) -> Option<String> {
+    let world = trial.baseline.world();
+    world
+        .sentinel_belief(sentinel, Some(&shard.group))
+        .filter(|view| view.sentinels.len() < shard.sentinels.len() - 1)?;
+    let (conf, start) = (conf_on_disk(world, sentinel), format!("sentinel auth-user {} ", shard.group));
+    let user = conf.lines().find_map(|line| line.strip_prefix(&start)).unwrap_or("default");
+    let users = world.users(world.name_of_host(shard.master))?;
+    let rules =
+        users.into_iter().map(|it| it.line).find(|line| line.starts_with(&format!("user {user} ")))?;
+    let allows = |rule: &str| {
+        let pattern = rule.strip_prefix('&').map(|it| it.split('*').next().unwrap_or_default());
+        rule == "allchannels" || pattern.is_some_and(|start| "__sentinel__:hello".starts_with(start))
+    };
+    (!rules.split(' ').any(allows)).then(|| {
+        format!(
+            " The ACL user `{user}` may not use the channel where Sentinels meet. Add `&__sentinel__:hello`."
+        )
+    })
+}
+
 fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reason> {
     let world = trial.world();
     let left: Vec<u32> = shard.sentinels.iter().copied().filter(|&node| !trial.hits(node)).collect();
@@ -146,7 +168,9 @@ fn with_sentinels(trial: &Trial, shard: &Shard, replicas: &[u32]) -> Option<Reas
         let clause = redacted(clause.split("; its next attempt").next().unwrap_or_default());
         let why = format!(
             "{name} cannot fail over, because {clause}.{}",
-            twin_of(trial, shard, sentinel).unwrap_or_default()
+            twin_of(trial, shard, sentinel)
+                .or_else(|| denied_hello(trial, shard, sentinel))
+                .unwrap_or_default()
         );
         Some((rank, (cause, why, is_transient)))
     });

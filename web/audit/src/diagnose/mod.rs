@@ -6,6 +6,7 @@ mod drift;
 mod failover;
 mod loss;
 mod outvoted;
+mod role;
 
 pub use blockage::{Blockage, blockages};
 
@@ -54,10 +55,12 @@ fn timeout_of(trial: &Trial, shard: &Shard) -> String {
 /// Turns a finished trial into a measurement.
 pub async fn judge(trial: &Trial<'_>, options: &Options) -> Measurement {
     let drift = drift::drift(trial).await;
-    let recovery = recovery(trial, &drift);
+    let mut recovery = recovery(trial, &drift);
+    role::blame(trial, &mut recovery);
     // A setting whose loss stops the writes is vital, whichever it is.
     let unsaved = drift.symptoms.first().map(|it| Symptom { cause: Cause::UnsavedVitalConfig, ..it.clone() });
-    let outages = outages(trial, recovery.first().or(unsaved.as_ref()));
+    let mut outages = outages(trial, recovery.first().or(unsaved.as_ref()));
+    role::blame(trial, &mut outages);
     let losses = loss::losses(trial, &drift.directives, recovery.first());
     let lost = losses.iter().map(|symptom| symptom.harm.lost).sum();
     let limits = [outage_limit(trial, &outages, options), loss_limit(&losses, lost, options)];

@@ -133,6 +133,15 @@ fn add_sentinel(lab: &mut Lab, master: u32, like: Option<u32>) -> Step<String> {
 
 /// Applies an edit. Returns the node whose file it changes, or `None` for the layout, and the changed lines.
 async fn apply_edit(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
+    let (node, lines) = edit_node(lab, edit).await?;
+    // The user changes the container's source, so the next start keeps the fix.
+    if let Some(action) = node.and_then(|node| vitrine_files::startup::adopt(&lab.world, &lab.name(node))) {
+        lab.act(action)?;
+    }
+    Ok((node, lines))
+}
+
+async fn edit_node(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
     Ok(match edit {
         Edit::Set { node, directive, value } => {
             let (before, line) = (conf_on_disk(&lab.world, node), format!("{directive} {}", word(&value)));

@@ -11,7 +11,7 @@ use vitrine_files::runbook::{Finding, Level, Report, Topic};
 const SAVE: &str =
     "Save a running value with `CONFIG REWRITE` or `ACL SAVE`. Apply an edited one with a restart.";
 /// What to do about a flaw, where that does not depend on the setup.
-const ADVICE: [(Cause, &str); 9] = [
+const ADVICE: [(Cause, &str); 10] = [
     (Cause::MasterAuth, "Set `masterauth` to the new password on every server, masters too, and save it."),
     (Cause::SentinelAuth, "Send `SENTINEL SET NAME auth-pass PASSWORD` to every Sentinel."),
     (Cause::NoReplica, "Give the master a replica that is in sync before the runbook ends."),
@@ -20,6 +20,7 @@ const ADVICE: [(Cause, &str); 9] = [
         Cause::Quorum,
         "Monitor the master from every Sentinel, with a quorum that the others reach if one fails.",
     ),
+    (Cause::RoleReturns, "Change the Compose file before you fail over."),
     (Cause::UnsavedConfig, SAVE),
     (Cause::UnsavedVitalConfig, SAVE),
     (Cause::DoesNotStart, "Fix its configuration or its files now, while it is still running."),

@@ -8,6 +8,7 @@ use crate::cause::Cause;
 use crate::compare::{Slot, slot};
 use crate::grid::WITHOUT_FAILURE;
 use crate::measurement::Symptom;
+use crate::plan::AS_MASTER;
 use crate::{Cell, Finding, Level, Report, TargetKind, regressions};
 use std::collections::BTreeSet;
 
@@ -56,10 +57,32 @@ fn is_worse(before: &Report, after: &Report, cell: &Cell, id: &str) -> bool {
     if olds.peek().is_none() { !has_flaw(before, id) } else { !olds.all(was_as_bad) }
 }
 
+/// Removes the flaws that promoted replicas only inherit. A replica has no row as master while its settings are
+/// its master's, and until then it has the flaws of that master.
+fn without_inherited(before: &Report, mut after: Report) -> Report {
+    let name_before = |old: &Cell| &before.targets[old.target as usize].name;
+    for flaw in &mut after.findings {
+        flaw.cells.retain(|&at| {
+            let cell = &after.cells[at as usize];
+            let name = &after.targets[cell.target as usize].name;
+            let is_new_row = name.ends_with(AS_MASTER) && before.targets.iter().all(|old| old.name != *name);
+            let had_it = |old: &Cell| {
+                old.failure == cell.failure
+                    && !name_before(old).ends_with(AS_MASTER)
+                    && flaws_of(before, old).contains(&&*flaw.id)
+                    && (old.outage_is_open || !cell.outage_is_open)
+            };
+            !(is_new_row && before.cells.iter().any(had_it))
+        });
+    }
+    after
+}
+
 /// Returns the flaws that are new or worse, each with only the cells that got worse. A flaw without cells shows
 /// without any failure.
 pub fn between(old: &Survey, new: &Survey) -> Vec<Finding> {
-    let (before, after) = (&old.report(), &new.report());
+    let before = &old.report();
+    let after = &without_inherited(before, new.report());
     let mut all = regressions(before, after);
     all.retain_mut(|flaw| {
         let needs_failure = !flaw.cells.is_empty();

@@ -1,6 +1,7 @@
 //! Runs the native `vitrine` command as a user does.
 
 mod cases;
+mod containers;
 mod input;
 mod output;
 

@@ -52,6 +52,7 @@ mod survey;
 #[cfg(test)]
 mod tests;
 mod text;
+mod unused;
 mod version;
 pub(crate) mod words;
 

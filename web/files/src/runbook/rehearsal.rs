@@ -160,7 +160,10 @@ impl Rehearsal {
 
     /// Applies an action to the world.
     pub fn act(&mut self, action: impl Into<Action>) -> Run<Option<u32>> {
-        self.world.act(action.into()).map_err(|why| format!("The simulator cannot do this: {why}.").into())
+        let action = action.into();
+        let prepared = crate::startup::before(&self.world, &action).map_or(Ok(None), |it| self.world.act(it));
+        let done = prepared.and_then(|_| self.world.act(action));
+        done.map_err(|why| format!("The simulator cannot do this: {why}.").into())
     }
 
     /// Records that the current line is about to change a server. Later events are attributed to this step.

@@ -50,7 +50,7 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
         (0, ..) => (Verdict::Incomplete, incomplete),
         (_, 0, 0) => (Verdict::Failed, format!("The runbook failed: {errors}.")),
         (_, 0, _) => (Verdict::Failed, format!("The runbook failed: {errors} and {warnings}.")),
-        _ => (Verdict::Failed, format!("{incomplete} The rest has {errors}.")),
+        _ => (Verdict::Failed, format!("The runbook failed: {errors}. {incomplete}")),
     };
     (verdict, format!("{text} {}", describe_commands(commands)))
 }
@@ -96,5 +96,24 @@ impl Report {
         let is_partial = self.sections.iter().any(|section| !section.ran);
         (self.verdict, self.headline) = verdict(&self.findings, self.commands, is_partial);
         self.ok = matches!(self.verdict, Verdict::Clean | Verdict::Warnings);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_comes_before_what_was_not_checked() {
+        let finding = |level| Finding {
+            line: 1,
+            level,
+            topic: Topic::Audit,
+            text: String::new(),
+            advice: String::new(),
+        };
+        let (_, headline) =
+            verdict(&[Level::Unchecked, Level::Error].map(finding), Commands { ran: 1, total: 1 }, false);
+        assert!(headline.starts_with("The runbook failed: 1 error. The check is incomplete"), "{headline}");
     }
 }

@@ -7,6 +7,7 @@ use super::dockerfile::Dockerfile;
 use super::image::{self, Image, mentions_redis, sounds_like_server};
 use super::paths::{self, Files};
 use super::project::Project;
+use super::restart::Restart;
 use super::service::{Mount, Service, source_of};
 use super::shell::{Disk, FUEL, LEN_MAX, Lookup, ROUNDS_MAX, Shell};
 use super::yaml::Yaml;
@@ -182,11 +183,20 @@ impl Service {
         let own = command::words_of(self.yaml.get("entrypoint"));
         let usual = built.command.clone().filter(|_| own.is_none());
         let args = command::words_of(self.yaml.get("command")).or(usual).unwrap_or_default();
-        match own.or(built.entrypoint.clone()) {
-            Some(entrypoint) => shell.start(&[entrypoint, args].concat()),
+        let entrypoint = own.or(built.entrypoint.clone());
+        let start = |shell: &mut Shell<'_>| match &entrypoint {
+            Some(entrypoint) => shell.start(&[&entrypoint[..], &args[..]].concat()),
             None => shell.entry_point(&args),
+        };
+        let mut second = Shell::new(self.variables.clone(), &mounted);
+        second.scope.folder.clone_from(&shell.scope.folder);
+        let before = shell.fuel;
+        start(&mut shell);
+        if !shell.processes.is_empty() && shell.fuel > 0 {
+            second.fuel = 2 * (before - shell.fuel) + FUEL / 64;
+            self.restart = Restart::of(&shell, second, start);
         }
-        if matches!(self.image, Image::Bitnami | Image::BitnamiCluster | Image::Sentinel) {
+        if self.image.is_bitnami() {
             // These images read `NAME` from the file that `NAME_FILE` names.
             for (name, path) in self.variables.clone() {
                 let Some(name) = name.strip_suffix("_FILE").filter(|it| it.ends_with("PASSWORD")) else {
@@ -226,6 +236,8 @@ impl Service {
             remarks.into_iter().filter(|it| it.0).map(|it| it.1.to_owned()).chain(doubts_of(&shell));
         self.notes.extend(remarks.map(|what| Note::Say(format!("The script of {name} {what}."))));
         self.is_start_assumed = is_hidden || shell.has_failed;
+        self.is_start_unclear = shell.fuel == 0 || shell.unclear.is_some() || shell.partial_conf.is_some();
+        self.unknown_programs.clone_from(&shell.unknown_programs);
         self.folder.clone_from(&shell.scope.folder);
         self.processes = shell.processes;
         self.processes.extend(is_hidden.then(Process::default));

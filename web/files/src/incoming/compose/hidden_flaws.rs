@@ -49,7 +49,7 @@ pub(super) fn record(nodes: &[&Node<'_>], project: &Project, missing: &mut Vec<M
     }
 }
 
-fn data_dir(node: &Node<'_>) -> String {
+pub(super) fn data_dir(node: &Node<'_>) -> String {
     let is_valkey = node.service.yaml.get("image").text().contains("valkey");
     let usual = match node.service.image {
         Image::Bitnami | Image::BitnamiCluster if is_valkey => "/bitnami/valkey/data",

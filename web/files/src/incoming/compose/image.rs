@@ -33,6 +33,11 @@ pub(super) enum Image {
 }
 
 impl Image {
+    /// Whether it is one of Bitnami's.
+    pub fn is_bitnami(self) -> bool {
+        matches!(self, Image::Bitnami | Image::BitnamiCluster | Image::Sentinel)
+    }
+
     /// What `registry.example.com:5000/bitnami/redis:7.2@sha256:…` is.
     pub fn of(image: &str) -> Image {
         let image = image.split('@').next().unwrap_or_default().to_ascii_lowercase();

@@ -14,16 +14,20 @@ mod container;
 mod dockerfile;
 mod hidden_flaws;
 mod image;
+mod mounts;
+mod network;
 mod nodes;
 mod paths;
 mod profiles;
 mod project;
 mod redis_conf;
+mod restart;
 mod sentinel;
 mod service;
 mod shell;
 #[cfg(test)]
 mod tests;
+mod unmodeled;
 mod variables;
 pub(super) mod yaml;
 

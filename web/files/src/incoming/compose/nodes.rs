@@ -11,12 +11,13 @@ use super::super::servers::{Missing, Servers, pick};
 use super::super::version::Chosen;
 use super::super::words;
 use super::clusters::{Cluster, clusters};
+use super::command::Process;
 use super::image::Image;
 use super::paths::Files;
 use super::profiles::Selection;
 use super::project::{Project, UNSET};
 use super::service::{Mount, Service, source_of};
-use super::{hidden_flaws, redis_conf};
+use super::{hidden_flaws, redis_conf, restart, unmodeled};
 use crate::labels::Label;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::config::Config;
@@ -29,6 +30,7 @@ const DATA: [&str; 4] = ["/data", "/bitnami/redis/data", "/bitnami/valkey/data",
 #[derive(Clone)]
 pub(super) struct Node<'a> {
     pub service: &'a Service,
+    pub process: &'a Process,
     pub config: Config,
     pub aliases: Vec<String>,
     name: String,
@@ -75,6 +77,7 @@ pub(super) fn offers(
         servers.connect_and_check(Source::Compose);
         let started: Vec<&Node<'_>> = names.keys().map(|&number| &nodes[number]).collect();
         hidden_flaws::record(&started, project, &mut servers.missing);
+        unmodeled::record(&started, &project.root, &mut servers.missing);
         servers.notes.extend(project.notes.iter().cloned());
         servers.missing = grouped(std::mem::take(&mut servers.missing));
         servers
@@ -93,19 +96,20 @@ fn nodes<'a>(services: &[&'a Service], files: &Files<'_>, of_files: &Chosen) -> 
         if nodes.len() > NODES_MAX {
             break;
         }
-        let mut own: Vec<(Conf, Config)> = Vec::new();
+        let mut own: Vec<(Conf, Config, &Process)> = Vec::new();
         for process in &service.processes {
             let conf =
                 redis_conf::conf(service, process, &chosen, files, &usual.or_own(service.chosen.clone()));
             let config = conf.config();
             // A script may start a server to prepare the data, and then the real one. Without its file, the port is only a guess.
             let is_known = process.conf.is_none() || process.text.is_some();
-            own.retain(|(_, other)| other.port != config.port || !is_known);
-            own.push((conf, config));
+            own.retain(|(_, other, _)| other.port != config.port || !is_known);
+            own.push((conf, config, process));
         }
         for copy in 1..=service.scale() {
             let container = if copy == 1 { service.name.clone() } else { format!("{}-{copy}", service.name) };
-            nodes.extend(own.iter().cloned().map(|(conf, config)| Node {
+            nodes.extend(own.iter().cloned().map(|(conf, config, process)| Node {
+                process,
                 service,
                 name: if own.len() == 1 { container.clone() } else { format!("{container}-{}", config.port) },
                 machine: service.machine().unwrap_or(&container).to_owned(),
@@ -128,6 +132,7 @@ fn add(node: &Node<'_>, keys: Option<KeySet>, path: &str, servers: &mut Servers)
     } else if !container.is_empty() && container != server.name {
         Label::Container.write(&mut server.conf, container);
     }
+    restart::mark(node, &mut server.conf);
     server.aliases.clone_from(&node.aliases);
     server.machine.clone_from(&node.machine);
     server.container = Some(Container {

@@ -30,7 +30,7 @@ const SAMPLES: [&str; 5] = [".env.example", ".env.sample", ".env.dist", ".env.te
 
 /// A compose file with all that belongs to it.
 pub(super) struct Project {
-    /// `services`, `configs` and `secrets`.
+    /// `services`, `configs`, `secrets` and `volumes`.
     pub root: Yaml,
     /// Those of its .env file.
     pub variables: Variables,
@@ -173,7 +173,7 @@ impl<'a> Loader<'a> {
             services.push((name.to_owned(), self.service(&written, name, folder, &mut variables, 0)?));
         }
         let mut root = vec![("services".to_owned(), Yaml::Map(services))];
-        for section in ["configs", "secrets"] {
+        for section in ["configs", "secrets", "volumes"] {
             let mut declared = written.get(section).clone();
             declared.change_texts(&mut |text| variables.fill(text));
             let paths = declared.entries_mut().iter_mut().filter_map(|(_, it)| it.get_mut("file"));
@@ -302,8 +302,8 @@ fn move_paths(service: &mut Yaml, folder: &str) {
             if key != "volumes" || !is_short && path.starts_with('.') {
                 *path = moved(folder, path);
             } else if path.starts_with('.') {
-                let (source, target) = split_mount(path);
-                *path = format!("{}:{target}", moved(folder, &source));
+                let source = split_mount(path).0;
+                *path = format!("{}{}", moved(folder, &source), &path[source.len()..]);
             }
         }
     }

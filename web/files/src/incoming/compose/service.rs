@@ -27,6 +27,12 @@ pub(super) struct Service {
     pub is_distribution: bool,
     /// Its script fails or is not understood, and its server starts anyway.
     pub is_start_assumed: bool,
+    /// Part of its script, or of the configuration that the script writes, is not understood.
+    pub is_start_unclear: bool,
+    /// The programs in its script that are not simulated and may change its server.
+    pub unknown_programs: BTreeSet<String>,
+    /// What its second start does.
+    pub restart: super::restart::Restart,
     /// The working directory of its command.
     pub folder: String,
     /// Its variables, those of its env_file and its Dockerfile included.

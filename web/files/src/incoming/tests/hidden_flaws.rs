@@ -34,7 +34,8 @@ fn containers_that_cannot_reach_each_other_have_a_gap() {
         ("redis", "--bind 127.0.0.1", host, ""),
         ("redis", "--cluster-announce-ip 127.0.0.1", "", "n1, n2 and n3: `cluster-announce-ip`"),
         ("redis", "--cluster-announce-ip 127.0.0.1", host, ""),
-        ("redis", "--cluster-announce-ip 192.168.1.5", "", ""),
+        ("redis", "--cluster-announce-ip 192.168.1.5", "ports: ['700N:700N', '1700N:1700N']", ""),
+        ("redis", "--cluster-announce-ip 192.168.1.5", "", "n1, n2 and n3: the announced address"),
     ] {
         check(&cluster(image, options, rest), gap);
     }

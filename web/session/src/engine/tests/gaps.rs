@@ -60,3 +60,12 @@ fn a_runbook_passes_only_once_the_gaps_are_accepted() {
     let report = check(&mut engine);
     assert!(report.ok && report.remarks.concat().contains("Accepted gap: tuning.conf"), "{report}");
 }
+
+#[test]
+fn a_file_that_could_not_be_used_is_a_gap() {
+    for (name, is_gap) in [("db2/redis.conf", true), ("notes.txt", false)] {
+        let files = [("db1/redis.conf", &b"port 7001\nappendonly yes\n"[..]), (name, b"")];
+        let gaps = Gaps::of(open(&mut bring(&files).0).unwrap().world());
+        assert_eq!(gaps.open.concat().contains(name), is_gap, "{gaps:?}");
+    }
+}

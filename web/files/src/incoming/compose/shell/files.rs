@@ -30,13 +30,13 @@ impl Lookup {
 }
 
 /// What commands have done to the files, by absolute path.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Disk {
     pub files: BTreeMap<String, String>,
     /// The files of which a part is not known, because a program that does not run here has written it.
     pub partial: BTreeSet<String>,
     pub removed: BTreeSet<String>,
-    folders: BTreeSet<String>,
+    pub folders: BTreeSet<String>,
 }
 
 impl Shell<'_> {

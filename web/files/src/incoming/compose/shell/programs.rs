@@ -2,6 +2,7 @@
 
 use super::super::super::words;
 use super::super::command::{self, Create, Process};
+use super::super::unmodeled::may_change;
 use super::{Lookup, Shell, is_unknown};
 use crate::shell::filters::{FILTERS, filter};
 use crate::shell::options::Options;
@@ -14,6 +15,8 @@ const WRAPPERS: [&str; 11] =
 const SHELLS: [&str; 4] = ["sh", "bash", "ash", "dash"];
 /// The scripts with which images start their server.
 const ENTRY_POINTS: [&str; 3] = ["docker-entrypoint.sh", "entrypoint.sh", "run.sh"];
+/// How many unknown programs a gap names.
+const PROGRAMS_LISTED_MAX: usize = 5;
 /// Where a program is looked for.
 const PATH: [&str; 3] = ["/usr/local/bin", "/usr/bin", "/bin"];
 
@@ -55,10 +58,11 @@ impl Shell<'_> {
             let create = Create::of(args);
             self.effects += u64::from(create.is_some());
             self.creates.extend(create);
+            self.skip(name, args);
         } else if SHELLS.contains(&name) {
             return boxed(|| self.shell(name, args)).await;
         } else if WRAPPERS.contains(&name) {
-            return boxed(|| self.wrapped(args)).await;
+            return boxed(|| self.wrapped(name, args)).await;
         } else if name == "supervisord" {
             let conf = args.iter().find(|arg| !arg.starts_with('-'));
             let conf = self.read(conf.map_or("/etc/supervisord.conf", String::as_str)).unwrap_or_default();
@@ -87,10 +91,20 @@ impl Shell<'_> {
                 None if path.contains('/') || path.ends_with(".sh") => {
                     return boxed(|| self.script_file(None, path, args)).await;
                 }
-                None => {}
+                None => self.skip(name, args),
             }
         }
         Ok(self.unknown())
+    }
+
+    /// Notes a program that does not run here, unless it is harmless.
+    fn skip(&mut self, name: &str, args: &[String]) {
+        if may_change(name, args) && self.unknown_programs.len() < PROGRAMS_LISTED_MAX {
+            // Any other word may be a stray password.
+            let is_plain =
+                name.len() < 20 && name.chars().all(|c| c.is_ascii_lowercase() || "-_.3".contains(c));
+            self.unknown_programs.insert(if is_plain { name } else { "a program" }.to_owned());
+        }
     }
 
     /// The line that a program prints about the container, if it is known.
@@ -113,7 +127,7 @@ impl Shell<'_> {
     }
 
     /// Runs the program that is named among the arguments of one of [`WRAPPERS`], with the variables before it.
-    async fn wrapped(&mut self, args: &[String]) -> Run {
+    async fn wrapped(&mut self, name: &str, args: &[String]) -> Run {
         let is_program = |word: &String| {
             let name = words::file_name(word);
             command::is_server(name)
@@ -121,7 +135,12 @@ impl Shell<'_> {
                 || SHELLS.contains(&name)
                 || name.ends_with(".sh")
         };
-        let Some(at) = args.iter().position(is_program) else { return Ok(self.unknown()) };
+        let Some(at) = args.iter().position(is_program) else {
+            if !args.is_empty() {
+                self.skip(name, args);
+            }
+            return Ok(self.unknown());
+        };
         let own = self.copy_scope()?;
         for (name, value) in
             args[..at].iter().filter_map(|arg| arg.split_once('=')).filter(|it| is_name(it.0))
@@ -177,7 +196,10 @@ impl Shell<'_> {
             Lookup::NotBrought { path, .. } => self.missing_scripts.push(path),
             Lookup::Nothing if is_entry_point => return self.image_script(args).await,
             Lookup::Nothing if path.ends_with(".sh") => self.missing_scripts.push(path.to_owned()),
-            _ => return Ok(self.unknown()),
+            _ => {
+                self.skip(words::file_name(path), args);
+                return Ok(self.unknown());
+            }
         }
         // Most such scripts end in `exec "$@"`.
         match args.iter().position(|arg| command::is_server(words::file_name(arg))) {

@@ -1,3 +1,4 @@
+mod gaps;
 mod projects;
 mod scripts;
 
@@ -64,6 +65,7 @@ services:
     volumes:
       - redis-data:/data:rw
       - ${PWD}/redis.conf2-slave-01:/etc/redis/redis.conf
+    networks: [main_network]
 volumes:
   redis-data:
 networks:

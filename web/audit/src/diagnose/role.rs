@@ -1,0 +1,35 @@
+//! Blames a `replicaof` that returns at every start for what follows the restart of a promoted replica.
+
+use crate::cause::Cause;
+use crate::measurement::Symptom;
+use crate::trial::Trial;
+use crate::{Failure, Level, SECOND_US};
+use vitrine_files::startup::returns_as_replica;
+
+/// A Sentinel waits 20 s longer for a master that reports itself as a replica than for a silent one. An outage
+/// that exceeds the failure detection by this much has had that wait.
+const ROLE_WAIT_US: u64 = 15 * SECOND_US;
+
+/// Replaces the cause of the outages or failed recoveries that such a restart explains.
+pub fn blame(trial: &Trial, symptoms: &mut [Symptom]) {
+    let Some(&node) = trial.case.nodes.first().filter(|_| trial.case.is_promoted) else { return };
+    let name = trial.world().name_of_host(node);
+    // A promotion that has left problems has its own cause.
+    let is_restarted = trial.case.failure != Failure::Isolation && trial.end_us > 0;
+    if !is_restarted || !trial.baseline.problems.is_empty() || !returns_as_replica(trial.world(), name) {
+        return;
+    }
+    let is_explained = |symptom: &&mut Symptom| match symptom.cause {
+        Cause::DoesNotStart | Cause::MasterAuth | Cause::SentinelAuth => false,
+        Cause::Restart => symptom.harm.outage_us > trial.baseline.layout.detection_us + ROLE_WAIT_US,
+        cause => cause == Cause::NoRecovery || trial.is_restart() && cause.level() == Level::Flaw,
+    };
+    for symptom in symptoms.iter_mut().filter(is_explained) {
+        symptom.cause = Cause::RoleReturns;
+        symptom.why = format!(
+            "{name} gets its `replicaof` back at every start, so after its promotion it restarts as a replica of \
+             its own replica. Put `replicaof` only in a configuration file that is in a writable folder, and that \
+             the start command does not replace."
+        );
+    }
+}

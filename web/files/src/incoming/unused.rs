@@ -1,0 +1,37 @@
+//! Files that belong to no setup. The page and the command line agree on which of them are gaps.
+
+use super::{Found, Incoming, Kind, Offer, Problem, Server, is_leftover};
+
+impl Incoming {
+    /// Returns the files that belong to none of these offers.
+    pub fn unused<'a>(&'a self, offers: &'a [Offer]) -> impl Iterator<Item = &'a Found> {
+        let all =
+            || offers.iter().filter_map(|offer| if let Offer::Servers(it) = offer { Some(it) } else { None });
+        let loads_users = |node: &Server| node.conf.to_ascii_lowercase().contains("aclfile");
+        let is_unused = move |found: &&Found| match found.kind {
+            _ if all().any(|servers| servers.read.contains(found.file.path())) => false,
+            Kind::Unusable(_) | Kind::Lesson | Kind::Runbook => true,
+            Kind::Acl => !all().flat_map(|servers| &servers.nodes).any(loads_users),
+            // Servers have their own note about data that they do not load.
+            Kind::Dump(_) | Kind::Aof { .. } => all().next().is_none(),
+            _ => false,
+        };
+        self.found.iter().filter(is_unused)
+    }
+}
+
+impl Found {
+    /// A file with one of these endings is meant to be part of a setup.
+    pub const SETUP_ENDINGS: [&str; 5] = [".conf", ".vitrine", ".rdb", ".aof", ".acl"];
+
+    /// Returns whether ignoring this file leaves a gap: it is damaged, or has an `expected` ending.
+    pub fn is_needed(&self, expected: &[&str]) -> bool {
+        let path = self.file.path();
+        let is_damaged = match &self.kind {
+            Kind::Unusable(Problem::Unknown | Problem::Empty | Problem::Foreign { .. }) => false,
+            kind => matches!(kind, Kind::Unusable(_)),
+        };
+        let is_expected = expected.iter().any(|end| path.to_ascii_lowercase().ends_with(end));
+        (is_damaged || is_expected) && !is_leftover(path)
+    }
+}
