@@ -95,6 +95,12 @@ pub fn load_failure(world: &World, replica: u32) -> Option<String> {
     Some(format!("{name} cannot load the snapshot of a full sync: “{}”", redacted(&failure[0].text)))
 }
 
+/// Returns whether a replica's master has just replied that it has no `SYNC`, the fallback for `PSYNC`.
+fn is_sync_unknown(world: &World, replica: u32) -> bool {
+    let mut lines = world.log_after(world.name_of_host(replica), 0);
+    lines.any(|it| it.at_us + 2 * SECOND_US > world.now_us() && it.text.contains("unknown command 'SYNC'"))
+}
+
 /// Returns whether a replica fails to sync and retries at once, again and again.
 pub fn is_looping(world: &World, replica: u32) -> bool {
     let is_down = world.node_at(replica).is_some_and(|it| it.is_replica() && !it.replication().link_up());
@@ -219,13 +225,13 @@ fn link_problem(world: &World, node: u32) -> Option<Problem> {
         problem.text += &format!(", {reason}: “{}”", redacted(line));
     } else if let Some(text) = load_failure(world, node) {
         (problem.cause, problem.text) = (Cause::SyncFails, text);
+    } else if !link.up && is_sync_unknown(world, node) {
+        problem.cause = Cause::SyncFails;
+        problem.text += ", where `PSYNC` and `SYNC` are disabled";
     } else if link.up || link.syncing || world.awaits_snapshot(node) {
         problem.is_transient = true;
     } else if let Some(line) = warnings(world, node).first() {
         problem.text += &format!(": “{}”", redacted(&line.text));
-        if line.text.contains("unknown command 'SYNC'") {
-            problem.cause = Cause::SyncFails;
-        }
     }
     Some(problem)
 }

@@ -46,5 +46,6 @@ fn the_cause_is_named_rather_than_its_symptom() {
     let audit = |files| vitrine(files, "audit s --seeds 1 --no-fixes");
     audit(setup("", REPLICAOF, "user default on nopass ~* resetchannels +@all"))
         .expect(1, "&__sentinel__:hello");
-    audit(setup("", REPLICAOF, "rename-command SYNC ''\nrename-command PSYNC ''")).expect(1, "[sync-fails]");
+    audit(setup("", REPLICAOF, "rename-command SYNC ''\nrename-command PSYNC ''"))
+        .expect(1, "`SYNC` are disabled");
 }
