@@ -38,12 +38,15 @@ pub fn report(results: &[Checked]) -> String {
         if !text.contains(&result.headline) {
             text = format!("{}\n{text}", result.headline);
         }
+        if !text.contains(&result.version) {
+            text += &format!("Simulated as {}.\n", result.version);
+        }
         out += &format!(
             "  <testsuite name=\"{}\" {}>\n",
             escape(&result.name),
             counts(std::slice::from_ref(result))
         );
-        out += &test_case(result.kind, &result.name, result.verdict, &result.summary(), &text);
+        out += &test_case(result.kind, &result.name, result.verdict, &result.headline, &text);
         out.extend(
             result
                 .tests
