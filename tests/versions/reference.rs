@@ -76,7 +76,9 @@ fn has_word(code: &str, word: &str) -> bool {
 
 #[test]
 fn the_engine_uses_every_behavior() {
-    let code: String = engine_code().into_iter().map(|(_, code)| code + "\n").collect();
+    let mut code: String = engine_code().into_iter().map(|(_, code)| code + "\n").collect();
+    // The native server writes the first lines of its log itself.
+    code += include_str!("../../core/server/src/process.rs");
     let used: Vec<&str> = code
         .split("Behavior::")
         .filter_map(|rest| rest.split(|c: char| !c.is_alphanumeric()).next())

@@ -118,8 +118,12 @@ impl Setup {
     }
 
     /// Opens the files under these operands. The error includes what is known about unusable files.
-    pub fn open(host: &dyn Host, operands: &[String], request: &Request) -> Result<Setup, (String, Remarks)> {
-        let mut collected = Collected::of(host, operands).map_err(|why| (why, Remarks::default()))?;
+    pub fn open(
+        host: &dyn Host,
+        operands: &[String],
+        request: &Request,
+    ) -> Result<Setup, (String, Box<Remarks>)> {
+        let mut collected = Collected::of(host, operands).map_err(|why| (why, Box::default()))?;
         let mut incoming = recognise(std::mem::take(&mut collected.files));
         if let Some(version) = request.version {
             incoming.force_version(version);
@@ -144,7 +148,7 @@ impl Setup {
         });
         let source = match source {
             Ok(source) => source,
-            Err(why) => return Err((why, remarks)),
+            Err(why) => return Err((why, Box::new(remarks))),
         };
         let mut setup = Setup { source, version: request.version, remarks };
         let recorded = setup.recorded_gaps();

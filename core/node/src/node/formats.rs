@@ -47,7 +47,7 @@ impl Node {
         let has_ttls = |object: &Object| matches!(object, Object::Hash(hash) if hash.expiring_len() > 0);
         let Some((key, ..)) = keys.find(|(_, entry, _)| has_ttls(&entry.object)) else { return true };
         let is_hidden = self.config.newer.hide_user_data_from_log;
-        let name = if is_hidden { String::new() } else { format!("'{}' ", String::from_utf8_lossy(&key)) };
+        let name = if is_hidden { String::new() } else { format!("'{}' ", String::from_utf8_lossy(key)) };
         drop(keys);
         let text = format!("Can't store key {name}(db {number}) in RDB version {}", format.number(true));
         self.log(LogLevel::Warning, text);

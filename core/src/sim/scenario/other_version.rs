@@ -47,20 +47,20 @@ impl Unchanged {
                 self.first.extend(version_in(body).map(|version| (node.clone(), version)));
                 remove_marks(body);
             }
-            Command::Act(Action::Upload { node, path, body }) if same_file(path, CONF_PATH) => {
-                if self.is_as_before(node, version_in(body)) {
-                    remove_marks(body);
-                }
+            Command::Act(Action::Upload { node, path, body })
+                if same_file(path, CONF_PATH) && self.is_as_before(node, version_in(body)) =>
+            {
+                remove_marks(body);
             }
-            Command::Act(Action::WriteConf { node, conf }) => {
-                if self.is_as_before(node, Version::marked_in(conf)) {
-                    *conf = without_marks(conf);
-                }
+            Command::Act(Action::WriteConf { node, conf })
+                if self.is_as_before(node, Version::marked_in(conf)) =>
+            {
+                *conf = without_marks(conf);
             }
-            Command::Act(Action::Restart { node, conf, .. }) => {
-                if self.is_as_before(node, conf.as_deref().and_then(Version::marked_in)) {
-                    *conf = own_conf(conf.as_deref()).map(without_marks);
-                }
+            Command::Act(Action::Restart { node, conf, .. })
+                if self.is_as_before(node, conf.as_deref().and_then(Version::marked_in)) =>
+            {
+                *conf = own_conf(conf.as_deref()).map(without_marks);
             }
             Command::Act(Action::AddNode { node }) => {
                 let named = node.conf.as_deref().and_then(Version::marked_in);

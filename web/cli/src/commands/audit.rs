@@ -13,7 +13,7 @@ pub fn task(request: &Request, host: &dyn Host) -> Task {
             Some(why) => (setup.remarks, Work::Refused(why)),
             None => (setup.remarks.clone(), Work::Audit { setup, options: request.audit.clone() }),
         },
-        Err((why, remarks)) => (remarks, Work::Invalid(why)),
+        Err((why, remarks)) => (*remarks, Work::Invalid(why)),
     };
     Task { name: name_of(&request.operands), work, remarks }
 }

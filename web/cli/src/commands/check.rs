@@ -24,7 +24,7 @@ pub fn tasks(request: &Request, host: &dyn Host) -> Vec<Task> {
     let setup = match setup {
         Ok(setup) => Arc::new(setup),
         Err((why, remarks)) => {
-            return vec![Task { name: name_of(&request.on), work: Work::Invalid(why), remarks }];
+            return vec![Task { name: name_of(&request.on), work: Work::Invalid(why), remarks: *remarks }];
         }
     };
     let task = |operand: &String| {

@@ -34,7 +34,7 @@ pub enum Offer {
         text: String,
     },
     /// Start these servers.
-    Servers(Servers),
+    Servers(Box<Servers>),
     /// Put this data on one node or on a cluster: ask which ([`super::Choice`]).
     Keys(Vec<KeySet>),
 }
@@ -77,7 +77,7 @@ impl Incoming {
             Ok(servers) => all.extend(servers),
             Err(problem) => problems.push(problem),
         }
-        offers.extend(all.into_iter().map(Offer::Servers));
+        offers.extend(all.into_iter().map(Box::new).map(Offer::Servers));
         problems.extend(self.keys.iter().filter_map(KeySet::problem));
         let usable = |set: &&KeySet| !set.is_superseded() && set.problem().is_none();
         let keys: Vec<KeySet> = self.keys.iter().filter(usable).cloned().collect();

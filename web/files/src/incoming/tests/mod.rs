@@ -96,6 +96,6 @@ fn servers(incoming: &Incoming) -> Servers {
     assert!(problems.is_empty(), "{problems:?}");
     let servers = offers
         .into_iter()
-        .find_map(|offer| if let Offer::Servers(servers) = offer { Some(servers) } else { None });
+        .find_map(|offer| if let Offer::Servers(servers) = offer { Some(*servers) } else { None });
     servers.unwrap_or_else(|| panic!("no servers in {:?}", incoming.found))
 }

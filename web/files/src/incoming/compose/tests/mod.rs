@@ -11,14 +11,14 @@ fn servers(files: &[(&str, &str)]) -> Servers {
     assert!(problems.is_empty(), "{problems:?}");
     let servers = offers
         .into_iter()
-        .find_map(|offer| if let Offer::Servers(servers) = offer { Some(servers) } else { None });
+        .find_map(|offer| if let Offer::Servers(servers) = offer { Some(*servers) } else { None });
     servers.unwrap_or_else(|| panic!("no servers in {:?}", incoming.found))
 }
 
 /// All ways to start the files.
 fn offers(files: &[(&str, &str)]) -> Vec<Servers> {
     let incoming = recognise(files.iter().map(|(path, text)| Brought::new(path, *text)).collect());
-    let servers = |offer| if let Offer::Servers(servers) = offer { Some(servers) } else { None };
+    let servers = |offer| if let Offer::Servers(servers) = offer { Some(*servers) } else { None };
     incoming.offers().0.into_iter().filter_map(servers).collect()
 }
 

@@ -24,7 +24,7 @@ fn open_files(files: &[(&str, &str)]) -> Result<Servers, String> {
     let (offers, problems) = incoming.offers();
     match (problems.first(), offers.into_iter().next()) {
         (Some(problem), _) => Err(problem.to_string()),
-        (None, Some(Offer::Servers(servers))) => Ok(servers),
+        (None, Some(Offer::Servers(servers))) => Ok(*servers),
         _ => Err(incoming.found[0].to_string()),
     }
 }
