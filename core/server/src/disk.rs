@@ -276,10 +276,14 @@ impl Disk {
             DiskRequest::Truncate { path, len } => one(self, path, Plain::Truncate { len: *len }),
             DiskRequest::Rename { from, to } => {
                 self.open.remove(to);
+                let replaced = self.path(to);
+                if let Some(lock) = self.locks.get_mut(&replaced) {
+                    lock.allow_replacement();
+                }
                 if let Some(file) = self.open.remove(from).filter(|_| system::OPEN_FILES_CAN_MOVE) {
                     self.open.insert(Rc::clone(to), file);
                 }
-                (vec![self.path(from), self.path(to)], Some(Work::Other(Plain::Rename)))
+                (vec![self.path(from), replaced], Some(Work::Other(Plain::Rename)))
             }
             DiskRequest::FsyncDir { path } => one(self, path, Plain::FsyncDir),
             DiskRequest::Remove { path } => {
@@ -530,6 +534,25 @@ mod tests {
             carry_out(&mut other, &[DiskRequest::Lock { path: "nodes.conf".into() }]),
             [Err(DiskError::Exists)]
         );
+    }
+
+    #[test]
+    fn a_locked_file_can_be_replaced() {
+        let dir = Temp::new("replace-locked");
+        let mut disk = Disk::new(WorkingDir::new(dir.0.clone()), || ()).unwrap();
+        std::fs::write(dir.0.join("new"), b"new").unwrap();
+        let results = carry_out(
+            &mut disk,
+            &[
+                DiskRequest::Lock { path: "nodes.conf".into() },
+                DiskRequest::Rename { from: "new".into(), to: "nodes.conf".into() },
+            ],
+        );
+        assert!(results.iter().all(Result::is_ok), "{results:?}");
+        assert_eq!(std::fs::read(dir.0.join("nodes.conf")).unwrap(), b"new");
+        if cfg!(windows) {
+            assert!(File::open(dir.0.join("nodes.conf.lock")).unwrap().try_lock().is_err());
+        }
     }
 
     /// Windows lets no other handle read or write a locked file. Wine does, so the lock itself is looked for too.

@@ -43,6 +43,11 @@ pub struct FileLock {
     pub to_lock: File,
 }
 
+impl FileLock {
+    /// Does nothing: a rename can replace an open file.
+    pub fn allow_replacement(&mut self) {}
+}
+
 /// Creates a file if it is not there, and opens what has to be locked for it.
 pub fn open_for_lock(path: &Path) -> io::Result<FileLock> {
     let to_lock = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;

@@ -74,7 +74,14 @@ pub struct FileLock {
     /// A file beside it is locked, because no other handle could read or write the locked one.
     pub to_lock: File,
     /// While this is open for writing, Windows refuses every program that would keep the server from writing.
-    _writer: File,
+    writer: Option<File>,
+}
+
+impl FileLock {
+    /// Closes the file so that a rename can replace it. The lock beside it still excludes a second server.
+    pub fn allow_replacement(&mut self) {
+        drop(self.writer.take());
+    }
 }
 
 /// Creates a file if it is not there, and opens what has to be locked for it.
@@ -84,7 +91,7 @@ pub fn open_for_lock(path: &Path) -> io::Result<FileLock> {
     };
     let mut beside = path.as_os_str().to_owned();
     beside.push(".lock");
-    Ok(FileLock { _writer: open(path)?, to_lock: open(Path::new(&beside))? })
+    Ok(FileLock { writer: Some(open(path)?), to_lock: open(Path::new(&beside))? })
 }
 
 /// Opens a file that people write with an editor.
