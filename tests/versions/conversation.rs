@@ -27,11 +27,12 @@ impl Conversation {
     /// Starts the node A1 with these additional directives, and connects.
     pub fn with(version: Version, directives: &[&str]) -> Conversation {
         let conf: String = directives.iter().map(|line| format!("\nconf all add \"{line}\"")).collect();
-        let mut talk = Conversation {
-            world: plays_on(version, &format!("nodes A1{conf}"), "run for 100ms"),
-            client: 0,
-            version,
-        };
+        Conversation::in_world(plays_on(version, &format!("nodes A1{conf}"), "run for 100ms"), version)
+    }
+
+    /// Connects to the node A1 of a running simulation.
+    pub fn in_world(world: World, version: Version) -> Conversation {
+        let mut talk = Conversation { world, client: 0, version };
         talk.connect("first");
         talk
     }
@@ -50,6 +51,11 @@ impl Conversation {
         encode_command(&mut bytes, &split_args(line.as_bytes()).unwrap());
         self.world.send(self.client, &bytes).unwrap();
         self.world.run_for(30_000);
+        self.replies()
+    }
+
+    /// Returns the replies that have arrived since the last call.
+    pub fn replies(&mut self) -> String {
         self.world.take_replies(self.client).iter().map(flat).collect()
     }
 

@@ -48,7 +48,8 @@ fn a_sole_master_flags_fail_by_itself() {
 fn masters_without_slots_do_not_count() {
     let steps = "C2> CLUSTER RESET SOFT\nC2> CLUSTER MEET $ip(C1) $port(C1)\nrun for 3s\nkill A1\nkill B1\n\
                  expect sees C1 A1 fail within 4s";
-    ends_differently(Redis70, Redis72, SIX, steps);
+    ends_differently(Redis72, Valkey9, SIX, steps);
+    plays_settled(Redis8, SIX, steps);
 }
 
 #[test]
@@ -141,4 +142,20 @@ fn a_safe_shutdown_spares_masters_with_slots() {
     let steps = "A1> SHUTDOWN SAFE\nexpect error\nexpect process A1 running\nA2> SHUTDOWN SAFE\n\
                  expect log A2 \"*ready to exit*\" within 1s";
     ends_differently(Valkey9, Redis8, SIX, steps);
+}
+
+#[test]
+fn a_demoted_master_redirects_its_blocked_clients() {
+    for (version, error) in [(Valkey9, "MOVED"), (Redis8, "UNBLOCKED")] {
+        let world = plays_settled(version, SIX, "run for 1ms");
+        let mut talk = crate::conversation::Conversation::in_world(world, version);
+        talk.is("BLPOP {color}list 0", "");
+        let admin = talk.world.client("admin").unwrap();
+        talk.world.connect(admin, "A2").unwrap();
+        talk.world.run_for(20_000);
+        talk.world.send(admin, b"CLUSTER FAILOVER\r\n").unwrap();
+        talk.world.run_for(1_000_000);
+        let replies = if version == Valkey9 { talk.ask("PING") } else { talk.replies() };
+        assert!(replies.contains(error) && replies.ends_with("PONG") == (version == Valkey9), "{replies}");
+    }
 }

@@ -123,7 +123,7 @@ fn a_lost_meet_is_repeated() {
     let steps = "C2> CLUSTER RESET HARD\nexpect ok\neach> CONFIG SET cluster-node-timeout 60000\npause A1\n\
                  C2> CLUSTER MEET $ip(A1) $port(A1)\nrun for 500ms\nkill A1\nrun for 200ms\nstart A1\n\
                  expect known C2 at-least 1 within 3s";
-    ends_differently(Redis72, Redis70, SIX, steps);
+    ends_differently(Valkey9, Redis8, SIX, steps);
 }
 
 #[test]
@@ -149,7 +149,7 @@ fn an_unreachable_node_is_dialed_less_often() {
 fn a_replica_follows_a_gossiped_address() {
     let steps = "A2> CONFIG SET cluster-replica-no-failover yes\ncut A1 A2\nkill A1\nreaddress A1 10.244.0.1\n\
                  start A1\nrun for 6s\nA2> INFO replication\nexpect reply like \"*master_host:10.244.0.1*\"";
-    ends_differently(Redis72, Redis70, SIX, steps);
+    ends_differently(Valkey9, Redis8, SIX, steps);
 }
 
 #[test]

@@ -303,8 +303,8 @@ impl Cluster {
         cx.log(LogLevel::Debug, format_args!("*** NODE {} possibly failing", node.name));
         self.nodes[idx].flags |= flag::PFAIL;
         self.opinion_event(cx, idx, Opinion::Suspected);
-        let is_sole_voter = self.has(Behavior::CountsOnlyVoters) && self.size == 1;
-        if (is_sole_voter || self.has(Behavior::FailsOnOwnTimeout)) && self.myself().is_voter() {
+        let is_sole_voter = self.has(Behavior::FailsAsSoleMaster) && self.size == 1;
+        if (is_sole_voter || self.has(Behavior::FailsOnOwnTimeout)) && self.counts_for_fail(self.myself) {
             self.mark_failing_if_needed(cx, idx);
         }
         true

@@ -478,7 +478,7 @@ impl Cluster {
             last_vote_epoch: 0,
             last_vote_for: None,
             ok: false,
-            size: u32::from(!version.has(Behavior::CountsOnlyVoters)),
+            size: u32::from(!version.has(Behavior::FailsAsSoleMaster)),
             election: Election::default(),
             manual: NO_MANUAL_FAILOVER,
             blacklist: BTreeMap::new(),

@@ -607,7 +607,7 @@ impl Node {
 
     /// Clients that wait for a key which is no longer served here are sent elsewhere
     /// (`clusterRedirectBlockedClientIfNeeded`).
-    fn redirect_blocked_clients(&mut self) {
+    pub(crate) fn redirect_blocked_clients(&mut self) {
         let Some((cluster, config)) = self.cluster().zip(self.cluster_config()) else { return };
         let mut redirected: Vec<(ClientId, String)> = Vec::new();
         for client in self.clients.values() {

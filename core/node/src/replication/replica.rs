@@ -193,6 +193,9 @@ impl Node {
     pub(crate) fn set_master(&mut self, host: &str, port: u16) {
         let old = self.leave_master();
         self.redirect_blocked_to_master(host, port);
+        if self.has(Behavior::RedirectsBlockedOnDemotion) {
+            self.redirect_blocked_clients();
+        }
         self.disconnect_blocked_clients();
         let new = MasterLink::at_start(host.to_owned(), port, self.now);
         self.repl.master = Some(match old {

@@ -56,12 +56,12 @@ behaviors! {
         AnnouncesClientAddresses: VALKEY_9, "Clients are told a node's `cluster-announce-client-ipv4`, `cluster-announce-client-port` and `availability-zone`.";
         RenamesNodesConf: SINCE_7_2, "nodes.conf is written to a temporary file and renamed, so saving it needs free disk space.";
         SavesNodesConfOnShutdown: VALKEY_9, "nodes.conf is saved once more at shutdown.";
-        RepeatsMeet: SINCE_7_2, "A handshake repeats its MEET on each new connection until the other node answers.";
+        RepeatsMeet: VALKEY_9, "A handshake repeats its MEET on each new connection until the other node answers.";
         RewordsMeetErrors: SINCE_7_2, "The errors of `CLUSTER MEET` say `base port` and `bus port`, without `TCP`.";
         ChecksMeetPorts: VALKEY_9, "`CLUSTER MEET` has its own errors for ports that are out of range.";
         MeetsOneSidedPeers: VALKEY_9, "A node sends MEET to a peer that does not connect back, so a forgotten node that keeps running returns after its ban.";
-        DialsLessOften: VALKEY_9, "A node tries to connect to an unreachable peer at most 20 times per node timeout, instead of every 100 ms.";
-        FollowsGossipedAddress: SINCE_7_2, "A replica that learns its master's new address from gossip replicates from that address.";
+        DialsLessOften: VALKEY_9, "A node tries to connect to an unreachable peer at most 20 times per node timeout, instead of every 100 ms. Real Valkey does so only in a small cluster.";
+        FollowsGossipedAddress: VALKEY_9, "A replica that learns its master's new address from gossip replicates from that address.";
         StopsReplicating: VALKEY_9, "`CLUSTER REPLICATE NO ONE` turns a replica into an empty master in a new shard.";
         SyncsFullyOnShardChange: VALKEY_9, "A node that moves to another shard discards its replication offset, and `CLUSTER REPLICATE` of the current master does nothing.";
         CountsFailuresAndBusBytes: VALKEY_9, "`CLUSTER INFO` counts failing nodes and the bytes on the cluster bus.";
@@ -72,7 +72,8 @@ behaviors! {
     }
 
     "Cluster failover" {
-        CountsOnlyVoters: SINCE_7_2, "Only masters with slots count toward flagging a node FAIL, and a sole such master needs no gossip for it.";
+        CountsOnlyVoters: VALKEY_9, "Only masters with slots count toward flagging a node FAIL.";
+        FailsAsSoleMaster: SINCE_7_2, "If only one master has slots, it flags a node FAIL without waiting for gossip.";
         FailsOnOwnTimeout: VALKEY_9, "A master flags a node FAIL as soon as its own timeout completes the majority, without waiting for more gossip.";
         FailsReplacedNodes: VALKEY_9, "A node whose address answers with another ID is flagged FAIL at once, so its replica takes over.";
         ElectsSooner: VALKEY_9, "The best replica asks for votes at once. The others, and the replicas of other failed shards, follow in steps of a 30th of the node timeout, at most 500 ms.";
@@ -82,6 +83,7 @@ behaviors! {
         FailsOverEmptyShards: VALKEY_9, "A replica also takes over from a master that has no slots.";
         TracksRolesByShard: VALKEY_9, "A node learns of a failover from the old master too, ignores role messages from before it, and leaves a master that has become a replica at once.";
         LogsElectionProgress: SINCE_7_2, "A replica that waits for votes logs how many it has and needs.";
+        RedirectsBlockedOnDemotion: VALKEY_9, "When a master becomes a replica, a client that is blocked on its keys gets `MOVED` and keeps its connection.";
         FailsOverOnShutdown: VALKEY_9, "`SHUTDOWN FAILOVER` and `shutdown-on-sigterm failover` promote a replica that has every write, if all replicas run Valkey 9.";
         RefusesUnsafeShutdown: VALKEY_9, "`SHUTDOWN SAFE` fails on a master that has slots.";
     }
