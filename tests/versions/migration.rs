@@ -290,3 +290,18 @@ fn conflicting_commands_are_refused() {
         );
     }
 }
+
+#[test]
+fn a_restored_key_survives_a_stream_that_arrives_after_its_ttl() {
+    // The payload is the string `v`. The snapshot takes longer than the TTL.
+    let steps = format!(
+        "{LINKED}\nA1> DEBUG SET-SKIP-CHECKSUM-VALIDATION 1\nB1> DEBUG SET-SKIP-CHECKSUM-VALIDATION 1
+        A1> CONFIG SET rdb-key-save-delay 400000\nA1> MSET {{b}}1 1 {{b}}2 2\n{}\nrun for 200ms
+        A1> RESTORE color 100 \"\\x00\\x01v\\x0a\\x00{}\"\nexpect ok\nA1> PERSIST color
+        expect owner color B1 within 3s\nrun for 100ms\nB1> EXISTS color\nexpect reply \"(integer) 1\"",
+        begin(Version::Valkey9),
+        "\\x00".repeat(8)
+    );
+    let head = format!("{HEAD}\nconf all add \"enable-debug-command yes\"");
+    crate::common::plays_on(Version::Valkey9, &head, &steps);
+}

@@ -260,9 +260,14 @@ fn randomkey(exec: &mut Exec<'_>) -> Done {
         let node = &mut *exec.node;
         let db = &node.dbs[exec.db];
         let Some((key, _)) = db.random_key(&mut node.rng) else { break };
-        // A key that is being imported gives way to the first one that is not.
-        let visible =
-            std::iter::once(key).chain(db.iter().map(|(key, ..)| key)).find(|key| !node.slot_jobs.hides(key));
+        if node.slot_jobs.hides(key) && node.hidden_keys(exec.db, false).0 == db.len() {
+            break;
+        }
+        // A key that is being imported is drawn again. If few are visible, the first of those is the answer.
+        let redrawn = (0..RANDOM_TRIES_MAX).filter_map(|_| db.random_key(&mut node.rng)).map(|(key, _)| key);
+        let mut candidates = std::iter::once(key).chain(redrawn).chain(db.iter().map(|(key, ..)| key));
+        let visible = candidates.find(|key| !node.slot_jobs.hides(key));
+        drop(candidates);
         let Some(key): Option<Str> = visible.cloned() else { break };
         // A replica cannot delete: when all its keys have expired, one of these is the answer.
         let settle = attempt == RANDOM_TRIES_MAX && (node.is_replica() || node.is_importing());

@@ -549,7 +549,7 @@ fn keyspace(node: &Node, out: &mut String) {
         if !db.is_empty() {
             // Redis 8 counts the keys that it is importing here.
             let hidden = if node.has(Behavior::ExportsSlotsAtomically) {
-                node.hidden_keys(index, true)
+                node.hidden_keys(index, db.expires_len() > 0)
             } else {
                 (0, 0)
             };

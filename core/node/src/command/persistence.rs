@@ -160,7 +160,7 @@ fn restore(exec: &mut Exec<'_>) -> Done {
         ttl => Some(ttl.saturating_add(exec.now_ms())),
     };
     let gone = expire_at.is_some_and(|at| at <= exec.now_ms());
-    if gone && exec.node.deletes_expired() {
+    if gone && exec.decides_expiry() {
         if deleted {
             exec.propagate_as(&[b"DEL", key]);
             exec.modified(key);

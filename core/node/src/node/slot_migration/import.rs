@@ -9,9 +9,26 @@ use crate::node::Node;
 use crate::node::client::{ClientId, ReplyMode};
 use crate::note::{Change, Note, Transferred};
 use crate::persist::rdb::slot_states::SavedImport;
+use std::collections::BTreeMap;
 
 /// How long a Redis 8 target waits before it tries again, in milliseconds.
 const RETRY_MS: i64 = 1000;
+
+/// Adds an import's ranges to `taken`, which maps first slots to last slots. Returns false if there are none, or if one is invalid or
+/// overlaps another. A file thus costs at most one insertion per slot, however many imports it lists.
+fn reserve(taken: &mut BTreeMap<u64, u64>, ranges: &[(u64, u64)]) -> bool {
+    for (index, &(first, last)) in ranges.iter().enumerate() {
+        let overlaps = taken.range(..=last).next_back().is_some_and(|(_, &end)| end >= first);
+        if first > last || last >= SLOTS as u64 || overlaps {
+            for (first, _) in &ranges[..index] {
+                taken.remove(first);
+            }
+            return false;
+        }
+        taken.insert(first, last);
+    }
+    !ranges.is_empty()
+}
 
 impl Node {
     /// A source has sent ESTABLISH as this client.
@@ -75,12 +92,11 @@ impl Node {
         imports.map(|job| SavedImport { name: job.name.to_string(), ranges: widened(&job.ranges) }).collect()
     }
 
-    /// Tracks the imports of a loaded snapshot. Malformed ones are skipped.
+    /// Tracks the imports of a loaded snapshot. Malformed and overlapping ones are skipped.
     pub(in crate::node) fn track_saved_imports(&mut self, imports: Vec<SavedImport>) {
+        let mut taken = BTreeMap::new();
         for SavedImport { name, ranges } in imports {
-            let is_valid = ranges.len() <= SLOTS
-                && ranges.iter().all(|&(first, last)| first <= last && last < SLOTS as u64);
-            if let Some(name) = Name::parse(name.as_bytes()).filter(|_| is_valid) {
+            if let Some(name) = Name::parse(name.as_bytes()).filter(|_| reserve(&mut taken, &ranges)) {
                 self.track_import(
                     name,
                     ranges.iter().map(|&(first, last)| (first as u16, last as u16)).collect(),
@@ -236,5 +252,22 @@ impl Node {
         job.retries += 1;
         self.set_job_state(at, State::Connecting);
         self.connect_slot_job(at);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BTreeMap, reserve};
+
+    #[test]
+    fn saved_imports_must_not_overlap() {
+        let mut taken = BTreeMap::new();
+        assert!(reserve(&mut taken, &[(10, 20), (0, 5)]));
+        assert!(!reserve(&mut taken, &[(30, 40), (20, 25)]));
+        assert!(!reserve(&mut taken, &[(30, 40), (30, 40)]));
+        assert!(!reserve(&mut taken, &[(40, 30)]));
+        assert!(!reserve(&mut taken, &[(30, 16384)]));
+        assert!(!reserve(&mut taken, &[]));
+        assert!(reserve(&mut taken, &[(21, 16383)]));
     }
 }
