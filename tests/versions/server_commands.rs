@@ -129,3 +129,11 @@ fn slot_stats_count_keys_and_traffic() {
         );
     }
 }
+
+#[test]
+fn only_a_versions_own_directives_are_redacted() {
+    for mut talk in each(&["slowlog-log-slower-than 0"]) {
+        talk.ask("CONFIG SET primaryauth secret");
+        talk.has("SLOWLOG GET 1", "(redacted)", VALKEY);
+    }
+}

@@ -9,7 +9,7 @@ use super::client::{Client, ClientId};
 use super::redact::redacted;
 use super::reply_buffer::ReplyBufferSwitches;
 use crate::command_table::CommandId;
-use crate::config::NewerConfig;
+use crate::config::{NewerConfig, VersionedConfig};
 use std::collections::{BTreeMap, VecDeque};
 
 /// How many samples an event of the latency monitor keeps (`LATENCY_TS_LEN`).
@@ -47,10 +47,13 @@ impl Slowlog {
         args: &[&[u8]],
         amount: i64,
         time_s: i64,
-        config: &NewerConfig,
+        config: &VersionedConfig,
     ) {
-        let (args, peer, name) =
-            (shortened(&redacted(args), config), client.peer.clone(), client.name.clone());
+        let (args, peer, name) = (
+            shortened(&redacted(config.version(), args), &config.newer),
+            client.peer.clone(),
+            client.name.clone(),
+        );
         self.entries.push_front(SlowEntry { id: self.next_id, time_s, amount, args, peer, name });
         self.next_id += 1;
     }
@@ -201,7 +204,7 @@ impl Node {
             && !command.has(crate::command_table::flags::SKIP_SLOWLOG)
             && let Some(client) = self.clients.get(&id)
         {
-            self.slowlog.push(client, args, duration_us, self.now.wall_s(), &self.config.newer);
+            self.slowlog.push(client, args, duration_us, self.now.wall_s(), &self.config);
         }
         let keep = usize::try_from(self.config.slowlog_max_len).unwrap_or(usize::MAX);
         self.slowlog.entries.truncate(keep);

@@ -1,7 +1,7 @@
 //! Who a client is, and what it may do.
 
 use super::Node;
-use super::client::{ClientId, Role};
+use super::client::{Client, ClientId, Role};
 use crate::acl::{Denied, Entry, Selected, User};
 use crate::command_table::CommandId;
 use crate::exec::Error;
@@ -54,12 +54,16 @@ impl Node {
         if user.root.allows_all() {
             return None;
         }
-        user.check(command, args, self.selected_by(id)).err()
+        user.check(command, args, self.selected(Some(client))).err()
     }
 
     /// The database in which a client's next command runs. In an open transaction that is the one of the last queued SELECT.
     pub(crate) fn selected_by(&self, id: ClientId) -> Selected {
-        let db = self.clients.get(&id).map_or(0, |client| {
+        self.selected(self.clients.get(&id))
+    }
+
+    fn selected(&self, client: Option<&Client>) -> Selected {
+        let db = client.map_or(0, |client| {
             let is_queuing = client.multi.is_some() && !self.running.in_exec;
             client.extras.queued_db.filter(|_| is_queuing).unwrap_or(client.db)
         });

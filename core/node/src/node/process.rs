@@ -358,7 +358,7 @@ impl Node {
             && !self.monitors.is_empty()
             && command.flags() & (flags::SKIP_MONITOR | flags::ADMIN) == 0
         {
-            self.feed_monitors(id, db, &redacted(args));
+            self.feed_monitors(id, db, &redacted(self.version(), args));
         }
         self.note_read(id, command, args);
         let changed = self.dirty != dirty_before;

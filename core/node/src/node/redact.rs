@@ -7,7 +7,7 @@ use crate::version::Version;
 const REDACTED: &[u8] = b"(redacted)";
 
 /// The command with every password replaced.
-pub(super) fn redacted<'a>(args: &[&'a [u8]]) -> Vec<&'a [u8]> {
+pub(super) fn redacted<'a>(version: Version, args: &[&'a [u8]]) -> Vec<&'a [u8]> {
     let mut shown = args.to_vec();
     let is =
         |at: usize, word: &str| args.get(at).is_some_and(|arg| arg.eq_ignore_ascii_case(word.as_bytes()));
@@ -33,8 +33,7 @@ pub(super) fn redacted<'a>(args: &[&'a [u8]]) -> Vec<&'a [u8]> {
         }
     } else if is(0, "config") && is(1, "set") {
         for at in (2..args.len()).step_by(2) {
-            let mut named = Version::ALL.iter().filter_map(|version| lookup_in(*version, args[at]));
-            if named.any(|(directive, _)| directive.has(SENSITIVE)) {
+            if lookup_in(version, args[at]).is_some_and(|(directive, _)| directive.has(SENSITIVE)) {
                 hide(at + 1, at + 2);
             }
         }
@@ -52,7 +51,11 @@ mod tests {
     fn passwords_are_replaced_as_redis_does() {
         let shown = |line: &str| {
             let args: Vec<&[u8]> = line.split(' ').map(str::as_bytes).collect();
-            redacted(&args).iter().map(|arg| String::from_utf8_lossy(arg)).collect::<Vec<_>>().join(" ")
+            redacted(Version::Redis70, &args)
+                .iter()
+                .map(|arg| String::from_utf8_lossy(arg))
+                .collect::<Vec<_>>()
+                .join(" ")
         };
         for (line, wanted) in [
             ("AUTH abc", "AUTH (redacted)"),

@@ -95,7 +95,7 @@ impl Node {
             if (0..=len as i64).contains(&threshold)
                 && let Some(client) = self.clients.get(&id)
             {
-                log.push(client, args, len as i64, self.now.wall_s(), config);
+                log.push(client, args, len as i64, self.now.wall_s(), &self.config);
             }
             log.entries.truncate(usize::try_from(max_len).unwrap_or(usize::MAX));
         }
