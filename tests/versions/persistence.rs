@@ -1,6 +1,7 @@
 //! Which version reads whose files.
 
 use crate::common::{plays, plays_on};
+use crate::conversation::Conversation;
 use crate::replication::pair;
 use vitrine_core::version::Version::{self, Redis8, Redis70, Redis72, Valkey9};
 
@@ -119,5 +120,31 @@ fn the_file_of_a_full_sync_becomes_the_aof_base() {
              expect at-risk 2\nstart r\nexpect keys r 2 within 1s";
         let world = pair(version, version, "appendonly yes", steps);
         assert_eq!(world.read_file("r", "dump.rdb").is_some(), keeps_dump, "{version}");
+    }
+}
+
+#[test]
+fn hsetex_with_repeated_options_can_be_replayed() {
+    let mut talk =
+        Conversation::with(Valkey9, &["appendonly yes", "appendfsync always", "enable-debug-command yes"]);
+    talk.is("HSETEX k EX NX EX 100 FIELDS 1 f v", "1");
+    talk.is("HSETEX k FXX KEEPTTL FIELDS 1 f w", "1");
+    talk.ask("DEBUG LOADAOF");
+    talk.world.run_for(200_000);
+    talk.replies();
+    talk.is("HGET k f", "w");
+    talk.is("HPERSIST k FIELDS 1 f", "1");
+}
+
+#[test]
+fn a_dump_has_the_active_time_of_consumers() {
+    for version in [Redis72, Redis8, Valkey9] {
+        let mut talk = Conversation::with(version, &["enable-debug-command yes"]);
+        talk.ask("XGROUP CREATE s g $ MKSTREAM");
+        talk.ask("XGROUP CREATECONSUMER s g c");
+        talk.ask("DEBUG RELOAD");
+        talk.world.run_for(200_000);
+        assert!(talk.log().contains("DB reloaded"), "{}", talk.log());
+        talk.has("XINFO CONSUMERS s g", "inactive -1", &[version]);
     }
 }

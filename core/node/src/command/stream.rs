@@ -254,6 +254,8 @@ impl AddOrTrimOptions {
             None | Some(References::Keep) => stream.trim(to, self.approx, self.limit),
             Some(rule) => stream.trim_by_rule(to, self.limit, rule),
         };
+        // ACKED can leave an entry before those that it deletes. MINID then propagates as a smaller trim, and replicas keep entries that
+        // the master has deleted. Redis 8.8 propagates the same threshold.
         let exact = self.approx.then(|| match to {
             Trim::Len(_) => stream.log.len.to_string(),
             Trim::From(_) => stream.log.edge(true).text(),

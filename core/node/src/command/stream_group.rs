@@ -311,7 +311,9 @@ impl Claim<'_> {
         if self.seen.is_none() {
             self.seen = Some(group.see(self.consumer, self.now_ms));
         }
-        group.set_active_ms(self.consumer, self.now_ms);
+        if self.version.has(Behavior::TracksConsumerActivity) {
+            group.set_active_ms(self.consumer, self.now_ms);
+        }
         let again = redelivered(self.version, count, !self.just_id);
         let nack = Nack {
             time_ms: self.time_ms,

@@ -135,9 +135,7 @@ fn xread(exec: &mut Exec<'_>) -> Done {
         }
         let claims = || {
             let group = ask.group.and_then(|(name, _)| stream.group(name));
-            ask.claim
-                .zip(group)
-                .is_some_and(|(ms, group)| !group.claimable(&stream.log, now_ms, ms).is_empty())
+            ask.claim.zip(group).is_some_and(|(ms, group)| group.has_claimable(&stream.log, now_ms, ms))
         };
         if !history && (stream.log.len == 0 || stream.log.top() <= after) && !claims() {
             if exec.node.has(Behavior::TracksConsumerActivity) && see_consumer(exec, &ask, key) {
@@ -290,8 +288,13 @@ fn serve(exec: &mut Exec<'_>, ask: &Ask<'_>, key: &[u8], after: Id, history: boo
         return Ok(());
     };
     let (now_ms, version) = (exec.now_ms(), exec.node.config.version());
-    let is_new = see_consumer(exec, ask, key);
-    let found = exec.node.found_as::<Stream>(exec.db, key).and_then(|stream| stream.group_mut(group_name));
+    let mut found =
+        exec.node.found_as::<Stream>(exec.db, key).and_then(|stream| stream.group_mut(group_name));
+    let is_new = found.as_mut().is_some_and(|(_, group)| group.see(consumer, now_ms));
+    if is_new {
+        announce_consumer(exec, ask, key);
+        found = exec.node.found_as::<Stream>(exec.db, key).and_then(|stream| stream.group_mut(group_name));
+    }
     let Some((log, group)) = found else { return Ok(()) };
     let count = if ask.count == 0 { usize::MAX } else { ask.count };
     let before = group.last_id;
@@ -350,8 +353,8 @@ impl Delivery<'_> {
     fn deliver(&mut self, ask: &Ask<'_>, log: &Log, group: &mut Group, start: Id, count: usize) {
         let begin = self.reply.begin();
         let mut len = 0;
-        let claimable = ask.claim.map(|min_idle_ms| group.claimable(log, self.now_ms, min_idle_ms));
-        for id in claimable.into_iter().flatten().take(count) {
+        let claimable = ask.claim.map(|min_idle_ms| group.claimable(log, self.now_ms, min_idle_ms, count));
+        for id in claimable.into_iter().flatten() {
             let (Some(entry), Some(nack)) = (log.get(id), group.pending.get(id)) else { continue };
             let since_ms = if *nack.owner == *RELEASED { 0 } else { nack.time_ms };
             let deliveries = nack.count;
@@ -367,7 +370,7 @@ impl Delivery<'_> {
                 self.assign(group, entry.id, 1);
             }
         }
-        if !self.pending.is_empty() {
+        if !self.pending.is_empty() && self.version.has(Behavior::TracksConsumerActivity) {
             group.set_active_ms(&self.owner, self.now_ms);
         }
         self.reply.end_array(begin, len);
@@ -392,12 +395,18 @@ fn see_consumer(exec: &mut Exec<'_>, ask: &Ask<'_>, key: &[u8]) -> bool {
     let found = exec.node.found_as::<Stream>(exec.db, key).and_then(|stream| stream.group_mut(name));
     let is_new = found.is_some_and(|(_, group)| group.see(consumer, now_ms));
     if is_new {
-        created(exec, key);
-        if ask.no_ack && !exec.node.has(Behavior::ManagesPendingReferences) {
-            exec.propagate_as(&[b"XGROUP", b"CREATECONSUMER", key, name, consumer]);
-        }
+        announce_consumer(exec, ask, key);
     }
     is_new
+}
+
+/// Notifies of a consumer that a read has created, and propagates it if no XCLAIM will.
+fn announce_consumer(exec: &mut Exec<'_>, ask: &Ask<'_>, key: &[u8]) {
+    let Some((name, consumer)) = ask.group else { return };
+    created(exec, key);
+    if ask.no_ack && !exec.node.has(Behavior::ManagesPendingReferences) {
+        exec.propagate_as(&[b"XGROUP", b"CREATECONSUMER", key, name, consumer]);
+    }
 }
 
 /// Redis 8 propagates a new consumer after the read, unless an XCLAIM implies it.

@@ -278,17 +278,19 @@ fn set(exec: &mut Exec<'_>, request: &Request, exists: bool) -> Done {
         return Ok(());
     }
     let (mut sent, at) = (exec.args.to_vec(), I64Text::new(at_ms.unwrap_or(0)));
-    if let Some((_, index)) = request.deadline {
+    if at_ms.is_some() {
         set_expire(exec, key, &names, at_ms);
-        // Valkey lets an option repeat, and a replica would refuse EX beside PXAT.
-        let options = (2..index).filter(|i| {
-            !request.fields.contains(i) && clock_at(exec, *i).is_some() && !exec.arg_is(*i, "PXAT")
-        });
-        options.for_each(|i| (sent[i], sent[i + 1]) = (b"PXAT", at.as_slice()));
     }
     if is_valkeys {
-        let is_condition = |i: usize| ["NX", "XX", "FNX", "FXX"].iter().any(|word| exec.arg_is(i, word));
-        (2..request.fields.start).rev().filter(|i| is_condition(*i)).for_each(|i| _ = sent.remove(i));
+        // Valkey lets options repeat and checks only the last time, so the client's options may not parse on a replica.
+        let options: &[&[u8]] = match at_ms {
+            Some(_) => &[b"PXAT", at.as_slice()],
+            None if request.has_ttl_flag => &[b"KEEPTTL"],
+            None => &[],
+        };
+        sent = [&sent[..2], options, &sent[request.fields.start - 2..]].concat();
+    } else if let Some((_, index)) = request.deadline.filter(|(_, index)| !exec.arg_is(index - 1, "PXAT")) {
+        (sent[index - 1], sent[index]) = (b"PXAT", at.as_slice());
     }
     exec.propagate_as(&sent);
     finish(exec, names.len(), &["hset", "hexpire"][..1 + usize::from(at_ms.is_some())]);

@@ -8,6 +8,7 @@ use crate::store::stream::RELEASED;
 use crate::store::stream::block::{Head, is_valid};
 use crate::store::stream::{Group, Id, IdMap, Log, Nack};
 use crate::store::{Listpack, Object, Str, Stream};
+use crate::version::Behavior;
 use std::rc::Rc;
 
 fn push_all(out: &mut Vec<u8>, numbers: &[u64]) {
@@ -124,7 +125,10 @@ fn write_batch(
                 encoder.push_string(out, &consumer.name);
                 out.extend_from_slice(&consumer.seen_ms.to_le_bytes());
                 if encoder.format.stream_type() >= STREAM_LISTPACKS_3 {
-                    out.extend_from_slice(&group.active_ms(&consumer.name).to_le_bytes());
+                    let is_tracked = encoder.format.author.has(Behavior::TracksConsumerActivity);
+                    let active_ms =
+                        if is_tracked { group.active_ms(&consumer.name) } else { consumer.seen_ms };
+                    out.extend_from_slice(&active_ms.to_le_bytes());
                 }
                 push_len(out, consumer.pending as u64);
                 written += 1;
@@ -226,12 +230,14 @@ fn group(cursor: &mut Cursor<'_>, mut group: Group, kind: u8) -> Result<Group, D
     }
     for _ in 0..cursor.length()? {
         let owner = Str::from(&*cursor.string()?);
-        if !group.see(&owner, i64::from_le_bytes(cursor.array()?)) {
+        let seen_ms = i64::from_le_bytes(cursor.array()?);
+        if !group.see(&owner, seen_ms) {
             return corrupt(2542, "Duplicate stream consumer detected.");
         }
-        if kind >= STREAM_LISTPACKS_3 {
-            group.set_active_ms(&owner, i64::from_le_bytes(cursor.array()?));
-        }
+        // Older formats have no active time.
+        let active_ms =
+            if kind >= STREAM_LISTPACKS_3 { i64::from_le_bytes(cursor.array()?) } else { seen_ms };
+        group.set_active_ms(&owner, active_ms);
         for _ in 0..cursor.length()? {
             let id = Id::from_bytes(cursor.array()?);
             let Some(nack) = unowned.remove(id) else {

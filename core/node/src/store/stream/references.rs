@@ -2,6 +2,7 @@
 
 use super::{Group, Id, Log, Nack, Stream, Trim};
 use crate::store::bytes::Str;
+use std::collections::BinaryHeap;
 use std::rc::Rc;
 
 /// The consumer that holds released entries, so that every pending entry has one in memory and in files. Redis 8 nodes hide it.
@@ -72,13 +73,29 @@ impl Group {
         self.assign(id, Nack { time_ms: place, count, owner: Str::from(RELEASED) });
     }
 
-    /// Returns the entries that XREADGROUP CLAIM may take: released ones first, then those that have been idle for longest.
-    pub(crate) fn claimable(&self, log: &Log, now_ms: i64, min_idle_ms: i64) -> Vec<Id> {
-        let is_idle =
-            |nack: &Nack| *nack.owner == *RELEASED || now_ms.saturating_sub(nack.time_ms) >= min_idle_ms;
-        let idle = self.pending.iter().filter(|(id, nack)| is_idle(nack) && log.get(*id).is_some());
-        let mut idle: Vec<(i64, Id)> = idle.map(|(id, nack)| (nack.time_ms, id)).collect();
-        idle.sort_unstable();
-        idle.into_iter().map(|(_, id)| id).collect()
+    /// The entries that XREADGROUP CLAIM may take, each after its delivery time.
+    fn idle(&self, log: &Log, now_ms: i64, min_idle_ms: i64) -> impl Iterator<Item = (i64, Id)> {
+        self.pending.iter().filter_map(move |(id, nack)| {
+            let is_idle = *nack.owner == *RELEASED || now_ms.saturating_sub(nack.time_ms) >= min_idle_ms;
+            (is_idle && log.get(id).is_some()).then_some((nack.time_ms, id))
+        })
+    }
+
+    /// Returns true if XREADGROUP CLAIM may take an entry.
+    pub(crate) fn has_claimable(&self, log: &Log, now_ms: i64, min_idle_ms: i64) -> bool {
+        self.idle(log, now_ms, min_idle_ms).next().is_some()
+    }
+
+    /// Returns up to `count` entries that XREADGROUP CLAIM may take: released ones first, then those that have been idle for longest.
+    pub(crate) fn claimable(&self, log: &Log, now_ms: i64, min_idle_ms: i64, count: usize) -> Vec<Id> {
+        // A heap of `count` entries avoids sorting the whole list.
+        let mut oldest = BinaryHeap::new();
+        for entry in self.idle(log, now_ms, min_idle_ms) {
+            oldest.push(entry);
+            if oldest.len() > count {
+                oldest.pop();
+            }
+        }
+        oldest.into_sorted_vec().into_iter().map(|(_, id)| id).collect()
     }
 }
