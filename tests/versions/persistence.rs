@@ -133,7 +133,7 @@ fn hsetex_with_repeated_options_can_be_replayed() {
     talk.world.run_for(200_000);
     talk.replies();
     talk.is("HGET k f", "w");
-    talk.is("HPERSIST k FIELDS 1 f", "1");
+    talk.is("HPERSIST k FIELDS 1 f", "[1]");
 }
 
 #[test]
