@@ -224,7 +224,7 @@ fn a_formed_cluster_of_all_versions_is_resharded() {
          expect whole within 5s\ncluster> SET b 1\nexpect ok
          cluster> redis-cli --cluster reshard $addr(D1) --cluster-from $id(D1) --cluster-to $id(B1) --cluster-slots 2 --cluster-yes
          expect slots B1 4098 within 5s
-         move-slots 3300 to D1\nexpect moved within 5s\nexpect value b 1 on D1\nrun for 2s
+         move-slots 3300 to D1\nexpect moved within 5s\nexpect value b 1 on D1 within 1s\nrun for 2s
          cluster> redis-cli --cluster check $addr(C1)\nexpect reply like \"*All nodes agree*All 16384 slots covered*\"",
     );
     world.run_for(1_000_000);

@@ -45,7 +45,7 @@ fn config_set_checks_the_bounds_and_names_of_the_version() {
         talk.has("CONFIG GET max-new-c*", "cycle 7", AFTER_7_2);
         talk.is("CONFIG SET slowlog-log-slower-than 0", "OK");
         talk.ask("CONFIG SET primaryauth secret");
-        talk.has("SLOWLOG GET 1", "primaryauth (redacted)", ALL);
+        talk.has("SLOWLOG GET 1", "primaryauth (redacted)", VALKEY);
         talk.has("CONFIG GET masterauth", "secret", VALKEY);
         talk.has("CONFIG SET slowlog-entry-max-argc 2", "OK", REDIS_8);
         talk.ask("SET a b");

@@ -107,6 +107,7 @@ pub struct Change {
 
 /// A change on its way from the source of an atomic slot migration to the target.
 #[derive(Clone, Debug)]
+#[doc(hidden)]
 pub struct Transferred {
     /// The migration's name.
     pub job: String,

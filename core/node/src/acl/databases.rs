@@ -6,7 +6,7 @@ use crate::store::num::parse_i64;
 
 /// Where a command runs.
 #[derive(Clone, Copy, Debug)]
-pub struct Selected {
+pub(crate) struct Selected {
     /// The client's database.
     pub db: usize,
     /// How many databases the server has.

@@ -6,6 +6,7 @@ use super::Versions;
 
 /// A row of the table, for the manual.
 #[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
 pub struct Row {
     /// The behavior.
     pub behavior: Behavior,
