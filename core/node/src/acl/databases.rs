@@ -6,7 +6,8 @@ use crate::store::num::parse_i64;
 
 /// Where a command runs.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Selected {
+#[doc(hidden)]
+pub struct Selected {
     /// The client's database.
     pub db: usize,
     /// How many databases the server has.
