@@ -57,6 +57,7 @@ fn every_option_in_the_help_is_accepted_and_in_the_manual() {
                 Some((name, "TIME")) => format!("{name} 1s"),
                 Some((name, "FORMAT")) => format!("{name} text"),
                 Some((name, "PACE")) => format!("{name} script"),
+                Some((name, "NAME")) => format!("{name} valkey-9"),
                 Some((name, "NAME=VALUE")) => format!("{name} a=b"),
                 Some((name, _)) => format!("{name} 1"),
                 None => usage.to_owned(),
