@@ -56,7 +56,7 @@ const ENGINE: &[Part] = &[
     Part {
         name: "sentinel",
         paths: &[
-            "vitrine_node::config::table::Config::parse_sentinel_with",
+            "vitrine_node::config::versioned::VersionedConfig::parse_sentinel_with",
             "vitrine_node::sentinel::",
             "vitrine_core::sim::check::sentinels::",
             "vitrine_core::sim::program::sentinel::",
@@ -70,9 +70,7 @@ const ENGINE: &[Part] = &[
             "vitrine_node::command::",
             "vitrine_node::config::rewrite::",
             "vitrine_node::node::tracking::",
-            "vitrine_node::node::slot_migration::export::",
             "vitrine_node::node::slot_migration::job::",
-            "vitrine_node::node::slot_migration::link::",
             "vitrine_node::node::slot_migration::snapshot::",
             "vitrine_node::persist::rdb::commands::",
             "vitrine_node::store::hash::",
