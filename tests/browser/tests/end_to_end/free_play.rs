@@ -132,6 +132,35 @@ async fn each_action_of_the_row_does_its_job() {
     browser.close().await;
 }
 
+#[tokio::test]
+async fn the_chosen_version_and_mixed_versions_are_named() {
+    let bench = Bench::for_panels();
+    let browser = bench.open().await;
+    let page = &browser.page;
+    page.ready().await;
+    says(page, "#cluster-state", "Redis 7.0").await;
+    page.new_cluster().await;
+    page.fill("#scenario-version", "valkey-9").await;
+    let is_chosen = "document.getElementById('scenario-text').value.includes('version valkey-9')";
+    page.until("the scenario names the version", is_chosen).await;
+    page.press("#scenario-begin").await;
+    says(page, "#cluster-state", "3 shards, Valkey 9.1").await;
+
+    page.key_on("#node-A2", "Enter").await;
+    for text in ["Operations", "Restart as Redis 8.8"] {
+        let press = format!(
+            "[...document.querySelectorAll('.menu .mi')].find(e => e.textContent.includes('{text}'))\
+             ?.dispatchEvent(new MouseEvent('click', {{ bubbles: true }})) !== undefined"
+        );
+        page.until(text, &press).await;
+    }
+    page.terminal_shows("restart A2 as redis-8").await;
+    // A2 cannot read Valkey's files and exits. The overview names its version all the same.
+    page.js("document.querySelector('[aria-label=\"Back to the cluster\"]')?.click()").await;
+    says(page, ".insp__h--plain p", "Redis 8.8 and Valkey 9.1").await;
+    browser.close().await;
+}
+
 async fn a_setting_is_changed_on_all_nodes(page: &Page) {
     page.click("#action-setting").await;
     has_focus(page, "config-find").await;
