@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When, parse_line};
 
 use vitrine_core::sim::{Action, Fault, Scenario, Shape};
-use vitrine_files::outgoing::StandIn;
+use vitrine_files::outgoing::{Replacements, StandIn};
 
 /// A longer history, in events, or more data, in bytes, takes too long to replay for every finding.
 const REPLAY_EVENTS_MAX: u64 = 2_000_000;
@@ -29,6 +29,7 @@ pub struct Prologue {
     scenario: Scenario,
     /// The replacement for each password of the probes.
     passwords: BTreeMap<String, String>,
+    replacements: Replacements,
 }
 
 /// Returns the virtual time at which the audit's clients start in a finding's scenario, in microseconds. The
@@ -62,7 +63,7 @@ impl Prologue {
             scenario.steps.push(step(record.at_us, action));
         }
         hide_invalid_lines(&mut scenario);
-        Some(Prologue { scenario, passwords })
+        Some(Prologue { scenario, passwords, replacements: stand_in.into_replacements() })
     }
 
     /// Returns the scenario of a witness, without the workloads in `omitted`.
@@ -75,6 +76,8 @@ impl Prologue {
                 Action::StartWorkload { workload, .. } => {
                     workload.password = self.passwords.get(&workload.password).cloned().unwrap_or_default();
                 }
+                // A container gets its settings back before it starts.
+                Action::WriteConf { conf, .. } => *conf = self.replacements.in_conf(conf),
                 Action::Fault { fault: Fault::Partition { shape: Shape::Groups { groups } }, .. } => {
                     groups.iter_mut().for_each(|group| group.retain(|host| !omitted.contains(host)));
                 }

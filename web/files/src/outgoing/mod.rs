@@ -25,7 +25,7 @@ mod tests;
 use archive::Archive;
 pub use place::Place;
 use server::Server;
-pub use stand_in::StandIn;
+pub use stand_in::{Replacements, StandIn};
 pub use versions::Versions;
 use vitrine_core::sim::World;
 

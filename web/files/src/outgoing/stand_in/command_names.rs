@@ -6,13 +6,14 @@ use vitrine_core::command_table;
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 
 /// A secret name's replacement, and the command that it stands for.
+#[derive(Clone)]
 struct Renamed {
     new_name: String,
     command: Vec<u8>,
 }
 
 /// The secret names seen so far, in lowercase.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct CommandNames(BTreeMap<Vec<u8>, Renamed>);
 
 impl CommandNames {

@@ -23,6 +23,18 @@ pub struct StandIn<'a> {
     owned: Option<Vec<(u16, u16)>>,
 }
 
+/// The replacements that a [`StandIn`] has chosen, for configurations that are written later.
+pub struct Replacements(Passwords);
+
+impl Replacements {
+    /// Returns a configuration without its secrets.
+    pub fn in_conf(&self, conf: &str) -> String {
+        let mut conf = self.0.clone().in_conf(conf);
+        crate::redact::hide_in_conf(&mut conf);
+        conf
+    }
+}
+
 impl<'a> StandIn<'a> {
     /// For a world.
     pub fn new(world: &'a World) -> StandIn<'a> {
@@ -30,6 +42,11 @@ impl<'a> StandIn<'a> {
         let fullest = views.max_by_key(|view| view.slots_assigned);
         let owned = fullest.map(|view| view.nodes.into_iter().flat_map(|node| node.slots).collect());
         StandIn { world, passwords: Passwords::default(), owned }
+    }
+
+    /// Returns the replacements that it has chosen so far.
+    pub fn into_replacements(self) -> Replacements {
+        Replacements(self.passwords)
     }
 
     /// The whole run as a scenario.
@@ -136,6 +153,10 @@ impl<'a> StandIn<'a> {
     /// A file that it uploads cannot be read.
     pub fn action(&mut self, action: &Action, at_us: u64) -> Result<Option<Action>, String> {
         use Action as A;
+        // The `conf` of `restart NODE as VERSION` is not a file.
+        if action.version().is_some() && action.written_conf().is_none() {
+            return Ok(Some(action.clone()));
+        }
         let (mut action, passwords) = (action.clone(), &mut self.passwords);
         match &mut action {
             A::DropMessage { .. } | A::DelayMessage { .. } | A::DuplicateMessage { .. } => return Ok(None),

@@ -6,8 +6,9 @@ use crate::secrets::{Secret, hash_of, secrets};
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::resp::{encode_command, split_requests};
+use vitrine_core::version::Version;
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Passwords {
     /// The new ones by the SHA-256 of the old ones, because an ACL may have only that.
     by_hash: BTreeMap<String, String>,
@@ -99,15 +100,16 @@ impl Passwords {
         text.lines().map(line).collect()
     }
 
-    /// A configuration. Its comments go, because old passwords stand in them. Its gaps have none, and stay.
+    /// A configuration. Its comments go, because old passwords stand in them. Its gaps and its version stay.
     pub fn in_conf(&mut self, text: &str) -> String {
+        let is_mark = |line: &str| is_marked(line) || Version::name_in_mark(line).is_some();
         let is_kept = |(at, line): &(usize, &str)| {
             (*at == 0 && line.starts_with("#!"))
-                || is_marked(line)
+                || is_mark(line)
                 || !(line.trim().is_empty() || line.trim_start().starts_with('#'))
         };
         let kept = text.lines().enumerate().filter(is_kept);
-        kept.map(|(_, line)| if is_marked(line) { line.to_owned() } else { self.in_line(line) } + "\n")
+        kept.map(|(_, line)| if is_mark(line) { line.to_owned() } else { self.in_line(line) } + "\n")
             .collect()
     }
 
@@ -199,6 +201,12 @@ mod tests {
             passwords.in_code("f('two', \"redis://shop:two@h\", twofold)"),
             "f('password-2', \"redis://shop:password-2@h\", twofold)"
         );
+    }
+
+    #[test]
+    fn a_configuration_keeps_its_version() {
+        let conf = Passwords::default().in_conf("# was: old\nprimaryauth pw\n# vitrine-version: valkey-9\n");
+        assert_eq!(conf, "primaryauth password-1\n# vitrine-version: valkey-9\n");
     }
 
     #[test]
