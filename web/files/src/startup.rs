@@ -3,8 +3,10 @@
 //! A simulated node has only a writable configuration file. The import marks what returns with a comment, and the
 //! audit and the runbook check put it back into that file before they start the node.
 
+use crate::release::without_marks;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::sim::{Action, World};
+use vitrine_core::version::Version;
 
 /// How the marks start. [`WHOLE_FILE`] or the name of a directive follows, but never a value: that may be a secret.
 pub(crate) const MARK: &str = "# vitrine: at every start: ";
@@ -34,12 +36,12 @@ fn on_disk(world: &World, node: &str) -> Option<String> {
 }
 
 /// Returns the configuration that a node starts with next, if anything in it returns at every start.
-fn next_conf(world: &World, node: &str) -> Option<String> {
+pub(crate) fn next_conf(world: &World, node: &str) -> Option<String> {
     let imported = imported(world, node)?;
     let edits = || {
         world.actions().iter().rev().filter_map(|record| match &record.action {
-            Action::WriteConf { node: own, conf } | Action::Restart { node: own, conf: Some(conf), .. } => {
-                (own == node).then_some(conf.as_str())
+            Action::WriteConf { node: own, .. } | Action::Restart { node: own, .. } if own == node => {
+                record.action.written_conf()
             }
             _ => None,
         })
@@ -48,6 +50,11 @@ fn next_conf(world: &World, node: &str) -> Option<String> {
         true => edits().next().unwrap_or(imported).to_owned(),
         false => on_disk(world, node)?,
     };
+    // A file from before an upgrade must not bring its version back.
+    let installed = on_disk(world, node).and_then(|file| Version::marked_in(&file));
+    if Version::marked_in(&conf).is_some_and(|named| Some(named) != installed) {
+        conf = without_marks(&conf);
+    }
     let arguments = edits().find(|conf| conf.contains(ADOPTED)).unwrap_or(imported);
     for directive in marks(imported) {
         if let Some(line) =
@@ -61,7 +68,10 @@ fn next_conf(world: &World, node: &str) -> Option<String> {
 
 /// Returns the action that has to precede `action`, if that starts a node whose settings return.
 pub fn before(world: &World, action: &Action) -> Option<Action> {
-    let (Action::Start { node } | Action::Restart { node, conf: None, .. }) = action else { return None };
+    let (Action::Start { node } | Action::Restart { node, .. }) = action else { return None };
+    if action.written_conf().is_some() {
+        return None;
+    }
     let conf = next_conf(world, node).filter(|conf| on_disk(world, node).as_ref() != Some(conf))?;
     Some(Action::WriteConf { node: node.clone(), conf })
 }
@@ -84,4 +94,21 @@ pub fn returns_as_replica(world: &World, node: &str) -> bool {
         last_line(conf, directive).is_some_and(|line| !line.to_ascii_lowercase().ends_with("no one"))
             && marks(conf).any(|mark| mark == WHOLE_FILE || mark == directive)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vitrine_core::sim::Scenario;
+
+    #[test]
+    fn an_upgrade_keeps_the_settings_that_return_and_they_keep_the_upgrade() {
+        let text = format!(
+            "vitrine 1\nversion redis-7.2\nnodes A1\nconf A1 \"port 6379\\nhz 20\\n{MARK}{WHOLE_FILE}\"\n\
+             run for 1s\nrestart A1 as valkey-9\nrun for 5s\n"
+        );
+        let (world, _) = Scenario::parse(&text).unwrap().run(u64::MAX).unwrap();
+        let conf = next_conf(&world, "A1").unwrap();
+        assert!(conf.contains("hz 20") && !conf.contains("redis-7.2"), "{conf}");
+    }
 }

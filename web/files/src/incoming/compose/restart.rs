@@ -1,5 +1,6 @@
 //! What the second start of a container does to the files that its servers have written.
 
+use super::super::newer;
 use super::super::sentinels::lines;
 use super::command::Process;
 use super::image::{self, Image};
@@ -82,7 +83,9 @@ pub(super) fn mark(node: &Node<'_>, conf: &mut String) {
     let mut marks: BTreeSet<String> = all.lines().filter_map(directive).collect();
     // A word that is no directive may be a stray password.
     marks.retain(|name| {
-        name.starts_with("sentinel ") || vitrine_core::config::lookup(name.as_bytes()).is_some()
+        name.starts_with("sentinel ")
+            || vitrine_core::config::lookup(name.as_bytes()).is_some()
+            || newer::is_simulated(name)
     });
     marks.retain(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || "- ".contains(c)));
     marks.extend(is_conf_restored(service, process).then(|| WHOLE_FILE.to_owned()));

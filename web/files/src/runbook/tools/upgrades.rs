@@ -54,7 +54,9 @@ impl Shell {
             return Ok(());
         }
         let node = self.rehearsal.name(node);
-        let conf = self.rehearsal.world.read_file(&node, CONF_PATH).unwrap_or_default();
+        // What a container has only rewritten must not become its source.
+        let next = crate::startup::next_conf(&self.rehearsal.world, &node).map(String::into_bytes);
+        let conf = next.or_else(|| self.rehearsal.world.read_file(&node, CONF_PATH)).unwrap_or_default();
         let conf =
             format!("{}\n{}\n", without_marks(&String::from_utf8_lossy(&conf)).trim_end(), version.mark());
         self.rehearsal.begin_step();

@@ -78,6 +78,7 @@ fn what_returns_at_every_start_is_marked() {
     for (script, mount, expected) in [
         ("redis-server /c/redis.conf", "./c:/c", ""),
         ("redis-server /c/redis.conf --requirepass pw", "./c:/c", "requirepass"),
+        ("redis-server /c/redis.conf --locale-collate C", "./c:/c", "locale-collate"),
         ("redis-server /c/redis.conf", "./c:/c:ro", "this file"),
         ("redis-server /c/redis.conf", "./c/redis.conf:/c/redis.conf", "this file"),
         ("cp /c/redis.conf r.conf; redis-server r.conf", "./c:/c", "this file"),
