@@ -98,7 +98,9 @@ impl Lines {
 
     /// The arguments of each line of a directive.
     fn all(&self, name: &'static str) -> impl Iterator<Item = &[String]> {
-        let lines = self.0.iter().filter(|words| words.len() > 1 && words[0].eq_ignore_ascii_case(name));
+        // Valkey rewrites `masterauth` and `masteruser` as `primaryauth` and `primaryuser`.
+        let is_named = move |word: &str| word.to_ascii_lowercase().replace("primary", "master") == name;
+        let lines = self.0.iter().filter(move |words| words.len() > 1 && is_named(&words[0]));
         lines.map(|words| &words[1..])
     }
 
@@ -209,6 +211,7 @@ mod tests {
             ("user shop on >other\nuser default on >own ~* +@all", "own"),
             ("requirepass own\nuser default on #ab ~* +@all", "own"),
             ("aclfile users.acl\nmasterauth own", "own"),
+            ("aclfile users.acl\nprimaryauth own", "own"),
             ("aclfile users.acl\nmasteruser copy\nmasterauth other", ""),
             ("aclfile ./own.acl", "it's"),
             ("aclfile own.acl\nrequirepass ignored", "it's"),

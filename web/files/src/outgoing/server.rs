@@ -176,7 +176,7 @@ impl Server {
         if let Some(password) = &place.password {
             let password = quote(password.as_bytes());
             first.extend([format!("requirepass {password}"), format!("masterauth {password}")]);
-            without = &["requirepass", "masterauth"];
+            without = &["requirepass", "masterauth", "primaryauth"];
         }
         let paths = world.node_entries().swap_remove(index).files.into_iter().map(|file| file.path);
         let is_inside = |path: &String| !path.starts_with('/') && !path.split('/').any(|part| part == "..");
