@@ -11,10 +11,11 @@ use vitrine_core::config::Config;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::setup::{CONF_PATH, shard_name};
 use vitrine_core::sim::{Action, Fault, NodeSetup, World};
+use vitrine_core::version::Version;
 
 /// A change in the making. Its files are read step by step; then it is a list of actions.
 pub struct Change {
-    before: Vec<Action>,
+    pub(super) before: Vec<Action>,
     build: Build,
     after: Vec<Action>,
 }
@@ -61,8 +62,13 @@ impl Change {
     pub fn add(servers: &Servers, world: &World) -> Result<Change, Problem> {
         let mut trial = world.unobserved();
         let mut before = Vec::new();
+        // A new node without a mark gets the version of the others, even if its files name the default one.
+        let needs_default_mark = !servers.versions.is_empty() && world.versions() != [Version::default()];
         for server in &servers.nodes {
             let mut conf = server.conf.clone();
+            if needs_default_mark && Version::marked_in(&conf).is_none() {
+                conf = format!("{}\n{}\n", conf.trim_end(), Version::default().mark());
+            }
             if before.is_empty() {
                 servers.gaps().write(&mut conf);
             }

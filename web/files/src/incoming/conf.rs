@@ -124,7 +124,8 @@ pub(super) fn read_sentinel(text: &str, path: &str, found: &[Found], chosen: &Ch
 }
 
 fn read_into(mut conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
-    conf.chosen = conf.chosen.or_own(Chosen::marked_in(text));
+    // An exported file keeps its mark when its real server is upgraded, so an image that names a version counts more.
+    conf.chosen = conf.chosen.or_own(Chosen::marked_in(text).filter(|_| !conf.chosen.is_exact));
     let mut reader = ConfReader { conf, found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
     reader.lines(text, path, 0);
     reader.ports();
@@ -194,7 +195,14 @@ impl ConfReader<'_> {
             // Word processors and web pages leave spaces that only look like one.
             let raw = raw.replace(['\u{a0}', '\u{feff}', '\0'], " ");
             let line = raw.trim();
-            if Version::name_in_mark(line).is_some() {
+            if let Some(name) = Version::name_in_mark(line) {
+                if let Err(why) = name.parse::<Version>() {
+                    self.conf.notes.push(Note::LineLeftOut {
+                        line: index as u32 + 1,
+                        text: line.to_owned(),
+                        why,
+                    });
+                }
                 continue;
             }
             if line.is_empty() || line.starts_with('#') {

@@ -66,3 +66,30 @@ fn an_export_and_its_dumps_keep_their_versions() {
     assert_eq!(ready.setup.versions(), [Version::Valkey9]);
     assert_eq!(super::text(&ask(&world(&ready), "A1", "GET color")), "blue");
 }
+
+#[test]
+fn a_misspelled_mark_is_reported() {
+    let servers = open(&[("redis.conf", "port 7001\nappendonly yes\n# vitrine-version: valkey9\n")]);
+    let notes: Vec<String> = servers.notes.iter().map(ToString::to_string).collect();
+    assert!(notes.iter().any(|note| note.contains("not a supported version")), "{notes:?}");
+}
+
+#[test]
+fn an_image_counts_more_than_a_mark() {
+    let compose = "services:\n  a:\n    image: valkey/valkey:9.1\n    command: valkey-server /c/redis.conf\n    \
+                   volumes: [./redis.conf:/c/redis.conf]\n";
+    let conf = "port 6379\nappendonly yes\n# vitrine-version: redis-7.2\n";
+    assert_eq!(names(&open(&[("compose.yml", compose), ("redis.conf", conf)])), ["valkey-9"]);
+}
+
+#[test]
+fn an_added_server_keeps_the_default_version_in_a_newer_world() {
+    let text = "vitrine 1\nnodes A1\nversion valkey-9\nrun for 1s\n";
+    let (mut world, _) = Scenario::parse(text).unwrap().run(u64::MAX).unwrap();
+    let servers =
+        open(&[("compose.yml", "services:\n  old:\n    image: redis:7.0\n    ports: [6380:6379]\n")]);
+    for action in crate::incoming::Change::add(&servers, &world).unwrap().before {
+        world.act(action).unwrap();
+    }
+    assert_eq!(world.version_of("old"), Some(Version::Redis70));
+}
