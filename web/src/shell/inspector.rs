@@ -102,14 +102,16 @@ fn place(pane: Pane) -> usize {
 /// Who the node is, and what can be done about it.
 fn head(props: &Props, i: usize, n: &Node) -> Html {
     let (act, index) = (&props.act, i as NodeIndex);
+    // In a cluster the line has no room for both. The tooltip has the whole ID.
+    let id_or_version =
+        if n.version == Default::default() { words::short_id(&n.id) } else { n.version.to_string() };
     // The name is in the glyph, as far as it has room; there are no epochs outside of a cluster.
     let about = if props.cluster.is_outside() || props.cluster.is_with_sentinels(n) {
-        [n.name.clone(), n.addr.clone(), String::new()]
+        [n.name.clone(), n.addr.clone(), n.version.to_string()]
     } else {
-        [n.addr.clone(), words::short_id(&n.id), format!("epoch\u{a0}{}", n.epoch_config)]
+        [n.addr.clone(), id_or_version, format!("epoch\u{a0}{}", n.epoch_config)]
     };
-    let about: Vec<String> =
-        about.into_iter().chain([n.version.to_string()]).filter(|part| !part.is_empty()).collect();
+    let about: Vec<String> = about.into_iter().filter(|part| !part.is_empty()).collect();
     let menu = act.reform(move |e: MouseEvent| {
         Act::Menu(MenuTarget::Node(index), e.client_x() - 240, e.client_y() + 16)
     });
