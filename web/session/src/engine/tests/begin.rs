@@ -81,7 +81,10 @@ fn an_opened_world_waits_and_then_runs_as_the_scenario_does_anywhere() {
     let said = super::shown(&mut engine, 0);
     assert!(said.contains(":crash A1"), "{said}");
     assert!(said.contains("`expect keys A1 5` failed: "), "{said}");
-    assert!(said.contains(&format!("{} passed, 1 failed.", expectations_of(outcome.held))), "{said}");
+    assert!(
+        said.contains(&format!("{} passed, 1 failed on Redis 7.0.", expectations_of(outcome.held))),
+        "{said}"
+    );
     // The page's clock may have advanced a little after the last command.
     let to = engine.now_us() + 10_000;
     run_until(&mut engine, "a little later", |engine| engine.now_us() >= to);
