@@ -113,8 +113,9 @@ impl Server {
             state.set_password(password);
         }
         let mut remarks = Vec::new();
-        let has_later_commands =
-            vitrine_core::command_table::lookup_in(state.version(), b"hexpire").is_some();
+        // The simulated Redis 7.0 has these commands, but the real one does not.
+        let has_later_commands = state.version() != Version::default()
+            && vitrine_core::command_table::lookup_in(state.version(), b"hexpire").is_some();
         for user in if has_later_commands { Vec::new() } else { state.drop_later_rules() } {
             remarks.push(format!(
                 "On {folder}, the user {user} had rules for individual commands that Redis 7.0 lacks, \
