@@ -7,11 +7,13 @@ const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
 /// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
 type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
 
-const RULES: [Rule; 11] = [
+const RULES: [Rule; 13] = [
     ("core/node", &[], BROWSER),
     ("core/server", &["node"], BROWSER),
-    ("core", &["node"], BROWSER),
-    ("web/files", &["node", "core"], BROWSER),
+    ("core/shell", &[], BROWSER),
+    ("core/kubernetes", &["node", "shell"], BROWSER),
+    ("core", &["node", "kubernetes"], BROWSER),
+    ("web/files", &["node", "shell", "kubernetes", "core"], BROWSER),
     ("web/audit", &["core", "files"], BROWSER),
     ("web/protocol", &["core", "files", "audit"], BROWSER),
     ("web/oncall", &["core", "files", "audit", "protocol"], BROWSER),

@@ -15,6 +15,7 @@ mod release;
 pub mod runbook;
 pub mod scale;
 pub mod secrets;
-mod shell;
 mod word_list;
 pub mod yielding;
+
+use vitrine_shell as shell;

@@ -23,7 +23,7 @@ const ENGINE: &[Part] = &[
     },
     Part {
         name: "runbook",
-        paths: &["vitrine_files::runbook::", "vitrine_files::shell::", "regex_lite::"],
+        paths: &["vitrine_files::runbook::", "vitrine_shell::", "regex_lite::"],
         except: &[],
     },
     Part {

@@ -2,6 +2,7 @@ mod gaps;
 mod projects;
 mod scripts;
 mod supervision;
+mod unsupported;
 
 use super::super::{Brought, Offer, Role, Servers, recognise};
 use vitrine_core::config::Config;

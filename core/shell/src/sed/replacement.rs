@@ -1,9 +1,9 @@
 //! What the command `s` puts in the place of a match.
 
-use crate::shell::escapes::sed_escape;
-use crate::shell::matcher::Match;
-use crate::shell::work::Work;
-use crate::shell::{Run, within_limit};
+use crate::escapes::sed_escape;
+use crate::matcher::Match;
+use crate::work::Work;
+use crate::{Run, within_limit};
 
 enum Item {
     Char(char),

@@ -1,10 +1,10 @@
 //! The tools that take lines apart or put them side by side: cut, paste, column and comm.
 
 use super::{Input, ascii, joined, utf8};
-use crate::shell::options::Options;
-use crate::shell::pattern::lines;
-use crate::shell::work::Work;
-use crate::shell::{Run, within_limit};
+use crate::options::Options;
+use crate::pattern::lines;
+use crate::work::Work;
+use crate::{Run, within_limit};
 use std::cmp::Ordering;
 use std::ops::RangeInclusive;
 

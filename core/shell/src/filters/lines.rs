@@ -1,8 +1,8 @@
 //! The tools that select, count or number whole lines: cat, head, tail, nl, uniq and wc.
 
 use super::{Input, ascii, joined, utf8};
-use crate::shell::options::Options;
-use crate::shell::{Run, shortened, within_limit};
+use crate::options::Options;
+use crate::{Run, shortened, within_limit};
 
 /// Appends a byte as `cat -v` shows it.
 fn show(out: &mut Vec<u8>, c: u8) {

@@ -1,10 +1,10 @@
 //! No command line makes a text tool panic or work without end. `tests/corpus/shell` has the results that they must give.
 
 use super::*;
-use crate::shell::Halt;
-use crate::shell::matcher::{Matcher, Syntax};
-use crate::shell::posix::Tool;
-use crate::shell::sed::edited;
+use crate::Halt;
+use crate::matcher::{Matcher, Syntax};
+use crate::posix::Tool;
+use crate::sed::edited;
 use vitrine_core::rng::Rng;
 
 const TEXT: &str = "role:master\r\n\n a  b,1\t-2.5é\nab ab";

@@ -1,10 +1,10 @@
 //! Parses a script of sed.
 
 use super::replacement::Replacement;
-use crate::shell::escapes::sed_escape;
-use crate::shell::matcher::{Matcher, Syntax};
-use crate::shell::posix::{Tool, set};
-use crate::shell::work::Work;
+use crate::escapes::sed_escape;
+use crate::matcher::{Matcher, Syntax};
+use crate::posix::{Tool, set};
+use crate::work::Work;
 use std::collections::BTreeMap;
 
 const BLANKS: [char; 2] = [' ', '\t'];
@@ -194,7 +194,7 @@ impl<'a> Reader<'a> {
                 c if c == delimiter => return Some(all),
                 '\\' => match self.next()? {
                     c if c == delimiter || c == '\\' => c,
-                    c => crate::shell::escapes::control(c)?,
+                    c => crate::escapes::control(c)?,
                 },
                 c => c,
             });

@@ -5,7 +5,7 @@ use super::format::formatted;
 use super::machine::{Machine, finite};
 use super::syntax::{Expr, FS, Place, RLENGTH, RSTART};
 use super::value::{Value, ascii};
-use crate::shell::{Run, within_limit};
+use crate::{Run, within_limit};
 
 /// Appends the replacement of `sub`, in which `&` stands for the match.
 fn replace(out: &mut String, mut replacement: &str, found: &str) -> Run<()> {

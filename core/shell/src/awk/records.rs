@@ -4,8 +4,8 @@ use super::machine::Machine;
 use super::syntax::{FILENAME, FNR, FS, NF, NR, OFS, RS};
 use super::value::{Value, ascii};
 use super::{assignment, disputed};
-use crate::shell::matcher::Matcher;
-use crate::shell::{Run, few_enough, within_limit};
+use crate::matcher::Matcher;
+use crate::{Run, few_enough, within_limit};
 use std::rc::Rc;
 
 impl<'a> Machine<'a> {

@@ -2,9 +2,9 @@
 
 use super::syntax::{BUILT_IN, ENVIRON, Expr, Jump, Place, Program, Rule, Statement};
 use super::value::Value;
-use crate::shell::syntax::is_name_char;
-use crate::shell::work::Work;
-use crate::shell::{Halt, Run, shortened};
+use crate::syntax::is_name_char;
+use crate::work::Work;
+use crate::{Halt, Run, shortened};
 
 /// How deep statements and expressions can be nested. Each operator of a chain counts.
 const DEPTH_MAX: usize = 64;

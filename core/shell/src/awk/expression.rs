@@ -3,8 +3,8 @@
 use super::parser::{Parser, is_reserved, whole_record};
 use super::syntax::{ENVIRON, Expr, Place};
 use super::value::{Value, number_len, unescaped};
-use crate::shell::matcher::{Matcher, Syntax};
-use crate::shell::posix::{Tool, set};
+use crate::matcher::{Matcher, Syntax};
+use crate::posix::{Tool, set};
 use std::rc::Rc;
 
 const CHOICE: u8 = 1;

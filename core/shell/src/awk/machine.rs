@@ -5,11 +5,11 @@ use super::format::formatted;
 use super::parser::is_reserved;
 use super::syntax::{ENVIRON, Expr, Jump, NF, OFS, ORS, Place, Program, SUBSEP, Statement};
 use super::value::{Value, unescaped};
-use crate::shell::filters::{Input, Outcome};
-use crate::shell::matcher::{Matcher, Syntax};
-use crate::shell::posix::Tool;
-use crate::shell::work::Work;
-use crate::shell::{Run, shortened, within_limit};
+use crate::filters::{Input, Outcome};
+use crate::matcher::{Matcher, Syntax};
+use crate::posix::Tool;
+use crate::work::Work;
+use crate::{Run, shortened, within_limit};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

@@ -1,4 +1,4 @@
-//! What the shell says of itself. Most of its tests are those of its two hosts.
+//! The notes on start scripts that the shell cannot follow.
 
 use crate::incoming::{Brought, Offer, recognise};
 

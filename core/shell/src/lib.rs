@@ -11,6 +11,9 @@
 //! A host may go on after a program that it does not know. The status is then [`UNKNOWN`], the output is not whole, and `$( … )` gives a
 //! text that stands in for the value. Of branches that depend on such a result, the first one that does something is taken.
 
+// Only the crates of this workspace use it, and no host is `Send`.
+#![allow(async_fn_in_trait, missing_docs)]
+
 mod arithmetic;
 mod awk;
 mod braces;
@@ -19,7 +22,7 @@ mod condition;
 mod control;
 mod date;
 mod declare;
-#[cfg(all(test, not(target_family = "wasm")))]
+#[cfg(not(target_family = "wasm"))]
 pub mod endless;
 mod escapes;
 mod expand;
@@ -40,8 +43,6 @@ mod settings;
 mod state;
 pub mod streams;
 pub mod syntax;
-#[cfg(test)]
-mod tests;
 mod variables;
 mod word;
 mod work;

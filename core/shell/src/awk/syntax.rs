@@ -1,7 +1,7 @@
 //! A parsed awk program.
 
 use super::value::Value;
-use crate::shell::matcher::Matcher;
+use crate::matcher::Matcher;
 use std::rc::Rc;
 
 /// The built-in variables. A variable is known by its index in [`Program::names`], which begins with these.

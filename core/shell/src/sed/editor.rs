@@ -2,9 +2,9 @@
 
 use super::UNSUPPORTED;
 use super::script::{Action, Address, Command, Pattern, Substitution};
-use crate::shell::matcher::Matcher;
-use crate::shell::work::Work;
-use crate::shell::{Run, within_limit};
+use crate::matcher::Matcher;
+use crate::work::Work;
+use crate::{Run, within_limit};
 use std::mem::{swap, take};
 
 /// The state of a command's address range.

@@ -1,9 +1,9 @@
 //! GNU sort, in the order of bytes as with `LC_ALL=C`.
 
 use super::joined;
-use crate::shell::Run;
-use crate::shell::options::Options;
-use crate::shell::work::Work;
+use crate::Run;
+use crate::options::Options;
+use crate::work::Work;
 use std::cmp::Ordering;
 
 /// How many `-k` a command can have.

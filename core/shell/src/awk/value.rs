@@ -2,8 +2,8 @@
 
 use super::disputed;
 use super::format::general;
-use crate::shell::escapes::{self, Escapes};
-use crate::shell::{Run, shortened};
+use crate::escapes::{self, Escapes};
+use crate::{Run, shortened};
 use std::cmp::Ordering;
 use std::rc::Rc;
 

@@ -1,12 +1,12 @@
 //! GNU grep.
 
 use super::{Input, Outcome};
-use crate::shell::matcher::{Matcher, Syntax};
-use crate::shell::options::Options;
-use crate::shell::pattern::lines;
-use crate::shell::posix::Tool;
-use crate::shell::work::Work;
-use crate::shell::{Run, within_limit};
+use crate::matcher::{Matcher, Syntax};
+use crate::options::Options;
+use crate::pattern::lines;
+use crate::posix::Tool;
+use crate::work::Work;
+use crate::{Run, within_limit};
 use std::ops::Range;
 
 fn matchers(name: &str, options: &Options<'_>, patterns: &[&str], work: &Work) -> Run<Vec<Matcher>> {

@@ -1,9 +1,9 @@
 //! GNU tr, which works on bytes.
 
 use super::utf8;
-use crate::shell::Run;
-use crate::shell::escapes::control;
-use crate::shell::options::Options;
+use crate::Run;
+use crate::escapes::control;
+use crate::options::Options;
 
 /// The longest set, in bytes.
 const SET_LEN_MAX: usize = 1024;

@@ -1,7 +1,7 @@
 //! The `printf` of awk.
 
 use super::value::{Value, ascii, integer};
-use crate::shell::{Halt, Run, shortened, within_limit};
+use crate::{Halt, Run, shortened, within_limit};
 
 /// The largest width and precision.
 const WIDTH_MAX: usize = 1000;

@@ -1,0 +1,216 @@
+//! The commands of a container: its entry point, probes and hooks, and what `kubectl exec` starts.
+//!
+//! A [`Job`] runs one of them in [`vitrine_shell`]. It never touches the world: it runs until it needs time, the network or a server, and
+//! returns a [`Request`]. The kubelet resumes it with the [`Answer`].
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use vitrine_node::resp::Value;
+
+/// What all processes of a container have in common.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Environment {
+    /// The image. Empty for the operator's own machine, where kubectl runs.
+    pub image: String,
+    /// The variables of the manifest and of the kubelet, expanded. Those of the image are missing.
+    pub variables: Vec<(String, String)>,
+    /// `workingDir`, if the manifest has one.
+    pub folder: Option<String>,
+    /// What `hostname` prints.
+    pub hostname: String,
+    /// What `hostname -f` prints.
+    pub fqdn: String,
+    /// The pod's address.
+    pub ip: String,
+}
+
+/// What a job runs.
+#[derive(Clone)]
+pub enum Task {
+    /// The container's first process. An empty `command` means the image's entry point.
+    Main {
+        /// `command`, expanded.
+        command: Vec<String>,
+        /// `args`, expanded.
+        args: Vec<String>,
+    },
+    /// A probe, a hook or `kubectl exec`.
+    Exec {
+        /// The program and its arguments.
+        command: Vec<String>,
+        /// Its standard input.
+        input: Option<String>,
+        /// Whether it writes to a terminal, as with `kubectl exec -t`.
+        has_terminal: bool,
+    },
+    /// A line that the operator typed into a shell.
+    Line(String),
+}
+
+/// A file as a container sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum File {
+    /// Its content.
+    Text(Rc<str>),
+    /// The length of an RDB or AOF file, or of any large one. It can be tested, copied and removed, but not read.
+    Opaque(u64),
+}
+
+/// The files of a container, without those of its image. All paths are absolute and normalized.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Files {
+    /// By path.
+    pub files: BTreeMap<String, File>,
+    /// The mount points, each with whether it is read-only. A mount hides what the image has there.
+    pub mounts: Vec<(String, bool)>,
+}
+
+/// What a job is resumed with.
+#[derive(Clone)]
+pub struct Input {
+    /// The answer to its last request; [`Answer::Done`] at its start.
+    pub answer: Answer,
+    /// The virtual time, in microseconds.
+    pub now_us: u64,
+    /// The wall clock, in microseconds since the Unix epoch.
+    pub wall_us: u64,
+    /// The files now, with all effects of the job so far.
+    pub files: Rc<Files>,
+}
+
+/// What a job has done since it was resumed, and what it waits for.
+pub struct Output {
+    /// In order.
+    pub effects: Vec<Effect>,
+    /// What it waits for.
+    pub request: Request,
+    /// At this virtual time it gets [`Answer::TimedOut`], and its connection is closed.
+    pub deadline_us: Option<u64>,
+}
+
+/// Something that a job does without waiting.
+pub enum Effect {
+    /// Text for the standard output.
+    Print(String),
+    /// Text for the standard error.
+    PrintError(String),
+    /// Creates or replaces a file.
+    Write {
+        /// Its path.
+        path: String,
+        /// Its whole content.
+        text: String,
+    },
+    /// Copies a [`File::Opaque`].
+    Copy {
+        /// The path of the file.
+        from: String,
+        /// The path of the copy.
+        to: String,
+    },
+    /// Removes a file, or a folder with its files.
+    Remove(String),
+    /// Starts a background process (`&`). It ends with the container.
+    Fork(Job),
+    /// Closes the job's connection.
+    Disconnect,
+    /// A command was not simulated, and may matter. It prevents a pass. The sentence has no secret in it.
+    Gap(String),
+    /// Something was modelled or ignored, and the user should know. The sentence has no secret in it.
+    Assumption(String),
+}
+
+/// What a job waits for.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Request {
+    /// This many microseconds; `u64::MAX` is forever. Answered with [`Answer::Done`].
+    Sleep(u64),
+    /// A DNS lookup. Answered with [`Answer::Addresses`].
+    Resolve(String),
+    /// A TCP connection, which replaces the job's previous one. Answered with [`Answer::Done`] or [`Answer::Failed`].
+    Connect {
+        /// A name or an address.
+        host: String,
+        /// The port.
+        port: u16,
+    },
+    /// A command on that connection. Answered with [`Answer::Reply`] or [`Answer::Failed`].
+    Send(Vec<Vec<u8>>),
+    /// `redis-cli --cluster`. Answered with [`Answer::Exited`].
+    ClusterTool {
+        /// All arguments of redis-cli. A password from the environment is among them, after `-a`.
+        args: Vec<String>,
+        /// The answers to its questions, one on each line.
+        input: String,
+    },
+    /// Runs a server. Answered with [`Answer::Exited`] when it ends.
+    Serve(Server),
+    /// `wait`: answered with [`Answer::Exited`] once all jobs that this one forked have ended.
+    Wait,
+    /// kubectl. Answered with [`Answer::Exited`].
+    Kubectl {
+        /// Its arguments.
+        args: Vec<String>,
+        /// Its standard input.
+        input: Option<String>,
+        /// Whether its output goes straight to the job's. It is then printed at once, and the answer has none.
+        is_direct: bool,
+    },
+    /// The job has ended with this status. It is not resumed.
+    Exit(i32),
+}
+
+/// A server or a Sentinel that a container starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Server {
+    /// Whether it is a Sentinel.
+    pub is_sentinel: bool,
+    /// The whole configuration: the file with its includes, then the arguments.
+    pub conf: String,
+    /// The absolute path of the file, which CONFIG REWRITE and Sentinel write to.
+    pub conf_path: Option<String>,
+    /// The working directory of the process, before the configuration's `dir` applies.
+    pub folder: String,
+    /// Whether the container's SIGTERM reaches it. It does not below a shell that neither used `exec` nor has a trap.
+    pub gets_signals: bool,
+}
+
+/// The answer to a [`Request`].
+#[derive(Clone, Debug, PartialEq)]
+pub enum Answer {
+    /// The request has succeeded.
+    Done,
+    /// The deadline has passed.
+    TimedOut,
+    /// The addresses of a name, with its fully qualified form. No address means that it does not resolve.
+    Addresses(Vec<String>, String),
+    /// The server's reply.
+    Reply(Value),
+    /// The error as redis-cli words it, such as `Connection refused`, `Name or service not known` or `Server closed the connection`.
+    Failed(String),
+    /// A program has ended.
+    Exited {
+        /// Its exit status.
+        status: i32,
+        /// Its standard output.
+        output: String,
+        /// Its standard error.
+        errors: String,
+    },
+}
+
+/// A process of a container, with the processes that it waits for.
+#[derive(Clone)]
+pub struct Job;
+
+impl Job {
+    /// Creates a job. `seed` decides `$RANDOM`.
+    pub fn new(_task: Task, _environment: Rc<Environment>, _seed: u64) -> Job {
+        Job
+    }
+
+    /// Runs until the next request.
+    pub fn resume(&mut self, _input: Input) -> Output {
+        Output { effects: Vec::new(), request: Request::Exit(127), deadline_us: None }
+    }
+}

@@ -1,0 +1,115 @@
+//! What the name of an image says about the programs in it.
+
+use vitrine_node::version::Version;
+
+/// Words in the names of images that mention Redis but have no server.
+const TOOLS: [&str; 10] = [
+    "exporter",
+    "commander",
+    "insight",
+    "operator",
+    "proxy",
+    "admin",
+    "dashboard",
+    "backup",
+    "shake",
+    "stat",
+];
+
+/// Who made an image. It decides the entry point and the files inside.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Family {
+    /// `redis` or `valkey/valkey`, from any registry.
+    Official,
+    /// Bitnami's `redis` or `valkey`.
+    Bitnami,
+    /// Bitnami's `redis-sentinel` or `valkey-sentinel`.
+    BitnamiSentinel,
+    /// Bitnami's `redis-cluster` or `valkey-cluster`.
+    BitnamiCluster,
+    /// Its name mentions Redis or Valkey, but its entry point is not known.
+    Custom,
+    /// It has no server.
+    Other,
+}
+
+/// A reference such as `docker.io/bitnami/redis:7.2.4-debian-12`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Image<'a> {
+    /// The registry and the owner, if any.
+    pub owner: &'a str,
+    /// The last part of the repository.
+    pub name: &'a str,
+    /// Empty if there is none.
+    pub tag: &'a str,
+}
+
+impl<'a> Image<'a> {
+    /// Splits a reference. A digest is ignored.
+    pub fn of(reference: &'a str) -> Image<'a> {
+        let reference = reference.split('@').next().unwrap_or_default();
+        let (owner, last) = reference.rsplit_once('/').unwrap_or(("", reference));
+        let (name, tag) = last.split_once(':').unwrap_or((last, ""));
+        Image { owner, name, tag }
+    }
+
+    /// Returns true for Valkey.
+    pub fn is_valkey(&self) -> bool {
+        self.name.contains("valkey")
+    }
+
+    /// Who made it.
+    pub fn family(&self) -> Family {
+        let variant = self.name.strip_prefix("redis").or(self.name.strip_prefix("valkey"));
+        let is_tool = TOOLS.iter().any(|tool| self.name.contains(tool));
+        match (variant, self.owner.contains("bitnami")) {
+            (Some(""), true) => Family::Bitnami,
+            (Some("-sentinel"), true) => Family::BitnamiSentinel,
+            (Some("-cluster"), true) => Family::BitnamiCluster,
+            (Some(""), false) if !self.owner.ends_with("opstree") => Family::Official,
+            _ if (self.name.contains("redis") || self.is_valkey()) && !is_tool => Family::Custom,
+            _ => Family::Other,
+        }
+    }
+
+    /// The major and the minor version in the tag. `None` for a tag such as `latest`, and for a missing minor version.
+    pub fn release(&self) -> Option<(u32, Option<u32>)> {
+        let mut numbers = self.tag.trim_start_matches('v').split(['.', '-']).map(|it| it.parse().ok());
+        Some((numbers.next()??, numbers.next().flatten()))
+    }
+
+    /// The simulated version that is closest to it.
+    pub fn version(&self) -> Version {
+        match self.release() {
+            _ if self.is_valkey() => Version::Valkey9,
+            Some((..=6, _) | (7, Some(0))) => Version::Redis70,
+            Some((7, _)) => Version::Redis72,
+            _ => Version::Redis8,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reference_names_its_family_and_version() {
+        for (reference, family, version) in [
+            ("redis", Family::Official, Version::Redis8),
+            ("localhost:5000/library/redis:7.0.15-alpine@sha256:ab", Family::Official, Version::Redis70),
+            ("redis:7-alpine", Family::Official, Version::Redis72),
+            (
+                "docker.io/bitnamilegacy/redis-cluster:6.2.7-debian-11-r3",
+                Family::BitnamiCluster,
+                Version::Redis70,
+            ),
+            ("valkey/valkey:8.1", Family::Official, Version::Valkey9),
+            ("example/my-redis:v7.2", Family::Custom, Version::Redis72),
+            ("oliver006/redis_exporter", Family::Other, Version::Redis8),
+        ] {
+            let image = Image::of(reference);
+            assert_eq!((image.family(), image.version()), (family, version), "{reference}");
+        }
+    }
+}

@@ -1,0 +1,374 @@
+//! A manifest: the objects as they were written, and the parts of them that matter to Redis.
+//!
+//! Workloads without a server are left out, except Jobs that call redis-cli. All objects are in one namespace.
+
+pub mod fields;
+mod roles;
+mod selector;
+mod template;
+mod variables;
+mod yaml;
+
+pub use selector::{Requirement, Selector};
+pub use serde_json::Value;
+pub use template::{Container, Handler, Mount, Probe, Role, Source, Template, Volume, suffix_of};
+pub use variables::{MISSING_SECRET, data_of, expand};
+pub use yaml::{MANIFEST_LEN_MAX, read_objects, read_yaml, write_objects};
+
+use crate::SECOND_US;
+use crate::image::{Family, Image};
+use fields::{amount, items, kind, name, number, text};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+/// The maximum number of pods.
+pub const PODS_MAX: u32 = 200;
+/// The maximum number of containers in a pod.
+const CONTAINERS_MAX: usize = 20;
+
+/// Texts by name.
+pub type Labels = BTreeMap<String, String>;
+
+/// What creates pods.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Kind {
+    /// Its pods keep their names and claims.
+    #[default]
+    StatefulSet,
+    /// Also a ReplicaSet or a ReplicationController, neither of which updates its pods.
+    Deployment,
+    /// One pod that runs until it succeeds.
+    Job,
+    /// A pod that nothing recreates.
+    Pod,
+}
+
+/// How the pods of a workload get a new template.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Update {
+    /// A few at a time.
+    Rolling {
+        /// Pods with a lower ordinal keep the old template.
+        partition: u32,
+        /// How many pods may be down at once; at least 1.
+        unavailable: u32,
+    },
+    /// All at once.
+    Recreate,
+    /// When they are deleted.
+    OnDelete,
+}
+
+/// An object that creates pods.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Workload {
+    /// Its kind.
+    pub kind: Kind,
+    /// Its name.
+    pub name: String,
+    /// The number of pods.
+    pub replicas: u32,
+    /// A StatefulSet's `serviceName`.
+    pub service: String,
+    /// Whether it creates a pod only once those before it are ready.
+    pub is_ordered: bool,
+    /// Its update strategy.
+    pub update: Update,
+    /// `minReadySeconds`, in microseconds.
+    pub min_ready_us: u64,
+    /// A Job's `backoffLimit`.
+    pub retries: u32,
+    /// Whether a StatefulSet deletes the claims of the pods that it scales away.
+    pub deletes_scaled_claims: bool,
+    /// What its pods are made of.
+    pub template: Rc<Template>,
+}
+
+/// A Service.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Service {
+    /// Its name.
+    pub name: String,
+    /// `clusterIP: None`.
+    pub is_headless: bool,
+    /// `publishNotReadyAddresses`.
+    pub has_unready: bool,
+    /// Without requirements, it selects no pod.
+    pub selector: Selector,
+    /// Its ports.
+    pub ports: Vec<ServicePort>,
+}
+
+/// A port of a Service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServicePort {
+    /// Empty if it has none.
+    pub name: String,
+    /// The port at the Service's address.
+    pub port: u16,
+    /// The pod's port, by name or number.
+    pub target: String,
+}
+
+/// A PodDisruptionBudget.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Budget {
+    /// Its name.
+    pub name: String,
+    /// The pods that it protects.
+    pub selector: Selector,
+    /// `unhealthyPodEvictionPolicy: AlwaysAllow`.
+    pub always_evicts_unready: bool,
+    min_available: Value,
+    max_unavailable: Value,
+}
+
+impl Budget {
+    /// How many of `expected` pods must stay ready.
+    pub fn needed(&self, expected: u32) -> u32 {
+        let by_unavailable =
+            amount(&self.max_unavailable, expected, true).map(|it| expected.saturating_sub(it));
+        by_unavailable.or(amount(&self.min_available, expected, true)).unwrap_or(0)
+    }
+}
+
+/// The objects of a cluster.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Manifest {
+    /// All objects, as they were written.
+    pub objects: Vec<Value>,
+    /// The namespace of the workloads.
+    pub namespace: String,
+    /// The workloads that are simulated.
+    pub workloads: Vec<Workload>,
+    /// The Services.
+    pub services: Vec<Service>,
+    /// The disruption budgets.
+    pub budgets: Vec<Budget>,
+    /// What is missing or not simulated, and may change a verdict. Each is a sentence without secrets.
+    pub gaps: Vec<String>,
+    /// What is left out or simplified, and rarely matters.
+    pub assumptions: Vec<String>,
+    /// The keys of ConfigMaps and Secrets, by kind and name.
+    data: BTreeMap<(String, String), Labels>,
+}
+
+fn is_name(name: &str) -> bool {
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c);
+    !name.is_empty() && name.chars().all(is_allowed)
+}
+
+impl Service {
+    fn of(object: &Value) -> Service {
+        let spec = &object["spec"];
+        let port = |value: &Value| {
+            let port: u16 = number(&value["port"])?;
+            let target = Some(text(&value["targetPort"])).filter(|target| !target.is_empty());
+            Some(ServicePort { name: text(&value["name"]), port, target: target.unwrap_or(port.to_string()) })
+        };
+        let tolerates =
+            &object["metadata"]["annotations"]["service.alpha.kubernetes.io/tolerate-unready-endpoints"];
+        Service {
+            name: name(object).to_owned(),
+            is_headless: spec["clusterIP"] == "None",
+            // Older charts have only the annotation, which worked when they were written.
+            has_unready: spec["publishNotReadyAddresses"] == true || text(tolerates) == "true",
+            selector: Selector::of_labels(&spec["selector"]),
+            ports: items(&spec["ports"]).iter().filter_map(port).collect(),
+        }
+    }
+
+    /// Returns true if a pod with these labels is behind it.
+    pub fn selects(&self, labels: &Labels) -> bool {
+        !self.selector.0.is_empty() && self.selector.matches(labels)
+    }
+}
+
+impl Workload {
+    fn of(object: &Value) -> Result<Option<Workload>, String> {
+        let spec = &object["spec"];
+        let (own_kind, template) = match kind(object) {
+            "StatefulSet" => (Kind::StatefulSet, &spec["template"]),
+            "Deployment" | "ReplicaSet" | "ReplicationController" | "DaemonSet" => {
+                (Kind::Deployment, &spec["template"])
+            }
+            "Job" => (Kind::Job, &spec["template"]),
+            "Pod" => (Kind::Pod, object),
+            _ => return Ok(None),
+        };
+        let replicas = match &spec["replicas"] {
+            Value::Null => 1,
+            given => number(given).ok_or_else(|| {
+                format!("`replicas` of the {} `{}` must be a whole number", kind(object), name(object))
+            })?,
+        };
+        let strategy = &spec[if own_kind == Kind::StatefulSet { "updateStrategy" } else { "strategy" }];
+        let rolling = &strategy["rollingUpdate"];
+        let by_default = if own_kind == Kind::Deployment { replicas / 4 } else { 1 };
+        let update = match (kind(object), strategy["type"].as_str()) {
+            ("Deployment", Some("Recreate")) => Update::Recreate,
+            ("Deployment" | "StatefulSet", None | Some("RollingUpdate")) => Update::Rolling {
+                partition: number(&rolling["partition"]).unwrap_or(0),
+                unavailable: amount(&rolling["maxUnavailable"], replicas, false).unwrap_or(by_default).max(1),
+            },
+            _ => Update::OnDelete,
+        };
+        Ok(Some(Workload {
+            kind: own_kind,
+            name: name(object).to_owned(),
+            replicas,
+            service: text(&spec["serviceName"]),
+            is_ordered: own_kind == Kind::StatefulSet && spec["podManagementPolicy"] != "Parallel",
+            update,
+            min_ready_us: u64::from(number::<u32>(&spec["minReadySeconds"]).unwrap_or(0)) * SECOND_US,
+            retries: number(&spec["backoffLimit"]).unwrap_or(6),
+            deletes_scaled_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
+            template: Rc::new(Template::of(template, items(&spec["volumeClaimTemplates"]))),
+        }))
+    }
+
+    /// Returns true if its pods run a server or a Sentinel.
+    pub fn has_nodes(&self) -> bool {
+        self.template.containers.iter().any(Container::is_node)
+    }
+}
+
+impl Manifest {
+    /// Reads YAML or JSON.
+    ///
+    /// # Errors
+    /// What is wrong, without a capital letter or a full stop.
+    pub fn parse(text: &str) -> Result<Manifest, String> {
+        Manifest::of(read_objects(text)?)
+    }
+
+    /// Interprets objects. Of two with the same kind, namespace and name, the later one counts.
+    ///
+    /// # Errors
+    /// What is wrong, without a capital letter or a full stop.
+    pub fn of(objects: Vec<Value>) -> Result<Manifest, String> {
+        let key = |it: &Value| (kind(it).to_owned(), text(&it["metadata"]["namespace"]), name(it).to_owned());
+        let mut keys = std::collections::BTreeSet::new();
+        let mut objects: Vec<Value> = objects.into_iter().rev().filter(|it| keys.insert(key(it))).collect();
+        objects.reverse();
+        let mut manifest = Manifest::default();
+        for object in &objects {
+            let spec = &object["spec"];
+            match kind(object) {
+                kind @ ("ConfigMap" | "Secret") => {
+                    manifest.data.insert((kind.to_owned(), name(object).to_owned()), data_of(object));
+                }
+                "Service" => manifest.services.push(Service::of(object)),
+                "PodDisruptionBudget" if spec["selector"].is_object() => manifest.budgets.push(Budget {
+                    name: name(object).to_owned(),
+                    selector: Selector::of(&spec["selector"]),
+                    always_evicts_unready: spec["unhealthyPodEvictionPolicy"] == "AlwaysAllow",
+                    min_available: spec["minAvailable"].clone(),
+                    max_unavailable: spec["maxUnavailable"].clone(),
+                }),
+                _ => {}
+            }
+        }
+        let is_present =
+            |owner: &Value| objects.iter().any(|it| it["kind"] == owner["kind"] && owner["name"] == name(it));
+        for object in &objects {
+            let hook = text(&object["metadata"]["annotations"]["helm.sh/hook"]);
+            let is_installed = hook.is_empty() || hook.contains("install");
+            if is_installed && !items(&object["metadata"]["ownerReferences"]).iter().any(is_present) {
+                manifest.add_workload(object)?;
+            }
+        }
+        if manifest.workloads.iter().map(|it| u64::from(it.replicas)).sum::<u64>() > PODS_MAX.into() {
+            return Err(format!("a simulation can have at most {PODS_MAX} pods; reduce `replicas`"));
+        }
+        manifest.objects = objects;
+        if manifest.namespace.is_empty() {
+            manifest.namespace = manifest.implied_namespace().unwrap_or_else(|| "default".to_owned());
+        }
+        Ok(manifest)
+    }
+
+    /// Objects that are applied with `-n` have no namespace, but their host names may.
+    fn implied_namespace(&self) -> Option<String> {
+        let text = Value::from(self.objects.clone()).to_string();
+        let before_svc = text.match_indices(".svc").filter_map(|(at, _)| text[..at].rsplit('.').next());
+        before_svc.into_iter().find(|word| is_name(word)).map(str::to_owned)
+    }
+
+    fn add_workload(&mut self, object: &Value) -> Result<(), String> {
+        let Some(mut workload) = Workload::of(object)? else { return Ok(()) };
+        let what = format!("{} `{}`", kind(object), workload.name);
+        let mut template = Template::clone(&workload.template);
+        if template.containers.len() + template.init_containers.len() > CONTAINERS_MAX {
+            return Err(format!("the {what} has more than {CONTAINERS_MAX} containers; remove some"));
+        }
+        for container in &mut template.containers {
+            container.role = self.role_of(&workload.template, container);
+        }
+        let calls_redis =
+            template.containers.iter().any(|it| self.scripts_of(&template, it).contains("-cli"));
+        workload.template = Rc::new(template);
+        if !(workload.has_nodes() || workload.kind == Kind::Job && calls_redis) {
+            self.assumptions.push(format!("The {what} runs no Redis server, so it is not simulated."));
+            return Ok(());
+        }
+        if !is_name(&workload.name) || self.workload(&workload.name).is_some() {
+            return Err(format!("the {what} needs a name of its own, in lowercase letters, digits and `-`"));
+        }
+        let namespace = text(&object["metadata"]["namespace"]);
+        if self.namespace.is_empty() {
+            self.namespace = namespace;
+        } else if !namespace.is_empty() && namespace != self.namespace {
+            self.gaps.push(format!("The {what} is in another namespace. Open one namespace at a time."));
+        }
+        if kind(object) == "DaemonSet" {
+            self.gaps.push(format!("The {what} is simulated as a Deployment with one pod."));
+        }
+        self.note_gaps(&what, &workload.template);
+        self.workloads.push(workload);
+        Ok(())
+    }
+
+    fn note_gaps(&mut self, what: &str, template: &Template) {
+        let mut gaps = Vec::new();
+        if template.has_host_network {
+            gaps.push(format!("The {what} has `hostNetwork`, which is not simulated: its pods get new IPs."));
+        }
+        for container in template.init_containers.iter().chain(&template.containers) {
+            let whose = format!("The container `{}` of the {what}", container.name);
+            if container.role == Role::Passive {
+                let is_harmless = Image::of(&container.image).name.contains("exporter");
+                let list = if is_harmless { &mut self.assumptions } else { &mut gaps };
+                list.push(format!("{whose} is not simulated. It counts as ready."));
+                continue;
+            }
+            let missing = self.missing_data(template, container).into_iter();
+            gaps.extend(
+                missing.map(|it| format!("The {what} needs {it}, which is missing. Add it to the manifest.")),
+            );
+            let probes = container.probes.iter().flatten().map(|probe| &probe.handler);
+            if probes
+                .chain(&container.post_start)
+                .chain(&container.pre_stop)
+                .any(|it| *it == Handler::Request)
+            {
+                gaps.push(format!("{whose} has an HTTP or gRPC probe or hook. It always succeeds here."));
+            }
+            let is_custom = matches!(Image::of(&container.image).family(), Family::Custom | Family::Other);
+            if container.is_node() && is_custom && container.command.is_empty() {
+                gaps.push(format!(
+                    "{whose} has an unknown image. Its entry point is simulated as that of `redis`."
+                ));
+            }
+        }
+        gaps.retain(|gap| !self.gaps.contains(gap));
+        gaps.dedup();
+        self.gaps.extend(gaps);
+    }
+
+    /// The simulated workload with this name.
+    pub fn workload(&self, name: &str) -> Option<&Workload> {
+        self.workloads.iter().find(|workload| workload.name == name)
+    }
+}

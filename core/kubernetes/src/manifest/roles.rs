@@ -1,0 +1,80 @@
+//! Finds out which containers run a server, before any of them runs. The kubelet reports a gap if one starts something else.
+
+use super::{Container, Manifest, Role, Source, Template};
+use crate::image::{Family, Image};
+
+/// The scripts with which images start their server.
+const ENTRY_POINTS: [&str; 3] = ["docker-entrypoint.sh", "entrypoint.sh", "run.sh"];
+const SHELLS: [&str; 4] = ["sh", "bash", "ash", "dash"];
+/// Programs whose arguments name a server without starting it.
+const MENTIONS: [&str; 9] = ["echo", "printf", "info", "log", "pgrep", "pidof", "grep", "pkill", "killall"];
+
+fn file_name(word: &str) -> &str {
+    word.rsplit('/').next().unwrap_or(word)
+}
+
+fn words(line: &str) -> impl Iterator<Item = &str> {
+    line.split(|c: char| c.is_whitespace() || "\"'();&|=`".contains(c)).filter(|word| !word.is_empty())
+}
+
+/// The commands of a script, without comments and messages.
+fn commands(script: &str) -> impl Iterator<Item = &str> {
+    let lines = script.lines().filter(|line| !line.trim_start().starts_with('#'));
+    let commands = lines.flat_map(|line| line.split([';', '&', '|']));
+    commands.filter(|command| words(command).next().is_some_and(|first| !MENTIONS.contains(&first)))
+}
+
+impl Manifest {
+    /// The command line of a container, and the mounted scripts that it names directly or through others.
+    pub(super) fn scripts_of(&self, template: &Template, container: &Container) -> String {
+        let mut unused = Vec::new();
+        for mount in &container.mounts {
+            let Some(Source::Objects(sources)) = template.volume(&mount.volume).map(|it| &it.source) else {
+                continue;
+            };
+            let name =
+                |path: &str| file_name(if mount.sub_path == path { &mount.path } else { path }).to_owned();
+            unused.extend(self.files_in(sources).into_iter().map(|(path, text)| (name(&path), text)));
+        }
+        unused.retain(|(name, _)| !name.ends_with(".conf"));
+        let mut scripts = [&container.command[..], &container.args].concat().join(" ");
+        while let Some(at) =
+            unused.iter().position(|(name, _)| words(&scripts).any(|it| file_name(it) == name))
+        {
+            scripts.extend(["\n", &unused.swap_remove(at).1]);
+        }
+        scripts
+    }
+
+    pub(super) fn role_of(&self, template: &Template, container: &Container) -> Role {
+        let (image, scripts) = (Image::of(&container.image), self.scripts_of(template, container));
+        let names =
+            |wanted: &[&str]| commands(&scripts).flat_map(words).any(|it| wanted.contains(&file_name(it)));
+        let takes_args = container.args.first().is_none_or(|it| it.starts_with('-') || it.ends_with(".conf"));
+        let has_entry_point = container.command.is_empty() && takes_args || names(&ENTRY_POINTS);
+        let has_server =
+            names(&["redis-server", "valkey-server"]) || has_entry_point && image.family() != Family::Other;
+        // `/opt/bitnami/redis-sentinel` is a folder.
+        let is_program = |word: &str| {
+            ["redis-sentinel", "valkey-sentinel"].contains(&file_name(word))
+                && (!word.contains('/') || word.contains("bin/"))
+        };
+        let starts_sentinel =
+            |command: &str| words(command).take(2).any(is_program) && !command.contains('=');
+        let has_sentinel = commands(&scripts).any(starts_sentinel)
+            || has_server && (names(&["--sentinel"]) || image.name.contains("sentinel"));
+        let is_named_so =
+            container.name.contains("sentinel") || container.ports.iter().any(|it| it.1 == 26379);
+        let starts_plain_server = commands(&scripts)
+            .any(|command| words(command).any(|it| it.ends_with("-server")) && !command.contains("sentinel"));
+        let program = container.command.first().or(container.args.first()).map_or("", |it| file_name(it));
+        let is_script = SHELLS.contains(&program) || program.ends_with(".sh") || program.ends_with("-cli");
+        match () {
+            // One script may serve both containers of a pod.
+            _ if has_sentinel && (is_named_so || !starts_plain_server) => Role::Sentinel,
+            _ if has_server || has_sentinel => Role::Server,
+            _ if is_script && !image.name.contains("exporter") => Role::Script,
+            _ => Role::Passive,
+        }
+    }
+}

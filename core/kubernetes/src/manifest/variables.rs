@@ -1,0 +1,145 @@
+//! A container's environment, and the files that ConfigMaps and Secrets put into its volumes.
+
+use super::fields::{items, labels, text};
+use super::{Container, Labels, Manifest, Template};
+use base64::Engine;
+use serde_json::Value;
+
+/// The value of a key in a Secret that the manifest lacks. Such a Secret is usually created by hand.
+pub const MISSING_SECRET: &str = "assumed-password";
+/// The longest value after `$(NAME)` is expanded, in bytes.
+const VALUE_LEN_MAX: usize = 1 << 20;
+
+/// Replaces `$(NAME)` as the kubelet does: an unknown name stays, and `$$` is `$`.
+pub fn expand(text: &str, variables: &[(String, String)]) -> String {
+    let (mut expanded, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once('$') {
+        let reference = after.strip_prefix('(').and_then(|inner| inner.split_once(')'));
+        let value = reference.and_then(|(name, _)| variables.iter().rfind(|it| it.0 == name));
+        expanded.push_str(before);
+        rest = match (reference, value.filter(|_| expanded.len() < VALUE_LEN_MAX)) {
+            (Some((_, after)), Some((_, value))) => {
+                expanded.push_str(value);
+                after
+            }
+            (Some((name, after)), None) => {
+                expanded.extend(["$(", name, ")"]);
+                after
+            }
+            (None, _) => {
+                expanded.push('$');
+                after.strip_prefix('$').unwrap_or(after)
+            }
+        };
+    }
+    expanded + rest
+}
+
+/// The keys of a ConfigMap or a Secret, decoded.
+pub fn data_of(object: &Value) -> Labels {
+    let decode = |(key, value): (String, String)| {
+        let value: String = value.split_whitespace().collect();
+        let bytes = base64::engine::general_purpose::STANDARD.decode(&value).unwrap_or(value.into_bytes());
+        (key, String::from_utf8_lossy(&bytes).into_owned())
+    };
+    let (encoded, plain) =
+        if object["kind"] == "Secret" { ("data", "stringData") } else { ("binaryData", "data") };
+    labels(&object[encoded]).into_iter().map(decode).chain(labels(&object[plain])).collect()
+}
+
+/// The kinds of objects that hold data, each with the word that starts the fields which refer to it.
+const DATA_KINDS: [(&str, &str); 2] = [("ConfigMap", "configMap"), ("Secret", "secret")];
+
+/// Returns the kind that an entry refers to, and the reference. `suffix` ends the field's name, as in `secretKeyRef`.
+fn reference<'a>(entry: &'a Value, suffix: &str) -> Option<(&'static str, &'a Value)> {
+    let fields = DATA_KINDS.iter().map(|(kind, word)| (*kind, &entry[format!("{word}{suffix}")]));
+    fields.into_iter().find(|(_, reference)| reference.is_object())
+}
+
+fn name_in(reference: &Value) -> String {
+    text(&reference["name"]) + &text(&reference["secretName"])
+}
+
+impl Manifest {
+    fn data(&self, kind: &str, reference: &Value) -> Option<&Labels> {
+        self.data.get(&(kind.to_owned(), name_in(reference)))
+    }
+
+    /// The files of a [`super::Source::Objects`], by relative path.
+    pub fn files_in(&self, sources: &[Value]) -> Labels {
+        let mut files = Labels::new();
+        for (kind, source) in sources.iter().filter_map(|source| reference(source, "")) {
+            let data = self.data(kind, source);
+            if items(&source["items"]).is_empty() {
+                files.extend(data.cloned().unwrap_or_default());
+            }
+            for item in items(&source["items"]) {
+                let assumed = (data.is_none() && kind == "Secret").then(|| MISSING_SECRET.to_owned());
+                let value = data.and_then(|data| data.get(&text(&item["key"])).cloned()).or(assumed);
+                files.extend(value.map(|value| (text(&item["path"]), value)));
+            }
+        }
+        files
+    }
+
+    /// A container's variables, after those in `first`. `field` returns a field of its pod, such as `status.podIP`.
+    pub fn variables(
+        &self,
+        container: &Container,
+        first: Vec<(String, String)>,
+        field: &dyn Fn(&str) -> String,
+    ) -> Vec<(String, String)> {
+        let mut variables = first;
+        for entry in &container.env_from {
+            let data = reference(entry, "Ref").and_then(|(kind, reference)| self.data(kind, reference));
+            let prefixed = |(key, value): (&String, &String)| (text(&entry["prefix"]) + key, value.clone());
+            variables.extend(data.into_iter().flatten().map(prefixed));
+        }
+        for entry in &container.env {
+            let from = &entry["valueFrom"];
+            let value = match reference(from, "KeyRef") {
+                Some((kind, reference)) => {
+                    let value = self.data(kind, reference).and_then(|it| it.get(&text(&reference["key"])));
+                    let is_assumed = kind == "Secret" && reference["optional"] != true;
+                    value.cloned().or_else(|| is_assumed.then(|| MISSING_SECRET.to_owned()))
+                }
+                None if from["fieldRef"].is_object() => Some(field(&text(&from["fieldRef"]["fieldPath"]))),
+                None if from["resourceFieldRef"]["resource"] == "limits.memory" => {
+                    let divisor = super::fields::quantity(&from["resourceFieldRef"]["divisor"]).unwrap_or(1);
+                    container.memory_limit_bytes.map(|bytes| bytes.div_ceil(divisor.max(1)).to_string())
+                }
+                None => Some(expand(&text(&entry["value"]), &variables)),
+            };
+            variables.extend(value.map(|value| (text(&entry["name"]), value)));
+        }
+        variables
+    }
+
+    /// Names the ConfigMaps, Secrets and keys that a container needs, and that the manifest lacks.
+    pub(super) fn missing_data(&self, template: &Template, container: &Container) -> Vec<String> {
+        let volumes =
+            container.mounts.iter().filter_map(|mount| match &template.volume(&mount.volume)?.source {
+                super::Source::Objects(sources) => Some(sources),
+                _ => None,
+            });
+        let references = (volumes.flatten().filter_map(|source| reference(source, "")))
+            .chain(container.env_from.iter().filter_map(|entry| reference(entry, "Ref")))
+            .chain(container.env.iter().filter_map(|entry| reference(&entry["valueFrom"], "KeyRef")));
+        let missing =
+            references.filter(|(_, reference)| reference["optional"] != true).filter_map(|(kind, it)| {
+                let (name, key) = (name_in(it), text(&it["key"]));
+                match self.data(kind, it) {
+                    None => Some(format!("the {kind} `{name}`")),
+                    Some(data) if key.is_empty() || data.contains_key(&key) => None,
+                    Some(_) => Some(format!("the key `{key}` of the {kind} `{name}`")),
+                }
+            });
+        missing.collect()
+    }
+}
+
+#[test]
+fn references_expand_as_in_the_kubelet() {
+    let variables = [("A".to_owned(), "1".to_owned())];
+    assert_eq!(expand("$(A) $$(A) $(B) $A $$ $(cat $(A)) $", &variables), "1 $(A) $(B) $A $ $(cat $(A)) $");
+}
