@@ -1,11 +1,12 @@
 //! Splits the page's WebAssembly programs into a main file and parts that load on demand.
 //!
 //! It runs after wasm-bindgen (xtask/src/page/publish.mjs), and needs no change to the programs' source: [`parts`] lists Rust paths, and any
-//! call into one of them loads its part first. So a wrong list costs time, never correctness. Data, such as strings, stays in the main file.
+//! call into one of them loads its part first. So a wrong list costs time, never correctness. Static [`data`] moves with the code that uses it.
 //! Each file gets its functions in the [`order`] that compresses best.
 //!
 //! `vitrine-split FOLDER` rewrites the programs in the folder. With `VITRINE_SIZES=FILE` it also writes the file, size and path of each function there.
 
+mod data;
 mod order;
 mod parts;
 mod plan;
@@ -15,6 +16,7 @@ mod tests;
 mod write;
 
 use anyhow::{Context, Result, bail};
+use data::Data;
 use plan::{Part, Plan};
 use program::Program;
 use std::fs;
@@ -44,7 +46,8 @@ fn split(folder: &Path, name: &str, parts: &[Part]) -> Result<String> {
     for path in &plan.unmatched {
         eprintln!("warning: xtask/split/src/parts.rs names `{path}`, but {name} has no such function");
     }
-    let writer = Writer::new(&program, &plan);
+    let data = Data::new(&program, &plan)?;
+    let writer = Writer::new(&program, &plan, &data);
     let files: Vec<String> = parts.iter().map(|part| format!("part-{name}-{}.wasm", part.name)).collect();
     for (number, file) in files.iter().enumerate() {
         fs::write(folder.join(file), writer.part(number)?)?;

@@ -1,10 +1,14 @@
-//! Reads a linked WebAssembly program: its sections, its functions and the calls between them.
+//! Reads a linked WebAssembly program: its sections, its functions, the calls between them, and its static data.
 
 use anyhow::{Context, Result, bail, ensure};
+use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::ops::Range;
+use wasm_encoder::reencode::{self, Reencode};
 use wasmparser::{
-    ElementItems, ElementKind, Export, ExternalKind, FunctionBody, GlobalType, KnownCustom, MemoryType, Name,
-    Operator, Parser, Payload, TableType, TypeRef,
+    ConstExpr, DataKind, DataSectionReader, ElementItems, ElementKind, Export, ExternalKind, FunctionBody,
+    GlobalType, KnownCustom, LinkingSectionReader, MemArg, MemoryType, Name, NameSectionReader, Operator,
+    Parser, Payload, RelocSectionReader, TableType, TypeRef,
 };
 
 /// A direct call in a function's body.
@@ -23,12 +27,22 @@ pub struct Function<'a> {
     /// Empty for an import.
     pub body: &'a [u8],
     pub calls: Vec<Call>,
+    /// The numbers that may be addresses: the operands of `i32.const`, and the offsets of loads and stores.
+    pub constants: Vec<u32>,
+}
+
+/// An active data segment.
+pub struct Segment<'a> {
+    pub address: u32,
+    /// The position of [`Self::bytes`] in the data section.
+    pub offset: usize,
+    pub bytes: &'a [u8],
 }
 
 /// An active element segment: functions that can be called through a pointer.
 pub struct Pointers<'a> {
     pub table: Option<u32>,
-    pub offset: wasmparser::ConstExpr<'a>,
+    pub offset: ConstExpr<'a>,
     pub functions: Vec<u32>,
 }
 
@@ -45,8 +59,15 @@ pub struct Program<'a> {
     pub tables: Vec<TableType>,
     pub memories: Vec<MemoryType>,
     pub globals: Vec<GlobalType>,
+    /// The initial values of the globals of type `i32`.
+    pub global_values: Vec<u32>,
     pub exports: Vec<Export<'a>>,
     pub pointers: Vec<Pointers<'a>>,
+    pub segments: Vec<Segment<'a>>,
+    /// The linker's symbol table.
+    pub linking: Option<LinkingSectionReader<'a>>,
+    /// The linker's relocations, by the name of their section.
+    pub relocations: BTreeMap<&'a str, RelocSectionReader<'a>>,
 }
 
 impl<'a> Program<'a> {
@@ -62,7 +83,7 @@ impl<'a> Program<'a> {
             if let Payload::CodeSectionEntry(body) = payload {
                 let function = program.functions.get_mut(program.imports.len() + bodies);
                 let function = function.context("a body has no function")?;
-                (function.body, function.calls) = (body.as_bytes(), calls_in(&body)?);
+                function.read_body(&body)?;
                 bodies += 1;
             } else {
                 program.read_section(payload)?;
@@ -100,7 +121,11 @@ impl<'a> Program<'a> {
                 self.memories = memories.into_iter().collect::<Result<_, _>>()?
             }
             Payload::GlobalSection(globals) => {
-                self.globals = globals.into_iter().map(|global| Ok(global?.ty)).collect::<Result<_>>()?;
+                for global in globals {
+                    let global = global?;
+                    self.globals.push(global.ty);
+                    self.global_values.extend(i32_of(&global.init_expr));
+                }
             }
             Payload::ExportSection(exports) => {
                 self.exports = exports.into_iter().collect::<Result<_, _>>()?
@@ -110,7 +135,15 @@ impl<'a> Program<'a> {
                     self.pointers.push(pointers(segment?)?);
                 }
             }
-            Payload::CustomSection(section) => self.read_names(section.as_known())?,
+            Payload::DataSection(segments) => self.segments = data_segments(segments)?,
+            Payload::CustomSection(section) => match section.as_known() {
+                KnownCustom::Name(names) => self.read_names(names)?,
+                KnownCustom::Linking(linking) => self.linking = Some(linking),
+                KnownCustom::Reloc(relocations) => {
+                    self.relocations.insert(section.name(), relocations);
+                }
+                _ => {}
+            },
             Payload::StartSection { .. } | Payload::TagSection(_) => {
                 bail!("start functions and exception tags are not supported")
             }
@@ -119,8 +152,7 @@ impl<'a> Program<'a> {
         Ok(())
     }
 
-    fn read_names(&mut self, section: KnownCustom<'a>) -> Result<()> {
-        let KnownCustom::Name(subsections) = section else { return Ok(()) };
+    fn read_names(&mut self, subsections: NameSectionReader<'a>) -> Result<()> {
         for subsection in subsections {
             let Name::Function(names) = subsection? else { continue };
             for naming in names {
@@ -153,27 +185,68 @@ fn pointers(segment: wasmparser::Element<'_>) -> Result<Pointers<'_>> {
     Ok(Pointers { table: table_index, offset: offset_expr, functions })
 }
 
-fn calls_in(body: &FunctionBody<'_>) -> Result<Vec<Call>> {
-    let start = body.range().start;
-    let mut operators = body.get_operators_reader()?;
-    let mut calls = Vec::new();
-    while !operators.eof() {
-        let (operator, at) = operators.read_with_offset()?;
-        if let Operator::Call { function_index } = operator {
-            let at = (at - start) as usize..(operators.original_position() - start) as usize;
-            calls.push(Call { at, callee: function_index });
-        }
-        // These name a function or a segment by an index that differs in a part.
-        let names_an_index = matches!(
-            operator,
-            Operator::RefFunc { .. }
-                | Operator::ReturnCall { .. }
-                | Operator::MemoryInit { .. }
-                | Operator::DataDrop { .. }
-                | Operator::TableInit { .. }
-                | Operator::ElemDrop { .. }
-        );
-        ensure!(!names_an_index, "the instruction {operator:?} is not supported");
+pub fn data_segments(section: DataSectionReader<'_>) -> Result<Vec<Segment<'_>>> {
+    let start = section.range().start;
+    let mut segments = Vec::new();
+    for segment in section {
+        let segment = segment?;
+        let DataKind::Active { memory_index: 0, offset_expr } = segment.kind else {
+            bail!("only active data segments of the first memory are supported");
+        };
+        let address = i32_of(&offset_expr).context("a data segment's address is not a constant")?;
+        let offset = (segment.range.end - start) as usize - segment.data.len();
+        segments.push(Segment { address, offset, bytes: segment.data });
     }
-    Ok(calls)
+    Ok(segments)
+}
+
+fn i32_of(expression: &ConstExpr<'_>) -> Option<u32> {
+    let mut operators = expression.get_operators_reader();
+    match (operators.read(), operators.read()) {
+        (Ok(Operator::I32Const { value }), Ok(Operator::End)) => Some(value as u32),
+        _ => None,
+    }
+}
+
+/// Collects the offsets of loads and stores. The re-encoder knows which instructions have one.
+struct Offsets<'a>(&'a mut Vec<u32>);
+
+impl Reencode for Offsets<'_> {
+    type Error = Infallible;
+
+    fn mem_arg(&mut self, argument: MemArg) -> Result<wasm_encoder::MemArg, reencode::Error> {
+        self.0.push(argument.offset as u32);
+        reencode::utils::mem_arg(self, argument)
+    }
+}
+
+impl<'a> Function<'a> {
+    fn read_body(&mut self, body: &FunctionBody<'a>) -> Result<()> {
+        self.body = body.as_bytes();
+        let start = body.range().start;
+        let mut operators = body.get_operators_reader()?;
+        while !operators.eof() {
+            let (operator, at) = operators.read_with_offset()?;
+            if let Operator::Call { function_index } = operator {
+                let at = (at - start) as usize..(operators.original_position() - start) as usize;
+                self.calls.push(Call { at, callee: function_index });
+            }
+            // These name a function or a segment by an index that differs in a part.
+            let names_an_index = matches!(
+                operator,
+                Operator::RefFunc { .. }
+                    | Operator::ReturnCall { .. }
+                    | Operator::MemoryInit { .. }
+                    | Operator::DataDrop { .. }
+                    | Operator::TableInit { .. }
+                    | Operator::ElemDrop { .. }
+            );
+            ensure!(!names_an_index, "the instruction {operator:?} is not supported");
+            if let Operator::I32Const { value } = operator {
+                self.constants.push(value as u32);
+            }
+            Offsets(&mut self.constants).instruction(operator)?;
+        }
+        Ok(())
+    }
 }

@@ -4,6 +4,7 @@
 //! go through one more table, the *links*. It begins with the functions of the main file that parts call. The entries of each part follow, and
 //! are null until that part is instantiated. A stub in the main file takes the place of each entry, and has its part loaded first.
 
+use crate::data::{Data, Segments};
 use crate::order;
 use crate::plan::{Contents, Plan};
 use crate::program::Program;
@@ -11,7 +12,7 @@ use anyhow::Result;
 use std::collections::{BTreeMap, BTreeSet};
 use wasm_encoder::reencode::{Reencode, RoundtripReencoder};
 use wasm_encoder::{
-    BlockType, CodeSection, ConstExpr, ElementSection, Elements, Encode, EntityType, ExportKind,
+    BlockType, CodeSection, ConstExpr, DataSection, ElementSection, Elements, Encode, EntityType, ExportKind,
     ExportSection, Function, FunctionSection, ImportSection, InstructionSink, Module, RawSection, RefType,
     SectionId, TableSection, TableType,
 };
@@ -28,10 +29,19 @@ fn numbered(functions: impl IntoIterator<Item = u32>, first: u32) -> Indexes {
     functions.into_iter().zip(first..).collect()
 }
 
+fn data_section(segments: &Segments) -> DataSection {
+    let mut section = DataSection::new();
+    for (address, bytes) in segments {
+        section.active(0, &ConstExpr::i32_const(*address as i32), bytes.iter().copied());
+    }
+    section
+}
+
 /// Writes the files of one plan.
 pub struct Writer<'a> {
     program: &'a Program<'a>,
     plan: &'a Plan,
+    data: &'a Data,
     /// The links to functions of the main file, including its stubs.
     links_to_main: Indexes,
     /// The first link of each part, and then the number of all links.
@@ -39,7 +49,7 @@ pub struct Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    pub fn new(program: &'a Program<'a>, plan: &'a Plan) -> Writer<'a> {
+    pub fn new(program: &'a Program<'a>, plan: &'a Plan, data: &'a Data) -> Writer<'a> {
         let called_outside = |part: &'a Contents| {
             let calls =
                 part.functions.iter().flat_map(|&function| &program.functions[function as usize].calls);
@@ -50,7 +60,7 @@ impl<'a> Writer<'a> {
         for (index, part) in plan.parts.iter().enumerate() {
             first_links.push(first_links[index] + part.entries.len() as u32);
         }
-        Writer { program, plan, links_to_main, first_links }
+        Writer { program, plan, data, links_to_main, first_links }
     }
 
     /// Returns the main file. Its functions are: the imports, [`LOAD`], those of the plan, the stubs, and one check for each part.
@@ -97,11 +107,11 @@ impl<'a> Writer<'a> {
         module.section(&imports).section(&functions).section(&tables);
         self.copy(&mut module, &[SectionId::Memory, SectionId::Global]);
         module.section(&self.exports(&indexes)?).section(&self.elements(&indexes)?).section(&code);
-        self.copy(&mut module, &[SectionId::Data]);
+        module.section(&data_section(&self.data.main));
         Ok(module.finish())
     }
 
-    /// Returns the file of a part. Instantiating it fills in its links.
+    /// Returns the file of a part. Instantiating it fills in its links and writes its static data.
     pub fn part(&self, number: usize) -> Result<Vec<u8>> {
         let part = &self.plan.parts[number];
         let own = self.ordered(&part.functions);
@@ -124,6 +134,7 @@ impl<'a> Writer<'a> {
         let mut module = Module::new();
         self.copy(&mut module, &[SectionId::Type]);
         module.section(&imports).section(&functions).section(&elements).section(&code);
+        module.section(&data_section(&self.data.parts[number]));
         Ok(module.finish())
     }
 

@@ -3,7 +3,7 @@
 // - The styles that stand beside the code are appended to style.css, as its first comment says (styles.rs does that for the quick page).
 // - web/code is bundled into the files whose names begin with code-, and web/search into those that begin with search-.
 // - web/site writes the static site into learn/ and manual/. site-HASH.json has a copy of its texts, for reading offline.
-// - In a release build, xtask/split moves the programs' cold code into the files whose names begin with part-.
+// - In a release build, xtask/split moves the programs' cold code and its static data into the files whose names begin with part-.
 // - A file that another one loads gets a hash of its final content into its name, so that a page never gets a file of another release.
 //   index.html keeps its name, and so do the icons, the manifest, the service worker and the licences: a page works with either release's.
 //   So do the lessons, in a folder of their own: people link to them, and add theirs.

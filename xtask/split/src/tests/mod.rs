@@ -1,5 +1,8 @@
 //! Tests on small generated programs. The end-to-end tests run the split page itself.
 
+mod data;
+
+use crate::data::Data;
 use crate::order::by_similarity;
 use crate::plan::{Part, Plan, path_of};
 use crate::program::Program;
@@ -95,7 +98,8 @@ fn every_file_is_valid_webassembly() {
     let empty = Part { name: "tar", paths: &["app::tar::"], except: &[] };
     for parts in [&PARTS[..], &[], &[empty, PARTS[0]]] {
         let plan = Plan::new(&program, parts);
-        let writer = Writer::new(&program, &plan);
+        let data = Data::new(&program, &plan).unwrap();
+        let writer = Writer::new(&program, &plan, &data);
         wasmparser::validate(&writer.main().unwrap()).unwrap();
         for number in 0..parts.len() {
             wasmparser::validate(&writer.part(number).unwrap()).unwrap();
