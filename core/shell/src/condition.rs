@@ -176,6 +176,9 @@ pub trait Conditions: Host {
             [operator, path] if operator.len() == 2 && operator.starts_with('-') => {
                 return self.test_file(operator, path);
             }
+            [left, "==", _] if self.scope.is_dash => {
+                return self.malformed(&format!("{left}: unexpected operator"));
+            }
             [left, operator @ ("=" | "==" | "!="), right] => {
                 if left.strip_suffix('\r') == Some(right) {
                     self.compared_carriage_return();

@@ -9,6 +9,7 @@ use super::redirect::{Opened, Redirects};
 use super::state::Trap;
 use super::streams::{Printed, Reader, Sink};
 use super::syntax::{Assignment, Command, Kind, List, Part, Pipeline, Statement, Word, literal};
+use super::variables::Variables;
 use super::{Boxed, Expand, Halt, Host, Run, Scope, UNKNOWN, boxed, parse};
 
 /// From this duration on, it matters that the parts of a pipe run one after the other, in microseconds.
@@ -106,6 +107,13 @@ pub trait Flow: Host {
         self.list(&list).await
     }
 
+    /// Hands the host what was written to the terminal.
+    fn flush(&mut self) {
+        let (errors, output) = (std::mem::take(&mut self.streams.errors), std::mem::take(&mut self.output));
+        self.show_errors(&errors);
+        self.show(&output);
+    }
+
     /// The scope for a subshell.
     fn copy_scope(&mut self) -> Run<Scope<Self::Place>> {
         self.spend(self.scope.size())?;
@@ -181,6 +189,10 @@ impl<H: Host> Flow for H {}
 trait Commands: Host {
     /// Runs a statement with `&` to its end. The host decides whether that makes a difference.
     async fn background(&mut self, statement: &Statement) -> Run {
+        if self.fork(statement)? {
+            self.status = 0;
+            return Ok(0);
+        }
         let scope = self.copy_scope()?;
         let outer = std::mem::replace(&mut self.scope, scope);
         let input = self.input.is_none().then(|| self.replace_input(Some(String::new())));
@@ -242,9 +254,7 @@ trait Commands: Host {
             [command] => self.command(command).await.map(|status| vec![status]),
             commands => boxed(|| self.piped(commands)).await,
         };
-        let (errors, output) = (std::mem::take(&mut self.streams.errors), std::mem::take(&mut self.output));
-        self.show_errors(&errors);
-        self.show(&output);
+        self.flush();
         let statuses = statuses?;
         let counts = |status: &i32| *status != 0 || !self.scope.settings.pipefail;
         let status = statuses.iter().copied().rfind(counts).unwrap_or(0);
@@ -381,6 +391,7 @@ trait Commands: Host {
                 Ok(0)
             }
             Kind::Arithmetic(word) => Ok(i32::from(self.number(word).await? == 0)),
+            Kind::Test(_) if self.scope.is_dash => self.complain("[[: not found", 127),
             Kind::Test(words) => boxed(|| self.extended_test(words)).await,
             Kind::Page(_) | Kind::Prompted { .. } => boxed(|| self.foreign_line(kind)).await,
             Kind::Wrong(why) => Err(why.as_str().into()),

@@ -12,6 +12,8 @@ pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
     const DIALECT: Dialect;
     /// The maximum number of iterations of a loop.
     const ROUNDS_MAX: usize = usize::MAX;
+    /// Whether a variable that the shell does not have is certain to be unset.
+    const KNOWS_ENVIRONMENT: bool = false;
 
     /// Runs a program or a command of the shell, even if a function has its name.
     async fn program(&mut self, args: &[String]) -> Run;
@@ -30,6 +32,11 @@ pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
     /// Returns false if a redirection cannot open a path. The host has written the error message then.
     async fn can_open(&mut self, _path: &str) -> Run<bool> {
         Ok(true)
+    }
+
+    /// The same for a redirection that writes.
+    async fn can_write(&mut self, path: &str) -> Run<bool> {
+        self.can_open(path).await
     }
 
     /// Returns the paths that match a pattern; `None` leaves `word`, its text, as it is. `command` has the arguments before it, and is
@@ -161,6 +168,11 @@ pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
 
     /// Takes standard error that goes to the terminal.
     fn show_errors(&mut self, _errors: &str) {}
+
+    /// Starts a statement with `&` as a process of its own. If this returns false, the shell runs the statement to its end.
+    fn fork(&mut self, _statement: &Statement) -> Run<bool> {
+        Ok(false)
+    }
 
     /// A statement with `&` has run to its end.
     fn ran_in_background(&mut self, _status: i32) {}

@@ -92,7 +92,7 @@ pub trait Parameters: Host {
                 }
                 return Ok(Some(vec![value]));
             }
-            ("?", true) if self.get(name).is_some() && !self.is_testing => {
+            ("?", true) if Self::KNOWS_ENVIRONMENT || (self.get(name).is_some() && !self.is_testing) => {
                 let message = format!("{name}: {}", self.text(operand).await?);
                 self.complain(&message, 1)?;
                 self.failed(1)?;

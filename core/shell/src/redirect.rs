@@ -86,7 +86,11 @@ pub trait Redirects: Host {
                 }
                 Redirect::From(stream, word) | Redirect::To { stream, path: word, .. } => {
                     let path = self.text(word).await?;
-                    if !self.can_open(&path).await? {
+                    let is_open = match redirect {
+                        Redirect::To { .. } => self.can_write(&path).await?,
+                        _ => self.can_open(&path).await?,
+                    };
+                    if !is_open {
                         return Ok(false);
                     }
                     match redirect {

@@ -56,6 +56,8 @@ pub struct Scope<P> {
     pub(super) option_cursor: (usize, usize),
     /// Whether `echo` takes `\n` without `-e`, as in the sh of Debian.
     pub echo_takes_escapes: bool,
+    /// Whether `[[` and `==` fail, as they do there.
+    pub is_dash: bool,
     /// The machine that commands run on; none for the one that the script began on.
     pub place: Option<P>,
     /// The working directory; empty if it is not known.
@@ -92,6 +94,7 @@ impl<P: Clone> Scope<P> {
             seconds_offset: 0,
             option_cursor: (0, 0),
             echo_takes_escapes: false,
+            is_dash: false,
             place: None,
             folder: String::new(),
             emptied: None,

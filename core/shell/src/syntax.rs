@@ -6,7 +6,7 @@ use std::rc::Rc;
 pub type List = Vec<Statement>;
 
 /// Pipelines with `&&` and `||` between them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Statement {
     pub line: u32,
     pub first: Pipeline,
@@ -17,7 +17,7 @@ pub struct Statement {
 }
 
 /// Commands with `|` between them.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Pipeline {
     /// It begins with `!`.
     pub negated: bool,
@@ -25,7 +25,7 @@ pub struct Pipeline {
 }
 
 /// A command with its redirections.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Command {
     pub line: u32,
     /// How it begins, as it is written.
@@ -53,7 +53,7 @@ impl Command {
 }
 
 /// The kinds of commands.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Kind {
     Simple {
         assignments: Vec<Assignment>,
@@ -108,7 +108,7 @@ pub enum Kind {
 }
 
 /// `NAME=value`, `NAME+=value`, `NAME[index]=value` or `NAME=(values)`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Assignment {
     pub name: String,
     pub index: Option<Word>,
@@ -120,7 +120,7 @@ pub struct Assignment {
 }
 
 /// Where input comes from or output goes. Each has the file descriptor that it changes.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Redirect {
     /// `< file`.
     From(u16, Word),
@@ -140,7 +140,7 @@ pub enum Redirect {
 pub type Word = Vec<Piece>;
 
 /// A piece of a word.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Piece {
     pub part: Part,
     /// It stands in quotes, so its value is not split.
@@ -148,7 +148,7 @@ pub struct Piece {
 }
 
 /// What a piece of a word is.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Part {
     Text(String),
     Variable(Box<Variable>),
@@ -170,7 +170,7 @@ pub enum Part {
 }
 
 /// `$name`, or `${name[index]:-operand}` and its like.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Variable {
     pub name: String,
     pub index: Option<Word>,

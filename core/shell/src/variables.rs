@@ -84,7 +84,7 @@ pub trait Variables: Host {
             ("?", _) => one(self.status.to_string()),
             ("#", _) => one(self.scope.arguments.len().to_string()),
             ("@" | "*", _) => Some(Rc::new(self.scope.arguments.clone())),
-            ("$" | "!", _) => one("1".into()),
+            ("$" | "!", _) if !self.scope.variables.contains_key(name) => one("1".into()),
             ("PIPESTATUS", _) if !self.statuses.contains(&UNKNOWN) => {
                 Some(Rc::new(self.statuses.iter().map(i32::to_string).collect()))
             }

@@ -3,6 +3,24 @@
 //! A [`Job`] runs one of them in [`vitrine_shell`]. It never touches the world: it runs until it needs time, the network or a server, and
 //! returns a [`Request`]. The kubelet resumes it with the [`Answer`].
 
+mod background;
+mod file_programs;
+mod files;
+mod host;
+mod images;
+mod job;
+mod network;
+mod process;
+mod programs;
+pub mod redis_cli;
+mod scripts;
+mod server;
+#[cfg(test)]
+mod tests;
+mod text_programs;
+
+pub use job::Job;
+
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use vitrine_node::resp::Value;
@@ -197,20 +215,4 @@ pub enum Answer {
         /// Its standard error.
         errors: String,
     },
-}
-
-/// A process of a container, with the processes that it waits for.
-#[derive(Clone)]
-pub struct Job;
-
-impl Job {
-    /// Creates a job. `seed` decides `$RANDOM`.
-    pub fn new(_task: Task, _environment: Rc<Environment>, _seed: u64) -> Job {
-        Job
-    }
-
-    /// Runs until the next request.
-    pub fn resume(&mut self, _input: Input) -> Output {
-        Output { effects: Vec::new(), request: Request::Exit(127), deadline_us: None }
-    }
 }

@@ -1,0 +1,199 @@
+//! cp, mv, rm and the other programs that work on files. Owners and modes are not simulated.
+
+use super::files::{NOT_FOUND, READ_ONLY, file_name, is_within, parent};
+use super::process::Process;
+use vitrine_shell::options::Options;
+use vitrine_shell::{Host, Run};
+
+pub const FILE_PROGRAMS: &str =
+    "chgrp chmod chown cp install ln ls mkdir mktemp mv readlink realpath rm rmdir touch";
+
+impl Process {
+    /// Runs one of [`FILE_PROGRAMS`].
+    pub fn file_program(&mut self, name: &str, args: &[String]) -> Run {
+        let options = Options::of(args, if matches!(name, "install" | "mkdir") { "m o g mode" } else { "" });
+        let paths = &options.rest[..];
+        match name {
+            "install" if options.has("d") => self.each_path(name, paths, |it, path| it.mkdir(path, true)),
+            "cp" | "mv" | "install" => self.copy_all(name, &options),
+            "mkdir" => self.each_path(name, paths, |it, path| it.mkdir(path, options.has("p parents"))),
+            "rm" | "rmdir" => {
+                options.only(name, "r R f v recursive force")?;
+                self.each_path(name, paths, |it, path| it.rm(name, path, &options))
+            }
+            "touch" => self.each_path(name, paths, |it, path| match it.why_unwritable(path) {
+                _ if it.is_folder(path) => Ok(None),
+                None if it.file(path).is_none() => it.write_file(path, "", false).map(|()| None),
+                why => Ok(why),
+            }),
+            "ls" => self.ls(&options),
+            "ln" => match paths {
+                [target, _] if target.starts_with("/dev/") => Ok(0),
+                // A copy is as good as a link to a file that cannot change.
+                [target, _] if self.is_read_only(&self.absolute(target)) => self.copy_all(name, &options),
+                _ => Err("Links are not simulated. Copy the file.".into()),
+            },
+            "mktemp" => {
+                options.only(name, "d t q")?;
+                let template = paths.first().map_or("/tmp/tmp.XXXXXX", String::as_str);
+                let folder = if options.has("t") && !template.contains('/') { "/tmp/" } else { "" };
+                let path = format!("{folder}{}{:06x}", template.trim_end_matches('X'), self.random() >> 40);
+                match self.why_unwritable(&path) {
+                    Some(why) => return self.print_error(&format!("mktemp: {template}: {why}"), 1),
+                    None if options.has("d") => self.make_folder(&self.absolute(&path))?,
+                    None => self.write_file(&path, "", false)?,
+                }
+                self.print(&format!("{path}\n"))
+            }
+            "readlink" if !options.has("f e m") => Ok(1),
+            "readlink" | "realpath" => {
+                self.each_path(name, paths, |it, path| it.print(&format!("{path}\n")).map(|_| None))
+            }
+            _ => self.each_path(name, paths.get(1..).unwrap_or_default(), |it, path| {
+                let is_missing =
+                    it.mount_of(path).is_some() && it.file(path).is_none() && !it.is_folder(path);
+                Ok(if is_missing { Some(NOT_FOUND) } else { it.is_read_only(path).then_some(READ_ONLY) })
+            }),
+        }
+    }
+
+    /// Calls `run` with each path made absolute, and prints the errors that it returns.
+    fn each_path(
+        &mut self,
+        name: &str,
+        paths: &[String],
+        run: impl Fn(&mut Process, &str) -> Run<Option<&'static str>>,
+    ) -> Run {
+        let mut status = 0;
+        for path in paths {
+            self.spend(256 + self.files().files.len() * 16)?;
+            let absolute = self.absolute(path);
+            // An empty variable must not mean the working directory.
+            let error =
+                if path.is_empty() { (name != "rm").then_some(NOT_FOUND) } else { run(self, &absolute)? };
+            if let Some(why) = error {
+                status = self.print_error(&format!("{name}: '{path}': {why}"), 1)?;
+            }
+        }
+        Ok(status)
+    }
+
+    fn mkdir(&mut self, path: &str, with_parents: bool) -> Run<Option<&'static str>> {
+        match self.why_unwritable(path) {
+            _ if self.is_folder(path) => Ok((!with_parents).then_some("File exists")),
+            _ if self.file(path).is_some() => Ok(Some("File exists")),
+            Some(why) if why != NOT_FOUND || !with_parents => Ok(Some(why)),
+            _ => self.make_folder(path).map(|()| None),
+        }
+    }
+
+    fn rm(&mut self, name: &str, path: &str, options: &Options<'_>) -> Run<Option<&'static str>> {
+        let is_folder = self.is_folder(path);
+        Ok(match () {
+            () if !is_folder && self.file(path).is_none() => (!options.has("f force")).then_some(NOT_FOUND),
+            () if self.is_read_only(path) => Some(READ_ONLY),
+            () if name == "rmdir" && !self.entries(path).is_empty() => Some("Directory not empty"),
+            () if name == "rm" && is_folder && !options.has("r R recursive") => Some("Is a directory"),
+            () if self.files().mounts.iter().any(|mount| is_within(&mount.0, path)) => {
+                let files = self.files_below(path).filter(|file| !self.is_read_only(file));
+                files.cloned().collect::<Vec<_>>().iter().for_each(|file| self.remove(file));
+                Some("Device or resource busy")
+            }
+            () => {
+                self.remove(path);
+                self.make_folder(parent(path))?;
+                None
+            }
+        })
+    }
+
+    fn copy_all(&mut self, name: &str, options: &Options<'_>) -> Run {
+        options.only(
+            name,
+            "r R a f p L v n s D m o g mode recursive force preserve no-preserve dereference no-clobber",
+        )?;
+        let Some((target, sources @ [_, ..])) = options.rest.split_last() else {
+            return self.print_error(&format!("{name}: missing file operand"), 1);
+        };
+        let (mut status, folder) = (0, self.absolute(target));
+        if options.has("D") {
+            self.mkdir(parent(&folder), true)?;
+        }
+        for source in sources {
+            let from = self.absolute(source);
+            let to = match self.is_folder(&folder) {
+                true => self.absolute(&format!("{folder}/{}", file_name(source))),
+                false => folder.clone(),
+            };
+            let is_folder = !source.is_empty() && self.is_folder(&from);
+            let error = match self.why_unwritable(&to).filter(|_| !is_folder || !self.is_folder(&to)) {
+                _ if !is_folder && self.file(&from).is_none() => {
+                    self.doubt_absence(&from);
+                    Some((source, NOT_FOUND))
+                }
+                _ if is_folder && matches!(name, "cp" | "install") && !options.has("r R a recursive") => {
+                    Some((source, "-r not specified; omitting directory"))
+                }
+                _ if is_within(&to, &from) => Some((source, "cannot be copied onto itself")),
+                _ if target.is_empty() => Some((target, NOT_FOUND)),
+                _ if self.is_read_only(&to) => Some((target, READ_ONLY)),
+                _ if to == folder && !is_folder && (sources.len() > 1 || target.ends_with('/')) => {
+                    Some((target, "Not a directory"))
+                }
+                Some(why) => Some((target, why)),
+                None => self.copy_tree(name, &from, &to, options)?.map(|why| (source, why)),
+            };
+            if let Some((path, why)) = error {
+                status = self.print_error(&format!("{name}: '{path}': {why}"), 1)?;
+            }
+        }
+        Ok(status)
+    }
+
+    fn copy_tree(
+        &mut self,
+        name: &str,
+        from: &str,
+        to: &str,
+        options: &Options<'_>,
+    ) -> Run<Option<&'static str>> {
+        let keeps_old = options.has("n no-clobber");
+        if keeps_old && self.file(to).is_some() {
+            return Ok(None);
+        }
+        for file in self.files_below(from).cloned().chain([from.to_owned()]).collect::<Vec<_>>() {
+            let copy = format!("{to}{}", &file[from.len()..]);
+            if !(keeps_old && self.file(&copy).is_some()) && !self.is_read_only(&copy) {
+                self.copy_file(&file, &copy)?;
+            }
+        }
+        if name != "mv" {
+            return Ok(None);
+        }
+        self.rm(name, from, options)
+    }
+
+    fn ls(&mut self, options: &Options<'_>) -> Run {
+        // A person who reads a long listing can do without its columns. A script cannot.
+        options.only("ls", if self.is_captured() { "n A d" } else { "n A d a l h t r" })?;
+        let (here, mut status) = ([".".to_owned()], 0);
+        let paths = if options.rest.is_empty() { &here } else { &options.rest[..] };
+        for path in paths {
+            let absolute = self.absolute(path);
+            if self.is_folder(&absolute) && !options.has("d") {
+                let names = self
+                    .entries(&absolute)
+                    .into_iter()
+                    .filter(|it| options.has("a A") || !it.starts_with('.'));
+                let title = if paths.len() > 1 { format!("{path}:\n") } else { String::new() };
+                self.print(&names.fold(title, |text, name| text + &name + "\n"))?;
+            } else if self.is_folder(&absolute) || self.file(&absolute).is_some() {
+                self.print(&format!("{path}\n"))?;
+            } else {
+                self.doubt_absence(&absolute);
+                status = self.print_error(&format!("ls: cannot access '{path}': {NOT_FOUND}"), 2)?;
+            }
+        }
+        Ok(status)
+    }
+}

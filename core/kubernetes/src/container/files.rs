@@ -1,0 +1,238 @@
+//! The file system as a process sees it: the kubelet's files, its own changes to them, and the files of the image.
+
+use super::process::Process;
+use super::{Effect, File};
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use vitrine_shell::{Host, Run, matches_glob, within_limit};
+
+/// The kubelet stores only files, so a hidden one keeps an empty folder.
+pub const FOLDER_MARK: &str = ".folder";
+pub const NOT_FOUND: &str = "No such file or directory";
+pub const READ_ONLY: &str = "Read-only file system";
+const FILES_MAX: usize = 2000;
+/// The total length of a container's text files.
+const TOTAL_LEN_MAX: usize = 16 << 20;
+
+pub fn file_name(path: &str) -> &str {
+    path.trim_end_matches('/').rsplit('/').next().unwrap_or(path)
+}
+
+pub fn parent(path: &str) -> &str {
+    path.rsplit_once('/').map(|it| it.0).filter(|folder| !folder.is_empty()).unwrap_or("/")
+}
+
+/// Returns true if a path is a folder or lies below it.
+pub fn is_within(path: &str, folder: &str) -> bool {
+    path.strip_prefix(folder.trim_end_matches('/'))
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+impl Process {
+    pub fn absolute(&self, path: &str) -> String {
+        let mut parts = Vec::new();
+        let folder = if path.starts_with('/') { "" } else { &self.scope.folder };
+        for part in folder.split('/').chain(path.split('/')) {
+            match part {
+                "" | "." => {}
+                ".." => drop(parts.pop()),
+                _ => parts.push(part),
+            }
+        }
+        format!("/{}", parts.join("/"))
+    }
+
+    /// The innermost mount that has an absolute path.
+    pub fn mount_of(&self, path: &str) -> Option<&(String, bool)> {
+        self.files().mounts.iter().filter(|mount| is_within(path, &mount.0)).max_by_key(|mount| mount.0.len())
+    }
+
+    pub fn is_read_only(&self, path: &str) -> bool {
+        self.mount_of(path).is_some_and(|mount| mount.1)
+    }
+
+    /// The file at an absolute path.
+    pub fn file(&self, path: &str) -> Option<File> {
+        let of_image = || self.mount_of(path).is_none().then(|| self.image_file(path)).flatten();
+        self.files().files.get(path).cloned().or_else(|| Some(File::Text(of_image()?.into())))
+    }
+
+    /// The kubelet's files below an absolute path.
+    pub fn files_below(&self, folder: &str) -> impl Iterator<Item = &String> {
+        let prefix = format!("{}/", folder.trim_end_matches('/'));
+        let paths = self.files().files.range(prefix.clone()..).map(|(path, _)| path);
+        paths.take_while(move |path| path.starts_with(&prefix))
+    }
+
+    pub fn is_folder(&self, path: &str) -> bool {
+        let Some(mount) = self.files().mounts.iter().find(|mount| is_within(&mount.0, path)) else {
+            return self.files_below(path).next().is_some()
+                || (self.mount_of(path).is_none() && self.is_image_folder(path));
+        };
+        // A mount with `subPath` may be a file.
+        !self.files().files.contains_key(mount.0.trim_end_matches('/'))
+            || mount.0.trim_end_matches('/') != path
+    }
+
+    /// The names in the folder at an absolute path.
+    pub fn entries(&self, folder: &str) -> BTreeSet<String> {
+        let mounts = self.files().mounts.iter().map(|mount| &mount.0).filter(|path| is_within(path, folder));
+        let rests =
+            self.files_below(folder).chain(mounts).map(|path| &path[folder.trim_end_matches('/').len()..]);
+        let names = rests.filter_map(|rest| rest.split('/').nth(1));
+        names.filter(|name| !name.is_empty() && *name != FOLDER_MARK).map(str::to_owned).collect()
+    }
+
+    /// The paths that match a pattern.
+    pub fn matching(&mut self, pattern: &str) -> Run<Vec<String>> {
+        let mut found = vec![if pattern.starts_with('/') { "/".to_owned() } else { String::new() }];
+        for part in pattern.split('/').filter(|part| !part.is_empty()) {
+            let mut next = Vec::new();
+            for folder in found {
+                let mut names = Vec::from_iter(self.entries(&self.absolute(&folder)));
+                self.spend(names.len() * (256 + part.len()))?;
+                match part.contains(['*', '?', '[']) {
+                    true => names
+                        .retain(|it| it.starts_with('.') == part.starts_with('.') && matches_glob(part, it)),
+                    false => names = vec![part.replace('\\', "")],
+                }
+                next.extend(names.into_iter().map(|name| format!("{folder}{name}/")));
+            }
+            found = next;
+        }
+        let wants_folders = pattern.ends_with('/');
+        found.retain(|path| {
+            let path = self.absolute(path);
+            self.is_folder(&path) || (!wants_folders && self.file(&path).is_some())
+        });
+        Ok(found
+            .into_iter()
+            .map(|it| if wants_folders { it } else { it.trim_end_matches('/').into() })
+            .collect())
+    }
+
+    /// Reports a gap if the real container may have a file that this one lacks.
+    pub fn doubt_absence(&mut self, path: &str) {
+        let is_scratch = ["/tmp", "/data", "/run", "/var/run"].iter().any(|folder| is_within(path, folder));
+        if self.mount_of(path).is_some() {
+        } else if is_within(path, "/proc")
+            || is_within(path, "/sys")
+            || path.contains("/secrets/kubernetes.io/")
+        {
+            self.gap("A script uses a file of the kernel or of the service account that is not simulated.");
+        } else if !is_scratch && !self.knows_image() {
+            let text = format!(
+                "A script looks for a file of the image `{}`, whose files are not known. Mount the file from a ConfigMap.",
+                self.image().name
+            );
+            self.gap(&text);
+        }
+    }
+
+    /// Returns the text of a file; `None` if there is none.
+    pub fn read(&mut self, path: &str) -> Run<Option<Rc<str>>> {
+        if self.streams.is_being_written(path) {
+            return Err(
+                "This file is still open for writing. Read it after the redirection has ended.".into()
+            );
+        }
+        let absolute = self.absolute(path);
+        match self.file(&absolute) {
+            Some(File::Text(text)) => Ok(Some(text)),
+            Some(File::Opaque(_)) => Err("An RDB or AOF file can be copied, but not read here.".into()),
+            None if path.starts_with("/dev/tcp/") => Ok(Some("".into())),
+            None if path.starts_with("/dev/") => Err("This device is not simulated.".into()),
+            None => {
+                self.doubt_absence(&absolute);
+                Ok(None)
+            }
+        }
+    }
+
+    /// The error of writing to a path.
+    pub fn why_unwritable(&self, path: &str) -> Option<&'static str> {
+        let absolute = self.absolute(path);
+        // The folders of an image are not all known.
+        let knows_folders = self.mount_of(&absolute).is_some() || is_within(&absolute, "/tmp");
+        match () {
+            () if path.is_empty() => Some(NOT_FOUND),
+            () if self.is_read_only(&absolute) => Some(READ_ONLY),
+            () if self.is_folder(&absolute) => Some("Is a directory"),
+            () => (knows_folders && !self.is_folder(parent(&absolute))).then_some(NOT_FOUND),
+        }
+    }
+
+    /// Writes to a path that [`Process::why_unwritable`] has no objection to.
+    pub fn write_file(&mut self, path: &str, text: &str, append: bool) -> Run<()> {
+        let path = self.absolute(path);
+        match path.as_str() {
+            "/dev/stdout" | "/proc/1/fd/1" | "/proc/self/fd/1" => return self.write(1, text),
+            "/dev/stderr" | "/proc/1/fd/2" | "/proc/self/fd/2" => return self.write(2, text),
+            _ if is_within(&path, "/dev/tcp") && !text.trim().is_empty() => {
+                return Err("/dev/tcp only tests a port here. Send commands with redis-cli.".into());
+            }
+            _ if ["/dev", "/sys", "/proc/sys", "/host-sys"].iter().any(|it| is_within(&path, it))
+                && !is_within(&path, "/dev/shm") =>
+            {
+                return Ok(());
+            }
+            "/etc/hosts" | "/etc/resolv.conf" => {
+                return Err("Changes to name resolution are not simulated.".into());
+            }
+            _ => {}
+        }
+        let text = match self.file(&path).filter(|_| append) {
+            Some(File::Opaque(_)) => return Err("An RDB or AOF file cannot be changed here.".into()),
+            Some(File::Text(old)) => [&old, text].concat(),
+            None => text.to_owned(),
+        };
+        within_limit(text.len())?;
+        self.spend(text.len() / 8)?;
+        self.store(&path, File::Text(text.as_str().into()))?;
+        self.emit(Effect::Write { path, text });
+        Ok(())
+    }
+
+    /// Copies a file to an absolute path.
+    pub fn copy_file(&mut self, from: &str, to: &str) -> Run<()> {
+        match self.file(from) {
+            Some(File::Text(text)) => self.write_file(to, &text, false),
+            Some(opaque) => {
+                self.store(to, opaque)?;
+                self.emit(Effect::Copy { from: from.to_owned(), to: to.to_owned() });
+                Ok(())
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn store(&mut self, path: &str, file: File) -> Run<()> {
+        let len = |file: &File| if let File::Text(text) = file { text.len() } else { 0 };
+        let others = self.files().files.iter().filter(|(other, _)| *other != path);
+        let (count, total) =
+            others.fold((0, len(&file)), |(count, total), (_, it)| (count + 1, total + len(it)));
+        if count >= FILES_MAX || total > TOTAL_LEN_MAX || path.len() > 4096 {
+            return Err(format!(
+                "A container can have {FILES_MAX} files with {} MiB of text here.",
+                TOTAL_LEN_MAX >> 20
+            )
+            .into());
+        }
+        self.files_mut().files.insert(path.to_owned(), file);
+        Ok(())
+    }
+
+    pub fn make_folder(&mut self, path: &str) -> Run<()> {
+        if self.is_folder(path) {
+            Ok(())
+        } else {
+            self.write_file(&format!("{path}/{FOLDER_MARK}"), "", false)
+        }
+    }
+
+    /// Removes the file or the folder at an absolute path.
+    pub fn remove(&mut self, path: &str) {
+        self.files_mut().files.retain(|other, _| !is_within(other, path));
+        self.emit(Effect::Remove(path.to_owned()));
+    }
+}

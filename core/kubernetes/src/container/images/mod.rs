@@ -1,0 +1,205 @@
+//! What is inside an image: its entry point, variables, files and programs.
+//!
+//! The scripts beside this file model those of Bitnami's images. They name Redis, and are reworded for Valkey.
+
+use super::files::is_within;
+use super::process::Process;
+use super::programs::is_among;
+use crate::image::Family;
+
+const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+const FOLDERS: &str = "/bin /dev/shm /etc /home /mnt /opt /proc/1 /proc/self /root /run /sbin /sys /tmp /usr/bin \
+                       /usr/local/bin /usr/local/etc /var/lib /var/log /var/run /var/tmp";
+const SCRIPTS: &str = "/opt/bitnami/scripts/";
+/// The libraries that all of Bitnami's images have. One model stands for all of them.
+const LIBRARIES: &str =
+    "libbitnami.sh libfile.sh libfs.sh liblog.sh libnet.sh libos.sh libservice.sh libvalidations.sh";
+/// Images that hold an operating system and nothing else.
+const BASE_IMAGES: &str = "alpine bash busybox bitnami-shell debian kubectl minideb os-shell ubuntu";
+
+impl Process {
+    fn is_bitnami(&self) -> bool {
+        self.image().owner.contains("bitnami")
+    }
+
+    fn product(&self) -> &'static str {
+        if self.image().is_valkey() { "valkey" } else { "redis" }
+    }
+
+    /// Returns true if a file that is not simulated is not in the image either.
+    pub fn knows_image(&self) -> bool {
+        let image = self.image();
+        !matches!(image.family(), Family::Custom | Family::Other)
+            || image.name.is_empty()
+            || is_among(BASE_IMAGES, image.name)
+    }
+
+    pub fn is_busybox(&self) -> bool {
+        let image = self.image();
+        image.tag.contains("alpine") || is_among("alpine busybox", image.name)
+    }
+
+    /// Returns true if `sh` is dash.
+    pub fn is_debian(&self) -> bool {
+        let image = self.image();
+        self.is_bitnami()
+            || is_among("debian ubuntu", image.name)
+            || (image.family() == Family::Official && !self.is_busybox())
+    }
+
+    /// Returns true if the image surely does not have a program.
+    pub fn image_lacks(&self, name: &str) -> bool {
+        match self.image().family() {
+            // A script in a base image may install packages.
+            Family::Custom | Family::Other => name == "bash" && is_among("alpine busybox", self.image().name),
+            _ if self.is_busybox() => is_among("bash dig host kubectl envsubst", name),
+            _ => is_among("dig host kubectl nc nslookup ping", name),
+        }
+    }
+
+    pub fn user_id(&self) -> u32 {
+        if self.is_bitnami() { 1001 } else { 0 }
+    }
+
+    /// Sets the variables and the working directory.
+    pub fn enter_image(&mut self) {
+        let environment = self.start.environment.clone();
+        let has_data = matches!(self.image().family(), Family::Official | Family::Custom);
+        self.scope.folder =
+            self.absolute(environment.folder.as_deref().unwrap_or(if has_data { "/data" } else { "/" }));
+        let home = if self.is_bitnami() { "/" } else { "/root" };
+        for (name, value) in [("PATH", PATH), ("HOME", home), ("HOSTNAME", &environment.hostname)] {
+            self.scope.export(name, value);
+        }
+        if self.is_bitnami() {
+            let name = self.image().name.to_owned();
+            self.scope.export("BITNAMI_APP_NAME", &name);
+        }
+        for (name, value) in &environment.variables {
+            // Bitnami's first Valkey images had the old names.
+            if let Some(rest) = name.strip_prefix("VALKEY_MASTER_").filter(|_| self.is_bitnami()) {
+                self.scope.export(&format!("VALKEY_PRIMARY_{rest}"), value);
+            }
+            self.scope.export(name, value);
+        }
+    }
+
+    /// The command line of a container's first process.
+    pub fn main_command(&mut self, command: &[String], args: &[String]) -> Vec<String> {
+        let (family, name) = (self.image().family(), self.image().name.to_owned());
+        match family {
+            _ if !command.is_empty() => [command, args].concat(),
+            Family::Official => self.official_command(args),
+            Family::Other if name == "kubectl" => [&[name], args].concat(),
+            Family::Other if self.knows_image() => args.to_vec(),
+            Family::Custom | Family::Other => {
+                self.gap(&format!(
+                    "The entry point of the image `{name}` is not known. Add a `command` to the container."
+                ));
+                if family == Family::Custom { self.official_command(args) } else { args.to_vec() }
+            }
+            _ => {
+                let run = [format!("{SCRIPTS}{name}/run.sh")];
+                [
+                    &[format!("{SCRIPTS}{name}/entrypoint.sh")][..],
+                    if args.is_empty() { &run[..] } else { args },
+                ]
+                .concat()
+            }
+        }
+    }
+
+    /// What `docker-entrypoint.sh` of the official images runs.
+    pub fn official_command(&self, args: &[String]) -> Vec<String> {
+        let takes_args = args.first().is_none_or(|first| first.starts_with('-') || first.ends_with(".conf"));
+        let server = takes_args.then(|| format!("{}-server", self.product()));
+        let extra = self
+            .scope
+            .environment("VALKEY_EXTRA_FLAGS")
+            .filter(|_| self.image().is_valkey())
+            .unwrap_or_default();
+        server
+            .into_iter()
+            .chain(args.iter().cloned())
+            .chain(extra.split_whitespace().map(str::to_owned))
+            .collect()
+    }
+
+    pub fn is_image_folder(&self, path: &str) -> bool {
+        let (product, name) = (self.product(), self.image().name);
+        let is_bitnami_folder = || {
+            let own = if name.ends_with("sentinel") { name } else { product };
+            let below =
+                ["bin", "etc", "logs", "mounted-etc", "tmp"].map(|it| format!("/opt/bitnami/{own}/{it}"));
+            let others = [format!("/bitnami/{own}/data"), format!("{SCRIPTS}{name}")];
+            below.iter().chain(&others).any(|folder| is_within(folder, path))
+        };
+        let has_data = matches!(self.image().family(), Family::Official | Family::Custom);
+        FOLDERS
+            .split(' ')
+            .chain(has_data.then_some("/data"))
+            .chain(self.start.environment.folder.as_deref())
+            .any(|folder| is_within(folder, path))
+            || (self.is_bitnami() && is_bitnami_folder())
+    }
+
+    /// The text of a file that the image, the container runtime or the kernel supplies.
+    pub fn image_file(&self, path: &str) -> Option<String> {
+        let own = &self.start.environment;
+        let namespace = || own.fqdn.split_once(".svc.")?.0.rsplit('.').next();
+        Some(match path {
+            "/dev/null" => String::new(),
+            "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", own.hostname),
+            "/etc/hosts" if own.fqdn == own.hostname => {
+                format!("127.0.0.1\tlocalhost\n{}\t{}\n", own.ip, own.hostname)
+            }
+            "/etc/hosts" => format!("127.0.0.1\tlocalhost\n{}\t{}\t{}\n", own.ip, own.fqdn, own.hostname),
+            "/var/run/secrets/kubernetes.io/serviceaccount/namespace" => namespace()?.to_owned(),
+            _ if self.image().is_valkey() => {
+                let text = self
+                    .model(path)?
+                    .replace("REDIS_MASTER", "VALKEY_PRIMARY")
+                    .replace("mymaster", "myprimary");
+                text.replace("REDIS", "VALKEY").replace("redis", "valkey")
+            }
+            _ => self.model(path)?.to_owned(),
+        })
+    }
+
+    /// The model of a script in one of Bitnami's images.
+    fn model(&self, path: &str) -> Option<&'static str> {
+        // Old images have their scripts at the root.
+        let rest = path
+            .strip_prefix(SCRIPTS)
+            .or(path.strip_prefix('/').filter(|it| is_among("run.sh entrypoint.sh", it)));
+        let rest = rest.filter(|_| self.is_bitnami())?;
+        let image = self.image();
+        let name = rest.strip_prefix(image.name).and_then(|it| it.strip_prefix(['/', '-'])).unwrap_or(rest);
+        Some(match (image.family(), name) {
+            _ if is_among(LIBRARIES, name) => include_str!("library.sh"),
+            (Family::Other | Family::Custom, _) => return None,
+            (_, "entrypoint.sh") => include_str!("entrypoint.sh"),
+            (_, "env.sh") => include_str!("env.sh"),
+            (Family::Bitnami | Family::BitnamiCluster, "libredis.sh" | "libvalkey.sh") => {
+                include_str!("conf.sh")
+            }
+            (Family::Bitnami, "setup.sh") => include_str!("server-setup.sh"),
+            (Family::Bitnami, "run.sh") => include_str!("server-run.sh"),
+            (Family::BitnamiCluster, "setup.sh") => include_str!("cluster-setup.sh"),
+            (Family::BitnamiCluster, "run.sh") => include_str!("cluster-run.sh"),
+            (Family::BitnamiSentinel, "setup.sh") => include_str!("sentinel-setup.sh"),
+            (Family::BitnamiSentinel, "run.sh") => include_str!("sentinel-run.sh"),
+            _ => return None,
+        })
+    }
+
+    /// Tells the user if the script at a path is a model.
+    pub fn note_model(&mut self, path: &str) {
+        if self.model(path).is_some() && !self.files().files.contains_key(path) {
+            let name = self.image().name.to_owned();
+            self.assume(&format!(
+                "The scripts inside Bitnami's `{name}` image are modelled from their documented behaviour."
+            ));
+        }
+    }
+}

@@ -1,0 +1,285 @@
+//! Finds the program that a command names, and runs the small ones.
+
+use super::file_programs::FILE_PROGRAMS;
+use super::files::{NOT_FOUND, file_name};
+use super::network::NETWORK_PROGRAMS;
+use super::process::Process;
+use super::scripts::{SHELLS, WRAPPERS};
+use super::text_programs::TEXT_PROGRAMS;
+use super::{Request, Task};
+use crate::SECOND_US;
+use std::pin::Pin;
+use vitrine_shell::filters::{FILTERS, filter};
+use vitrine_shell::options::Options;
+use vitrine_shell::streams::{Reader, Sink};
+use vitrine_shell::{Builtins, Halt, Host, Run, boxed, is_builtin};
+
+/// The commands that are part of the shell, besides those that every host has.
+const INTERNAL: &str = ". cd command exec exit fg kill pwd source type wait";
+/// Programs that change nothing that is simulated.
+const HARMLESS: &str = "disown hash sync sysctl ulimit umask";
+const SERVERS: &str = "redis-server redis-sentinel valkey-server valkey-sentinel";
+const OTHERS: &str = "id kubectl printenv redis-cli sleep timeout uname usleep valkey-cli which whoami";
+
+pub fn is_among(names: &str, name: &str) -> bool {
+    names.split(' ').any(|known| known == name)
+}
+
+/// Parses a duration of `sleep` or `timeout`, into microseconds.
+pub fn duration_us(text: &str) -> Option<u64> {
+    let units = [("s", 1.0), ("m", 60.0), ("h", 3600.0), ("d", 86400.0), ("", 1.0)];
+    let (number, unit) = units.iter().find_map(|(suffix, unit)| Some((text.strip_suffix(suffix)?, unit)))?;
+    let seconds = number.parse::<f64>().ok().filter(|number| *number >= 0.0)? * unit;
+    // No simulation lasts 30 years, and the kubelet adds the duration to its clock.
+    Some(if seconds > 1e9 { u64::MAX } else { (seconds * SECOND_US as f64).round() as u64 })
+}
+
+impl Process {
+    /// Returns true if a program is simulated, and the image has it.
+    pub fn has_program(&self, name: &str) -> bool {
+        let lists =
+            [OTHERS, SERVERS, HARMLESS, SHELLS, WRAPPERS, FILE_PROGRAMS, NETWORK_PROGRAMS, TEXT_PROGRAMS];
+        let is_known =
+            lists.iter().any(|names| is_among(names, name)) || FILTERS.contains(&name) || is_builtin(name);
+        is_known && !self.image_lacks(name)
+    }
+
+    /// Names a program in a gap. An unquoted variable can make a part of a password the name of a program.
+    pub fn quoted_name(&self, path: &str) -> String {
+        let name = file_name(path);
+        let is_plain =
+            name.len() <= 60 && name.chars().all(|c| c.is_ascii_alphanumeric() || "._-[".contains(c));
+        let is_secret = |(variable, values): (&String, &std::rc::Rc<Vec<String>>)| {
+            ["PASS", "AUTH", "SECRET", "TOKEN", "KEY"]
+                .iter()
+                .any(|word| variable.to_uppercase().contains(word))
+                && values.iter().any(|value| {
+                    value.split(|c: char| c.is_whitespace() || ";&|/".contains(c)).any(|it| it == name)
+                })
+        };
+        match is_plain && !name.is_empty() && !self.scope.variables.iter().any(is_secret) {
+            true => format!("`{name}`"),
+            false => "a program".to_owned(),
+        }
+    }
+
+    /// Prints an error of the shell itself, and returns `status`.
+    pub fn shell_error(&mut self, message: &str, status: i32) -> Run {
+        let line =
+            format!("{}: line {}: {message}", self.preset("BASH_SOURCE").unwrap_or("sh".into()), self.line);
+        self.print_error(&line, status)
+    }
+
+    pub fn is_terminal(&self, stream: u16) -> bool {
+        matches!(self.start.work, super::process::Work::Task(Task::Exec { has_terminal: true, .. }))
+            && (stream == 0 || matches!(self.streams.sink(stream), Some(Sink::Screen | Sink::ErrorScreen)))
+    }
+
+    /// Runs a command. It `gets_signals` if it takes the place of a process that does.
+    pub fn start_program<'a>(
+        &'a mut self,
+        words: &'a [String],
+        gets_signals: bool,
+    ) -> Pin<Box<dyn Future<Output = Run> + 'a>> {
+        Box::pin(async move {
+            let Some((path, args)) = words.split_first() else { return Ok(0) };
+            if let Some(result) = boxed(|| self.builtin(path, args)).await {
+                return result;
+            }
+            if is_among(INTERNAL, path) {
+                return boxed(|| self.internal(path, args)).await;
+            }
+            self.descend()?;
+            let outer = (self.gets_signals, self.last_command_depth.take(), self.line);
+            self.gets_signals = gets_signals;
+            let result = boxed(|| self.external(path, args)).await;
+            (self.gets_signals, self.last_command_depth, self.line) = outer;
+            self.depth -= 1;
+            result
+        })
+    }
+
+    async fn internal(&mut self, name: &str, args: &[String]) -> Run {
+        let first = args.first().map_or("", String::as_str);
+        match name {
+            "exit" if args.is_empty() => Err(Halt::Exit(self.scope.exit_status.unwrap_or(self.status))),
+            "exit" => Err(Halt::Exit(first.parse().map_or(2, |status: i32| status & 255))),
+            "exec" if args.is_empty() => Ok(0),
+            "exec" => {
+                self.scope.exit_trap = None;
+                let words = Options::leading(args, "a").rest;
+                Err(Halt::Exit(self.start_program(&words, self.gets_signals).await?))
+            }
+            "source" if self.scope.is_dash => self.shell_error("source: not found", 127),
+            "." | "source" => boxed(|| self.source(args)).await,
+            "cd" => {
+                let home = self.scope.environment("HOME").unwrap_or_default();
+                let folder = self.absolute(args.last().unwrap_or(&home));
+                if !self.is_folder(&folder) {
+                    self.doubt_absence(&folder);
+                    return self.shell_error(&format!("cd: {first}: {NOT_FOUND}"), 1);
+                }
+                self.scope.folder = folder;
+                Ok(0)
+            }
+            "pwd" => {
+                let line = format!("{}\n", self.scope.folder);
+                self.print(&line)
+            }
+            "command" if first != "-v" && first != "-V" => self.start_program(args, false).await,
+            "command" | "type" => self.which(args),
+            "kill" => self.kill(args),
+            "fg" => boxed(|| self.wait_for_last()).await,
+            _ => boxed(|| self.wait(args)).await,
+        }
+    }
+
+    /// The absolute path of the script that a command names.
+    pub fn find_script(&self, name: &str) -> Option<String> {
+        let folders = match name.contains('/') {
+            true => None,
+            false => Some(self.scope.variables.get("PATH")?.first()?),
+        };
+        let Some(folders) = folders else {
+            return Some(self.absolute(name)).filter(|it| self.file(it).is_some());
+        };
+        folders
+            .split(':')
+            .map(|folder| self.absolute(&format!("{folder}/{name}")))
+            .find(|it| self.file(it).is_some())
+    }
+
+    async fn external(&mut self, path: &str, args: &[String]) -> Run {
+        let name = file_name(path);
+        let is_known = self.has_program(name);
+        if let Some(script) = (path.contains('/') || !is_known).then(|| self.find_script(path)).flatten() {
+            return boxed(|| self.script_file(path, &script, args)).await;
+        }
+        match name {
+            _ if path.is_empty() || self.image_lacks(name) => {
+                self.shell_error(&format!("{path}: command not found"), 127)
+            }
+            _ if path.contains('/') && self.mount_of(&self.absolute(path)).is_some() => {
+                self.shell_error(&format!("{path}: {NOT_FOUND}"), 127)
+            }
+            _ if !is_known => self.skip(
+                &format!("The program {} is not simulated.", self.quoted_name(name))
+                    .replace("The program a program", "A program"),
+            ),
+            _ if is_builtin(name) => boxed(|| self.builtin(name, args)).await.unwrap_or(Ok(0)),
+            _ if is_among(SHELLS, name) => boxed(|| self.shell(name, args)).await,
+            _ if is_among(WRAPPERS, name) => boxed(|| self.wrapper(name, args)).await,
+            _ if is_among(SERVERS, name) => boxed(|| self.serve(name, args)).await,
+            _ if is_among(NETWORK_PROGRAMS, name) => boxed(|| self.network_program(name, args)).await,
+            "redis-cli" | "valkey-cli" => boxed(|| self.redis_cli(name, args)).await,
+            "timeout" => boxed(|| self.timeout(args)).await,
+            "kubectl" => boxed(|| self.kubectl(args)).await,
+            "sleep" => {
+                match args.iter().try_fold(0u64, |sum, arg| Some(sum.saturating_add(duration_us(arg)?))) {
+                    Some(duration_us) if !args.is_empty() => self.sleep(duration_us).await,
+                    _ => self.print_error("sleep: invalid time interval", 1),
+                }
+            }
+            "usleep" => {
+                self.sleep(args.first().and_then(|it| it.parse::<u32>().ok()).unwrap_or(0).into()).await
+            }
+            "tail" if Options::of(args, "n c").has("f F follow") => match self.streams.reader(1) {
+                Some(Reader::Pipe | Reader::Viewer) => Err("`tail -f` cannot feed a pipe here.".into()),
+                _ => self.sleep(u64::MAX).await,
+            },
+            _ => self.immediate(name, args),
+        }
+    }
+
+    /// Runs a program that waits for nothing.
+    #[inline(never)]
+    fn immediate(&mut self, name: &str, args: &[String]) -> Run {
+        let has = |option: &str| args.iter().any(|arg| arg == option);
+        let user = if self.user_id() == 0 { "root" } else { "1001" };
+        match name {
+            _ if FILTERS.contains(&name) => self.text_tool(name, args),
+            _ if is_among(FILE_PROGRAMS, name) => self.file_program(name, args),
+            _ if is_among(TEXT_PROGRAMS, name) => self.text_program(name, args),
+            "which" => self.which(args),
+            "printenv" => self.printenv(args),
+            "id" if args.is_empty() => {
+                let id = self.user_id();
+                self.print(&format!("uid={id}({user}) gid=0(root) groups=0(root)\n"))
+            }
+            "id" if has("-u") && args.len() == 1 => {
+                let id = self.user_id();
+                self.print(&format!("{id}\n"))
+            }
+            "id" if has("-g") && args.len() == 1 => self.print("0\n"),
+            "whoami" => self.print(&format!("{user}\n")),
+            "uname" if args.is_empty() || has("-s") => self.print("Linux\n"),
+            "uname" if has("-n") => {
+                let line = format!("{}\n", self.start.environment.hostname);
+                self.print(&line)
+            }
+            _ if is_among(HARMLESS, name) && self.streams.reader(1) != Some(&Reader::Pipe) => Ok(0),
+            _ => Err(format!("This use of `{name}` is not simulated.").into()),
+        }
+    }
+
+    fn text_tool(&mut self, name: &str, args: &[String]) -> Run {
+        self.missing.clear();
+        let mut status = filter(self, name, args)?;
+        let is_grep = name.ends_with("grep");
+        let options = Options::of(args, "e");
+        for path in std::mem::take(&mut self.missing) {
+            let why = self.why_unwritable(&path).filter(|_| name == "tee").unwrap_or(NOT_FOUND);
+            if !(is_grep && options.has("s")) {
+                self.print_error(&format!("{name}: {path}: {why}"), 0)?;
+            }
+            if !(is_grep && options.has("q") && status == 0) {
+                status = if is_grep || matches!(name, "sed" | "awk" | "sort" | "diff") { 2 } else { 1 };
+            }
+        }
+        Ok(status)
+    }
+
+    /// `which`, `type` and `command -v`.
+    fn which(&mut self, args: &[String]) -> Run {
+        let mut status = 0;
+        for name in Options::of(args, "").rest {
+            let is_own =
+                self.scope.functions.contains_key(&name) || is_builtin(&name) || is_among(INTERNAL, &name);
+            let path = match self.find_script(&name) {
+                _ if is_own => name,
+                Some(path) => path,
+                None if self.has_program(file_name(&name)) => format!("/usr/bin/{}", file_name(&name)),
+                None => {
+                    if !self.image_lacks(&name) {
+                        self.gap(&format!(
+                            "A script looks for {}, which is not simulated.",
+                            self.quoted_name(&name)
+                        ));
+                    }
+                    status = 1;
+                    continue;
+                }
+            };
+            self.print(&format!("{path}\n"))?;
+        }
+        Ok(status)
+    }
+
+    async fn kubectl(&mut self, args: &[String]) -> Run {
+        let mut args = args.to_vec();
+        let own = args.iter().position(|arg| arg == "--").unwrap_or(args.len());
+        // Otherwise it would take the input of a `while read` loop around it.
+        let reads = |arg: &String| {
+            is_among("- -f- -f=- --filename=- /dev/stdin -i -it -ti --stdin --stdin=true", arg)
+        };
+        let mut input = if args[..own].iter().any(reads) { self.take_input() } else { None };
+        if let Some(at) = (1..own).find(|at| is_among("-f --filename", &args[at - 1]))
+            && let Some(super::File::Text(text)) = self.file(&self.absolute(&args[at]))
+        {
+            (input, args[at]) = (Some(text.to_string()), "-".to_owned());
+        }
+        let is_direct =
+            (self.streams.sink(1), self.streams.sink(2)) == (Some(Sink::Screen), Some(Sink::ErrorScreen));
+        self.exit_of(Request::Kubectl { args, input: input.filter(|it| !it.is_empty()), is_direct }).await
+    }
+}

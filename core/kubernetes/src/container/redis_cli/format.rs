@@ -1,0 +1,43 @@
+//! How redis-cli prints replies.
+
+use vitrine_node::resp::Value;
+use vitrine_node::resp::quoting::quote;
+
+const VERBATIM: &str = "info,lolwut,cluster nodes,cluster info,client list,client info,memory doctor,memory malloc-stats,\
+                        latency doctor,latency graph";
+
+/// Returns true if redis-cli prints the reply to a command verbatim, even on a terminal.
+pub fn is_verbatim(command: &[String]) -> bool {
+    let names = |known: &str| {
+        known
+            .split(' ')
+            .enumerate()
+            .all(|(at, word)| command.get(at).is_some_and(|it| it.eq_ignore_ascii_case(word)))
+    };
+    VERBATIM.split(',').any(names)
+}
+
+/// Formats a reply as redis-cli prints it to a pipe, without the final newline.
+pub fn raw(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::Integer(number) => number.to_string(),
+        Value::Error(text) => String::from_utf8_lossy(text).into_owned() + "\n",
+        _ => match (value.as_bytes(), value.as_array()) {
+            (Some(bytes), _) => String::from_utf8_lossy(bytes).into_owned(),
+            (_, Some(items)) => items.iter().map(raw).collect::<Vec<_>>().join("\n"),
+            _ => value.to_string(),
+        },
+    }
+}
+
+/// Formats a reply as `--csv` prints it, without the final newline.
+pub fn csv(value: &Value) -> String {
+    match value {
+        Value::Null => "NULL".into(),
+        Value::Error(text) => format!("ERROR,{}", quote(text)),
+        Value::Status(text) | Value::Bulk(text) => quote(text),
+        Value::Array(items) => items.iter().map(csv).collect::<Vec<_>>().join(","),
+        _ => raw(value),
+    }
+}

@@ -1,0 +1,148 @@
+//! The command line of redis-cli.
+
+/// The options that take a value and matter only for TLS or for speed.
+const IGNORED: [&str; 8] =
+    ["--cacert", "--cacertdir", "--cert", "--key", "--sni", "--tls-ciphers", "--tls-ciphersuites", "--count"];
+/// The real options that are not simulated.
+const UNSUPPORTED: &str = "-3 -6 -s -d -D -X --askpass --bigkeys --eval --functions-rdb --help --hotkeys --intrinsic-latency \
+                           --json --keystats --latency --latency-dist --latency-history --ldb --lru-test --memkeys --name \
+                           --pipe --quoted-input --quoted-json --quoted-pattern --rdb --replica --show-pushes --slave --stat";
+
+/// Why a command line cannot be run. Each has the option.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// It is the last argument, but takes a value.
+    NoValue(String),
+    /// redis-cli has it, but it is not simulated.
+    Unsupported(String),
+    /// redis-cli does not have it.
+    Unknown(String),
+    /// The value of `-u` has no scheme.
+    InvalidUri,
+}
+
+/// The command line of redis-cli.
+#[derive(Clone, Debug, Default)]
+pub struct Invocation {
+    /// `-h`.
+    pub host: Option<String>,
+    /// `-p`.
+    pub port: Option<String>,
+    /// `--user`.
+    pub user: Option<String>,
+    /// `-a`.
+    pub password: Option<String>,
+    /// `-n`.
+    pub database: Option<String>,
+    /// `-c`.
+    pub follows_redirects: bool,
+    /// `-e`.
+    pub fails_on_error: bool,
+    /// `--no-raw` or `--raw`.
+    pub is_formatted: Option<bool>,
+    /// `--csv`.
+    pub is_csv: bool,
+    /// `--tls`.
+    pub uses_tls: bool,
+    /// `--no-auth-warning`.
+    pub is_quiet: bool,
+    /// `-x`.
+    pub reads_last_argument: bool,
+    /// `-r`.
+    pub repeats: Option<String>,
+    /// `-i`.
+    pub interval: Option<String>,
+    /// `-t`.
+    pub connect_timeout: Option<String>,
+    /// `--scan`.
+    pub is_scan: bool,
+    /// `--pattern`.
+    pub pattern: Option<String>,
+    /// `--version`.
+    pub asks_version: bool,
+    /// `--cluster` and its arguments.
+    pub manager: Vec<String>,
+    /// The command and its arguments.
+    pub command: Vec<String>,
+}
+
+/// Decodes percent escapes: `%40` becomes `@`.
+fn percent_decoded(text: &str) -> String {
+    let mut parts = text.split('%');
+    let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
+    for part in parts {
+        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
+            Some(byte) => bytes.extend([byte].into_iter().chain(part[2..].bytes())),
+            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
+        }
+    }
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
+/// Parses a port as redis-cli does, ignoring whatever follows the digits.
+pub fn port_of(text: &str) -> Option<u16> {
+    text.trim_start().split(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+}
+
+impl Invocation {
+    /// Parses the arguments.
+    pub fn read(args: &[String]) -> Result<Invocation, Refusal> {
+        let (mut invocation, mut args) = (Invocation::default(), args.iter());
+        while let Some(arg) = args.next() {
+            let mut value = || args.next().cloned().ok_or_else(|| Refusal::NoValue(arg.clone()));
+            match arg.as_str() {
+                "-h" => invocation.host = Some(value()?),
+                "-p" => invocation.port = Some(value()?),
+                "-a" | "--pass" => invocation.password = Some(value()?),
+                "--user" => invocation.user = Some(value()?),
+                "-n" => invocation.database = Some(value()?),
+                "-u" => invocation.parse_uri(&value()?)?,
+                "-r" => invocation.repeats = Some(value()?),
+                "-i" => invocation.interval = Some(value()?),
+                "-t" => invocation.connect_timeout = Some(value()?),
+                "--pattern" => invocation.pattern = Some(value()?),
+                "--scan" => invocation.is_scan = true,
+                "-c" => invocation.follows_redirects = true,
+                "-e" => invocation.fails_on_error = true,
+                "-x" => invocation.reads_last_argument = true,
+                "-v" | "--version" => invocation.asks_version = true,
+                "--no-raw" | "--raw" => invocation.is_formatted = Some(arg == "--no-raw"),
+                "--no-auth-warning" => invocation.is_quiet = true,
+                "--csv" => invocation.is_csv = true,
+                "--tls" => invocation.uses_tls = true,
+                option if IGNORED.contains(&option) => drop(value()?),
+                "--insecure" | "-2" | "-4" => {}
+                option
+                    if option.starts_with("--cluster")
+                        || option == "--verbose"
+                        || !invocation.manager.is_empty() =>
+                {
+                    invocation.manager.push(arg.clone())
+                }
+                option if UNSUPPORTED.split(' ').any(|it| it == option) => {
+                    return Err(Refusal::Unsupported(arg.clone()));
+                }
+                option if option.starts_with('-') => return Err(Refusal::Unknown(arg.clone())),
+                _ => invocation.command = [arg].into_iter().chain(args.by_ref()).cloned().collect(),
+            }
+        }
+        Ok(invocation)
+    }
+
+    /// Parses `redis://user:password@host:port/database`.
+    fn parse_uri(&mut self, uri: &str) -> Result<(), Refusal> {
+        let (scheme, rest) = uri.split_once("://").ok_or(Refusal::InvalidUri)?;
+        self.uses_tls |= matches!(scheme, "rediss" | "valkeys");
+        let (login, place) = rest.rsplit_once('@').unwrap_or(("", rest));
+        let (user, password) = login.split_once(':').unwrap_or(("", login));
+        let (place, database) = place.split_once('/').unwrap_or((place, ""));
+        let (host, port) = place.rsplit_once(':').unwrap_or((place, ""));
+        let fields = [&mut self.user, &mut self.password, &mut self.database, &mut self.host, &mut self.port];
+        for (field, text) in fields.into_iter().zip([user, password, database, host, port]) {
+            if !text.is_empty() {
+                *field = Some(percent_decoded(text));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,208 @@
+//! Programs that run other programs: shells, script files, `timeout` and wrappers such as `env`.
+
+use super::files::{NOT_FOUND, file_name};
+use super::process::Process;
+use super::programs::{duration_us, is_among};
+use std::rc::Rc;
+use vitrine_shell::options::Options;
+use vitrine_shell::syntax::{Kind, Statement, is_name};
+use vitrine_shell::{Configure, Dialect, Flow, Halt, Host, Run, boxed, parse};
+
+pub const SHELLS: &str = "sh bash ash dash";
+pub const WRAPPERS: &str =
+    "busybox docker-entrypoint.sh dumb-init env gosu nice nohup setpriv setsid stdbuf su-exec tini";
+
+/// Returns true if a script sets a trap on TERM. It often does so after it has started its server.
+fn traps_term(script: &str) -> bool {
+    let names_term = |rest: &str| rest.split([' ', ';']).any(|word| is_among("TERM SIGTERM 15", word));
+    let lines = script.lines().filter(|line| !line.trim_start().starts_with('#'));
+    lines.filter_map(|line| line.split_once("trap ")).any(|(_, rest)| names_term(rest))
+}
+
+/// Returns true if a statement ends with a single program, which a shell can become instead of starting it.
+fn ends_with_program(statement: &Statement) -> bool {
+    let last = statement.rest.last().map_or(&statement.first, |(_, pipeline)| pipeline);
+    !statement.background
+        && !last.negated
+        && matches!(&last.commands[..], [it] if matches!(it.kind, Kind::Simple { .. }))
+}
+
+impl Process {
+    /// Runs one of [`SHELLS`].
+    pub async fn shell(&mut self, name: &str, args: &[String]) -> Run {
+        let (mut rest, mut flags, mut letters) = (args, Vec::new(), String::new());
+        while let [first, after @ ..] = rest
+            && first.starts_with(['-', '+'])
+        {
+            rest = after;
+            if first == "--" || first == "-" {
+                break;
+            } else if !first.starts_with("--") {
+                letters += first;
+                flags.push(first.replace(['c', 'l', 'i', 's'], ""));
+                if first.ends_with('o') {
+                    flags.extend(rest.split_off_first().cloned());
+                }
+            }
+        }
+        flags.retain(|flag| flag.len() > 1);
+        let is_inline = letters.contains('c');
+        let (text, zero, arguments): (Rc<str>, &str, _) = match rest {
+            [] if is_inline => {
+                return self.print_error(&format!("{name}: -c: option requires an argument"), 2);
+            }
+            [text] if is_inline => (text.as_str().into(), name, &[][..]),
+            [text, zero, arguments @ ..] if is_inline => (text.as_str().into(), zero, arguments),
+            [path, arguments @ ..] if !letters.contains('s') => match self.read(path)? {
+                Some(text) => (text, path, arguments),
+                None => return self.print_error(&format!("{name}: {path}: {NOT_FOUND}"), 127),
+            },
+            _ => match self.take_input().filter(|text| !text.is_empty()) {
+                None if self.is_terminal(0) => {
+                    return self
+                        .print_error("An interactive shell is not simulated. Write `sh -c 'COMMANDS'`.", 1);
+                }
+                text => (text.unwrap_or_default().into(), name, rest),
+            },
+        };
+        let mut scope = self.scope.inherited();
+        scope.is_dash = name == "dash" || (name == "sh" && self.is_debian());
+        (scope.echo_takes_escapes, scope.arguments) = (scope.is_dash, arguments.to_vec());
+        scope.variables.insert("0".to_owned(), Rc::new(vec![zero.to_owned()]));
+        self.traps_term |= self.gets_signals && traps_term(&text);
+        // `set -e` of the new shell applies even if the old one runs it as a condition.
+        let (guards, status) = (std::mem::take(&mut self.guards), std::mem::take(&mut self.status));
+        let outer = std::mem::replace(&mut self.scope, scope);
+        let result = boxed(|| self.interpret(&flags, &text, is_inline)).await;
+        let result = self.leave_shell(outer, result).await;
+        (self.guards, self.status) = (guards, status);
+        result
+    }
+
+    async fn interpret(&mut self, flags: &[String], text: &str, is_inline: bool) -> Run {
+        if !flags.is_empty() {
+            self.set_options(flags)?;
+        }
+        self.spend(text.len() * 8)?;
+        let list = parse(text, Dialect::Script, None).0;
+        match list.split_last() {
+            // Debian's dash always starts a process, so the last command of its `-c` does not become PID 1.
+            Some((last, before)) if is_inline && !self.scope.is_dash && ends_with_program(last) => {
+                self.list(before).await?;
+                self.last_command_depth = Some(self.depth + 1);
+                self.list(std::slice::from_ref(last)).await
+            }
+            _ => self.list(&list).await,
+        }
+    }
+
+    /// Runs a file with the interpreter in its first line.
+    pub async fn script_file(&mut self, name: &str, path: &str, args: &[String]) -> Run {
+        self.note_model(path);
+        let text = self.read(path)?.unwrap_or_default();
+        let mut words: Vec<String> = match text.lines().next().and_then(|line| line.strip_prefix("#!")) {
+            Some(line) => line.split_whitespace().map(str::to_owned).collect(),
+            // A shell runs such a file itself, but the container runtime does not.
+            None if self.depth == 1 => {
+                return self.print_error(&format!("exec {name}: exec format error"), 255);
+            }
+            None => {
+                vec![if self.scope.is_dash || self.image_lacks("bash") { "sh" } else { "bash" }.to_owned()]
+            }
+        };
+        words.push(if name.contains('/') { name } else { path }.to_owned());
+        words.extend_from_slice(args);
+        match file_name(&words[0]) {
+            shell if is_among(SHELLS, shell) && self.has_program(shell) => {
+                self.shell(shell, &words[1..]).await
+            }
+            _ => self.start_program(&words, self.gets_signals).await,
+        }
+    }
+
+    pub async fn source(&mut self, args: &[String]) -> Run {
+        let Some((name, arguments)) = args.split_first() else {
+            return self.shell_error(".: filename argument required", 2);
+        };
+        let path = self.find_script(name).unwrap_or_else(|| self.absolute(name));
+        let Some(text) = self.read(&path)? else {
+            let status = self.shell_error(&format!("{name}: {NOT_FOUND}"), 1)?;
+            return if self.scope.is_dash || self.image_lacks("bash") {
+                Err(Halt::Exit(2))
+            } else {
+                Ok(status)
+            };
+        };
+        self.note_model(&path);
+        self.traps_term |= self.gets_signals && traps_term(&text);
+        self.spend(text.len() * 8)?;
+        let outer =
+            (!arguments.is_empty()).then(|| std::mem::replace(&mut self.scope.arguments, arguments.to_vec()));
+        let result = self.list(&parse(&text, Dialect::Script, None).0).await;
+        if let Some(outer) = outer {
+            self.scope.arguments = outer;
+        }
+        match result {
+            Err(Halt::Return(status)) => Ok(status),
+            other => other,
+        }
+    }
+
+    pub async fn timeout(&mut self, args: &[String]) -> Run {
+        let options = Options::leading(args, "s k t signal kill-after");
+        options.only("timeout", "s k t v signal kill-after foreground preserve-status verbose")?;
+        // Old versions of BusyBox take the duration after `-t`.
+        let mut words = &options.rest[..];
+        let limit = options.value("t").or_else(|| words.split_off_first().map(String::as_str));
+        let Some(limit_us) = limit.and_then(duration_us).filter(|_| !words.is_empty()) else {
+            return self.print_error("timeout: invalid time interval or missing command", 125);
+        };
+        // BusyBox becomes the command, so the status is that of the signal.
+        let expired = match options.value("s signal") {
+            Some("9" | "KILL" | "SIGKILL") => 137,
+            _ if self.is_busybox() || options.has("preserve-status") => 143,
+            _ => 124,
+        };
+        let status = self.within(limit_us, async |it| it.start_program(words, it.gets_signals).await).await?;
+        Ok(status.unwrap_or(expired))
+    }
+
+    /// Runs one of [`WRAPPERS`].
+    pub async fn wrapper(&mut self, name: &str, args: &[String]) -> Run {
+        let options = Options::leading(args, "u n p o e reuid regid groups inh-caps bounding-set rewrite");
+        let mut words = match name {
+            "docker-entrypoint.sh" => self.official_command(args),
+            "gosu" | "su-exec" => args.get(1..).unwrap_or_default().to_vec(),
+            _ => options.rest.clone(),
+        };
+        let outer = self.scope.clone();
+        if name == "env" {
+            options.only(name, "u")?;
+            options.values("u").for_each(|variable| self.scope.unset(variable));
+            while let Some((variable, value)) =
+                words.first().and_then(|it| it.split_once('=')).filter(|it| is_name(it.0))
+            {
+                self.scope.export(variable, value);
+                words.remove(0);
+            }
+        }
+        let result = match words.is_empty() && name == "env" {
+            true => self.printenv(&[]),
+            false => self.start_program(&words, self.gets_signals).await,
+        };
+        self.scope = outer;
+        result
+    }
+
+    pub fn printenv(&mut self, names: &[String]) -> Run {
+        let line = |name: &String| Some(format!("{name}={}\n", self.scope.environment(name)?));
+        let values: Vec<_> =
+            names.iter().filter_map(|name| Some(self.scope.environment(name)? + "\n")).collect();
+        let text = if names.is_empty() {
+            self.scope.variables.keys().filter_map(line).collect()
+        } else {
+            values.concat()
+        };
+        self.print(&text).map(|_| i32::from(values.len() < names.len()))
+    }
+}

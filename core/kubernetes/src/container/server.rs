@@ -1,0 +1,174 @@
+//! redis-server and redis-sentinel: from a command line to the whole configuration.
+
+use super::files::{NOT_FOUND, READ_ONLY};
+use super::process::{Process, Work};
+use super::{Request, Server};
+use crate::image::Family;
+use vitrine_node::resp::quoting::{quote, split_args};
+use vitrine_shell::{Halt, Host, Run, within_limit};
+
+const INCLUDES_MAX: u32 = 8;
+
+/// Converts arguments such as `--port 7000` into lines, as the server does.
+fn lines_of(args: &[String]) -> String {
+    let (mut lines, mut needs_value) = (String::new(), false);
+    for (at, arg) in args.iter().enumerate() {
+        let is_last_value = args.get(at + 1).is_none_or(|next| next.starts_with("--"));
+        match arg.strip_prefix("--").filter(|_| !needs_value) {
+            Some("sentinel") if is_last_value => {}
+            Some("save") if is_last_value => lines += "\nsave \"\"",
+            Some(name) => {
+                lines.extend(["\n", name]);
+                needs_value = !name.contains(' ');
+            }
+            None => {
+                let is_plain =
+                    !arg.is_empty() && arg.chars().all(|c| c.is_ascii_graphic() && !"\"'\\".contains(c));
+                lines.extend([" ", &if is_plain { arg.clone() } else { quote(arg.as_bytes()) }]);
+                needs_value = false;
+            }
+        }
+    }
+    lines
+}
+
+/// A configuration while it is assembled.
+#[derive(Default)]
+struct Conf {
+    text: String,
+    is_daemon: bool,
+    has_no_port: bool,
+    tls_port: Option<String>,
+}
+
+impl Process {
+    /// The version that the programs of the image print.
+    pub fn release(&self) -> String {
+        let image = self.image();
+        let tag = image.tag.trim_start_matches('v').split('-').next().unwrap_or_default();
+        match image.release() {
+            Some(_) if tag.split('.').count() == 3 => tag.to_owned(),
+            Some((major, Some(minor))) => format!("{major}.{minor}.0"),
+            Some((major @ ..=6, None)) => format!("{major}.{}.0", if major == 6 { 2 } else { 0 }),
+            _ => image.version().release().to_owned(),
+        }
+    }
+
+    pub async fn serve(&mut self, name: &str, args: &[String]) -> Run {
+        if args.first().is_some_and(|first| first == "-v" || first == "--version") {
+            let product = if self.image().is_valkey() { "Valkey" } else { "Redis" };
+            let line = format!(
+                "{product} server v={} sha=00000000:0 malloc=jemalloc-5.3.0 bits=64 build=0\n",
+                self.release()
+            );
+            return self.print(&line);
+        }
+        if self.deadline_us.is_some() {
+            return self.skip("A server below `timeout` is not simulated.");
+        }
+        let (server, is_daemon) = match self.configure(name, args) {
+            Err(Halt::Exit(status)) => return Ok(status),
+            other => other?,
+        };
+        if is_daemon {
+            self.has_strays = true;
+            self.spawn(Work::Daemon(Server { gets_signals: false, ..server }), None);
+            return self.request(Request::Sleep(1000)).await.map(|_| 0);
+        }
+        if server.gets_signals && self.start.pid.is_some() {
+            self.assume("The commands of a trap on TERM do not run. The trap is assumed to pass the signal on to the server.");
+        }
+        self.record_serving(true)?;
+        let status = self.exit_of(Request::Serve(server)).await?;
+        self.record_serving(false).map(|()| status)
+    }
+
+    /// Logs why the server does not start.
+    fn refuse_start<T>(&mut self, message: &str) -> Run<T> {
+        self.print(&format!("# {message}\n"))?;
+        Err(Halt::Exit(1))
+    }
+
+    /// Returns the server, and whether it is a daemon.
+    fn configure(&mut self, name: &str, mut args: &[String]) -> Run<(Server, bool)> {
+        let is_sentinel = name.ends_with("sentinel") || args.iter().any(|arg| arg == "--sentinel");
+        let conf_path = args.first().filter(|first| !first.starts_with('-')).map(|path| self.absolute(path));
+        args = &args[usize::from(conf_path.is_some())..];
+        let mut conf = Conf::default();
+        // The official images are built with this default.
+        if matches!(self.image().family(), Family::Official | Family::Custom) && !is_sentinel {
+            conf.text += "protected-mode no\n";
+        }
+        if let Some(path) = &conf_path {
+            self.include(path, &mut conf, 0)?;
+        }
+        if let Some(rest) = args.strip_prefix(&["-".to_owned()]).or(args.strip_suffix(&["-".to_owned()])) {
+            args = rest;
+            let input = self.take_input().unwrap_or_default();
+            self.add_lines(&input, &mut conf, 0)?;
+        }
+        self.add_lines(lines_of(args).trim_start_matches('\n'), &mut conf, 0)?;
+        if let Some(port) = conf.tls_port.take() {
+            self.gap("TLS is not simulated. The server runs without it.");
+            conf.text.extend(conf.has_no_port.then(|| format!("port {port}\n")));
+        }
+        match conf_path.as_ref().filter(|path| self.is_read_only(path)) {
+            _ if is_sentinel && conf_path.is_none() => {
+                return self.refuse_start("Sentinel needs config file on disk to save state. Exiting...");
+            }
+            Some(path) if is_sentinel => {
+                return self.refuse_start(&format!(
+                    "Sentinel config file {path} is not writable: {READ_ONLY}. Exiting..."
+                ));
+            }
+            _ => {}
+        }
+        let (folder, gets_signals) = (self.scope.folder.clone(), self.gets_signals);
+        Ok((Server { is_sentinel, conf: conf.text, conf_path, folder, gets_signals }, conf.is_daemon))
+    }
+
+    fn include(&mut self, path: &str, conf: &mut Conf, depth: u32) -> Run<()> {
+        if depth > INCLUDES_MAX {
+            return Err(format!("`include` can be nested {INCLUDES_MAX} levels deep here.").into());
+        }
+        let paths = if path.contains(['*', '?', '[']) { self.matching(path)? } else { vec![path.to_owned()] };
+        for path in paths {
+            match self.read(&path)? {
+                Some(text) => self.add_lines(&text, conf, depth + 1)?,
+                // The server opens a folder and reads nothing from it.
+                None if self.is_folder(&self.absolute(&path)) => {}
+                None => {
+                    return self
+                        .refuse_start(&format!("Fatal error, can't open config file '{path}': {NOT_FOUND}"));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_lines(&mut self, text: &str, conf: &mut Conf, depth: u32) -> Run<()> {
+        self.spend(text.len() + 1024)?;
+        for line in text.lines() {
+            let words = if line.trim_start().starts_with('#') { None } else { split_args(line.as_bytes()) };
+            let word = |at: usize| {
+                String::from_utf8_lossy(words.as_ref().and_then(|it| it.get(at)).map_or(&[], |it| it))
+            };
+            let (name, value) = (word(0).to_lowercase(), word(1));
+            match name.as_str() {
+                "include" => self.include(&value, conf, depth)?,
+                "loadmodule" => self.assume("Modules are not simulated. The server starts without them."),
+                "daemonize" => conf.is_daemon = value.eq_ignore_ascii_case("yes"),
+                "tls-port" => conf.tls_port = (value != "0").then(|| value.into_owned()),
+                "tls-replication" | "tls-cluster" if value.eq_ignore_ascii_case("yes") => {
+                    self.gap("TLS is not simulated. The server runs without it.");
+                }
+                _ if name.starts_with("tls-") => {}
+                _ => {
+                    conf.has_no_port = if name == "port" { value == "0" } else { conf.has_no_port };
+                    conf.text.extend([line, "\n"]);
+                }
+            }
+        }
+        within_limit(conf.text.len())
+    }
+}

@@ -1,0 +1,136 @@
+use super::*;
+
+#[test]
+fn a_server_gets_its_whole_configuration() {
+    let mut bench = Bench::new("redis:7", &[])
+        .with("/conf/a.conf", "include /conf/b*\nloadmodule x.so\nhz 5")
+        .with("/conf/b", "port 1");
+    bench.main(&[], &["/conf/a.conf", "--save", "--requirepass", "--a b", "--maxmemory 1mb"]);
+    let conf = "protected-mode no\nport 1\nhz 5\nsave \"\"\nrequirepass \"--a b\"\nmaxmemory 1mb\n".into();
+    let conf_path = Some("/conf/a.conf".into());
+    assert_eq!(
+        *bench.server(),
+        Server { is_sentinel: false, conf, conf_path, folder: "/data".into(), gets_signals: true }
+    );
+    assert_eq!((bench.gaps.len(), bench.assumptions.len()), (0, 1));
+    bench.bash("redis-server --tls-port 1");
+    assert_eq!(bench.gaps.len(), 1);
+}
+
+#[test]
+fn a_server_that_cannot_start_says_why() {
+    assert_outputs(
+        "redis:7.2.4-bookworm",
+        &[
+            (
+                "redis-server x; echo $?",
+                "# Fatal error, can't open config file '/data/x': No such file or directory\n1\n",
+            ),
+            (
+                "redis-sentinel /conf/a.conf",
+                "# Sentinel config file /conf/a.conf is not writable: Read-only file system. Exiting...\n",
+            ),
+            ("redis-server --version | cut -d' ' -f3", "v=7.2.4\n"),
+        ],
+    );
+}
+
+#[test]
+fn sigterm_reaches_only_pid_1_or_a_trap() {
+    for (shell, script, gets_signals) in [
+        ("bash", "true; redis-server", true),
+        ("bash", "redis-server; true", false),
+        ("sh", "redis-server", false),
+        ("sh", "if true; then exec tini -- gosu redis redis-server; fi", true),
+        ("bash", "sh -c 'exec redis-server'; true", false),
+        ("bash", "redis-server & wait", false),
+        ("bash", "redis-server &\ntrap 'kill $!' TERM\nwait", true),
+    ] {
+        let mut bench = Bench::new("redis:7", &[]);
+        bench.main(&[shell, "-c", script], &[]);
+        assert_eq!(bench.server().gets_signals, gets_signals, "{script}");
+    }
+}
+
+#[test]
+fn a_daemon_lets_its_script_end() {
+    let mut bench = Bench::new("redis:7", &[]);
+    assert_eq!((bench.main(&[], &["--daemonize", "yes"]), bench.forks.len()), (0, 1));
+    assert!(!bench.requests.iter().any(|it| matches!(it, Request::Serve(_))));
+}
+
+#[test]
+fn bitnami_images_configure_themselves_from_variables() {
+    let cases: [(&str, &[(&str, &str)], &[&str]); 3] = [
+        (
+            "bitnami/redis:7.2",
+            &[
+                ("REDIS_PASSWORD_FILE", "/conf/password"),
+                ("REDIS_DISABLE_COMMANDS", "KEYS,DEBUG"),
+                ("REDIS_RDB_POLICY", "9#1"),
+            ],
+            &[
+                "requirepass \"secret\"",
+                "rename-command DEBUG \"\"",
+                "save 9 1",
+                "appendonly yes",
+                "dir /bitnami/redis/data",
+            ],
+        ),
+        (
+            "bitnami/valkey:8",
+            &[
+                ("ALLOW_EMPTY_PASSWORD", "yes"),
+                ("VALKEY_REPLICATION_MODE", "replica"),
+                ("VALKEY_PRIMARY_HOST", "up"),
+            ],
+            &["replicaof up 6379", "replica-announce-ip 10.0.0.7", "protected-mode no", "save \"\""],
+        ),
+        (
+            "bitnami/redis-sentinel:7.2",
+            &[("REDIS_MASTER_HOST", "up")],
+            &["sentinel monitor mymaster up 6379 2"],
+        ),
+    ];
+    for (image, variables, lines) in cases {
+        let mut bench = Bench::new(image, variables).with("/conf/password", "secret\n");
+        bench.main(&[], &[]);
+        let server = bench.server();
+        assert!(lines.iter().all(|line| server.conf.lines().any(|it| it == *line)), "{}", server.conf);
+        assert_eq!(
+            (server.gets_signals, &bench.gaps[..], bench.assumptions.len()),
+            (true, &[][..], 1),
+            "{}",
+            bench.errors
+        );
+    }
+    assert_eq!(Bench::new("bitnami/redis:7.2", &[]).main(&[], &[]), 1);
+}
+
+#[test]
+fn a_bitnami_cluster_is_created_once_and_then_follows_new_addresses() {
+    let variables = [("REDIS_PASSWORD", "right"), ("REDIS_NODES", "up"), ("REDIS_CLUSTER_CREATOR", "yes")];
+    let mut bench = Bench::new("bitnami/redis-cluster:7.2", &variables);
+    bench.main(&[], &[]);
+    let args = words(&[
+        "-a",
+        "right",
+        "--cluster",
+        "create",
+        "10.0.0.8:6379",
+        "--cluster-replicas",
+        "1",
+        "--cluster-yes",
+    ]);
+    assert!(
+        bench.requests.contains(&Request::ClusterTool { args, input: String::new() }),
+        "{}",
+        bench.errors
+    );
+    assert!(!bench.server().gets_signals);
+    let path = "/bitnami/redis/data/nodes.conf";
+    bench = bench.with("/bitnami/redis/data/nodes.sh", "up 10.0.0.2\n").with(path, "a 10.0.0.2:6379\n");
+    bench.main(&[], &[]);
+    assert_eq!(bench.files.files[path], File::Text("a 10.0.0.8:6379\n".into()));
+    assert!(bench.server().gets_signals && bench.gaps.is_empty());
+}

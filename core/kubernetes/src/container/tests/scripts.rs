@@ -1,0 +1,134 @@
+use super::*;
+use crate::SECOND_US;
+
+#[test]
+fn scripts_run_as_in_bash() {
+    assert_outputs(
+        "bash:5",
+        &[
+            ("/conf/fail.sh a || echo $?", "/conf/fail.sh a\n1\n"),
+            ("PATH=$PATH:/conf; fail.sh; /conf/none.sh; echo $?", "/conf/fail.sh\n127\n"),
+            ("echo 'A=$1; return 3' >/tmp/l; . /tmp/l x; echo $A $?", "x 3\n"),
+            ("A=1; export B=2; env C=3 sh -c 'echo $A$B$C $0' z", "23 z\n"),
+            ("trap 'echo end' EXIT; set -u; echo $A; echo no", "end\n"),
+            ("(: ${A:?}; echo no); exec echo a; echo no", "a\n"),
+            (
+                "timeout 2 sleep infinity; echo $? $SECONDS; timeout 9 timeout 1 tail -f x; echo $SECONDS",
+                "124 2\n3\n",
+            ),
+            ("timeout 1 sh -c 'timeout 5 sleep 3; echo no'; echo $?", "124\n"),
+            ("A=1; { sleep 2; echo $A; exit 4; } & A=2; echo first; wait $!; echo $?", "first\n1\n4\n"),
+            ("sleep 99 & kill -0 $! && kill $!; wait $!; echo $? $SECONDS", "143 0\n"),
+            (
+                "hostname -i; hostname -d; cat /var/run/secrets/kubernetes.io/serviceaccount/namespace",
+                "10.0.0.7\ndb.shop.svc.cluster.local\nshop",
+            ),
+            ("getent hosts up; getent hosts down; echo $?", "10.0.0.8        up.shop.svc.cluster.local\n2\n"),
+            ("dig +short up; dig +short +search up; nslookup down >/dev/null; echo $?", "10.0.0.8\n1\n"),
+            (
+                "nc -z up 1 && : </dev/tcp/up/1 && ! echo >/dev/tcp/down/1 && ping -c1 up >/dev/null; echo $?",
+                "0\n",
+            ),
+            (
+                "printf abc | md5sum; printf abc | openssl sha1 | cut -c1-21",
+                "900150983cd24fb0d6963f7d28e17f72  -\nSHA1(stdin)= a9993e36\n",
+            ),
+            ("echo a | base64 | base64 -d; echo '$A ${A}b $B $' | A=1 envsubst '$A'", "a\n1 1b $B $\n"),
+        ],
+    );
+}
+
+#[test]
+fn files_follow_their_mounts() {
+    assert_outputs(
+        "redis:7",
+        &[
+            ("cp /conf/*.conf .; sed -i s/1/2/ a.conf; mv a.conf b; echo $(<b) *", "port 2 b\n"),
+            ("echo >x/y; echo $?; mkdir x; echo >x/y; rm x/y; [ -d x ] && ls -A x && rm -r x; ls", "1\n"),
+            ("cp -r /conf c; cp -r /conf/. c; ls c", "a.conf\nfail.sh\n"),
+            (
+                "touch /conf/b 2>&1; sed -i d /conf/a.conf; echo $?",
+                "touch: '/conf/b': Read-only file system\n4\n",
+            ),
+            ("echo >>/conf/a.conf; echo $?; echo | tee /conf/b >/dev/null; echo $?", "1\n1\n"),
+            ("cat none /conf/a.conf; echo $?; grep a none; echo $?; cat <none; echo $?", "port 1\n1\n2\n1\n"),
+        ],
+    );
+    let mut bench = Bench::new("redis:7", &[]);
+    Rc::make_mut(&mut bench.files).files.insert("/data/dump.rdb".into(), File::Opaque(9));
+    bench.bash("[ -s dump.rdb ] && mv dump.rdb old.rdb; cat old.rdb");
+    assert_eq!((bench.files.files.get("/data/old.rdb"), bench.gaps.len()), (Some(&File::Opaque(9)), 1));
+}
+
+#[test]
+fn an_image_decides_which_shell_and_programs_there_are() {
+    let script =
+        "[[ a = a ]]; echo $?; [ a == a ]; echo $?; bash -c :; echo $?; nslookup up >/dev/null; echo $?";
+    for (image, output) in [("redis:7", "127\n2\n0\n127\n"), ("redis:7-alpine", "0\n0\n127\n0\n")] {
+        let mut bench = Bench::new(image, &[]);
+        bench.main(&["sh", "-c", script], &[]);
+        assert_eq!(bench.output, output, "{image}");
+    }
+}
+
+#[test]
+fn a_gap_names_the_program_and_no_secret() {
+    let mut bench = Bench::new("redis:7", &[("PASSWORD", "hunter2")]);
+    assert_eq!(bench.bash("mytool $PASSWORD; $PASSWORD; sed \"w $PASSWORD\" /conf/x"), 0);
+    assert!(bench.gaps[0].contains("`mytool`") && bench.gaps[2].contains("`sed`"), "{:?}", bench.gaps);
+    assert!(!bench.gaps.concat().contains("hunter2"));
+    assert_eq!(bench.exec(&["mytool"], false), 127);
+}
+
+#[test]
+fn a_clone_behaves_like_its_original() {
+    let script = "for i in 1 2 3; do echo $RANDOM >>f; sleep 1; sleep 1; { cat f; date +%s; } & wait; redis-cli -h up ping; done";
+    let [live, replayed] = [false, true].map(|replays| {
+        let mut bench = Bench::new("redis:7", &[]);
+        bench.finish(bench.job(Task::Line(script.into())), replays);
+        (bench.output, bench.requests, bench.files)
+    });
+    assert_eq!(live.0.lines().count(), 12);
+    assert_eq!(live, replayed);
+}
+
+#[test]
+fn busy_loops_let_time_pass() {
+    for script in ["while :; do :; done", "until redis-cli ping; do :; done", "while sleep 0; do :; done"] {
+        let mut bench = Bench::new("redis:7", &[]);
+        bench.now_us = 3590 * SECOND_US;
+        assert_eq!(bench.bash(script), -1, "{script}");
+        assert!(bench.requests.len() < 10_000, "{script}");
+    }
+}
+
+#[test]
+fn endless_scripts_end_with_a_gap() {
+    vitrine_shell::endless::on_small_stack(|| {
+        let own = [
+            "echo '. ./s' >s; . ./s",
+            "echo 'timeout 1 env ./s' >s; ./s",
+            "f() { f & wait; }; f",
+            "while :; do sleep 999 & done",
+        ];
+        for script in vitrine_shell::endless::too_deep().iter().map(String::as_str).chain(own) {
+            let mut bench = Bench::new("redis:7", &[]);
+            bench.bash(script);
+            assert!(!bench.gaps.is_empty(), "{script:.60}");
+        }
+    });
+}
+
+#[test]
+fn kubectl_gets_its_input_and_prints_directly() {
+    let mut bench = Bench::new("", &[]);
+    bench.finish(
+        bench.job(Task::Line("kubectl apply -f - <<END\na\nEND\necho b | kubectl get pods | cat".into())),
+        false,
+    );
+    let expected = [
+        Request::Kubectl { args: words(&["apply", "-f", "-"]), input: Some("a\n".into()), is_direct: true },
+        Request::Kubectl { args: words(&["get", "pods"]), input: None, is_direct: false },
+    ];
+    assert_eq!(bench.requests[..2], expected);
+}
