@@ -13,6 +13,9 @@ impl World {
         setup.nodes.iter_mut().zip(&self.procs).for_each(|(node, process)| node.ip.clone_from(&process.ip));
         let removed: Vec<&str> = self.procs.iter().filter(|p| p.removed).map(|p| p.name.as_str()).collect();
         setup.keep_nodes(|name| !removed.contains(&name));
+        if self.has_pods() {
+            self.put_manifest_into(&mut setup);
+        }
         setup
     }
 
@@ -71,9 +74,14 @@ impl World {
         self.net.readdress(index, &new.0);
         let process = &mut self.procs[index as usize];
         let old = (std::mem::replace(&mut process.ip, new.0.clone()), process.port);
+        self.move_terminals(&old, &new);
+    }
+
+    /// Tells terminals that a node has another address or port.
+    pub(crate) fn move_terminals(&mut self, old: &(String, u16), new: &(String, u16)) {
         for client in &mut self.clients {
             if let Kind::Terminal(terminal) = &mut client.kind {
-                terminal.node_moved(&old, &new);
+                terminal.node_moved(old, new);
             }
         }
     }

@@ -49,7 +49,9 @@ impl World {
         });
         let removed = self.procs.iter().filter(|process| process.removed && !self.is_as_first_recorded());
         let deleted = Rc::new(removed.map(|process| process.name.to_ascii_lowercase()).collect());
-        let before = std::mem::replace(&mut self.net.dns, Dns { rules: rules.collect(), deleted });
+        let records = self.net.dns.records.clone();
+        let dns = Dns { rules: rules.collect(), deleted, records, asker: String::new() };
+        let before = std::mem::replace(&mut self.net.dns, dns);
         // This copies each node that a checkpoint shares.
         if !(before.is_empty() && self.net.dns.is_empty()) {
             (0..self.procs.len() as u32).for_each(|index| self.lend_resolver(index));

@@ -40,6 +40,8 @@ pub mod form;
 mod formed;
 pub mod handover;
 pub mod histogram;
+#[doc(hidden)]
+pub mod kubernetes;
 pub mod ledger;
 mod lookup;
 pub mod machine;

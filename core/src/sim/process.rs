@@ -102,6 +102,8 @@ pub(crate) struct Process {
     pub ended_by: Option<&'static str>,
     pub log: Chunks<LogLine>,
     pub zone: Option<Rc<str>>,
+    /// It is a container of a pod, so the kubelet starts it.
+    pub is_pod: bool,
     /// Its machine was taken away.
     pub removed: bool,
     /// The seed of its next start, if that is not to be drawn.
@@ -148,6 +150,7 @@ impl Process {
             ended_by: None,
             log: Default::default(),
             zone: None,
+            is_pod: false,
             removed: false,
             next_seed: None,
         }

@@ -64,6 +64,8 @@ pub(crate) enum Ev {
     Restart { node: u32 },
     /// The timer of a node's declared supervisor.
     Supervisor { node: u32 },
+    /// The timer of Kubernetes.
+    Pods,
     /// A client's own timer.
     Client { client: u32, generation: u32 },
 }

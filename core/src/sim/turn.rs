@@ -58,6 +58,7 @@ impl World {
                 Owner::Load { client, conn } => self.load_event(client, conn, notice),
                 Owner::App { client, socket, .. } => self.app_event(client, socket, &notice),
                 Owner::HealthCheck => self.health_check_event(host, &notice),
+                Owner::Task { id, .. } => self.task_event(id, &notice),
                 Owner::Kernel => {}
             }
         }

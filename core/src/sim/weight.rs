@@ -55,6 +55,7 @@ impl World {
             + self.clients.iter().map(|client| client.weight()).sum::<usize>()
             + self.ledger().map_or(0, |ledger| LEDGER_LEN + ledger.unshared(other.and_then(World::ledger)))
             + self.watch.calls.unshared(other.map(|other| &other.watch.calls))
+            + self.kubernetes.as_ref().map_or(0, |cluster| cluster.weight())
             + actions
             + self.recording.as_ref().map_or(0, |recording| recording.copy_len())
             + tape * (size_of::<TapeChange>() + ENTRY_LEN)

@@ -19,6 +19,7 @@ use crate::sim::fault::active::Faults;
 use crate::sim::fault::{Action, ActionRecord};
 use crate::sim::files::{FileBody, Origin};
 use crate::sim::formed::Formed;
+use crate::sim::kubernetes::{self, Cluster};
 use crate::sim::ledger::{End, UNFOLDED_US};
 use crate::sim::marks::{self, MarkChange};
 use crate::sim::net::Net;
@@ -33,6 +34,7 @@ use crate::sim::terminal::COMMAND_TIMEOUT_US;
 use crate::sim::trace::{self, Life, Tag, Trace, TraceFilter, TraceKind};
 use crate::sim::view::{Tape, TapeKind};
 use crate::sim::watch::Watch;
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -64,7 +66,7 @@ pub enum StepKind {
         /// The node's number.
         node: u32,
     },
-    /// Something in the network: an arrival, a time-out, an answer to a SYN.
+    /// Something in the network: an arrival, a time-out, an answer to a SYN. Also a step of Kubernetes.
     Network,
     /// A disk operation of a node is done, or its kernel wrote back.
     Disk {
@@ -122,6 +124,8 @@ pub struct World {
     pub(crate) watch: Watch,
     /// `None` until a node has a declared size.
     pub(crate) sizes: Option<Box<Sizes>>,
+    /// `None` unless the setup has a manifest.
+    pub(crate) kubernetes: Option<Box<Cluster>>,
     restored: bool,
     pub(crate) recording_history: bool,
     recording_changes: bool,
@@ -186,6 +190,7 @@ impl World {
             former: None,
             watch: Watch::default(),
             sizes: None,
+            kubernetes: None,
             restored: false,
             recording_history: false,
             recording_changes: false,
@@ -195,7 +200,8 @@ impl World {
         };
         let setup = world.setup.clone();
         world.s.now_us = setup.start_us;
-        let formed = setup.formation.as_ref().filter(|f| f.formed);
+        let has_pods = setup.manifest().is_some();
+        let formed = setup.formation.as_ref().filter(|f| f.formed && !has_pods);
         let formed = formed.map(|formation| Formed::new(&setup, formation, images)).transpose()?;
         let mut first_disks = Vec::new();
         for (index, node) in setup.nodes.iter().enumerate() {
@@ -207,7 +213,12 @@ impl World {
                 disk.preload(path, bytes);
             }
             if files.is_none_or(|files| !files.contains_key(CONF_PATH)) {
-                disk.preload(CONF_PATH, node.conf.as_bytes());
+                let conf = if has_pods {
+                    kubernetes::without_manifest(&node.conf).into()
+                } else {
+                    Cow::from(&node.conf)
+                };
+                disk.preload(CONF_PATH, conf.as_bytes());
             }
             first_disks.extend(files.map(|_| (index, disk.clone())));
             // It is no first file: the setup gives it again.
@@ -219,15 +230,20 @@ impl World {
         }
         world.origin = Rc::new(Origin { setup: setup.clone(), disks: first_disks });
         world.begin_sizes();
+        if has_pods {
+            world.begin_pods()?;
+        }
         // Nodes that bring their own nodes.conf begin as after a loss of power.
         let running = formed.filter(Formed::is_running);
         if let Some(formed) = &running {
             world.net.stand(&formed.hosts());
         }
         for node in 0..world.procs.len() {
-            world.start_with(node as u32, running.as_ref().and_then(|formed| formed.standing(node)));
+            if !world.procs[node].is_pod {
+                world.start_with(node as u32, running.as_ref().and_then(|formed| formed.standing(node)));
+            }
         }
-        if let Some(formation) = &setup.formation {
+        if let Some(formation) = setup.formation.as_ref().filter(|_| !has_pods) {
             world.begin_formation(formation.clone());
         }
         Ok(world)
@@ -404,7 +420,8 @@ impl World {
                     StepKind::Restart { node }
                 }
                 Ev::Supervisor { node } if self.wake_supervisor(node) => StepKind::Restart { node },
-                Ev::Supervisor { .. } => continue,
+                Ev::Pods if self.wake_pods() => StepKind::Network,
+                Ev::Supervisor { .. } | Ev::Pods => continue,
                 Ev::Syn { conn } => {
                     self.take_syn(conn);
                     StepKind::Network
@@ -477,12 +494,15 @@ impl World {
 
     /// Starts the process of a node from the redis.conf on its disk. The host gets power if it has none.
     pub(crate) fn start(&mut self, index: u32) {
+        if self.procs[index as usize].is_pod {
+            return self.start_pod_process(index);
+        }
         self.restore_settings(index);
         self.start_with(index, None);
     }
 
     /// The same, of a node whose bus connections stand already.
-    fn start_with(&mut self, index: u32, standing: Option<Standing>) {
+    pub(crate) fn start_with(&mut self, index: u32, standing: Option<Standing>) {
         let now = self.s.now_us;
         let seed = self.procs[index as usize].next_seed.take().unwrap_or_else(|| self.s.rng.next_u64());
         self.net.set_power(&mut self.s, index, true);
@@ -577,6 +597,9 @@ impl World {
             self.watch_end(index);
         }
         self.supervise_end(index, record);
+        if self.procs[index as usize].is_pod {
+            self.pod_process_ended(index);
+        }
         self.process_gone(index);
     }
 
@@ -616,6 +639,9 @@ impl World {
         let mut io = Io { s: &mut self.s, net: &mut self.net, link };
         kind.on(&mut io, event);
         self.read_signs(client);
+        if self.kubernetes.is_some() {
+            self.follow_shell_order(client);
+        }
     }
 
     /// The number of a node.

@@ -22,6 +22,17 @@ const ENGINE: &[Part] = &[
         except: &[],
     },
     Part {
+        name: "kubernetes",
+        paths: &[
+            "vitrine_kubernetes::",
+            "vitrine_core::sim::kubernetes::",
+            "vitrine_core::sim::net::records::",
+            "vitrine_files::incoming::kubernetes::",
+            "serde_saphyr::ser",
+        ],
+        except: &[],
+    },
+    Part {
         name: "runbook",
         paths: &["vitrine_files::runbook::", "vitrine_shell::", "regex_lite::"],
         except: &[],

@@ -406,6 +406,11 @@ impl Disk {
         self.names.keys().filter(is_there).cloned().collect()
     }
 
+    /// The path and the length of each file.
+    pub fn lengths(&self) -> impl Iterator<Item = (&str, u64)> {
+        self.names.iter().map(|(path, &number)| (&**path, self.cache_len(number)))
+    }
+
     /// Takes a file away, or the files in a folder; durable at once.
     pub fn delete(&mut self, path: &str) {
         for path in self.paths_at(path) {

@@ -325,6 +325,7 @@ impl World {
             (running && self.supervisor_of(index).is_none()).then(|| self.s.now_us + STOP_TIMEOUT_US);
         let process = &mut self.procs[index as usize];
         let hides_old_process = version.is_some()
+            || process.is_pod
             || process.machine != Default::default()
             || process.restart.as_ref().is_some_and(|restart| restart.hides_old_process);
         process.restart = Some(Restart { conf, empty_disk, kill_at_us, hides_old_process });

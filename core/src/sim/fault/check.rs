@@ -119,6 +119,9 @@ impl World {
         if self.for_each_in_zones(action)?.is_some() {
             return Ok(None);
         }
+        if self.has_pods() {
+            self.check_for_pods(action)?;
+        }
         let about = match action {
             A::AddNode { node } => self.plan_node(node).map(|_| None)?,
             A::RemoveNode { node } => Some(self.check_removal(node)?),

@@ -5,6 +5,7 @@
 //! out of a stream, it delays the stream until the sender's next retransmission, or until it gives up.
 
 pub(crate) mod dns;
+pub(crate) mod records;
 pub mod rules;
 
 use crate::conns::ConnMap;
@@ -60,6 +61,8 @@ pub(crate) enum Owner {
     App { client: u32, socket: u32, keepalive_s: u16 },
     /// The health check of the supervisor on that host.
     HealthCheck,
+    /// A job of a container. A connection to a loopback address also comes from one.
+    Task { id: u32, is_loopback: bool },
     /// Nobody's yet: a SYN is on its way.
     Kernel,
 }
@@ -224,7 +227,10 @@ impl Net {
 
     /// The host that is reached at a port of an address, which several hosts can share.
     pub fn reach(&self, host: &str, port: u16) -> Option<u32> {
-        let first = self.resolve(host)?;
+        let Some(first) = self.resolve(host) else {
+            let (ip, port) = self.dns.records.as_ref()?.pod_at(host, port)?;
+            return self.resolve(ip).and_then(|_| self.reach(ip, port));
+        };
         let named = &self.hosts[first as usize];
         if !is_shared(host) && !named.shares_ip {
             return Some(first);

@@ -7,7 +7,7 @@ use super::error::shown;
 use super::file::TITLE_LEN_MAX;
 use super::grammar::{self, Group, Kind, Part, Verb, render};
 use super::versions::{self, Choices};
-use super::{Command, Scenario, TIME_US_MAX, TimedCommand, WALL_US_MAX, When, cost_model};
+use super::{Command, Scenario, TIME_US_MAX, TimedCommand, WALL_US_MAX, When, cost_model, kubernetes};
 use crate::config::SENTINEL_PORT;
 use crate::cost::{CostModel, CpuCosts};
 use crate::sim::disk::DiskSetup;
@@ -298,6 +298,9 @@ pub(crate) fn line_of_head(head: &Head) -> (&'static str, Args) {
         let args = if nodes.is_empty() { args } else { args.names("NODE", &nodes) };
         return ("version", args.text("version", version.name()));
     }
+    if let Some((manifest, options)) = kubernetes::manifest_in(head) {
+        return ("kubernetes", kubernetes::args_of(&manifest, options));
+    }
     match head {
         Head::Version { version } => ("vitrine", args.num("VERSION", *version)),
         Head::Engine { hash } => ("engine", args.num("HASH", *hash)),
@@ -527,6 +530,13 @@ impl Building {
     pub fn apply(&mut self, head: Head, line: u32) -> Result<(), String> {
         if let Some((version, nodes)) = versions::chosen_by(&head) {
             self.versions.choose(version, nodes);
+            return Ok(());
+        }
+        if let Some((manifest, options)) = kubernetes::manifest_in(&head) {
+            if !self.setup.nodes.is_empty() {
+                return Err("`kubernetes` must come before all other nodes".into());
+            }
+            self.take_nodes(Setup::of_manifest(self.setup.seed, &manifest, options)?);
             return Ok(());
         }
         match head {
@@ -803,11 +813,14 @@ pub(crate) fn print(setup: &Setup, out: &mut String) {
             (usual.nodes.into_iter().map(|n| n.conf).collect(), formation.as_ref().filter(|_| !same))
         }
         None => {
-            for (index, node) in nodes.iter().enumerate() {
-                let ip = (node.ip != default_ip(index)).then(|| node.ip.clone());
-                line(out, &Head::Node { name: node.name.clone(), ip, port: None });
-            }
-            ((0..nodes.len()).map(default_conf).collect(), formation.as_ref())
+            let confs = kubernetes::print(setup, out).unwrap_or_else(|| {
+                for (index, node) in nodes.iter().enumerate() {
+                    let ip = (node.ip != default_ip(index)).then(|| node.ip.clone());
+                    line(out, &Head::Node { name: node.name.clone(), ip, port: None });
+                }
+                (0..nodes.len()).map(default_conf).collect()
+            });
+            (confs, formation.as_ref())
         }
     };
     version_lines.iter().for_each(|head| line(out, head));

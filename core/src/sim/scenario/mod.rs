@@ -23,6 +23,7 @@ mod expect;
 mod file;
 pub(crate) mod grammar;
 mod head;
+mod kubernetes;
 mod lex;
 mod link;
 mod machine;
@@ -493,6 +494,9 @@ impl Command {
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Command::Say { whom, line } = self {
+            if let Some(arguments) = kubernetes::kubectl_line(whom, line) {
+                return write!(f, "kubectl {}", show_rest(arguments));
+            }
             let line = show_rest(line);
             match whom {
                 Whom::Cluster => return write!(f, "cluster> {line}"),

@@ -2,7 +2,7 @@
 
 use super::grammar::{Group, Kind, Part, Verb};
 use super::tool::Tool;
-use super::{carried, code, expect, head, machine, nodes, verbs, versions, workload};
+use super::{carried, code, expect, head, kubernetes, machine, nodes, verbs, versions, workload};
 use crate::sim::fault::{DECLARED, dns};
 
 /// The words that stand for themselves where a list of groups is written.
@@ -52,6 +52,7 @@ pub fn rows() -> impl Iterator<Item = &'static Verb> {
         .chain(dns::ROWS)
         .chain(nodes::ROWS)
         .chain(machine::ROWS)
+        .chain(kubernetes::ROWS)
         .chain(carried::ROWS)
         .chain(workload::ROWS)
         .chain(code::ROWS)
@@ -76,7 +77,8 @@ pub(crate) fn tool(key: &str, number: usize) -> Option<&'static Tool> {
 pub(crate) fn is_reserved(word: &str) -> bool {
     let same = |other: &&str| other.eq_ignore_ascii_case(word);
     // The words of these rows came after a release too, and stand where no name can.
-    let is_older = |row: &Verb| !machine::ROWS.iter().any(|newer| newer.name == row.name);
+    let is_older =
+        |row: &Verb| !machine::ROWS.iter().chain(kubernetes::ROWS).any(|newer| newer.name == row.name);
     LIST_WORDS.iter().any(same)
         || !is_newer(word) && rows().any(|row| has_word(row.parts, word) && is_older(row))
 }

@@ -289,8 +289,12 @@ impl Net {
     /// Begins to connect. The answer comes as [`Notice::Connected`] or [`Notice::Closed`].
     pub fn connect(&mut self, s: &mut Sched, from: u32, owner: Owner, host: &str, port: u16) -> ConnRef {
         let outdated = self.outdated_address(from, host);
-        let to =
-            outdated.as_ref().ok().and_then(|ip| self.reach_from(from, ip.as_deref().unwrap_or(host), port));
+        let address = outdated.as_ref().ok().map(|ip| ip.as_deref().unwrap_or(host));
+        let (to, port) =
+            match address.and_then(|address| self.route_for_pods(&mut s.rng, from, address, port)) {
+                Some(routed) => routed,
+                None => (address.and_then(|address| self.reach_from(from, address, port)), port),
+            };
         let local_port = self.ephemeral_port(from);
         let end = |host, port, owner, open| End { host, port, owner, open, forgotten: false };
         let conn = self.insert(Conn {
@@ -579,6 +583,7 @@ impl Net {
             | Ev::FaultOver { .. }
             | Ev::Restart { .. }
             | Ev::Supervisor { .. }
+            | Ev::Pods
             | Ev::Client { .. } => {}
         }
     }
@@ -739,7 +744,8 @@ impl Net {
         let Some(c) = self.get(conn) else { return };
         let (host, port, listener) = (c.ends[1].host, c.ends[1].port, c.listener);
         let (peer_host, peer_port) = (c.ends[0].host, c.ends[0].port);
-        let is_loopback = c.ends[0].owner == Owner::HealthCheck;
+        let is_loopback =
+            matches!(c.ends[0].owner, Owner::HealthCheck | Owner::Task { is_loopback: true, .. });
         if !self.hosts[host as usize].ports.contains(&(port, listener)) {
             if let Some(c) = self.get(conn) {
                 c.ends[1].open = false;

@@ -13,6 +13,7 @@ pub mod help;
 pub(crate) mod loopback;
 mod print;
 mod session;
+mod shell;
 mod tool;
 
 pub(crate) use print::{lost_words, text_of};
@@ -163,6 +164,9 @@ pub(crate) struct Terminal {
     mode: Mode,
     /// `redis-cli --cluster`, while it runs.
     tool: Option<Box<Tool>>,
+    /// Whether the world has pods, and so kubectl.
+    has_pods: bool,
+    shell: Option<Box<shell::Shell>>,
     lines: VecDeque<String>,
     current: Option<Current>,
     output: Chunks<TermLine>,
@@ -203,6 +207,8 @@ impl Terminal {
             db_before: 0,
             mode: Mode::Commands,
             tool: None,
+            has_pods: false,
+            shell: None,
             lines: VecDeque::new(),
             current: None,
             output: Chunks::default(),
@@ -234,6 +240,7 @@ impl Terminal {
         self.version =
             procs.iter().find(|process| is_here(process)).map(Process::version).unwrap_or_default();
         self.has_databases = procs.iter().filter_map(Process::node).any(|node| node.cluster_databases() > 1);
+        self.has_pods = procs.iter().any(|process| process.is_pod);
         self.at_sentinel =
             procs.iter().any(|process| process.kind == ProgramKind::Sentinel && is_here(process));
         if !self.cluster || procs.iter().any(|process| process.last_id.is_some() && !process.removed) {
@@ -270,7 +277,7 @@ impl Terminal {
 
     pub fn busy(&self) -> bool {
         let tool = self.tool.as_ref().is_some_and(|tool| tool.question().is_none());
-        tool || self.current.is_some() || !self.lines.is_empty()
+        tool || self.runs_shell() || self.current.is_some() || !self.lines.is_empty()
     }
 
     pub fn address(&self) -> String {
@@ -354,6 +361,7 @@ impl Terminal {
     }
 
     fn interrupt(&mut self, io: &mut Io<'_>) {
+        self.interrupt_shell();
         let tool = self.tool.take().is_some();
         if tool || self.current.take().is_some() || self.mode != Mode::Commands {
             io.no_timer();
@@ -372,7 +380,7 @@ impl Terminal {
 
     /// Begins with the next line, if nothing runs.
     fn next_line(&mut self, io: &mut Io<'_>) {
-        while self.current.is_none() && self.mode == Mode::Commands {
+        while self.current.is_none() && self.mode == Mode::Commands && !self.runs_shell() {
             if self.tool.as_ref().is_some_and(|tool| tool.question().is_none()) {
                 return;
             }
@@ -392,6 +400,9 @@ impl Terminal {
             from: None,
             value: None,
         });
+        if self.begin_shell(line) {
+            return;
+        }
         let Some(mut args) = split_args(line.as_bytes()) else {
             return self.print(now, TermKind::Error, "Invalid argument(s)");
         };

@@ -90,6 +90,7 @@ impl World {
                 })
             }
             Ev::Supervisor { node } => self.procs[node as usize].supervision.timer_us != Some(at_us),
+            Ev::Pods => self.kubernetes.as_ref().is_none_or(|cluster| cluster.timer_us != Some(at_us)),
             _ => false,
         }
     }

@@ -60,7 +60,8 @@ impl World {
         let Some(process) = self.procs.get(node as usize) else { return sum };
         for client in &self.clients {
             let Kind::Load(load) = &client.kind else { continue };
-            if let Some(number) = load.directory.known(&process.ip, process.port) {
+            let hosts = [Some(&process.ip), process.is_pod.then_some(&process.name)].into_iter().flatten();
+            for number in hosts.filter_map(|host| load.directory.known(host, process.port)) {
                 load.answers.add_to(number, self.s.now_us, &mut sum);
             }
         }

@@ -147,7 +147,11 @@ impl World {
 
     pub(crate) fn begin_workload(&mut self, name: String, workload: Workload) -> u32 {
         let (seeds, discovery) = self.seeds_of(&workload);
-        let address = |&seed: &u32| (self.procs[seed as usize].ip.clone(), self.procs[seed as usize].port);
+        let address = |&seed: &u32| {
+            let process = &self.procs[seed as usize];
+            // A pod's name stands for its Service, because its address changes.
+            (if process.is_pod { &process.name } else { &process.ip }.clone(), process.port)
+        };
         let seeds: Vec<Place> = seeds.iter().map(address).collect();
         let rng = Rng::new(self.s.rng.next_u64());
         let mut load = Load::new(workload, &name, &seeds, rng, self.s.now_us, self.recording_history);

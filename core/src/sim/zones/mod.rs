@@ -102,7 +102,7 @@ impl World {
             zone: zone.name,
             nodes: zone.nodes.iter().map(|&node| self.name_of_host(node).to_owned()).collect(),
         };
-        self.zones().into_iter().filter(|zone| !zone.is_machine).map(action).collect()
+        self.zones().into_iter().filter(|zone| !zone.is_machine && !self.has_pods()).map(action).collect()
     }
 
     /// The label for a zone's name. People write one name in several cases; the first spelling stays.

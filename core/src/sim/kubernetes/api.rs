@@ -1,0 +1,134 @@
+//! The API server, as kubectl sees it.
+
+use super::kubelet::Run;
+use super::scheduler::machine_name;
+use super::setup::nodes_of;
+use super::{LOG_PREFIX, MachineStatus, Manifest, PodEvent, PodStatus, WorkloadStatus};
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_kubernetes::kubectl::Api;
+use vitrine_kubernetes::manifest::Workload;
+use vitrine_kubernetes::status::ServiceStatus;
+
+pub(super) struct Server<'a>(pub &'a mut World);
+
+impl Api for Server<'_> {
+    fn now_us(&self) -> u64 {
+        self.0.s.now_us
+    }
+
+    fn wall_us(&self) -> u64 {
+        self.0.setup.wall_us + self.0.s.now_us
+    }
+
+    fn created_us(&self) -> u64 {
+        self.0.setup.start_us
+    }
+
+    fn manifest(&self) -> &Manifest {
+        &self.0.cluster().manifest
+    }
+
+    fn pods(&self) -> Vec<PodStatus> {
+        self.0.pods()
+    }
+
+    fn workloads(&self) -> Vec<WorkloadStatus> {
+        self.0.pod_workloads()
+    }
+
+    fn machines(&self) -> Vec<MachineStatus> {
+        self.0.pod_machines()
+    }
+
+    fn services(&self) -> Vec<ServiceStatus> {
+        self.0.service_statuses()
+    }
+
+    fn claims(&self) -> Vec<String> {
+        let cluster = self.0.cluster();
+        let used = (0..cluster.slots.len()).filter(|&slot| cluster.slots[slot].generations > 0);
+        let names = used.flat_map(|slot| self.0.claims_of(slot)).map(|claim| claim.0);
+        let names = names.filter(|name| !cluster.deleted_claims.contains(name));
+        names.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
+    }
+
+    fn events(&self) -> Vec<PodEvent> {
+        self.0.cluster().events.iter().cloned().collect()
+    }
+
+    fn log(&self, pod: &str, container: &str, previous: bool) -> Vec<(u64, String)> {
+        let world = &*self.0;
+        let pod = world.cluster().slot_of_pod(pod).and_then(|slot| world.pod(slot));
+        let run =
+            pod.and_then(|pod| pod.runs.iter().enumerate().find(|it| pod.container(it.0).name == container));
+        let Some((_, Run { node, log, log_starts: [before, last], .. })) = run else { return Vec::new() };
+        let is_wanted =
+            |number: u64| if previous { number > *before && number <= *last } else { number > *last };
+        let own = log.iter().filter(|line| is_wanted(line.0)).map(|line| (line.1, line.2.clone()));
+        let lines = node.iter().flat_map(|&node| world.procs[node as usize].log.iter());
+        let lines = lines.filter(|line| is_wanted(line.number) && !line.text.starts_with(LOG_PREFIX));
+        own.chain(lines.map(|line| (line.at_us, line.text.clone()))).collect()
+    }
+
+    fn apply(&mut self, mut manifest: Manifest) -> Result<(), String> {
+        let shape = |it: &Workload| {
+            (
+                it.kind,
+                nodes_of(it, 0).into_iter().map(|node| (node.0.name.clone(), node.2)).collect::<Vec<_>>(),
+            )
+        };
+        let changed = self
+            .manifest()
+            .workloads
+            .iter()
+            .find(|old| manifest.workload(&old.name).map(shape) != Some(shape(old)));
+        if let Some(Workload { name, .. }) = changed {
+            return Err(format!(
+                "A running simulation cannot change which containers of `{name}` run a server or a Sentinel. Open the changed manifest."
+            ));
+        }
+        let cluster = self.0.cluster_mut();
+        manifest.namespace.clone_from(&cluster.manifest.namespace);
+        (cluster.manifest, cluster.text) = (Rc::new(manifest), None);
+        self.0.pods_changed();
+        Ok(())
+    }
+
+    fn delete_pod(&mut self, pod: &str, grace_us: Option<u64>) {
+        if let Some(slot) = self.0.cluster().slot_of_pod(pod) {
+            self.0.begin_deletion(slot, grace_us);
+        }
+    }
+
+    fn evict_pod(&mut self, pod: &str, grace_us: Option<u64>) -> Result<(), String> {
+        let budget = self.0.cluster().slot_of_pod(pod).and_then(|slot| self.0.blocking_budget(slot));
+        budget.map_or(Ok(()), Err)?;
+        self.delete_pod(pod, grace_us);
+        Ok(())
+    }
+
+    fn label_pod(&mut self, pod: &str, key: &str, value: Option<&str>) {
+        let Some(pod) = self.0.cluster().slot_of_pod(pod).and_then(|slot| self.0.pod_mut(slot)) else {
+            return;
+        };
+        match value {
+            Some(value) => pod.labels.insert(key.to_owned(), value.to_owned()),
+            None => pod.labels.remove(key),
+        };
+        self.0.pods_changed();
+    }
+
+    fn delete_claim(&mut self, claim: &str) {
+        self.0.cluster_mut().doomed_claims.insert(claim.to_owned());
+        self.0.delete_doomed_claims();
+    }
+
+    fn cordon(&mut self, machine: &str, is_cordoned: bool) {
+        let mut machines = self.0.cluster_mut().cordoned.iter_mut().enumerate();
+        if let Some((_, cordoned)) = machines.find(|it| machine_name(it.0) == machine) {
+            *cordoned = is_cordoned;
+        }
+        self.0.pods_changed();
+    }
+}

@@ -1,0 +1,127 @@
+//! Startup, liveness and readiness probes.
+
+use super::kubelet::{Run, State, UNHEALTHY};
+use super::tasks::{Place, Purpose};
+use crate::sim::world::World;
+use vitrine_kubernetes::SECOND_US;
+use vitrine_kubernetes::container::Task;
+use vitrine_kubernetes::manifest::{Container, Handler, Probe, Role, expand};
+
+const STARTUP: usize = 0;
+const LIVENESS: usize = 1;
+const READINESS: usize = 2;
+/// How much of a failed probe's output an event has, in characters.
+const OUTPUT_LEN_MAX: usize = 200;
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct ProbeState {
+    /// When it runs next.
+    due_us: u64,
+    is_running: bool,
+    /// Whether its last run failed.
+    has_failed: bool,
+    /// Its verdict.
+    passes: bool,
+    /// How many results in a row have differed from its verdict; for a startup probe, how many have failed.
+    streak: u32,
+}
+
+impl ProbeState {
+    /// The probes of a container that starts now. A missing probe passes, and a liveness probe does until it has failed.
+    pub fn at_start(container: &Container, now_us: u64) -> [ProbeState; 3] {
+        std::array::from_fn(|kind| {
+            let probe = container.probes[kind].as_ref().filter(|_| container.role != Role::Passive);
+            // The kubelet learns of a new container within a second.
+            let due_us = probe.map_or(u64::MAX, |probe| now_us + probe.delay_us.max(SECOND_US));
+            ProbeState { due_us, passes: probe.is_none() || kind == LIVENESS, ..ProbeState::default() }
+        })
+    }
+}
+
+impl Run {
+    pub fn is_ready(&self) -> bool {
+        matches!(self.state, State::Running(_))
+            && self.probes[STARTUP].passes
+            && self.probes[READINESS].passes
+    }
+}
+
+impl World {
+    fn probe(&self, place: Place, kind: usize) -> Option<&Probe> {
+        self.pod(place.0)?.container(place.1).probes[kind].as_ref()
+    }
+
+    /// Starts the probes that are due. Only the startup probe runs until it has passed, and only the readiness probe during a stop.
+    pub(super) fn advance_probes(&mut self, place: Place, since_us: u64) {
+        for kind in [STARTUP, LIVENESS, READINESS] {
+            let Some(&Run { probes, stop, .. }) = self.run(place) else { return };
+            let is_active =
+                (kind == STARTUP) != probes[STARTUP].passes && (kind == READINESS || stop.is_none());
+            if !is_active || probes[kind].is_running || !self.is_due(probes[kind].due_us) {
+                continue;
+            }
+            let (now_us, Some(probe)) = (self.s.now_us, self.probe(place, kind).cloned()) else { continue };
+            let Some(run) = self.run_mut(place) else { return };
+            // It runs at a fixed rate, and skips the periods that it has missed.
+            let first_us = since_us + probe.delay_us.max(SECOND_US);
+            run.probes[kind].due_us =
+                now_us + probe.period_us - now_us.saturating_sub(first_us) % probe.period_us;
+            run.probes[kind].is_running = true;
+            match &probe.handler {
+                Handler::Exec(words) => {
+                    let command = words.iter().map(|word| expand(word, &run.environment.variables)).collect();
+                    let task = Task::Exec { command, input: None, has_terminal: false };
+                    self.spawn(
+                        Some(place),
+                        Purpose::Probe { kind, until_us: now_us + probe.timeout_us },
+                        task,
+                    );
+                }
+                // The kernel accepts the connection, whatever the process is doing.
+                Handler::Tcp(port) => {
+                    let port = self.pod(place.0).and_then(|pod| pod.template.port(port));
+                    let nodes = self.cluster().slots[place.0].nodes.iter();
+                    let mut open = nodes.flat_map(|it| &self.net.hosts[it.1 as usize].ports);
+                    let result = open.any(|it| Some(it.0) == port).then_some(()).ok_or("connection refused");
+                    self.end_probe(place, kind, result);
+                }
+                Handler::Sleep(_) | Handler::Request => self.end_probe(place, kind, Ok(())),
+            }
+        }
+    }
+
+    pub(super) fn end_probe(&mut self, place: Place, kind: usize, result: Result<(), &str>) {
+        let Some(&Probe { successes, failures, .. }) = self.probe(place, kind) else { return };
+        let Some(state) = self.run_mut(place).map(|run| &mut run.probes[kind]) else { return };
+        let (passed, due_us) = (result.is_ok(), state.due_us);
+        let counts = passed != state.passes || kind == STARTUP;
+        let is_first_failure = !passed && !state.has_failed;
+        (state.is_running, state.has_failed) = (false, !passed);
+        state.streak = if counts { state.streak + 1 } else { 0 };
+        let streak = state.streak;
+        let turns = counts && streak >= if passed { successes } else { failures };
+        if turns {
+            (state.passes, state.streak) = (passed, 0);
+            self.pods_changed();
+        }
+        self.wake_pods_at(due_us);
+        let Err(output) = result else { return };
+        // A container that stays unready does not fill the log.
+        if counts || is_first_failure {
+            let output: String =
+                output.trim().lines().last().unwrap_or_default().chars().take(OUTPUT_LEN_MAX).collect();
+            let count = if counts { format!(" ({streak} of {failures})") } else { String::new() };
+            let text = format!("{} probe of container {{}} failed{count}: {output}", Probe::KINDS[kind]);
+            self.container_event(place, "Unhealthy", &text);
+        }
+        if turns && kind != READINESS {
+            self.restart_unhealthy(place);
+        }
+    }
+
+    /// Stops a container after a failed probe or postStart hook. Its restart policy then applies.
+    pub(super) fn restart_unhealthy(&mut self, place: Place) {
+        let grace_us = self.pod(place.0).map_or(0, |pod| pod.template.grace_us);
+        self.stop_container(place, self.s.now_us + grace_us, UNHEALTHY);
+    }
+}

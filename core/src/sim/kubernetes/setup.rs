@@ -1,0 +1,223 @@
+//! How a setup carries a manifest, and how a world begins from it.
+//!
+//! [`Setup`] cannot grow, so the manifest is a comment in the configuration of its first node. A pod's own configuration comes from its
+//! start script. Any directive that its node has in the setup is added to that, like an argument.
+
+use super::{Cluster, Manifest};
+use crate::sim::marks;
+use crate::sim::program::ProgramKind;
+use crate::sim::sentinels::CONF_MARK;
+use crate::sim::setup::{NodeSetup, Setup};
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_kubernetes::manifest::{Container, Kind, Role, Workload, write_objects};
+
+/// The line before a manifest. The options follow.
+const MARK: &str = "# vitrine-kubernetes:";
+/// What each line of the manifest begins with.
+const LINE_MARK: &str = "#|";
+
+/// Which address a recreated pod gets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Addresses {
+    /// Sometimes one that another pod had, and otherwise a new one.
+    #[default]
+    Mixed,
+    /// Always a new one.
+    Fresh,
+    /// One that another pod had, if any is free.
+    Reused,
+}
+
+impl Addresses {
+    /// Its word in a scenario; `None` for the default.
+    pub fn word(self) -> Option<&'static str> {
+        [None, Some("fresh"), Some("reused")][self as usize]
+    }
+
+    /// The inverse of [`Addresses::word`].
+    pub fn of_word(word: Option<&str>) -> Addresses {
+        [Addresses::Fresh, Addresses::Reused].into_iter().find(|it| it.word() == word).unwrap_or_default()
+    }
+}
+
+/// What a manifest does not say about its cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Options {
+    /// The number of machines. By default there are 3, or one more than anti-affinity needs.
+    pub machines: Option<u8>,
+    /// Which address a recreated pod gets.
+    pub addresses: Addresses,
+}
+
+/// Returns the comment that carries a manifest.
+pub(crate) fn carry(manifest: &str, options: Options) -> String {
+    let (machines, addresses) = (options.machines.unwrap_or(0), options.addresses.word().unwrap_or("mixed"));
+    let lines = manifest.trim_start_matches('\u{feff}').lines().flat_map(|line| [LINE_MARK, line, "\n"]);
+    format!("{MARK} {machines} {addresses}\n") + &lines.collect::<String>()
+}
+
+/// Returns the manifest that a configuration carries.
+pub(crate) fn carried_by(conf: &str) -> Option<(String, Options)> {
+    let mut lines = conf.lines().skip_while(|line| !line.starts_with(MARK));
+    let mut words = lines.next()?[MARK.len()..].split_whitespace();
+    let machines = words.next()?.parse().ok().filter(|count| *count > 0);
+    let text = lines.map_while(|line| line.strip_prefix(LINE_MARK)).flat_map(|line| [line, "\n"]).collect();
+    Some((text, Options { machines, addresses: Addresses::of_word(words.next()) }))
+}
+
+/// Returns a configuration without the manifest.
+pub(crate) fn without_manifest(conf: &str) -> String {
+    conf.split_inclusive('\n')
+        .filter(|line| !line.starts_with(MARK) && !line.starts_with(LINE_MARK))
+        .collect()
+}
+
+/// The address with this number.
+pub(super) fn pod_address(number: u32) -> String {
+    format!("10.{}.{}.{}", 244 + number / 62_500 % 10, number / 250 % 250, number % 250 + 2)
+}
+
+pub(super) fn slot_name(kind: Kind, workload: &str, ordinal: u32) -> String {
+    if kind == Kind::Pod { workload.to_owned() } else { format!("{workload}-{ordinal}") }
+}
+
+/// The containers of a pod that are nodes, servers first, each with its node's name and first configuration.
+pub(super) fn nodes_of(workload: &Workload, ordinal: u32) -> Vec<(&Container, String, String)> {
+    let mut containers: Vec<&Container> =
+        workload.template.containers.iter().filter(|it| it.is_node()).collect();
+    containers.sort_by_key(|container| container.role != Role::Server);
+    let pod = slot_name(workload.kind, &workload.name, ordinal);
+    let mut nodes: Vec<(&Container, String, String)> = Vec::new();
+    for container in containers {
+        let name = if nodes.is_empty() { pod.clone() } else { format!("{pod}-{}", container.name) };
+        let (mark, port) = if container.role == Role::Sentinel { (CONF_MARK, 26379) } else { ("", 6379) };
+        // The nodes of a pod share an address, so a setup needs different ports for them.
+        let port = port + nodes.iter().filter(|it| it.0.role == container.role).count();
+        nodes.push((container, name, format!("{mark}port {port}\n")));
+    }
+    nodes
+}
+
+/// Splits what a node's configuration in the setup has beyond its first one: directives, and comments that are no marks.
+fn additions(conf: &str) -> (String, String) {
+    let conf = marks::strip(&without_manifest(conf));
+    let added = conf.strip_prefix(CONF_MARK).unwrap_or(&conf).lines();
+    let added = added.skip_while(|line| line.starts_with("port ")).map(|line| format!("{line}\n"));
+    added.partition(|line| !line.starts_with('#'))
+}
+
+impl Setup {
+    /// Returns a setup whose nodes are the pods of a manifest.
+    ///
+    /// # Errors
+    /// What is wrong with the manifest.
+    #[doc(hidden)]
+    pub fn of_manifest(seed: u64, manifest: &str, options: Options) -> Result<Setup, String> {
+        let parsed = Manifest::parse(manifest)?;
+        let pods = parsed.workloads.iter().flat_map(|it| (0..it.replicas).map(move |ordinal| (it, ordinal)));
+        let mut nodes = Vec::new();
+        for (number, (workload, ordinal)) in (0..).zip(pods.filter(|pod| pod.0.has_nodes())) {
+            let node = |(_, name, conf)| NodeSetup { name, ip: pod_address(number), conf };
+            nodes.extend(nodes_of(workload, ordinal).into_iter().map(node));
+        }
+        let first = nodes.first_mut().ok_or(
+            "the manifest has no pod that runs Redis or Valkey; add its StatefulSet or Deployment, with `replicas` above 0",
+        )?;
+        first.conf += &carry(manifest, options);
+        let setup = Setup { nodes, formation: None, ..Setup::six_nodes(seed) };
+        setup.check().map(|()| setup)
+    }
+
+    /// The text of its manifest, if its nodes are pods.
+    #[doc(hidden)]
+    pub fn manifest(&self) -> Option<(String, Options)> {
+        self.nodes.iter().find_map(|node| carried_by(&node.conf))
+    }
+}
+
+impl World {
+    /// Creates the state of Kubernetes if the setup has a manifest. The nodes exist, and none has started.
+    pub(crate) fn begin_pods(&mut self) -> Result<(), String> {
+        let Some((text, options)) = self.setup.manifest() else { return Ok(()) };
+        let manifest = Rc::new(Manifest::parse(&text)?);
+        let apart = manifest.workloads.iter().filter(|it| !it.template.avoids.is_empty());
+        let needed = apart.map(|workload| workload.replicas as usize + 1).max().unwrap_or(0).max(3);
+        self.kubernetes = Some(Box::new(Cluster {
+            manifest: manifest.clone(),
+            text: Some(text.into()),
+            options,
+            slots: Vec::new(),
+            cordoned: vec![false; options.machines.map_or(needed, usize::from)],
+            tasks: Default::default(),
+            operator_files: Default::default(),
+            last_id: 0,
+            addresses: 0,
+            freed: Vec::new(),
+            doomed_claims: Default::default(),
+            deleted_claims: Default::default(),
+            ended: Vec::new(),
+            started: Vec::new(),
+            events: Default::default(),
+            gaps: Default::default(),
+            assumptions: Default::default(),
+            is_dirty: true,
+            has_settled: false,
+            timer_us: None,
+        }));
+        for workload in &manifest.workloads {
+            // A workload that was scaled to 0 keeps its nodes, for their claims.
+            let is_kept =
+                |world: &World, at| world.node_index(&slot_name(workload.kind, &workload.name, at)).is_some();
+            let mut ordinal = 0;
+            while ordinal < workload.replicas
+                || workload.replicas == 0 && workload.kind != Kind::Pod && is_kept(self, ordinal)
+            {
+                self.ensure_slot(workload, ordinal)?;
+                ordinal += 1;
+            }
+        }
+        Rc::make_mut(&mut self.setup)
+            .nodes
+            .iter_mut()
+            .for_each(|node| node.conf = without_manifest(&node.conf));
+        self.pods_changed();
+        Ok(())
+    }
+
+    /// What the first setup adds to the configuration of a pod's node: directives, and comments. Later pods are like the first.
+    pub(super) fn added_conf(&self, node: u32) -> (String, String) {
+        let cluster = self.cluster();
+        let first_of_kind = cluster.slot_of_node(node).and_then(|slot| {
+            let slot = &cluster.slots[slot];
+            let first = cluster.slots.iter().find(|other| other.workload == slot.workload)?;
+            first.nodes.get(slot.nodes.iter().position(|it| it.1 == node)?).map(|it| it.1)
+        });
+        let conf = |node: u32| Some(additions(&self.origin.setup.nodes.get(node as usize)?.conf));
+        conf(node).or_else(|| Some((conf(first_of_kind?)?.0, String::new()))).unwrap_or_default()
+    }
+
+    /// Makes a setup with the current nodes carry the current manifest, in place of what their pods have written.
+    pub(crate) fn put_manifest_into(&self, setup: &mut Setup) {
+        for node in &mut setup.nodes {
+            let Some(index) = self.node_index(&node.name).filter(|&it| self.procs[it as usize].is_pod) else {
+                continue;
+            };
+            let (process, (directives, comments)) = (&self.procs[index as usize], self.added_conf(index));
+            let mark = if process.kind == ProgramKind::Sentinel { CONF_MARK } else { "" };
+            node.conf = process.machine.mark(&format!("{mark}port {}\n{directives}{comments}", process.port));
+        }
+        if let Some(first) = setup.nodes.first_mut() {
+            first.conf += &carry(&self.manifest_text().unwrap_or_default(), self.cluster().options);
+        }
+    }
+
+    /// The manifest as it is now. It is the original text until kubectl changes an object.
+    #[doc(hidden)]
+    pub fn manifest_text(&self) -> Option<String> {
+        let cluster = self.kubernetes.as_ref()?;
+        Some(cluster.text.as_deref().map_or_else(|| write_objects(&cluster.manifest.objects), str::to_owned))
+    }
+}
