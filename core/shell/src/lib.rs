@@ -48,6 +48,7 @@ mod word;
 mod work;
 mod xargs;
 
+pub use date::formatted as format_date;
 pub use builtins::{Builtins, is_builtin, refuse_builtin};
 pub use expand::Expand;
 pub use flow::Flow;

@@ -1,7 +1,32 @@
 //! kubectl, as a state machine that is polled until it exits.
 
+mod args;
+mod change;
+mod describe;
+mod drain;
+mod exec;
+mod get;
+mod jsonpath;
+mod objects;
+mod patch;
+mod pods;
+mod select;
+mod table;
+#[cfg(test)]
+mod tests;
+mod time;
+mod validate;
+mod wait;
+
 use crate::manifest::Manifest;
 use crate::status::{MachineStatus, PodEvent, PodStatus, ServiceStatus, WorkloadStatus};
+use args::{Args, Verb};
+use select::Namespace;
+
+/// The version that the client and the machines report.
+const VERSION: &str = "v1.34.0";
+/// How often a wait looks at the cluster, in microseconds.
+const POLL_US: u64 = 250_000;
 
 /// The API server.
 pub trait Api {
@@ -87,18 +112,181 @@ pub struct Step {
     pub next: Next,
 }
 
+/// What an invocation does to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Effect {
+    /// It only reads or waits.
+    Reads,
+    /// It changes objects, pods or machines. An unknown command counts as this.
+    Changes,
+    /// It is `exec`: the effect is that of the command in the container.
+    Execs,
+}
+
+/// Classifies the arguments that follow the program's name.
+pub fn effect(args: &[String]) -> Effect {
+    Verb::find(args).map_or(Effect::Changes, |(verb, _)| verb.effect())
+}
+
+/// Resolves `kubectl exec` without an [`Api`]. The result is that of its first poll, and never [`Next::Sleep`].
+pub fn resolve_exec(args: &[String], manifest: &Manifest, pods: &[PodStatus]) -> Step {
+    let mut streams = Streams::default();
+    let next = Args::parse(args).and_then(|args| match args.verb {
+        Verb::Exec => exec::exec(&args, manifest, pods, &mut streams).map(Next::Exec),
+        _ => Err(unsupported("this command", "use `kubectl exec`")),
+    });
+    streams.into_step(next)
+}
+
+/// Why a command ends early.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Stop {
+    /// The real kubectl prints this line and exits with 1.
+    Error(String),
+    Unsupported(String),
+}
+
+type Outcome<T = ()> = Result<T, Stop>;
+
+fn error(text: impl AsRef<str>) -> Stop {
+    Stop::Error(["error: ", text.as_ref()].concat())
+}
+
+fn unsupported(what: impl AsRef<str>, remedy: &str) -> Stop {
+    Stop::Unsupported(["kubectl: ", what.as_ref(), " is not simulated; ", remedy].concat())
+}
+
+#[derive(Clone, Debug, Default)]
+struct Streams {
+    output: String,
+    errors: String,
+    /// Whether an error was reported, and the command continued.
+    has_failed: bool,
+}
+
+impl Streams {
+    fn print(&mut self, line: impl AsRef<str>) {
+        self.output.extend([line.as_ref(), "\n"]);
+    }
+
+    fn warn(&mut self, line: impl AsRef<str>) {
+        self.errors.extend([line.as_ref(), "\n"]);
+    }
+
+    fn fail(&mut self, line: impl AsRef<str>) {
+        self.warn(line);
+        self.has_failed = true;
+    }
+
+    /// An error about one object does not keep kubectl from the next one.
+    fn report(&mut self, outcome: Outcome) -> Outcome {
+        let Err(Stop::Error(line)) = outcome else { return outcome };
+        self.fail(line);
+        Ok(())
+    }
+
+    fn into_step(mut self, next: Outcome<Next>) -> Step {
+        let next = match next {
+            Ok(next) => next,
+            Err(Stop::Unsupported(text)) => Next::Unsupported(text),
+            Err(Stop::Error(line)) => {
+                self.warn(line);
+                Next::Exit(1)
+            }
+        };
+        Step { output: self.output, errors: self.errors, next }
+    }
+}
+
+/// What a command works with during one poll.
+struct Cx<'a> {
+    api: &'a mut dyn Api,
+    args: &'a Args,
+    namespace: Namespace,
+    streams: &'a mut Streams,
+}
+
+/// What remains to be done.
+#[derive(Clone, Debug)]
+enum Task {
+    Start { input: Option<String> },
+    Wait(wait::Wait),
+    Drain(drain::Drain),
+    Done,
+}
+
 /// One invocation.
 #[derive(Clone, Debug)]
-pub struct Kubectl;
+pub struct Kubectl {
+    args: Outcome<Args>,
+    task: Task,
+    has_failed: bool,
+}
 
 impl Kubectl {
     /// `args` follow the program's name. `input` is the standard input.
-    pub fn new(_args: &[String], _input: Option<String>) -> Kubectl {
-        Kubectl
+    pub fn new(args: &[String], input: Option<String>) -> Kubectl {
+        Kubectl { args: Args::parse(args), task: Task::Start { input }, has_failed: false }
     }
 
     /// Does what can be done at this instant.
-    pub fn poll(&mut self, _api: &mut dyn Api) -> Step {
-        Step { output: String::new(), errors: String::new(), next: Next::Exit(1) }
+    pub fn poll(&mut self, api: &mut dyn Api) -> Step {
+        let mut streams = Streams { has_failed: self.has_failed, ..Streams::default() };
+        let next = self.advance(api, &mut streams);
+        self.has_failed = streams.has_failed;
+        streams.into_step(next)
     }
+
+    fn advance(&mut self, api: &mut dyn Api, streams: &mut Streams) -> Outcome<Next> {
+        let args = self.args.as_ref().map_err(Stop::clone)?;
+        if args.verb == Verb::Exec {
+            return exec::exec(args, api.manifest(), &api.pods(), streams).map(Next::Exec);
+        }
+        let cx = &mut Cx { namespace: Namespace::of(args, api.manifest()), api, args, streams };
+        if let Task::Start { input } = &self.task {
+            self.task = start(cx, input.as_deref())?;
+        }
+        let is_done = match &mut self.task {
+            Task::Wait(wait) => wait.poll(cx)?,
+            Task::Drain(drain) => drain.poll(cx)?,
+            Task::Start { .. } | Task::Done => true,
+        };
+        Ok(if is_done { Next::Exit(cx.streams.has_failed.into()) } else { Next::Sleep(POLL_US) })
+    }
+}
+
+fn start(cx: &mut Cx, input: Option<&str>) -> Outcome<Task> {
+    let words = &cx.args.words;
+    match cx.args.verb {
+        Verb::Wait => return wait::for_condition(cx).map(Task::Wait),
+        Verb::RolloutStatus => return wait::for_rollout(cx).map(Task::Wait),
+        Verb::Delete => return pods::delete(cx).map(Task::Wait),
+        Verb::Drain => return drain::Drain::start(cx).map(Task::Drain),
+        Verb::Cordon | Verb::Uncordon => drop(drain::cordon(cx)?),
+        Verb::Get => get::get(cx)?,
+        Verb::Describe => describe::describe(cx)?,
+        Verb::Logs => exec::logs(cx)?,
+        Verb::Label => pods::label(cx)?,
+        Verb::RolloutRestart => change::restart(cx)?,
+        Verb::Scale => change::scale(cx)?,
+        Verb::SetImage => change::set_image(cx)?,
+        Verb::SetEnv => change::set_env(cx)?,
+        Verb::Patch => change::patch(cx)?,
+        Verb::Apply => change::apply(cx, input)?,
+        Verb::Version if cx.args.is_set("client") => cx.streams.print(format!("Client Version: {VERSION}")),
+        Verb::Version => cx.streams.print(format!("Client Version: {VERSION}\nServer Version: {VERSION}")),
+        Verb::ClusterInfo => {
+            cx.streams.print("Kubernetes control plane is running at https://kubernetes.default.svc");
+        }
+        Verb::CurrentContext => cx.streams.print("vitrine"),
+        Verb::UseContext => cx.streams.print(format!("Switched to context \"{}\".", words.concat())),
+        // The context is not stored, so later commands would look in the wrong place.
+        Verb::SetContext if cx.namespace.is_foreign => return Err(cx.namespace.unsupported(cx.api)),
+        Verb::SetContext => {
+            cx.streams.print(format!("Context \"{}\" modified.", words.first().map_or("vitrine", |it| it)));
+        }
+        Verb::Help => cx.streams.print(args::help()),
+        Verb::Exec => {}
+    }
+    Ok(Task::Done)
 }

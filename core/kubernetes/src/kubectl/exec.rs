@@ -1,0 +1,160 @@
+//! The commands that address one container: `exec` and `logs`.
+
+use super::args::Args;
+use super::objects::{template_of, written};
+use super::select::{Namespace, Type, parse_selector};
+use super::{Cx, Exec, Outcome, Stop, Streams, error, time, unsupported};
+use crate::manifest::Manifest;
+use crate::status::{ContainerStatus, PodStatus};
+
+fn bad_request(text: String) -> Stop {
+    Stop::Error(format!("Error from server (BadRequest): {text}"))
+}
+
+/// Resolves `POD` or `TYPE/NAME`.
+fn find_pod<'a>(
+    word: &str,
+    args: &Args,
+    manifest: &Manifest,
+    pods: &'a [PodStatus],
+) -> Outcome<&'a PodStatus> {
+    let (of, name) = word.split_once('/').unwrap_or(("pod", word));
+    let of = Type::parse(of)?;
+    let not_found = || Stop::Error(of.not_found(name));
+    if name.is_empty() {
+        return Err(error("pod, type/name or --filename must be specified"));
+    } else if Namespace::of(args, manifest).is_foreign {
+        return Err(not_found());
+    } else if of == Type::Pod {
+        return pods.iter().find(|pod| pod.name == name).ok_or_else(not_found);
+    }
+    written(manifest, of, name).ok_or_else(not_found)?;
+    let is_selected = |pod: &&PodStatus| match of {
+        Type::Service => manifest.services.iter().any(|it| it.name == name && it.selects(&pod.labels)),
+        _ => pod.owner == name && format!("{:?}", pod.kind) == of.kind(),
+    };
+    // kubectl prefers the pod that has been ready for longest.
+    let rank = |pod: &&PodStatus| {
+        (pod.machine.is_none(), pod.phase != "Running", !pod.is_ready, pod.restarts(), pod.created_us)
+    };
+    let remedy = "name a pod that `kubectl get pods` lists";
+    let best = pods.iter().filter(is_selected).min_by_key(rank);
+    best.ok_or_else(|| unsupported(format!("waiting for a pod of `{word}`"), remedy))
+}
+
+/// The container with this name, or the default one.
+fn find_container<'a>(
+    name: Option<&str>,
+    manifest: &Manifest,
+    pod: &'a PodStatus,
+    streams: &mut Streams,
+) -> Result<&'a ContainerStatus, String> {
+    let named = |name: &str| pod.containers.iter().chain(&pod.init_containers).find(|it| it.name == name);
+    let invalid = |name: &str| format!("container {name} is not valid for pod {}", pod.name);
+    if let Some(name) = name {
+        return named(name).ok_or_else(|| invalid(name));
+    }
+    let annotations = &template_of(manifest, pod)["metadata"]["annotations"];
+    if let Some(default) = annotations["kubectl.kubernetes.io/default-container"].as_str().and_then(named) {
+        return Ok(default);
+    }
+    let first = pod.containers.first().ok_or_else(|| invalid(""))?;
+    let init = pod.init_containers.iter().map(|it| format!("{} (init)", it.name));
+    let all: Vec<_> = pod.containers.iter().map(|it| it.name.clone()).chain(init).collect();
+    if all.len() > 1 {
+        streams.warn(format!("Defaulted container \"{}\" out of: {}", first.name, all.join(", ")));
+    }
+    Ok(first)
+}
+
+pub fn exec(args: &Args, manifest: &Manifest, pods: &[PodStatus], streams: &mut Streams) -> Outcome<Exec> {
+    let word = args.words.first().filter(|_| args.dashes_at != Some(0)).map_or("", |it| it);
+    let command = args.words.get(args.dashes_at.unwrap_or(1)..).unwrap_or_default().to_vec();
+    if command.is_empty() && !word.is_empty() {
+        return Err(error("you must specify at least one command for the container"));
+    }
+    let (mut unheard, is_quiet) = (Streams::default(), args.is_set("quiet"));
+    let notices = if is_quiet { &mut unheard } else { streams };
+    // Recent versions refuse this form, but the runbooks that have it were written for older ones.
+    if args.dashes_at.is_none() && !word.is_empty() {
+        notices.warn("kubectl exec [POD] [COMMAND] is DEPRECATED and will be removed in a future version. Use kubectl exec [POD] -- [COMMAND] instead.");
+    }
+    let pod = find_pod(word, args, manifest, pods)?;
+    if ["Succeeded", "Failed"].contains(&pod.phase.as_str()) {
+        return Err(error(format!(
+            "cannot exec into a container in a completed pod; current phase is {}",
+            pod.phase
+        )));
+    }
+    let container = find_container(args.value("container"), manifest, pod, notices).map_err(bad_request)?;
+    if pod.machine.is_none() {
+        return Err(bad_request(format!("pod {} does not have a host assigned", pod.name)));
+    } else if !container.is_running {
+        return Err(error(format!(
+            "Internal error occurred: unable to upgrade connection: container not found (\"{}\")",
+            container.name
+        )));
+    }
+    let passes_input = args.is_set("stdin");
+    // kubectl allocates no terminal without `-i`.
+    let has_terminal = passes_input && args.is_set("tty");
+    Ok(Exec { pod: pod.name.clone(), container: container.name.clone(), command, passes_input, has_terminal })
+}
+
+pub fn logs(cx: &mut Cx) -> Outcome {
+    let (args, pods, manifest) = (cx.args, cx.api.pods(), cx.api.manifest());
+    let (selected, default_tail) = match (&args.words[..], args.value("selector")) {
+        ([word] | [word, _], None) => (vec![find_pod(word, args, manifest, &pods)?], -1),
+        ([], Some(selector)) => {
+            let selector = parse_selector(selector)?;
+            (
+                pods.iter().filter(|pod| !cx.namespace.is_foreign && selector.matches(&pod.labels)).collect(),
+                10,
+            )
+        }
+        (_, Some(_)) => return Err(error("only a selector (-l) or a POD name is allowed")),
+        _ => return Err(error("expected 'logs [-f] [-p] (POD | TYPE/NAME) [-c CONTAINER]'.")),
+    };
+    let tail = usize::try_from(args.number("tail")?.unwrap_or(default_tail)).unwrap_or(usize::MAX);
+    let since = args.duration("since")?.filter(|us| *us > 0);
+    let since_us = since.map_or(0, |us| cx.api.now_us().saturating_add_signed(-us));
+    for pod in &selected {
+        let name = args.words.get(1).map(String::as_str).or(args.value("container"));
+        let containers = match args.is_set("all-containers") {
+            true => pod.init_containers.iter().chain(&pod.containers).collect(),
+            false => vec![find_container(name, manifest, pod, cx.streams).map_err(error)?],
+        };
+        for container in containers.into_iter().filter(|_| pod.machine.is_some()) {
+            let whose = format!("container \"{}\" in pod \"{}\"", container.name, pod.name);
+            let is_previous = args.is_set("previous");
+            // While a container waits for its restart, its last run is also the previous one.
+            let is_backing_off = !container.is_running && pod.status.ends_with("CrashLoopBackOff");
+            if is_previous && container.restarts == 0 && !is_backing_off {
+                return Err(bad_request(format!("previous terminated {whose} not found")));
+            } else if !container.is_running && container.last_exit.is_none() {
+                let reason =
+                    if pod.init_containers.is_empty() { "ContainerCreating" } else { "PodInitializing" };
+                return Err(bad_request(format!("{whose} is waiting to start: {reason}")));
+            }
+            let mut lines = cx.api.log(&pod.name, &container.name, is_previous && !is_backing_off);
+            if lines.is_empty() && is_backing_off {
+                lines = cx.api.log(&pod.name, &container.name, true);
+            }
+            for (at_us, line) in
+                lines[lines.len().saturating_sub(tail)..].iter().filter(|it| it.0 >= since_us)
+            {
+                if args.is_set("prefix") {
+                    cx.streams.output += &format!("[pod/{}/{}] ", pod.name, container.name);
+                }
+                if args.is_set("timestamps") {
+                    cx.streams.output += &time::formatted(cx.api, *at_us, "%FT%T.%NZ ");
+                }
+                cx.streams.print(line);
+            }
+        }
+    }
+    if selected.is_empty() {
+        cx.warn_of_no_resources();
+    }
+    Ok(())
+}

@@ -1,0 +1,389 @@
+//! The objects as the API server returns them.
+
+use super::select::Type;
+use super::time::timestamp;
+use super::{Api, Cx, VERSION};
+use crate::manifest::fields::{amount, items, kind, labels, name, number, text};
+use crate::manifest::{Kind, Labels, Manifest, Source, Value};
+use crate::status::{ContainerStatus, PodStatus, WorkloadStatus};
+use base64::Engine;
+use serde_json::json;
+
+static NULL: Value = Value::Null;
+
+#[derive(Clone, Debug)]
+pub struct Object {
+    pub of: Type,
+    pub name: String,
+    pub json: Value,
+    /// In virtual microseconds.
+    pub created_us: u64,
+    pub pod: Option<PodStatus>,
+}
+
+impl Object {
+    /// Such as `statefulset.apps/redis`.
+    pub fn title(&self) -> String {
+        format!("{}/{}", self.of.singular(), self.name)
+    }
+
+    /// Returns true for a workload without a server, which has no pods and no status.
+    pub fn is_left_out(&self) -> bool {
+        matches!(self.of, Type::StatefulSet | Type::Deployment | Type::Job) && self.json["status"].is_null()
+    }
+}
+
+/// The field at a path such as `spec.replicas`. It is created, and whatever is in its way is replaced.
+pub fn field_mut<'a>(value: &'a mut Value, path: &str) -> &'a mut Value {
+    path.split('.').fold(value, |value, key| {
+        if !value.is_object() {
+            *value = json!({});
+        }
+        &mut value[key]
+    })
+}
+
+fn without_nulls(mut value: Value) -> Value {
+    value.as_object_mut().into_iter().for_each(|map| map.retain(|_, it| !it.is_null()));
+    value
+}
+
+/// Adds the defaults that commands depend on. The template stays as it is, because its hash is the revision.
+pub fn with_defaults(object: &Value) -> Value {
+    let mut stored = object.clone();
+    let mut default = |path: &str, value: Value| {
+        let field = field_mut(&mut stored, path);
+        if field.is_null() {
+            *field = value;
+        }
+    };
+    match kind(object) {
+        "StatefulSet" => {
+            let strategy = &object["spec"]["updateStrategy"];
+            default("spec.replicas", 1.into());
+            default("spec.podManagementPolicy", "OrderedReady".into());
+            default("spec.updateStrategy.type", "RollingUpdate".into());
+            if strategy["type"].is_null() || strategy["rollingUpdate"].is_object() {
+                default("spec.updateStrategy.rollingUpdate.partition", 0.into());
+            }
+        }
+        "Deployment" => {
+            default("spec.replicas", 1.into());
+            default("spec.strategy.type", "RollingUpdate".into());
+            if object["spec"]["strategy"]["type"] != "Recreate" {
+                default("spec.strategy.rollingUpdate.maxSurge", "25%".into());
+                default("spec.strategy.rollingUpdate.maxUnavailable", "25%".into());
+            }
+        }
+        "Service" => default("spec.type", "ClusterIP".into()),
+        "Secret" => {
+            default("type", "Opaque".into());
+            for (key, value) in labels(&object["stringData"]) {
+                let data = field_mut(&mut stored, "data");
+                if !data.is_object() {
+                    *data = json!({});
+                }
+                data[key] = base64::engine::general_purpose::STANDARD.encode(value).into();
+            }
+            stored["stringData"] = Value::Null;
+        }
+        _ => {}
+    }
+    *field_mut(&mut stored, "status") = Value::Null;
+    without_nulls(stored)
+}
+
+/// The object as the manifest has it.
+pub fn written<'a>(manifest: &'a Manifest, of: Type, wanted: &str) -> Option<&'a Value> {
+    manifest.objects.iter().rfind(|it| kind(it) == of.kind() && name(it) == wanted)
+}
+
+/// The object that a pod was created from.
+pub fn owner_of<'a>(manifest: &'a Manifest, pod: &PodStatus) -> &'a Value {
+    let has_pods = |it: &Value| kind(it) == "Pod" || it["spec"]["template"].is_object();
+    let candidates = || manifest.objects.iter().filter(|it| name(it) == pod.owner && has_pods(it));
+    candidates().find(|it| kind(it) == format!("{:?}", pod.kind)).or(candidates().next()).unwrap_or(&NULL)
+}
+
+/// The current template of a pod's owner.
+pub fn template_of<'a>(manifest: &'a Manifest, pod: &PodStatus) -> &'a Value {
+    let owner = owner_of(manifest, pod);
+    if pod.kind == Kind::Pod { owner } else { &owner["spec"]["template"] }
+}
+
+/// The names of the claims that a pod uses.
+pub fn claims_of(manifest: &Manifest, pod: &PodStatus) -> Vec<String> {
+    let volumes = manifest.workload(&pod.owner).into_iter().flat_map(|it| &it.template.volumes);
+    let claims = volumes.filter_map(|volume| match &volume.source {
+        Source::Claim(name) => Some(name.clone()),
+        Source::ClaimTemplate => Some(format!("{}-{}", volume.name, pod.name)),
+        _ => None,
+    });
+    claims.collect()
+}
+
+fn condition(name: &str, holds: bool) -> Value {
+    json!({"type": name, "status": if holds { "True" } else { "False" }})
+}
+
+fn container_status(api: &dyn Api, pod: &PodStatus, container: &ContainerStatus, is_init: bool) -> Value {
+    let exit = container.last_exit.map(|(at_us, code)| {
+        let reason = match code {
+            0 => "Completed",
+            137 if pod.status.ends_with("OOMKilled") => "OOMKilled",
+            _ => "Error",
+        };
+        json!({"terminated": {"exitCode": code, "reason": reason, "finishedAt": timestamp(api, at_us)}})
+    });
+    let has_succeeded = is_init && container.last_exit.is_some_and(|it| it.1 == 0);
+    let is_backing_off = pod.status.ends_with("CrashLoopBackOff") && !has_succeeded;
+    let waiting = |reason: &str| json!({"waiting": {"reason": reason}});
+    let (state, last) = match exit {
+        exit if container.is_running => (json!({"running": {}}), exit),
+        Some(exit) if is_backing_off => (waiting("CrashLoopBackOff"), Some(exit)),
+        Some(exit) => (exit, None),
+        None if pod.init_containers.is_empty() => (waiting("ContainerCreating"), None),
+        None => (waiting("PodInitializing"), None),
+    };
+    json!({
+        "name": container.name, "image": container.image, "ready": container.is_ready || has_succeeded,
+        "restartCount": container.restarts, "state": state, "lastState": last.unwrap_or(json!({})),
+    })
+}
+
+fn pod_json(api: &dyn Api, pod: &PodStatus) -> Value {
+    let template = template_of(api.manifest(), pod);
+    let mut json = json!({"spec": template["spec"], "metadata": without_nulls(json!({
+        "labels": pod.labels,
+        "annotations": template["metadata"]["annotations"],
+        "uid": format!("00000000-0000-4000-8000-{:012x}", pod.uid),
+        "deletionTimestamp": pod.is_terminating.then(|| timestamp(api, api.now_us())),
+    }))});
+    // The pod may be older than the template.
+    for list in ["containers", "initContainers"] {
+        for container in json["spec"].get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
+            let mut all = pod.containers.iter().chain(&pod.init_containers);
+            if let Some(status) = all.find(|it| container["name"] == it.name) {
+                container["image"] = status.image.as_str().into();
+            }
+        }
+    }
+    if let Some(machine) = &pod.machine {
+        *field_mut(&mut json, "spec.nodeName") = machine.as_str().into();
+    }
+    if matches!(pod.kind, Kind::StatefulSet | Kind::Job) {
+        let owner = json!({"kind": format!("{:?}", pod.kind), "name": pod.owner, "controller": true});
+        json["metadata"]["ownerReferences"] = json!([owner]);
+    }
+    let statuses = |list: &[ContainerStatus], is_init: bool| {
+        let mut all: Vec<_> = list.iter().map(|it| container_status(api, pod, it, is_init)).collect();
+        // The kubelet sorts them, which surprises those who index them.
+        if !is_init {
+            all.sort_by_key(|it| text(&it["name"]));
+        }
+        Some(all).filter(|all| !all.is_empty() && pod.machine.is_some())
+    };
+    let has_initialized = |it: &ContainerStatus| it.last_exit.is_some_and(|exit| exit.1 == 0);
+    let mut conditions = vec![
+        condition("PodReadyToStartContainers", pod.ip.is_some()),
+        condition("Initialized", pod.phase != "Pending" || pod.init_containers.iter().all(has_initialized)),
+        condition("Ready", pod.is_ready),
+        condition("ContainersReady", pod.containers.iter().all(|it| it.is_ready)),
+    ];
+    conditions.retain(|_| pod.machine.is_some());
+    conditions.push(condition("PodScheduled", pod.machine.is_some()));
+    let machine = api.machines().into_iter().find(|it| Some(&it.name) == pod.machine.as_ref());
+    json["status"] = without_nulls(json!({
+        "phase": pod.phase, "conditions": conditions, "hostIP": machine.map(|it| it.ip),
+        "podIP": pod.ip, "podIPs": pod.ip.as_ref().map(|ip| json!([{"ip": ip}])),
+        "startTime": timestamp(api, pod.created_us),
+        "containerStatuses": statuses(&pod.containers, false),
+        "initContainerStatuses": statuses(&pod.init_containers, true),
+    }));
+    json
+}
+
+fn workload_status(api: &dyn Api, spec: &Value, it: &WorkloadStatus) -> Value {
+    // The API server omits most counts that are 0.
+    let count = |count: u32| Some(count).filter(|count| *count > 0);
+    without_nulls(match it.kind {
+        Kind::StatefulSet => {
+            let newest = format!("{}-{}", it.name, it.revision);
+            let pods = api.pods().into_iter().filter(|pod| pod.owner == it.name);
+            let mut revisions = pods.filter_map(|mut pod| pod.labels.remove("controller-revision-hash"));
+            let old = revisions.find(|revision| !revision.ends_with(&it.revision));
+            json!({
+                "replicas": it.pods, "readyReplicas": count(it.ready), "availableReplicas": it.ready,
+                "updatedReplicas": count(it.updated),
+                "currentReplicas": count(if old.is_some() { it.pods.saturating_sub(it.updated) } else { it.updated }),
+                "currentRevision": old.as_ref().unwrap_or(&newest), "updateRevision": newest,
+            })
+        }
+        Kind::Deployment => {
+            let may_miss = amount(&spec["strategy"]["rollingUpdate"]["maxUnavailable"], it.wanted, false);
+            json!({
+                "replicas": count(it.pods), "readyReplicas": count(it.ready), "availableReplicas": count(it.ready),
+                "updatedReplicas": count(it.updated), "unavailableReplicas": count(it.wanted.saturating_sub(it.ready)),
+                "conditions": [condition("Available", it.ready >= it.wanted.saturating_sub(may_miss.unwrap_or(0)))],
+            })
+        }
+        Kind::Job | Kind::Pod => {
+            let pods: Vec<_> = api.pods().into_iter().filter(|pod| pod.owner == it.name).collect();
+            let failed = pods.iter().filter(|pod| pod.phase == "Failed").count() as u32;
+            let retries = api.manifest().workload(&it.name).map_or(0, |it| it.retries);
+            let end =
+                if it.succeeded > 0 { Some("Complete") } else { (failed > retries).then_some("Failed") };
+            json!({
+                "succeeded": count(it.succeeded), "failed": count(failed),
+                "conditions": end.map(|name| [condition(name, true)]),
+            })
+        }
+    })
+}
+
+fn budget_status(api: &dyn Api, name: &str) -> Option<Value> {
+    let budget = api.manifest().budgets.iter().find(|it| it.name == name)?;
+    let pods: Vec<_> = api.pods().into_iter().filter(|pod| budget.selector.matches(&pod.labels)).collect();
+    let owners = api.manifest().workloads.iter().filter(|it| pods.iter().any(|pod| pod.owner == it.name));
+    let expected = owners.map(|it| it.replicas).sum();
+    let healthy = pods.iter().filter(|pod| pod.is_ready && !pod.is_terminating).count() as u32;
+    let needed = budget.needed(expected);
+    Some(json!({
+        "expectedPods": expected, "currentHealthy": healthy, "desiredHealthy": needed,
+        "disruptionsAllowed": healthy.saturating_sub(needed),
+    }))
+}
+
+fn claim_json(manifest: &Manifest, claim: &str) -> Value {
+    let from_template = manifest.objects.iter().find_map(|owner| {
+        let template = items(&owner["spec"]["volumeClaimTemplates"]).iter().find(|template| {
+            let ordinal = claim.strip_prefix(&format!("{}-{}-", name(template), name(owner)));
+            ordinal.is_some_and(|it| it.parse::<u32>().is_ok())
+        })?;
+        let mut all = labels(&template["metadata"]["labels"]);
+        all.extend(labels(&owner["spec"]["selector"]["matchLabels"]));
+        Some(json!({"metadata": {"labels": all}, "spec": template["spec"]}))
+    });
+    let mut json = from_template.or(written(manifest, Type::Claim, claim).cloned()).unwrap_or(json!({}));
+    json["status"] = json!({"phase": "Bound", "capacity": json["spec"]["resources"]["requests"]});
+    json
+}
+
+fn endpoints_json(api: &dyn Api, service: &str, endpoints: &[(String, u16)]) -> Value {
+    let pods = api.pods();
+    let (mut addresses, mut ports) = (Vec::new(), Vec::new());
+    for (ip, port) in endpoints {
+        let pod = pods.iter().find(|pod| pod.ip.as_ref() == Some(ip)).map(|pod| &pod.name);
+        let address = json!({"ip": ip, "targetRef": {"kind": "Pod", "name": pod}});
+        for (list, item) in [(&mut addresses, address), (&mut ports, json!({"port": port}))] {
+            if !list.contains(&item) {
+                list.push(item);
+            }
+        }
+    }
+    let own = written(api.manifest(), Type::Service, service).map(|it| labels(&it["metadata"]["labels"]));
+    let subsets = (!endpoints.is_empty()).then(|| json!([{"addresses": addresses, "ports": ports}]));
+    without_nulls(json!({"metadata": {"labels": own}, "subsets": subsets}))
+}
+
+/// An object of the manifest, with what the cluster adds.
+fn stored_json(api: &dyn Api, of: Type, object: &Value) -> Value {
+    let mut json = with_defaults(object);
+    let status = match of {
+        Type::Service => {
+            let service = api.services().into_iter().find(|it| it.name == name(object));
+            let ip = service.and_then(|it| it.ip).unwrap_or("None".into());
+            *field_mut(&mut json, "spec.clusterIP") = ip.into();
+            None
+        }
+        Type::Budget => budget_status(api, name(object)),
+        _ => (api.workloads().iter())
+            .find(|it| it.name == name(object) && format!("{:?}", it.kind) == of.kind())
+            .map(|it| workload_status(api, &json["spec"], it)),
+    };
+    json["status"] = status.into();
+    without_nulls(json)
+}
+
+/// The objects of a type, or only the one that is `wanted`.
+pub fn list(cx: &Cx, of: Type, wanted: Option<&str>) -> Vec<Object> {
+    let (api, mut all) = (&*cx.api, Vec::new());
+    let mut add = |name: &str, created_us: u64, pod: Option<&PodStatus>, make: &dyn Fn() -> Value| {
+        if wanted.is_some_and(|it| it != name) || cx.namespace.is_foreign && of != Type::Node {
+            return;
+        }
+        let mut json = make();
+        json["kind"] = of.kind().into();
+        json["apiVersion"] = of.group().get(1..).map_or("v1".into(), |group| format!("{group}/v1")).into();
+        *field_mut(&mut json, "metadata.name") = name.into();
+        json["metadata"]["creationTimestamp"] = timestamp(api, created_us).into();
+        if of != Type::Node {
+            json["metadata"]["namespace"] = cx.namespace.name.as_str().into();
+        }
+        all.push(Object { of, name: name.to_owned(), json, created_us, pod: pod.cloned() });
+    };
+    let start_us = api.created_us();
+    match of {
+        Type::Pod => {
+            api.pods().iter().for_each(|it| add(&it.name, it.created_us, Some(it), &|| pod_json(api, it)))
+        }
+        Type::Claim => {
+            api.claims().iter().for_each(|it| add(it, start_us, None, &|| claim_json(api.manifest(), it)))
+        }
+        Type::Endpoints => {
+            for it in api.services() {
+                add(&it.name, start_us, None, &|| endpoints_json(api, &it.name, &it.endpoints));
+            }
+        }
+        Type::Node => {
+            for it in api.machines() {
+                add(&it.name, start_us, None, &|| {
+                    json!({
+                        "metadata": {"labels": {"kubernetes.io/hostname": it.name, "topology.kubernetes.io/zone": it.name}},
+                        "spec": without_nulls(json!({"unschedulable": it.is_cordoned.then_some(true)})),
+                        "status": {
+                            "addresses": [{"type": "InternalIP", "address": it.ip}, {"type": "Hostname", "address": it.name}],
+                            "conditions": [{"type": "Ready", "status": if it.is_ready { "True" } else { "Unknown" }}],
+                            "nodeInfo": {"kubeletVersion": VERSION},
+                        },
+                    })
+                });
+            }
+        }
+        Type::Event => {
+            for (index, it) in api.events().iter().enumerate() {
+                add(&format!("{}.{:x}{index:x}", it.pod, it.at_us), it.at_us, None, &|| {
+                    json!({
+                        "type": if it.is_warning { "Warning" } else { "Normal" }, "reason": it.reason, "message": it.text,
+                        "involvedObject": {"kind": "Pod", "name": it.pod}, "lastTimestamp": timestamp(api, it.at_us),
+                    })
+                });
+            }
+        }
+        _ => {
+            for it in api.manifest().objects.iter().filter(|it| kind(it) == of.kind()) {
+                add(name(it), start_us, None, &|| stored_json(api, of, it));
+            }
+        }
+    }
+    if of != Type::Event {
+        all.sort_by(|a, b| a.name.cmp(&b.name));
+    }
+    all
+}
+
+/// A count in an object, which is 0 if it is missing.
+pub fn count(value: &Value) -> u32 {
+    number(value).unwrap_or(0)
+}
+
+/// Returns true if an object's condition has this status. Case does not matter.
+pub fn has_condition(object: &Value, name: &str, status: &str) -> bool {
+    let is = |value: &Value, wanted: &str| text(value).eq_ignore_ascii_case(wanted);
+    items(&object["status"]["conditions"]).iter().any(|it| is(&it["type"], name) && is(&it["status"], status))
+}
+
+/// Labels as `a=b`.
+pub fn pairs(labels: &Labels) -> Vec<String> {
+    labels.iter().map(|(key, value)| format!("{key}={value}")).collect()
+}

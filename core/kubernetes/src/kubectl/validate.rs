@@ -1,0 +1,87 @@
+//! The changes that the API server refuses.
+
+use super::{Outcome, Stop};
+use crate::manifest::fields::{items, kind, labels, name, text};
+use crate::manifest::{Selector, Value};
+
+/// Checks an object with its defaults. `old` is the one that it replaces.
+pub fn check(old: Option<&Value>, new: &Value) -> Outcome {
+    let Some(why) = old.and_then(|old| immutable_change(old, new)).or_else(|| invalid_field(new)) else {
+        return Ok(());
+    };
+    let named = old.unwrap_or(new);
+    Err(Stop::Error(format!("The {} \"{}\" is invalid: {why}", kind(named), name(named))))
+}
+
+fn immutable_change(old: &Value, new: &Value) -> Option<String> {
+    let differs = |path: &str| old.pointer(path) != new.pointer(path);
+    // A saved object has more defaults than a written one.
+    let claims = |object: &Value| -> Vec<_> {
+        let essence = |it: &Value| {
+            let spec = ["accessModes", "resources", "storageClassName"].map(|key| it["spec"][key].clone());
+            (name(it).to_owned(), labels(&it["metadata"]["labels"]), spec)
+        };
+        items(&object["spec"]["volumeClaimTemplates"]).iter().map(essence).collect()
+    };
+    let is_headless = |object: &Value| object["spec"]["clusterIP"] == "None";
+    let why = match kind(old) {
+        _ if ["/kind", "/metadata/name", "/metadata/namespace"].into_iter().any(differs) => {
+            "metadata: field is immutable"
+        }
+        "StatefulSet"
+            if ["/spec/selector", "/spec/serviceName", "/spec/podManagementPolicy"]
+                .into_iter()
+                .any(differs)
+                || claims(old) != claims(new) =>
+        {
+            "spec: Forbidden: updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', \
+             'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' \
+             are forbidden"
+        }
+        "Deployment" if differs("/spec/selector") => "spec.selector: field is immutable",
+        "Job" if differs("/spec/template") => "spec.template: field is immutable",
+        "Service" if is_headless(old) != is_headless(new) => "spec.clusterIPs[0]: may not change once set",
+        "ConfigMap" | "Secret" if old["immutable"] == true && (differs("/data") || differs("/immutable")) => {
+            "data: Forbidden: field is immutable when `immutable` is set"
+        }
+        _ => return None,
+    };
+    Some(why.to_owned())
+}
+
+fn invalid_field(object: &Value) -> Option<String> {
+    let spec = &object["spec"];
+    let has_both = |a: &Value, b: &Value| !a.is_null() && !b.is_null();
+    match kind(object) {
+        _ if name(object).is_empty() => return Some("metadata.name: Required value".into()),
+        "PodDisruptionBudget" if has_both(&spec["minAvailable"], &spec["maxUnavailable"]) => {
+            return Some("spec: minAvailable and maxUnavailable cannot be both set".into());
+        }
+        "StatefulSet" | "Deployment" => {}
+        _ => return None,
+    }
+    let (key, other) = match kind(object) {
+        "StatefulSet" => ("updateStrategy", "OnDelete"),
+        _ => ("strategy", "Recreate"),
+    };
+    let (strategy, own_labels) = (&spec[key], &spec["template"]["metadata"]["labels"]);
+    let containers = items(&spec["template"]["spec"]["containers"]);
+    let without_image = containers.iter().position(|it| text(&it["image"]).is_empty());
+    Some(match without_image {
+        Some(index) => format!("spec.template.spec.containers[{index}].image: Required value"),
+        None if containers.is_empty() => "spec.template.spec.containers: Required value".into(),
+        None if !spec["replicas"].is_u64() => {
+            format!("spec.replicas: Invalid value: {}: must be greater than or equal to 0", spec["replicas"])
+        }
+        None if !Selector::of(&spec["selector"]).matches(&labels(own_labels)) => format!(
+            "spec.template.metadata.labels: Invalid value: {own_labels}: `selector` does not match template `labels`"
+        ),
+        None if strategy["type"] == "RollingUpdate" => return None,
+        None if strategy["type"] != other => format!("spec.{key}: Invalid value: {}", strategy["type"]),
+        None if strategy["rollingUpdate"].is_null() => return None,
+        None => format!(
+            "spec.{key}.rollingUpdate: Invalid value: {}: only allowed for {key} 'RollingUpdate'",
+            strategy["rollingUpdate"]
+        ),
+    })
+}
