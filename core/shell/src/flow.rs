@@ -118,7 +118,7 @@ pub trait Flow: Host {
     fn copy_scope(&mut self) -> Run<Scope<Self::Place>> {
         self.spend(self.scope.size())?;
         let error_trap = self.scope.error_trap.clone().filter(|_| self.scope.settings.errtrace);
-        Ok(Scope { exit_trap: None, error_trap, ..self.scope.clone() })
+        Ok(Scope { exit_trap: None, error_trap, is_subshell: true, ..self.scope.clone() })
     }
 
     /// Runs statements in another shell, whose variables, open files and `exit` do not reach this one.
@@ -290,7 +290,12 @@ trait Commands: Host {
             if commands.get(at + 1).is_some_and(ignores_order) {
                 self.streams.unordered = self.streams.sink(1);
             }
+            let since_us = self.piped_since_us;
+            if !commands[at + 1..].iter().all(|reader| reader.name() == "tee" || only_filters(reader)) {
+                self.piped_since_us = since_us.or(self.wall_us());
+            }
             let result = self.command(command).await;
+            self.piped_since_us = since_us;
             (file, self.streams.unordered) = (file.or(self.scope.last_read.take()), unordered);
             let result = self.leave_shell(outer, result).await;
             piped = before.map(|before| self.end_capture(before));

@@ -12,8 +12,8 @@ pub trait Host: DerefMut<Target = State<<Self as Host>::Place>> + Sized {
     const DIALECT: Dialect;
     /// The maximum number of iterations of a loop.
     const ROUNDS_MAX: usize = usize::MAX;
-    /// Whether a variable that the shell does not have is certain to be unset.
-    const KNOWS_ENVIRONMENT: bool = false;
+    /// Whether the host knows the whole environment and needs every effect, so that the shell must neither guess nor skip.
+    const IS_EXACT: bool = false;
 
     /// Runs a program or a command of the shell, even if a function has its name.
     async fn program(&mut self, args: &[String]) -> Run;

@@ -92,7 +92,7 @@ pub trait Parameters: Host {
                 }
                 return Ok(Some(vec![value]));
             }
-            ("?", true) if Self::KNOWS_ENVIRONMENT || (self.get(name).is_some() && !self.is_testing) => {
+            ("?", true) if Self::IS_EXACT || (self.get(name).is_some() && !self.is_testing) => {
                 let message = format!("{name}: {}", self.text(operand).await?);
                 self.complain(&message, 1)?;
                 self.failed(1)?;
@@ -177,7 +177,8 @@ pub trait Parameters: Host {
                 let is_plain = |piece: &Piece| {
                     !piece.quoted && !matches!(&piece.part, Part::Text(text) if !text.contains('&'))
                 };
-                if new.contains('&') && replacement.iter().any(is_plain) {
+                // Where the match is `&` itself, all versions agree.
+                if new.contains('&') && pattern != "&" && replacement.iter().any(is_plain) {
                     return Err(
                         "Since bash 5.2, `&` in a replacement stands for the match. Put it in quotes.".into(),
                     );

@@ -523,6 +523,13 @@ impl<'a> Parser<'a> {
                 .parse()
                 .map_err(|_| format!("`{digits}` is not a valid file descriptor. Put a space after it."))?,
         };
+        // A socket that is opened both ways can only be read here.
+        if operator == "<"
+            && !self.is_runbook()
+            && self.rest().trim_start_matches(['>', ' ', '"']).starts_with("/dev/tcp/")
+        {
+            self.eat(">");
+        }
         self.blanks();
         if operator == "<" && self.eat("<(") {
             all.push(Redirect::Output(stream, self.nested(|parser| parser.block(")", "<("))?));

@@ -109,7 +109,7 @@ pub trait Redirects: Host {
                         self.duplicate(*stream, "1", false, opened)?;
                     }
                     // Start scripts send their log through other programs in this way.
-                    None if matches!(Self::DIALECT, Dialect::Script) => {}
+                    None if matches!(Self::DIALECT, Dialect::Script) && !Self::IS_EXACT => {}
                     None => return Err("Only `tee` is supported in `>( … )` here. Use a pipe.".into()),
                 },
             }
@@ -202,8 +202,12 @@ trait Single: Host {
             "/dev/stdout" | "/dev/fd/1" => return self.duplicate(stream, "1", false, opened),
             "/dev/stderr" | "/dev/fd/2" => return self.duplicate(stream, "2", false, opened),
             "/dev/tty" => Sink::ErrorScreen,
+            "/proc/1/fd/1" if Self::IS_EXACT => Sink::Screen,
+            "/proc/1/fd/2" if Self::IS_EXACT => Sink::ErrorScreen,
             "/dev/null" => Sink::Nowhere,
-            _ if opened.are_lasting && !is_log(&path) => return Err(NO_EXEC.into()),
+            _ if opened.are_lasting && (!is_log(&path) || path.starts_with("/dev/tcp/")) => {
+                return Err(NO_EXEC.into());
+            }
             _ if opened.are_lasting => {
                 self.streams.untracked.insert(path);
                 Sink::Nowhere

@@ -71,6 +71,8 @@ pub struct Scope<P> {
     /// How many loops `break` can leave. A function, `( … )` and a part of a pipe cannot leave the loops around them.
     pub(super) breakable: u32,
     pub(super) is_in_function: bool,
+    /// Whether it is a copy of another shell, whose process `exec` does not replace.
+    pub is_subshell: bool,
     /// While `trap … EXIT` runs: the status with which the shell exits.
     pub exit_status: Option<i32>,
 }
@@ -102,6 +104,7 @@ impl<P: Clone> Scope<P> {
             piped_file: None,
             breakable: 0,
             is_in_function: false,
+            is_subshell: false,
             exit_status: None,
         }
     }
@@ -214,6 +217,8 @@ pub struct State<P> {
     pub(super) substitutions: u64,
     /// How many statements with `&` the command stands in.
     pub backgrounds: u32,
+    /// The wall clock since which a command waits for the output of the running part of a pipe.
+    pub piped_since_us: Option<u64>,
     /// `$?`.
     pub status: i32,
     /// How many conditions the command stands in. A failure there is an answer, not a mistake.
@@ -261,6 +266,7 @@ impl<P> State<P> {
             statuses: vec![0],
             substitutions: 0,
             backgrounds: 0,
+            piped_since_us: None,
             status: 0,
             conditions: 0,
             loops: 0,

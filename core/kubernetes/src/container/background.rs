@@ -76,7 +76,8 @@ impl Process {
         let first = 2 + (self.random() % 30_000) as u32;
         let pid = (first..).find(|pid| self.state_of(*pid).is_none()).unwrap_or(first);
         self.set_state(pid, "")?;
-        let scope = Box::new(self.copy_scope()?);
+        let mut scope = Box::new(self.copy_scope()?);
+        scope.is_subshell = false;
         self.spawn(Work::Statement(scope, Statement { background: false, ..statement.clone() }), Some(pid));
         self.children.push(pid);
         self.scope.variables.insert("!".to_owned(), Rc::new(vec![pid.to_string()]));

@@ -6,7 +6,7 @@ use vitrine_shell::options::Options;
 use vitrine_shell::{Host, Run};
 
 pub const FILE_PROGRAMS: &str =
-    "chgrp chmod chown cp install ln ls mkdir mktemp mv readlink realpath rm rmdir touch";
+    "chgrp chmod chown cmp cp find install ln ls mkdir mktemp mv readlink realpath rm rmdir touch";
 
 impl Process {
     /// Runs one of [`FILE_PROGRAMS`].
@@ -27,6 +27,14 @@ impl Process {
                 why => Ok(why),
             }),
             "ls" => self.ls(&options),
+            "find" => self.find(args),
+            "cmp" => match (options.only(name, "s silent quiet")?, paths) {
+                ((), [left, right]) => Ok(match (self.read(left)?, self.read(right)?) {
+                    (Some(left), Some(right)) => i32::from(left != right),
+                    _ => 2,
+                }),
+                _ => Err("`cmp` takes two files here.".into()),
+            },
             "ln" => match paths {
                 [target, _] if target.starts_with("/dev/") => Ok(0),
                 // A copy is as good as a link to a file that cannot change.

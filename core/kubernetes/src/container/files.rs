@@ -1,6 +1,7 @@
 //! The file system as a process sees it: the kubelet's files, its own changes to them, and the files of the image.
 
 use super::process::Process;
+use super::programs::is_among;
 use super::{Effect, File};
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -10,6 +11,8 @@ use vitrine_shell::{Host, Run, matches_glob, within_limit};
 pub const FOLDER_MARK: &str = ".folder";
 pub const NOT_FOUND: &str = "No such file or directory";
 pub const READ_ONLY: &str = "Read-only file system";
+/// Files that an image may have, and that are not simulated.
+const SYSTEM_FILES: &str = "/etc/alpine-release /etc/debian_version /etc/group /etc/os-release /etc/passwd";
 const FILES_MAX: usize = 2000;
 /// The total length of a container's text files.
 const TOTAL_LEN_MAX: usize = 16 << 20;
@@ -117,9 +120,10 @@ impl Process {
         if self.mount_of(path).is_some() {
         } else if is_within(path, "/proc")
             || is_within(path, "/sys")
+            || is_among(SYSTEM_FILES, path)
             || path.contains("/secrets/kubernetes.io/")
         {
-            self.gap("A script uses a file of the kernel or of the service account that is not simulated.");
+            self.gap("A script uses a file of the operating system or of the service account that is not simulated.");
         } else if !is_scratch && !self.knows_image() {
             let text = format!(
                 "A script looks for a file of the image `{}`, whose files are not known. Mount the file from a ConfigMap.",
@@ -141,6 +145,24 @@ impl Process {
             Some(File::Text(text)) => Ok(Some(text)),
             Some(File::Opaque(_)) => Err("An RDB or AOF file can be copied, but not read here.".into()),
             None if path.starts_with("/dev/tcp/") => Ok(Some("".into())),
+            // Scripts pass these bytes through `tr -dc`, a digest or base64.
+            None if path == "/dev/urandom" || path == "/dev/random" => Ok(Some(
+                String::from_iter((0..4096).map(|_| char::from(b'!' + (self.random() % 94) as u8))).into(),
+            )),
+            None if path == "/proc/sys/kernel/random/uuid" => {
+                let hex = format!("{:016x}{:016x}", self.random(), self.random());
+                Ok(Some(
+                    format!(
+                        "{}-{}-4{}-a{}-{}\n",
+                        &hex[..8],
+                        &hex[8..12],
+                        &hex[13..16],
+                        &hex[17..20],
+                        &hex[20..]
+                    )
+                    .into(),
+                ))
+            }
             None if path.starts_with("/dev/") => Err("This device is not simulated.".into()),
             None => {
                 self.doubt_absence(&absolute);

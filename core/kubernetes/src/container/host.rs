@@ -18,7 +18,7 @@ const VARIABLES_MAX: usize = 2000;
 impl Host for Process {
     type Place = ();
     const DIALECT: Dialect = Dialect::Script;
-    const KNOWS_ENVIRONMENT: bool = true;
+    const IS_EXACT: bool = true;
 
     async fn program(&mut self, args: &[String]) -> Run {
         let is_last = self.last_command_depth == Some(self.depth) && self.scope.exit_trap.is_none();

@@ -6,6 +6,7 @@
 mod background;
 mod file_programs;
 mod files;
+mod find;
 mod host;
 mod images;
 mod job;
@@ -38,6 +39,8 @@ pub struct Environment {
     pub hostname: String,
     /// What `hostname -f` prints.
     pub fqdn: String,
+    /// The pod's namespace.
+    pub namespace: String,
     /// The pod's address.
     pub ip: String,
 }

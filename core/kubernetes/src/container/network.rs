@@ -9,7 +9,7 @@ use vitrine_shell::Run;
 use vitrine_shell::options::Options;
 
 pub const NETWORK_PROGRAMS: &str = "dig getent host hostname nc nslookup ping wait-for-port";
-const NAME_SERVER: &str = "10.96.0.10";
+pub const NAME_SERVER: &str = "10.96.0.10";
 
 impl Process {
     /// What /etc/hosts says about a name: the address, and the full name.

@@ -10,6 +10,9 @@ use std::task::Poll;
 use vitrine_shell::syntax::Statement;
 use vitrine_shell::{Flow, Halt, Host, Run, Scope, State};
 
+/// A part of a pipe that takes longer may be endless, so that the next part never runs.
+const PIPE_WAIT_MAX_US: u64 = 120 * crate::SECOND_US;
+
 /// What a job and its shell hand each other.
 #[derive(Default)]
 pub struct Channel {
@@ -222,6 +225,10 @@ impl Process {
     }
 
     pub async fn sleep(&mut self, duration_us: u64) -> Run {
+        let end_us = self.wall_us.saturating_add(duration_us);
+        if self.piped_since_us.is_some_and(|since_us| end_us.saturating_sub(since_us) > PIPE_WAIT_MAX_US) {
+            self.gap("The parts of a pipe run one after the other here, and one of them runs for minutes.");
+        }
         self.request(Request::Sleep(duration_us)).await?;
         // A loop around `sleep 0` is a busy loop.
         if duration_us >= 10_000 {

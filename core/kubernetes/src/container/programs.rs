@@ -19,7 +19,7 @@ const INTERNAL: &str = ". cd command exec exit fg kill pwd source type wait";
 /// Programs that change nothing that is simulated.
 const HARMLESS: &str = "disown hash sync sysctl ulimit umask";
 const SERVERS: &str = "redis-server redis-sentinel valkey-server valkey-sentinel";
-const OTHERS: &str = "id kubectl printenv redis-cli sleep timeout uname usleep valkey-cli which whoami";
+const OTHERS: &str = "id kubectl mount printenv redis-cli sleep timeout uname usleep valkey-cli which whoami";
 
 pub fn is_among(names: &str, name: &str) -> bool {
     names.split(' ').any(|known| known == name)
@@ -108,7 +108,8 @@ impl Process {
             "exec" => {
                 self.scope.exit_trap = None;
                 let words = Options::leading(args, "a").rest;
-                Err(Halt::Exit(self.start_program(&words, self.gets_signals).await?))
+                let gets_signals = self.gets_signals && !self.scope.is_subshell;
+                Err(Halt::Exit(self.start_program(&words, gets_signals).await?))
             }
             "source" if self.scope.is_dash => self.shell_error("source: not found", 127),
             "." | "source" => boxed(|| self.source(args)).await,
@@ -162,10 +163,9 @@ impl Process {
             _ if path.contains('/') && self.mount_of(&self.absolute(path)).is_some() => {
                 self.shell_error(&format!("{path}: {NOT_FOUND}"), 127)
             }
-            _ if !is_known => self.skip(
-                &format!("The program {} is not simulated.", self.quoted_name(name))
-                    .replace("The program a program", "A program"),
-            ),
+            _ if !is_known => {
+                self.skip(&format!("A script runs {}, which is not simulated.", self.quoted_name(name)))
+            }
             _ if is_builtin(name) => boxed(|| self.builtin(name, args)).await.unwrap_or(Ok(0)),
             _ if is_among(SHELLS, name) => boxed(|| self.shell(name, args)).await,
             _ if is_among(WRAPPERS, name) => boxed(|| self.wrapper(name, args)).await,
@@ -210,7 +210,8 @@ impl Process {
                 let id = self.user_id();
                 self.print(&format!("{id}\n"))
             }
-            "id" if has("-g") && args.len() == 1 => self.print("0\n"),
+            "id" if (has("-g") || has("-G")) && args.len() == 1 => self.print("0\n"),
+            "mount" if args.last().is_some_and(|path| path.ends_with("sys")) => Ok(0),
             "whoami" => self.print(&format!("{user}\n")),
             "uname" if args.is_empty() || has("-s") => self.print("Linux\n"),
             "uname" if has("-n") => {
@@ -224,7 +225,15 @@ impl Process {
 
     fn text_tool(&mut self, name: &str, args: &[String]) -> Run {
         self.missing.clear();
-        let mut status = filter(self, name, args)?;
+        let mut words = args.to_vec();
+        // The shell's awk takes its program only as an argument.
+        if let Some(at) = (1..args.len()).find(|at| name == "awk" && args[at - 1] == "-f") {
+            let Some(program) = self.read(&args[at])? else {
+                return self.print_error(&format!("awk: {}: {NOT_FOUND}", args[at]), 2);
+            };
+            words.splice(at - 1..=at, [program.to_string()]);
+        }
+        let mut status = filter(self, name, &words)?;
         let is_grep = name.ends_with("grep");
         let options = Options::of(args, "e");
         for path in std::mem::take(&mut self.missing) {

@@ -10,7 +10,7 @@ use vitrine_shell::{Configure, Dialect, Flow, Halt, Host, Run, boxed, parse};
 
 pub const SHELLS: &str = "sh bash ash dash";
 pub const WRAPPERS: &str =
-    "busybox docker-entrypoint.sh dumb-init env gosu nice nohup setpriv setsid stdbuf su-exec tini";
+    "busybox docker-entrypoint.sh dumb-init env gosu nice nohup setpriv setsid stdbuf su-exec time tini";
 
 /// Returns true if a script sets a trap on TERM. It often does so after it has started its server.
 fn traps_term(script: &str) -> bool {

@@ -104,6 +104,7 @@ impl World {
             folder: container.folder.clone(),
             hostname,
             fqdn,
+            namespace: manifest.namespace.clone(),
             ip,
         })
     }

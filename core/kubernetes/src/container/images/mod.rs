@@ -3,6 +3,7 @@
 //! The scripts beside this file model those of Bitnami's images. They name Redis, and are reworded for Valkey.
 
 use super::files::is_within;
+use super::network::NAME_SERVER;
 use super::process::Process;
 use super::programs::is_among;
 use crate::image::Family;
@@ -146,7 +147,6 @@ impl Process {
     /// The text of a file that the image, the container runtime or the kernel supplies.
     pub fn image_file(&self, path: &str) -> Option<String> {
         let own = &self.start.environment;
-        let namespace = || own.fqdn.split_once(".svc.")?.0.rsplit('.').next();
         Some(match path {
             "/dev/null" => String::new(),
             "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", own.hostname),
@@ -154,7 +154,11 @@ impl Process {
                 format!("127.0.0.1\tlocalhost\n{}\t{}\n", own.ip, own.hostname)
             }
             "/etc/hosts" => format!("127.0.0.1\tlocalhost\n{}\t{}\t{}\n", own.ip, own.fqdn, own.hostname),
-            "/var/run/secrets/kubernetes.io/serviceaccount/namespace" => namespace()?.to_owned(),
+            "/var/run/secrets/kubernetes.io/serviceaccount/namespace" => own.namespace.clone(),
+            "/etc/resolv.conf" => format!(
+                "search {}.svc.cluster.local svc.cluster.local cluster.local\nnameserver {NAME_SERVER}\noptions ndots:5\n",
+                own.namespace
+            ),
             _ if self.image().is_valkey() => {
                 let text = self
                     .model(path)?

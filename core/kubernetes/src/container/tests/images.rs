@@ -43,6 +43,7 @@ fn sigterm_reaches_only_pid_1_or_a_trap() {
         ("sh", "redis-server", false),
         ("sh", "if true; then exec tini -- gosu redis redis-server; fi", true),
         ("bash", "sh -c 'exec redis-server'; true", false),
+        ("bash", "exec redis-server | tee log", false),
         ("bash", "redis-server & wait", false),
         ("bash", "redis-server &\ntrap 'kill $!' TERM\nwait", true),
     ] {

@@ -32,6 +32,7 @@ impl Bench {
             folder: None,
             hostname: "db-1".into(),
             fqdn: "db-1.db.shop.svc.cluster.local".into(),
+            namespace: "shop".into(),
             ip: "10.0.0.7".into(),
         };
         let mounts = vec![("/data".into(), false), ("/conf".into(), true)];

@@ -24,6 +24,9 @@ fn scripts_run_as_in_bash() {
                 "10.0.0.7\ndb.shop.svc.cluster.local\nshop",
             ),
             ("getent hosts up; getent hosts down; echo $?", "10.0.0.8        up.shop.svc.cluster.local\n2\n"),
+            ("(exec 3<>/dev/tcp/up/1); echo $?; (exec 3<>/dev/tcp/down/1); echo $?", "0\n1\n"),
+            ("tr -dc a-f0-9 </dev/urandom | head -c 40 | wc -c", "40\n"),
+            (r#"A='a&b'; echo "${A//&/\\&}""#, "a\\&b\n"),
             ("dig +short up; dig +short +search up; nslookup down >/dev/null; echo $?", "10.0.0.8\n1\n"),
             (
                 "nc -z up 1 && : </dev/tcp/up/1 && ! echo >/dev/tcp/down/1 && ping -c1 up >/dev/null; echo $?",
@@ -45,6 +48,11 @@ fn files_follow_their_mounts() {
         &[
             ("cp /conf/*.conf .; sed -i s/1/2/ a.conf; mv a.conf b; echo $(<b) *", "port 2 b\n"),
             ("echo >x/y; echo $?; mkdir x; echo >x/y; rm x/y; [ -d x ] && ls -A x && rm -r x; ls", "1\n"),
+            (
+                "mkdir d; touch a.aof d/b.aof c; find . -name '*.aof' -delete; find /data -mindepth 1 ! -type d",
+                "/data/c\n",
+            ),
+            ("echo '{ print $2 }' >p; awk -f p /conf/a.conf; cmp -s p /conf/a.conf; echo $?", "1\n1\n"),
             ("cp -r /conf c; cp -r /conf/. c; ls c", "a.conf\nfail.sh\n"),
             (
                 "touch /conf/b 2>&1; sed -i d /conf/a.conf; echo $?",
@@ -109,6 +117,7 @@ fn endless_scripts_end_with_a_gap() {
             "echo '. ./s' >s; . ./s",
             "echo 'timeout 1 env ./s' >s; ./s",
             "f() { f & wait; }; f",
+            "while sleep 60; do echo; done | while read; do :; done",
             "while :; do sleep 999 & done",
         ];
         for script in vitrine_shell::endless::too_deep().iter().map(String::as_str).chain(own) {

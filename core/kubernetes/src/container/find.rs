@@ -1,0 +1,80 @@
+//! `find`, as scripts use it to change the owner of a volume or to remove files.
+
+use super::files::{NOT_FOUND, file_name};
+use super::process::Process;
+use vitrine_shell::{Host, Run, matches_glob};
+
+const UNSUPPORTED: &str =
+    "`find` takes only -mindepth, -maxdepth, -name, -type, -not, -delete and `-exec chown` here.";
+
+/// A test, its operand, and whether it is negated.
+type Test<'a> = (&'a str, &'a str, bool);
+
+impl Process {
+    pub fn find(&mut self, args: &[String]) -> Run {
+        let words: Vec<&str> = args.iter().map(String::as_str).collect();
+        let (roots, mut rest) =
+            words.split_at(words.iter().position(|it| it.starts_with(['-', '!'])).unwrap_or(words.len()));
+        let (mut tests, mut depths) = (Vec::<Test>::new(), 0..=usize::MAX);
+        let action = loop {
+            let is_negated = matches!(rest.first(), Some(&("!" | "-not")));
+            rest = match &rest[usize::from(is_negated)..] {
+                [option @ ("-mindepth" | "-maxdepth"), depth, after @ ..] => {
+                    let depth = depth.parse().map_err(|_| UNSUPPORTED)?;
+                    depths =
+                        if *option == "-mindepth" { depth..=*depths.end() } else { *depths.start()..=depth };
+                    after
+                }
+                [test @ "-name", operand, after @ ..]
+                | [test @ "-type", operand @ ("f" | "d"), after @ ..] => {
+                    tests.push((test, operand, is_negated));
+                    after
+                }
+                [] => break "-print",
+                [action @ ("-print" | "-delete")] => break *action,
+                // Owners and modes are not simulated.
+                ["-exec", "chown" | "chmod" | "chgrp", operands @ .., ";" | "+"]
+                    if !operands.contains(&"-exec") =>
+                {
+                    return Ok(0);
+                }
+                _ => return Err(UNSUPPORTED.into()),
+            };
+        };
+        let (mut status, mut found) = (0, Vec::new());
+        let mut open = Vec::from_iter(
+            if roots.is_empty() { &["."] } else { roots }.iter().rev().map(|it| (it.to_string(), 0)),
+        );
+        while let Some((path, depth)) = open.pop() {
+            self.spend(1024 * (tests.len() + 1))?;
+            let absolute = self.absolute(&path);
+            let is_folder = self.is_folder(&absolute);
+            if !is_folder && self.file(&absolute).is_none() {
+                self.doubt_absence(&absolute);
+                status = self.print_error(&format!("find: '{path}': {NOT_FOUND}"), 1)?;
+                continue;
+            }
+            let holds = |&(test, operand, is_negated): &Test| {
+                is_negated
+                    != if test == "-name" {
+                        matches_glob(operand, file_name(&path))
+                    } else {
+                        is_folder == (operand == "d")
+                    }
+            };
+            found.extend((depths.contains(&depth) && tests.iter().all(holds)).then(|| path.clone()));
+            let names = self.entries(&absolute).into_iter().rev().filter(|_| depth < *depths.end());
+            open.extend(names.map(|name| (format!("{}/{name}", path.trim_end_matches('/')), depth + 1)));
+        }
+        if action == "-print" {
+            return self
+                .print(&found.iter().flat_map(|path| [path, "\n"]).collect::<String>())
+                .map(|_| status);
+        }
+        for path in found.into_iter().rev() {
+            let program = if self.is_folder(&self.absolute(&path)) { "rmdir" } else { "rm" };
+            status |= self.file_program(program, &["--".to_owned(), path])?;
+        }
+        Ok(status)
+    }
+}
