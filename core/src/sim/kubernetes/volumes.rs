@@ -310,9 +310,10 @@ impl World {
         }
         self.change_disk(node, End::Conf, |disk, _| {
             for (path, _, text) in &copies {
-                match text {
-                    Some(text) => disk.preload(path, text.as_bytes()),
-                    None => disk.delete(path),
+                // This also creates the folder of a file that the server has yet to write.
+                disk.preload(path, text.as_deref().unwrap_or_default().as_bytes());
+                if text.is_none() {
+                    disk.delete(path);
                 }
             }
         });
