@@ -24,7 +24,7 @@ pub(super) static ROWS: &[Verb] = &[
             Command::Head(Head::Conf { node: None, add: false, text: carry(&a.get_text("MANIFEST"), options) })
         }),
     row(Group::Clients, "kubectl", &[Arg("LINE", Kind::Rest)],
-        "Runs kubectl in the cluster's terminal. Later steps do not wait for it, but `expect ok` does.",
+        "Runs kubectl, and waits until it exits. Its failure fails the scenario, unless `expect error` follows.",
         "kubectl rollout restart statefulset/redis", |a| Command::Say { whom: Whom::Cluster, line: format!("kubectl {}", a.get_text("LINE")) }),
 ];
 

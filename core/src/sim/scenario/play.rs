@@ -5,6 +5,7 @@
 //! world too. Both can be driven in slices, of events and of time: how they are cut changes nothing.
 
 use super::expect::{ANSWER_WITHIN_US, Expect};
+use super::kubernetes::kubectl_line;
 use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
 use crate::sim::fault::{Action, Target};
 use crate::sim::trace::TraceHash;
@@ -67,6 +68,9 @@ struct Repeat {
     left: u32,
 }
 
+/// How long a step waits for kubectl, in microseconds.
+const KUBECTL_US_MAX: u64 = 1_800_000_000;
+
 /// What a player is at.
 #[derive(Clone, Debug)]
 enum Stage {
@@ -76,6 +80,8 @@ enum Stage {
     Move { to_us: u64, event: Option<u64>, then: bool },
     /// An expectation is waited for (or, if it `holds`, has to hold) up to an instant; the next look at it is at another.
     Look { expect: Expect, holds: bool, until_us: u64, look_us: u64 },
+    /// kubectl is waited for up to an instant; the next look at it is at another.
+    Kubectl { until_us: u64, look_us: u64 },
     /// It is over.
     Over,
 }
@@ -305,6 +311,7 @@ impl Script {
                 Stage::Look { expect, holds, until_us, look_us } => {
                     !self.look(&mut drive, expect, holds, until_us, look_us)
                 }
+                Stage::Kubectl { until_us, look_us } => !self.look_at_kubectl(&mut drive, until_us, look_us),
             };
             if stays {
                 break;
@@ -470,6 +477,10 @@ impl Script {
                 self.stage = Stage::Look { expect, holds: false, until_us, look_us: now };
             }
             what => match drive.console.carry_out(drive.host, &what) {
+                Ok(_) if drive.host.world().has_pods() && self.waits_for_kubectl(&what) => {
+                    self.stage =
+                        Stage::Kubectl { until_us: now.saturating_add(KUBECTL_US_MAX), look_us: now };
+                }
                 Ok(done) => {
                     if let (Command::Act(Action::OpenTerminal { target }), Some(number)) = (what, done.number)
                         && self.opened.len() < OPENED_MAX
@@ -527,6 +538,49 @@ impl Script {
             }
             (Err(why), _) if holds || last => self.failed(now_us, why),
             _ => self.stage = Stage::Look { expect, holds, until_us, look_us: next },
+        }
+        true
+    }
+
+    /// The next step, if it is an expectation about a reply.
+    fn expected_answer(&self) -> Option<&Expect> {
+        match &self.steps.get(self.at + 1)?.what {
+            Command::Expect(expect) if expect.what.is_about_answer() => Some(expect),
+            _ => None,
+        }
+    }
+
+    /// Later steps wait for kubectl, as in a shell, unless an expectation says how long to wait.
+    fn waits_for_kubectl(&self, what: &Command) -> bool {
+        matches!(what, Command::Say { whom, line } if kubectl_line(whom, line).is_some())
+            && self.expected_answer().is_none_or(|expect| expect.within_us.is_none())
+    }
+
+    /// Looks whether kubectl has exited. A failure fails the scenario, unless the next step is about it.
+    fn look_at_kubectl<H: Host>(&mut self, drive: &mut Drive<'_, H>, until_us: u64, look_us: u64) -> bool {
+        if !self.advance(drive, look_us) {
+            return false;
+        }
+        let world = drive.host.world();
+        match drive.console.answer(world).filter(|_| self.refused.is_none()) {
+            None if self.refused.is_some() => {}
+            Some(answer) if answer.error && self.expected_answer().is_none() => {
+                let last = answer.text.lines().last().unwrap_or_default();
+                self.failed(world.now_us(), format!("kubectl failed: {last}"));
+            }
+            Some(_) => self.next(),
+            None if look_us >= until_us => {
+                let limit = super::units::show_time(KUBECTL_US_MAX);
+                self.refuse(
+                    world.now_us(),
+                    format!("kubectl is still waiting after {limit}; give it `--timeout`"),
+                );
+            }
+            None if drive.left == 0 => return false,
+            None => {
+                drive.left -= 1;
+                self.stage = Stage::Kubectl { until_us, look_us: look_us + LOOK_US };
+            }
         }
         true
     }
