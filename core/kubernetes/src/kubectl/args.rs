@@ -100,7 +100,7 @@ impl Verb {
         let takes_next = |arg: &str| {
             let is_named = |flag: &Flag| match arg.strip_prefix("--") {
                 Some(name) => name == flag.name,
-                None => arg[1..] == *flag.letter,
+                None => arg != "-" && arg[1..] == *flag.letter,
             };
             flags_in(GLOBAL_FLAGS).any(|flag| flag.has_value && is_named(&flag))
         };

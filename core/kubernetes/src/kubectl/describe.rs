@@ -1,6 +1,7 @@
 //! A short `kubectl describe pod`.
 
-use super::objects::{Object, claims_of, pairs};
+use super::objects::{Object, pairs};
+use super::pod_object::claims_of;
 use super::select::Type;
 use super::table::{aligned, or_none};
 use super::time::age;

@@ -1,7 +1,8 @@
 //! The commands that address one container: `exec` and `logs`.
 
 use super::args::Args;
-use super::objects::{template_of, written};
+use super::objects::written;
+use super::pod_object::template_of;
 use super::select::{Namespace, Type, parse_selector};
 use super::{Cx, Exec, Outcome, Stop, Streams, error, time, unsupported};
 use crate::manifest::Manifest;

@@ -1,5 +1,6 @@
 //! kubectl's dialect of JSONPath.
 
+use super::objects::is_left_out;
 use super::{Outcome, Stop, error, unsupported};
 use serde_json::Value;
 use std::cell::Cell;
@@ -10,9 +11,9 @@ const TEMPLATE_LEN_MAX: usize = 2000;
 /// How many values a template may visit, plus how many bytes it may print.
 const WORK_MAX: usize = 8 << 20;
 /// Fields that a real cluster fills in. To print nothing for them would be a wrong answer.
-const NOT_SIMULATED: &str = "status uid resourceVersion generation observedGeneration startedAt started \
+const NOT_SIMULATED: &str = "uid resourceVersion generation observedGeneration startedAt started \
     containerID imageID qosClass lastTransitionTime completionTime allocatable volumeName loadBalancer \
-    notReadyAddresses clusterIPs hostIPs";
+    notReadyAddresses active failed clusterIPs hostIPs";
 
 #[derive(Clone, Debug)]
 enum Part {
@@ -155,7 +156,7 @@ impl Path {
     }
 
     fn find_within<'a>(&self, root: &'a Value, work: &Cell<usize>) -> Outcome<Vec<&'a Value>> {
-        let (mut values, mut is_search) = (vec![root], false);
+        let mut values = vec![root];
         for part in &self.0 {
             let mut found = Vec::new();
             for value in &values {
@@ -164,14 +165,17 @@ impl Path {
                 spend(work, 1 + found.len() - before)?;
             }
             if let Part::Field(key) = part
-                && (found.is_empty() || key == "status" && found.len() < values.len() && !is_search)
-                && !values.is_empty()
-                && NOT_SIMULATED.split_whitespace().any(|it| it == key)
+                && match key.as_str() {
+                    "status" => values.iter().copied().any(is_left_out),
+                    _ => {
+                        found.is_empty() && !values.is_empty() && NOT_SIMULATED.split(' ').any(|it| it == key)
+                    }
+                }
             {
                 let remedy = "`-o yaml` shows the fields that are";
                 return Err(unsupported(format!("the field `{key}` of this object"), remedy));
             }
-            (values, is_search) = (found, matches!(part, Part::Descendants));
+            values = found;
         }
         Ok(values)
     }

@@ -9,6 +9,7 @@ mod get;
 mod jsonpath;
 mod objects;
 mod patch;
+mod pod_object;
 mod pods;
 mod select;
 mod table;

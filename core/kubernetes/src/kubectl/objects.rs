@@ -1,15 +1,14 @@
 //! The objects as the API server returns them.
 
+use super::pod_object::pod_json;
 use super::select::Type;
 use super::time::timestamp;
 use super::{Api, Cx, VERSION};
 use crate::manifest::fields::{amount, items, kind, labels, name, number, text};
-use crate::manifest::{Kind, Labels, Manifest, Source, Value};
-use crate::status::{ContainerStatus, PodStatus, WorkloadStatus};
+use crate::manifest::{Kind, Labels, Manifest, Value};
+use crate::status::{PodStatus, WorkloadStatus};
 use base64::Engine;
 use serde_json::json;
-
-static NULL: Value = Value::Null;
 
 #[derive(Clone, Debug)]
 pub struct Object {
@@ -26,11 +25,13 @@ impl Object {
     pub fn title(&self) -> String {
         format!("{}/{}", self.of.singular(), self.name)
     }
+}
 
-    /// Returns true for a workload without a server, which has no pods and no status.
-    pub fn is_left_out(&self) -> bool {
-        matches!(self.of, Type::StatefulSet | Type::Deployment | Type::Job) && self.json["status"].is_null()
-    }
+/// Returns true for a workload without a server, which has no pods and no status.
+pub fn is_left_out(object: &Value) -> bool {
+    matches!(kind(object), "StatefulSet" | "Deployment" | "Job")
+        && object["spec"].is_object()
+        && object["status"].is_null()
 }
 
 /// The field at a path such as `spec.replicas`. It is created, and whatever is in its way is replaced.
@@ -43,7 +44,7 @@ pub fn field_mut<'a>(value: &'a mut Value, path: &str) -> &'a mut Value {
     })
 }
 
-fn without_nulls(mut value: Value) -> Value {
+pub fn without_nulls(mut value: Value) -> Value {
     value.as_object_mut().into_iter().for_each(|map| map.retain(|_, it| !it.is_null()));
     value
 }
@@ -98,109 +99,8 @@ pub fn written<'a>(manifest: &'a Manifest, of: Type, wanted: &str) -> Option<&'a
     manifest.objects.iter().rfind(|it| kind(it) == of.kind() && name(it) == wanted)
 }
 
-/// The object that a pod was created from.
-pub fn owner_of<'a>(manifest: &'a Manifest, pod: &PodStatus) -> &'a Value {
-    let has_pods = |it: &Value| kind(it) == "Pod" || it["spec"]["template"].is_object();
-    let candidates = || manifest.objects.iter().filter(|it| name(it) == pod.owner && has_pods(it));
-    candidates().find(|it| kind(it) == format!("{:?}", pod.kind)).or(candidates().next()).unwrap_or(&NULL)
-}
-
-/// The current template of a pod's owner.
-pub fn template_of<'a>(manifest: &'a Manifest, pod: &PodStatus) -> &'a Value {
-    let owner = owner_of(manifest, pod);
-    if pod.kind == Kind::Pod { owner } else { &owner["spec"]["template"] }
-}
-
-/// The names of the claims that a pod uses.
-pub fn claims_of(manifest: &Manifest, pod: &PodStatus) -> Vec<String> {
-    let volumes = manifest.workload(&pod.owner).into_iter().flat_map(|it| &it.template.volumes);
-    let claims = volumes.filter_map(|volume| match &volume.source {
-        Source::Claim(name) => Some(name.clone()),
-        Source::ClaimTemplate => Some(format!("{}-{}", volume.name, pod.name)),
-        _ => None,
-    });
-    claims.collect()
-}
-
-fn condition(name: &str, holds: bool) -> Value {
+pub fn condition(name: &str, holds: bool) -> Value {
     json!({"type": name, "status": if holds { "True" } else { "False" }})
-}
-
-fn container_status(api: &dyn Api, pod: &PodStatus, container: &ContainerStatus, is_init: bool) -> Value {
-    let exit = container.last_exit.map(|(at_us, code)| {
-        let reason = match code {
-            0 => "Completed",
-            137 if pod.status.ends_with("OOMKilled") => "OOMKilled",
-            _ => "Error",
-        };
-        json!({"terminated": {"exitCode": code, "reason": reason, "finishedAt": timestamp(api, at_us)}})
-    });
-    let has_succeeded = is_init && container.last_exit.is_some_and(|it| it.1 == 0);
-    let is_backing_off = pod.status.ends_with("CrashLoopBackOff") && !has_succeeded;
-    let waiting = |reason: &str| json!({"waiting": {"reason": reason}});
-    let (state, last) = match exit {
-        exit if container.is_running => (json!({"running": {}}), exit),
-        Some(exit) if is_backing_off => (waiting("CrashLoopBackOff"), Some(exit)),
-        Some(exit) => (exit, None),
-        None if pod.init_containers.is_empty() => (waiting("ContainerCreating"), None),
-        None => (waiting("PodInitializing"), None),
-    };
-    json!({
-        "name": container.name, "image": container.image, "ready": container.is_ready || has_succeeded,
-        "restartCount": container.restarts, "state": state, "lastState": last.unwrap_or(json!({})),
-    })
-}
-
-fn pod_json(api: &dyn Api, pod: &PodStatus) -> Value {
-    let template = template_of(api.manifest(), pod);
-    let mut json = json!({"spec": template["spec"], "metadata": without_nulls(json!({
-        "labels": pod.labels,
-        "annotations": template["metadata"]["annotations"],
-        "uid": format!("00000000-0000-4000-8000-{:012x}", pod.uid),
-        "deletionTimestamp": pod.is_terminating.then(|| timestamp(api, api.now_us())),
-    }))});
-    // The pod may be older than the template.
-    for list in ["containers", "initContainers"] {
-        for container in json["spec"].get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
-            let mut all = pod.containers.iter().chain(&pod.init_containers);
-            if let Some(status) = all.find(|it| container["name"] == it.name) {
-                container["image"] = status.image.as_str().into();
-            }
-        }
-    }
-    if let Some(machine) = &pod.machine {
-        *field_mut(&mut json, "spec.nodeName") = machine.as_str().into();
-    }
-    if matches!(pod.kind, Kind::StatefulSet | Kind::Job) {
-        let owner = json!({"kind": format!("{:?}", pod.kind), "name": pod.owner, "controller": true});
-        json["metadata"]["ownerReferences"] = json!([owner]);
-    }
-    let statuses = |list: &[ContainerStatus], is_init: bool| {
-        let mut all: Vec<_> = list.iter().map(|it| container_status(api, pod, it, is_init)).collect();
-        // The kubelet sorts them, which surprises those who index them.
-        if !is_init {
-            all.sort_by_key(|it| text(&it["name"]));
-        }
-        Some(all).filter(|all| !all.is_empty() && pod.machine.is_some())
-    };
-    let has_initialized = |it: &ContainerStatus| it.last_exit.is_some_and(|exit| exit.1 == 0);
-    let mut conditions = vec![
-        condition("PodReadyToStartContainers", pod.ip.is_some()),
-        condition("Initialized", pod.phase != "Pending" || pod.init_containers.iter().all(has_initialized)),
-        condition("Ready", pod.is_ready),
-        condition("ContainersReady", pod.containers.iter().all(|it| it.is_ready)),
-    ];
-    conditions.retain(|_| pod.machine.is_some());
-    conditions.push(condition("PodScheduled", pod.machine.is_some()));
-    let machine = api.machines().into_iter().find(|it| Some(&it.name) == pod.machine.as_ref());
-    json["status"] = without_nulls(json!({
-        "phase": pod.phase, "conditions": conditions, "hostIP": machine.map(|it| it.ip),
-        "podIP": pod.ip, "podIPs": pod.ip.as_ref().map(|ip| json!([{"ip": ip}])),
-        "startTime": timestamp(api, pod.created_us),
-        "containerStatuses": statuses(&pod.containers, false),
-        "initContainerStatuses": statuses(&pod.init_containers, true),
-    }));
-    json
 }
 
 fn workload_status(api: &dyn Api, spec: &Value, it: &WorkloadStatus) -> Value {
@@ -234,7 +134,7 @@ fn workload_status(api: &dyn Api, spec: &Value, it: &WorkloadStatus) -> Value {
             let end =
                 if it.succeeded > 0 { Some("Complete") } else { (failed > retries).then_some("Failed") };
             json!({
-                "succeeded": count(it.succeeded), "failed": count(failed),
+                "succeeded": count(it.succeeded),
                 "conditions": end.map(|name| [condition(name, true)]),
             })
         }

@@ -1,6 +1,6 @@
 //! The tables of `kubectl get`.
 
-use super::objects::{Object, count, has_condition, pairs};
+use super::objects::{Object, count, has_condition, is_left_out, pairs};
 use super::select::Type;
 use super::time::age;
 use super::{Api, VERSION};
@@ -71,7 +71,7 @@ pub fn cell(api: &dyn Api, object: &Object, title: &str) -> String {
         }
         ("IP", _) => or_none(text(&status["podIP"])),
         ("NODE", _) => or_none(text(&spec["nodeName"])),
-        ("READY" | "UP-TO-DATE" | "AVAILABLE" | "STATUS" | "COMPLETIONS", _) if object.is_left_out() => {
+        ("READY" | "UP-TO-DATE" | "AVAILABLE" | "STATUS" | "COMPLETIONS", _) if is_left_out(json) => {
             "<unknown>".into()
         }
         ("READY", _) => format!("{}/{}", count(&status["readyReplicas"]), count(&spec["replicas"])),

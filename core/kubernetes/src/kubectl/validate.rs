@@ -6,7 +6,9 @@ use crate::manifest::{Selector, Value};
 
 /// Checks an object with its defaults. `old` is the one that it replaces.
 pub fn check(old: Option<&Value>, new: &Value) -> Outcome {
-    let Some(why) = old.and_then(|old| immutable_change(old, new)).or_else(|| invalid_field(new)) else {
+    // The cluster already runs with whatever was wrong before.
+    let newly_invalid = || invalid_field(new).filter(|why| old.and_then(invalid_field).as_ref() != Some(why));
+    let Some(why) = old.and_then(|old| immutable_change(old, new)).or_else(newly_invalid) else {
         return Ok(());
     };
     let named = old.unwrap_or(new);
@@ -66,9 +68,10 @@ fn invalid_field(object: &Value) -> Option<String> {
     };
     let (strategy, own_labels) = (&spec[key], &spec["template"]["metadata"]["labels"]);
     let containers = items(&spec["template"]["spec"]["containers"]);
-    let without_image = containers.iter().position(|it| text(&it["image"]).is_empty());
-    Some(match without_image {
-        Some(index) => format!("spec.template.spec.containers[{index}].image: Required value"),
+    let invalid =
+        containers.iter().enumerate().find_map(|(index, it)| Some((index, invalid_container(it, spec)?)));
+    Some(match invalid {
+        Some((index, why)) => format!("spec.template.spec.containers[{index}].{why}"),
         None if containers.is_empty() => "spec.template.spec.containers: Required value".into(),
         None if !spec["replicas"].is_u64() => {
             format!("spec.replicas: Invalid value: {}: must be greater than or equal to 0", spec["replicas"])
@@ -84,4 +87,22 @@ fn invalid_field(object: &Value) -> Option<String> {
             strategy["rollingUpdate"]
         ),
     })
+}
+
+fn invalid_container(container: &Value, spec: &Value) -> Option<String> {
+    if text(&container["image"]).is_empty() {
+        return Some("image: Required value".into());
+    }
+    if let Some(index) =
+        items(&container["env"]).iter().position(|it| it["value"].is_number() || it["value"].is_boolean())
+    {
+        return Some(format!("env[{index}].value: Invalid value: must be a string"));
+    }
+    let has_volume = |wanted: &Value| {
+        items(&spec["template"]["spec"]["volumes"]).iter().any(|it| it["name"] == *wanted)
+            || items(&spec["volumeClaimTemplates"]).iter().any(|it| wanted == name(it))
+    };
+    let (index, mount) =
+        items(&container["volumeMounts"]).iter().enumerate().find(|it| !has_volume(&it.1["name"]))?;
+    Some(format!("volumeMounts[{index}].name: Not found: {}", mount["name"]))
 }

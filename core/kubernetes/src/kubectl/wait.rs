@@ -2,7 +2,8 @@
 
 use super::args::Verb;
 use super::jsonpath::{Path, printed};
-use super::objects::{self, Object, claims_of, count, has_condition};
+use super::objects::{self, Object, count, has_condition};
+use super::pod_object::claims_of;
 use super::select::Type;
 use super::{Cx, Outcome, Stop, error, unsupported};
 use crate::SECOND_US;
@@ -10,8 +11,8 @@ use crate::manifest::Value;
 use crate::manifest::fields::{number, text};
 use std::collections::VecDeque;
 
-const CONDITIONS: [&str; 7] =
-    ["Ready", "ContainersReady", "Initialized", "PodScheduled", "Available", "Complete", "Failed"];
+const CONDITIONS: [&str; 6] =
+    ["Ready", "ContainersReady", "Initialized", "PodScheduled", "Available", "Complete"];
 
 #[derive(Clone, Debug)]
 enum Goal {
@@ -184,14 +185,17 @@ impl Wait {
 
     fn is_reached(&mut self, cx: &mut Cx, target: &Target) -> Outcome<bool> {
         if matches!((&self.goal, target.of), (Goal::Deletion, Type::Pod | Type::Claim)) {
-            return Ok(!cx.api.pods().iter().any(|pod| target.uids.contains(&pod.uid))
-                && (cx.args.verb == Verb::Delete || target.of == Type::Pod)
-                || target.of == Type::Claim && !cx.api.claims().contains(&target.name));
+            let are_pods_gone = !cx.api.pods().iter().any(|pod| target.uids.contains(&pod.uid));
+            // A StatefulSet may recreate a claim between two polls, so the end of its pods counts too.
+            return Ok(match target.of {
+                Type::Pod => are_pods_gone,
+                _ => !cx.api.claims().contains(&target.name) || are_pods_gone && cx.args.verb == Verb::Delete,
+            });
         }
         let Some(object) = objects::list(cx, target.of, Some(&target.name)).pop() else {
             return Ok(matches!(self.goal, Goal::Deletion));
         };
-        if object.is_left_out() {
+        if objects::is_left_out(&object.json) {
             let what = format!("the status of `{}`, which runs no Redis server,", object.title());
             return Err(unsupported(what, "remove this command"));
         }
