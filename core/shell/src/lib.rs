@@ -48,8 +48,8 @@ mod word;
 mod work;
 mod xargs;
 
-pub use date::formatted as format_date;
 pub use builtins::{Builtins, is_builtin, refuse_builtin};
+pub use date::formatted as format_date;
 pub use expand::Expand;
 pub use flow::Flow;
 pub use host::Host;

@@ -226,6 +226,13 @@ impl Process {
     fn text_tool(&mut self, name: &str, args: &[String]) -> Run {
         self.missing.clear();
         let mut words = args.to_vec();
+        // In the regular expressions of Alpine's C library, `\d` is a digit.
+        if self.is_busybox() && matches!(name, "grep" | "egrep" | "sed") && !Options::of(args, "e").has("F") {
+            let with_digits = |word: &str| {
+                Vec::from_iter(word.split("\\\\").map(|it| it.replace("\\d", "[0-9]"))).join("\\\\")
+            };
+            words.iter_mut().for_each(|word| *word = with_digits(word));
+        }
         // The shell's awk takes its program only as an argument.
         if let Some(at) = (1..args.len()).find(|at| name == "awk" && args[at - 1] == "-f") {
             let Some(program) = self.read(&args[at])? else {

@@ -108,6 +108,12 @@ impl Process {
             self.add_lines(&input, &mut conf, 0)?;
         }
         self.add_lines(lines_of(args).trim_start_matches('\n'), &mut conf, 0)?;
+        // Before 6.2 there was no such option, and Sentinel always resolved names.
+        if is_sentinel
+            && self.image().release().is_some_and(|(major, minor)| (major, minor.unwrap_or(2)) < (6, 2))
+        {
+            conf.text += "sentinel resolve-hostnames yes\n";
+        }
         if let Some(port) = conf.tls_port.take() {
             self.gap("TLS is not simulated. The server runs without it.");
             conf.text.extend(conf.has_no_port.then(|| format!("port {port}\n")));

@@ -5,7 +5,7 @@ use crate::Halt;
 use crate::matcher::{Matcher, Syntax};
 use crate::posix::Tool;
 use crate::sed::edited;
-use vitrine_core::rng::Rng;
+use vitrine_node::rng::Rng;
 
 const TEXT: &str = "role:master\r\n\n a  b,1\t-2.5é\nab ab";
 

@@ -7,6 +7,7 @@ use crate::sim::world::World;
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_kubernetes::container::Answer;
+use vitrine_kubernetes::image::Image;
 
 /// How long a node has to answer, in microseconds.
 const TIMEOUT_US: u64 = 5_000_000;
@@ -106,7 +107,17 @@ impl World {
     }
 
     fn send_wish(&mut self, id: u32, mut tool: Box<ClusterTool>) {
-        let Wish::Command { ip, port, args } = tool.wish.clone() else { return };
+        let Wish::Command { ip, port, mut args } = tool.wish.clone() else { return };
+        // CLUSTER MEET takes no name. redis-cli resolves it since 7.0.
+        let place = self.task(id).and_then(|task| task.place);
+        let release = place.and_then(|place| Image::of(&self.run(place)?.environment.image).release());
+        if let [_, verb, host, ..] = &mut args[..]
+            && verb == b"MEET"
+            && release.is_none_or(|(major, _)| major >= 7)
+            && let Some(address) = self.resolve_for(id, &String::from_utf8_lossy(host)).0.into_iter().next()
+        {
+            *host = address.into_bytes();
+        }
         let login = tool.cli.options().auth().filter(|_| tool.expected == Expected::Connection);
         let login: Option<Vec<Vec<u8>>> = login.map(|words| words.into_iter().map(<[u8]>::to_vec).collect());
         (tool.peer, tool.expected) =

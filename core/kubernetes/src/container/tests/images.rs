@@ -135,3 +135,12 @@ fn a_bitnami_cluster_is_created_once_and_then_follows_new_addresses() {
     assert_eq!(bench.files.files[path], File::Text("a 10.0.0.8:6379\n".into()));
     assert!(bench.server().gets_signals && bench.gaps.is_empty());
 }
+
+#[test]
+fn an_old_sentinel_resolves_names() {
+    for (image, resolves) in [("redis:6.0", true), ("redis:6", false)] {
+        let mut bench = Bench::new(image, &[]).with("/data/s.conf", "");
+        bench.main(&["redis-sentinel", "s.conf"], &[]);
+        assert_eq!(bench.server().conf.contains("resolve-hostnames yes"), resolves, "{image}");
+    }
+}

@@ -70,9 +70,8 @@ fn files_follow_their_mounts() {
 
 #[test]
 fn an_image_decides_which_shell_and_programs_there_are() {
-    let script =
-        "[[ a = a ]]; echo $?; [ a == a ]; echo $?; bash -c :; echo $?; nslookup up >/dev/null; echo $?";
-    for (image, output) in [("redis:7", "127\n2\n0\n127\n"), ("redis:7-alpine", "0\n0\n127\n0\n")] {
+    let script = "[[ a = a ]]; echo $?; [ a == a ]; echo $?; bash -c :; echo $?; nslookup up >/dev/null; echo $?; echo 1 | grep -c '\\d'";
+    for (image, output) in [("redis:7", "127\n2\n0\n127\n0\n"), ("redis:7-alpine", "0\n0\n127\n0\n1\n")] {
         let mut bench = Bench::new(image, &[]);
         bench.main(&["sh", "-c", script], &[]);
         assert_eq!(bench.output, output, "{image}");
