@@ -80,12 +80,8 @@ impl<'a> Image<'a> {
 
     /// The simulated version that is closest to it.
     pub fn version(&self) -> Version {
-        match self.release() {
-            _ if self.is_valkey() => Version::Valkey9,
-            Some((..=6, _) | (7, Some(0))) => Version::Redis70,
-            Some((7, _)) => Version::Redis72,
-            _ => Version::Redis8,
-        }
+        let (major, minor) = self.release().unzip();
+        Version::nearest(self.is_valkey(), major, minor.flatten())
     }
 }
 
@@ -98,7 +94,7 @@ mod tests {
         for (reference, family, version) in [
             ("redis", Family::Official, Version::Redis8),
             ("localhost:5000/library/redis:7.0.15-alpine@sha256:ab", Family::Official, Version::Redis70),
-            ("redis:7-alpine", Family::Official, Version::Redis72),
+            ("redis:7-alpine", Family::Official, Version::Redis8),
             (
                 "docker.io/bitnamilegacy/redis-cluster:6.2.7-debian-11-r3",
                 Family::BitnamiCluster,

@@ -4,6 +4,7 @@ use crate::EXIT_INCOMPLETE;
 use crate::files::{Remarks, reworded};
 use serde_json::{Value, json};
 use vitrine_files::gaps::Doubt;
+use vitrine_files::outgoing::Secrets;
 
 /// The result of a task, from best to worst. A failure outranks a gap, because it is certain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -96,7 +97,8 @@ impl Checked {
 
     /// Adds the remarks about the input, whose gaps can overrule the verdict.
     pub(crate) fn with(mut self, remarks: &Remarks) -> Checked {
-        let Remarks { notes, gaps } = remarks;
+        let Remarks { notes, gaps, secrets } = remarks;
+        self.hide(secrets);
         self.remarks.notes.extend(notes.iter().cloned().chain(gaps.remarks().map(|it| reworded(&it))));
         self.remarks.gaps.open.extend(gaps.open.iter().map(|gap| reworded(gap)));
         let is_decided = matches!(self.verdict, Verdict::Passed | Verdict::Failed);
@@ -119,6 +121,15 @@ impl Checked {
             test.verdict = Verdict::Incomplete;
         }
         self
+    }
+
+    /// Hides the secrets of pods, which logs, replies and lines of the input may quote.
+    pub(crate) fn hide(&mut self, secrets: &Secrets) {
+        let tests = self.tests.iter_mut().map(|test| &mut test.message);
+        for text in [&mut self.headline, &mut self.text, &mut self.markdown].into_iter().chain(tests) {
+            *text = secrets.hide(text);
+        }
+        secrets.hide_in_json(&mut self.report);
     }
 
     /// Marks a runbook's own report as incomplete, so that no format shows it as a pass.

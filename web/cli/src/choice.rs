@@ -96,7 +96,7 @@ pub(crate) fn choose<'a>(
         }
         (_, 0) => {
             return Err("These files describe no servers. Pass redis.conf, sentinel.conf, nodes.conf, \
-                        docker-compose.yml, a scenario, or the output of CLUSTER NODES."
+                        docker-compose.yml, a Kubernetes manifest, a scenario, or the output of CLUSTER NODES."
                 .into());
         }
         (None, _) if setups[1..].iter().all(|other| is_same(setups[0], other)) => 0,

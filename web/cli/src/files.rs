@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::rc::Rc;
 use vitrine_files::gaps::Gaps;
 use vitrine_files::incoming::{Brought, Found, ReadAt};
+use vitrine_files::outgoing::Secrets;
 
 /// The most bytes that are read from standard input or a pipe.
 pub const STREAM_LEN_MAX: usize = 256 << 20;
@@ -55,6 +56,8 @@ pub(crate) struct Remarks {
     pub notes: Vec<String>,
     /// What is missing or unusable.
     pub gaps: Gaps,
+    /// What the report must not show.
+    pub secrets: Secrets,
 }
 
 /// The files under some paths.

@@ -13,7 +13,8 @@ use vitrine_core::sim::{Action, Life, World};
 use vitrine_core::version::Version;
 use vitrine_files::gaps::{self, Gaps};
 use vitrine_files::incoming::{Found, Images, Offer, PageFile, Servers, recognise};
-use vitrine_files::readiness::is_forming;
+use vitrine_files::outgoing::Secrets;
+use vitrine_files::readiness::{for_first_start, is_forming};
 use vitrine_session::engine::{Engine, begin};
 
 const SECOND_US: u64 = 1_000_000;
@@ -21,6 +22,9 @@ const SECOND_US: u64 = 1_000_000;
 const START_S: u32 = 15;
 /// How long new servers may take to load their data and form a cluster, in virtual seconds.
 const START_S_MAX: u32 = 600;
+
+/// How many files of a folder without a setup get their own advice.
+const ADVICE_MAX: usize = 3;
 
 /// A setup as plain data. A world cannot move between threads, so each thread creates its own from this.
 pub(crate) struct Setup {
@@ -43,6 +47,7 @@ fn build(servers: &Servers, host: &dyn Host, remarks: &mut Remarks) -> Result<So
     let mut build = servers.build(1).map_err(|why| reworded(&why))?;
     while !build.step().map_err(|why| reworded(&why))?.finished {}
     let mut ready = build.finish();
+    remarks.secrets = Secrets::in_setup(&ready.setup);
     // The build has recorded the servers' gaps. Scenarios of this setup need those of the other files too.
     remarks.gaps.record(&mut ready.setup);
     remarks.gaps.append(servers.gaps());
@@ -62,8 +67,11 @@ fn build(servers: &Servers, host: &dyn Host, remarks: &mut Remarks) -> Result<So
 
 /// Runs a new world until its servers are ready, and flushes their disks as the page does.
 fn start(mut world: World) -> Result<World, String> {
-    for second in 1..=START_S_MAX {
+    let (mut second, pods_start_s_max) = (0, if world.has_pods() { START_S_MAX } else { 0 });
+    for _ in 0..START_S_MAX + pods_start_s_max {
         world.run_for(SECOND_US);
+        // The servers of pods start late.
+        second = if world.pods_are_starting() { 0 } else { second + 1 };
         if let Some(why) = begin::refused_file(&world) {
             return Err(why);
         }
@@ -150,6 +158,9 @@ impl Setup {
         if remove_samples(&mut incoming, &offers, &mut collected) {
             (offers, problems) = incoming.offers();
         }
+        // Without a setup, the sources of a manifest say how to produce one.
+        let sources = incoming.found.iter().filter(|it| offers.is_empty() && it.has_deployment_advice());
+        collected.named.extend(sources.take(ADVICE_MAX).map(|it| it.file.path().to_owned()));
         collected.report_unused(incoming.unused(&offers), &Found::SETUP_ENDINGS);
         let mut remarks = collected.remarks;
         remarks.notes.extend(incoming.notes().iter().map(|note| reworded(note)));
@@ -170,6 +181,9 @@ impl Setup {
         };
         let mut setup =
             Setup { source, version: request.version, machines: request.machines.clone(), remarks };
+        if let Source::Scenario(text) = &setup.source {
+            setup.remarks.secrets = parse(text).map(|it| Secrets::in_setup(&it.0.setup)).unwrap_or_default();
+        }
         let recorded = setup.recorded_gaps();
         setup.remarks.gaps.append(recorded);
         if request.allow_missing {
@@ -222,17 +236,15 @@ impl Setup {
     fn own_world(&self) -> Result<World, String> {
         match &self.source {
             Source::Servers { nodes, images, zones } => {
-                // The nodes.conf files already form the cluster.
-                let mut world =
-                    World::restore(Nodes { formation: None, ..(**nodes).clone() }, images, nodes.wall_us)?;
+                let mut world = World::restore(for_first_start((**nodes).clone()), images, nodes.wall_us)?;
                 for (zone, nodes) in zones.clone() {
                     world.act(Action::Zone { zone, nodes })?;
                 }
                 start(world)
             }
-            Source::Scenario(text) => play(&on_version(parse(text)?.0, self.version)),
+            Source::Scenario(text) => play(&on_version(parse(text)?.0, self.version)?),
             Source::SavedCluster(text) => start(Engine::open_backup(text)?.world().clone()),
-            Source::SixNodes => play(&on_version(Scenario::new(Nodes::six_nodes(1).formed()), self.version)),
+            Source::SixNodes => play(&on_version(Scenario::new(Nodes::six_nodes(1).formed()), self.version)?),
         }
     }
 

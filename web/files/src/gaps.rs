@@ -70,7 +70,7 @@ pub(crate) fn is_marked(line: &str) -> bool {
 
 /// Returns false if a scenario or a saved cluster cannot have gaps. That saves building its world to find out.
 pub fn may_be_in(text: &str) -> bool {
-    text.contains(MARK)
+    text.contains(MARK) || text.contains("kubernetes")
 }
 
 /// Keeps the gaps of a world's removed nodes in `setup`, which has only its present nodes.
@@ -88,8 +88,24 @@ impl Gaps {
         let files = world.setup().nodes.iter().filter_map(|node| world.read_file(&node.name, CONF_PATH));
         let files: Vec<String> = files.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).collect();
         let mut gaps = Gaps::in_setups(&[world.first_setup(), world.setup()]);
-        gaps.add_files(files.iter().map(String::as_str));
+        let mut pods = if world.has_pods() { Gaps::of_pods(world) } else { Gaps::default() };
+        pods.open.retain(|gap| !gaps.open.contains(gap));
+        gaps.append(pods);
+        // The manifest is in the first node's configuration.
+        let manifest = world.first_setup().nodes.first().filter(|_| world.has_pods());
+        gaps.add_files(files.iter().chain(manifest.map(|node| &node.conf)).map(String::as_str));
         gaps
+    }
+
+    /// Returns what a manifest lacks, and what its scripts have run so far that is not simulated.
+    pub(crate) fn of_pods(world: &World) -> Gaps {
+        let known = world.manifest().map_or(&[][..], |manifest| &manifest.gaps);
+        // After a skipped command, or without its files, a script may start another server than the real one.
+        let is_guess = |gap: &String| {
+            !known.contains(gap) || gap.contains("ConfigMap `") || gap.contains("unknown image")
+        };
+        let open: Vec<String> = world.pod_gaps().cloned().collect();
+        Gaps { has_guessed_settings: open.iter().any(is_guess), open, ..Gaps::default() }
     }
 
     fn in_setups(setups: &[&Setup]) -> Gaps {
@@ -103,7 +119,8 @@ impl Gaps {
         let mut is_accepted = false;
         for conf in confs {
             self.read(conf);
-            is_accepted |= conf.lines().any(|line| line.trim() == ACCEPT);
+            // `#|` starts the lines of a manifest.
+            is_accepted |= conf.lines().any(|line| line.trim_start_matches("#|").trim() == ACCEPT);
         }
         if is_accepted {
             self.accept();

@@ -1,12 +1,25 @@
 //! Tells whether new servers are still starting.
 
 use vitrine_core::sim::World;
+use vitrine_core::sim::setup::Setup;
 
-/// Whether the simulated operator is still creating the cluster.
+/// Whether pods are still starting, or the simulated operator is still creating the cluster.
 pub fn is_forming(world: &World) -> bool {
     // The operator of a `formed` cluster only looks at it, and may be unable to log in.
     let is_formed = world.setup().formation.as_ref().is_some_and(|it| it.formed);
-    world.formation().is_some_and(|it| {
-        it.done_at_us.is_none() && it.error.is_none() && !(is_formed && it.obstacle.is_some())
-    })
+    world.pods_are_starting()
+        || world.formation().is_some_and(|it| {
+            it.done_at_us.is_none() && it.error.is_none() && !(is_formed && it.obstacle.is_some())
+        })
+}
+
+/// Returns true if a setup's nodes are pods. Unlike `Setup::manifest`, it loads no code for Kubernetes.
+pub fn has_manifest(setup: &Setup) -> bool {
+    setup.nodes.iter().any(|node| node.conf.contains(vitrine_core::sim::kubernetes::MARK))
+}
+
+/// Returns the setup that an import starts with. Its nodes.conf files already form the cluster, but pods have none.
+pub fn for_first_start(setup: Setup) -> Setup {
+    let has_pods = has_manifest(&setup);
+    Setup { formation: setup.formation.filter(|_| has_pods), ..setup }
 }

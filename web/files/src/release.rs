@@ -146,12 +146,7 @@ impl Release {
 
     /// Returns the nearest version that is simulated.
     pub fn version(self) -> Version {
-        match (self.is_valkey, self.major.unwrap_or(u32::MAX), self.minor.unwrap_or(u32::MAX)) {
-            (true, ..=7, _) | (false, 7, 2 | 3) => Version::Redis72,
-            (true, ..) => Version::Valkey9,
-            (false, ..=6, _) | (false, 7, 0 | 1) => Version::Redis70,
-            (false, ..) => Version::Redis8,
-        }
+        Version::nearest(self.is_valkey, self.major, self.minor)
     }
 
     /// Returns whether this very release is simulated, apart from its patch level.

@@ -4,7 +4,7 @@ use sha2::{Digest, Sha256};
 use std::ops::Range;
 
 /// The settings that a password follows.
-const SETTINGS: [&str; 7] = [
+pub(crate) const SETTINGS: [&str; 7] = [
     "requirepass",
     "masterauth",
     "primaryauth",
@@ -14,7 +14,7 @@ const SETTINGS: [&str; 7] = [
     "tls-client-key-file-pass",
 ];
 /// The options of redis-cli that a password follows.
-const OPTIONS: [&str; 3] = ["-a", "--pass", "--cluster-from-pass"];
+pub(crate) const OPTIONS: [&str; 3] = ["-a", "--pass", "--cluster-from-pass"];
 /// The commands that can have a password.
 const COMMANDS: [&str; 6] = ["auth", "hello", "migrate", "config", "sentinel", "acl"];
 

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::{Action, World};
 use vitrine_files::gaps::Gaps;
 use vitrine_files::incoming::{
-    Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Obstacle, Offer,
+    Brought, Build, Change, Choice, Fit, Found, Incoming, KeySet, Kind, Layout, Note, Obstacle, Offer,
     OtherDatabases, PageFile, Problem, Ready, Report, Survey, recognise,
 };
 use vitrine_files::login::logins_in;
@@ -55,6 +55,7 @@ struct PendingBuild {
     from: String,
     /// The notes that are not gaps.
     remarks: Vec<String>,
+    login_hint: Option<String>,
 }
 
 /// The result of one step of an import.
@@ -188,6 +189,7 @@ impl FileImport {
     pub fn open(&mut self, id: u32, offer: usize, seed: u64) -> Result<Option<Box<Engine>>, String> {
         self.state.wrong.clear();
         self.changed = true;
+        let mut login_hint: Option<String> = None;
         let (build, from, remarks) = match self.offers.get(offer) {
             Some(Offer::Open { kind: PageFile::SavedCluster, text, .. }) => {
                 return Engine::open_backup(text).map(|engine| Some(Box::new(engine)));
@@ -196,6 +198,7 @@ impl FileImport {
                 return Engine::open_covered(text).map(|engine| Some(Box::new(engine)));
             }
             Some(Offer::Servers(servers)) => {
+                login_hint.clone_from(&servers.login_hint);
                 let notes = servers.notes.iter().filter(|note| !servers.is_gap(note));
                 (servers.build(seed), servers.from.clone(), notes.map(ToString::to_string).collect())
             }
@@ -206,8 +209,13 @@ impl FileImport {
             }
             None => return Err(GONE.into()),
         };
-        self.build =
-            Some(PendingBuild { id, build: build.map_err(|problem| problem.to_string())?, from, remarks });
+        self.build = Some(PendingBuild {
+            id,
+            build: build.map_err(|problem| problem.to_string())?,
+            from,
+            remarks,
+            login_hint,
+        });
         Ok(None)
     }
 
@@ -231,6 +239,7 @@ impl FileImport {
                     self.reads(Reading { makes: true, done: progress.total, total: progress.total });
                     let mut ready = making.build.finish();
                     self.unused.record(&mut ready.setup);
+                    ready.notes.extend(making.login_hint.map(Note::Say));
                     let engine = world_of(ready, &making.from, making.remarks, self.wall_us);
                     self.made(making.id, engine.map(Box::new))
                 }

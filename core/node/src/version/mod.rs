@@ -96,6 +96,17 @@ impl Version {
             .filter_map(|(line, number)| Some((number, line, Version::name_in_mark(line)?)))
             .last()
     }
+
+    /// Returns the version that simulates a release. A missing number means the newest.
+    #[doc(hidden)]
+    pub fn nearest(is_valkey: bool, major: Option<u32>, minor: Option<u32>) -> Version {
+        match (is_valkey, major.unwrap_or(u32::MAX), minor.unwrap_or(u32::MAX)) {
+            (true, ..=7, _) | (false, 7, 2 | 3) => Version::Redis72,
+            (true, ..) => Version::Valkey9,
+            (false, ..=6, _) | (false, 7, 0 | 1) => Version::Redis70,
+            (false, ..) => Version::Redis8,
+        }
+    }
 }
 
 /// Its name in sentences, such as `Valkey 9.1`.

@@ -19,8 +19,9 @@ mod tasks;
 mod view;
 mod volumes;
 
-pub use setup::{Addresses, Options};
-pub(crate) use setup::{carried_by, carry, without_manifest};
+pub use setup::{Addresses, MARK, Options, carry};
+pub use volumes::LINKS_PATH;
+pub(crate) use setup::{carried_by, without_manifest};
 pub use vitrine_kubernetes::manifest::{Kind, Manifest};
 pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, WorkloadStatus};
 

@@ -13,7 +13,7 @@ use std::rc::Rc;
 use vitrine_kubernetes::manifest::{Container, Kind, Role, Workload, write_objects};
 
 /// The line before a manifest. The options follow.
-const MARK: &str = "# vitrine-kubernetes:";
+pub const MARK: &str = "# vitrine-kubernetes:";
 /// What each line of the manifest begins with.
 const LINE_MARK: &str = "#|";
 
@@ -53,7 +53,7 @@ pub struct Options {
 }
 
 /// Returns the comment that carries a manifest.
-pub(crate) fn carry(manifest: &str, options: Options) -> String {
+pub fn carry(manifest: &str, options: Options) -> String {
     let (machines, addresses) = (options.machines.unwrap_or(0), options.addresses.word().unwrap_or("mixed"));
     let lines = manifest.trim_start_matches('\u{feff}').lines().flat_map(|line| [LINE_MARK, line, "\n"]);
     format!("{MARK} {machines} {addresses}\n") + &lines.collect::<String>()

@@ -21,7 +21,7 @@ use vitrine_kubernetes::container::{File, Files};
 use vitrine_kubernetes::manifest::{Mount, Source, Template, expand};
 
 /// Where a node's disk has its links, one on each line.
-const LINKS_PATH: &str = "/etc/redis.mounts";
+pub const LINKS_PATH: &str = "/etc/redis.mounts";
 /// Scripts cannot read a longer file, in bytes.
 const TEXT_LEN_MAX: u64 = 1 << 20;
 const CLAIMS: &str = "/claims";

@@ -45,7 +45,14 @@ pub fn tasks(request: &Request, host: &dyn Host) -> Vec<Task> {
             }
             (
                 None,
-                Some(Kind::RedisConf | Kind::SentinelConf | Kind::NodesConf | Kind::Compose | Kind::Output),
+                Some(
+                    Kind::RedisConf
+                    | Kind::SentinelConf
+                    | Kind::NodesConf
+                    | Kind::Compose
+                    | Kind::Kubernetes
+                    | Kind::Output,
+                ),
             ) => Work::Invalid(
                 "This looks like a setup. Use `vitrine audit`, or pass --on if it is a runbook.".into(),
             ),

@@ -12,7 +12,9 @@ use vitrine_core::sim::Action;
 use vitrine_core::sim::app::{Runner, Turn};
 use vitrine_core::sim::scenario::{Command, Condition, Player, Remark, Scenario, text_from_link};
 use vitrine_core::version::Version;
+use vitrine_files::gaps::{ACCEPT, Gaps};
 use vitrine_files::incoming::{Kind, Offer, PageFile, recognise};
+use vitrine_files::outgoing::Secrets;
 use vitrine_protocol::shared::words::thousands;
 
 /// The number of events in one poll.
@@ -70,8 +72,13 @@ pub fn parse(text: &str) -> Result<(Scenario, Vec<u32>), String> {
 }
 
 /// Returns a scenario on another version, if one is given.
-pub fn on_version(scenario: Scenario, version: Option<Version>) -> Scenario {
-    version.map(|version| scenario.on_version(version)).unwrap_or(scenario)
+pub fn on_version(scenario: Scenario, version: Option<Version>) -> Result<Scenario, String> {
+    if version.is_some() && scenario.setup.manifest().is_some() {
+        return Err(
+            "Pods run the versions of their images. Remove --compatibility, and change the images.".into()
+        );
+    }
+    Ok(version.map(|version| scenario.on_version(version)).unwrap_or(scenario))
 }
 
 /// If the command starts JavaScript, returns the recording of what it sent, which may be empty.
@@ -112,7 +119,7 @@ impl Run {
         // Another version has no `expect hash`.
         let mut steps = scenario.steps.iter();
         lines.retain(|_| !steps.next().is_some_and(|step| version.is_some() && expects_hash(&step.what)));
-        let scenario = on_version(scenario, version);
+        let scenario = on_version(scenario, version)?;
         let (mut player, runner) = (scenario.play()?, Rc::new(NoRunner::default()));
         player.host_mut().run_apps_with(runner.clone());
         Ok(Run { scenario, lines, player, runner, events_max, events_left: events_max })
@@ -132,6 +139,12 @@ impl Run {
         self.scenario.steps.iter().filter_map(|step| starts_code(&step.what))
     }
 
+    /// Returns the first thing that the pods need and that is not simulated, unless the user has accepted it.
+    fn pod_gap(&self) -> Option<&String> {
+        let world = self.player.world();
+        world.pod_gaps().next().filter(|_| !Gaps::of(world).open.is_empty())
+    }
+
     /// Returns why the run does not count as a pass, even if nothing failed.
     fn gap(&self, held: usize, has_foreign_hash: bool) -> Option<String> {
         Some(if self.runner.was_asked.get() || self.recordings().any(str::is_empty) {
@@ -141,6 +154,8 @@ impl Run {
             format!("It is still at line {line} after {events} events. Shorten it, or raise --max-events.")
         } else if has_foreign_hash {
             "Another version recorded it, so its hash cannot be checked. Remove `expect hash`.".into()
+        } else if let Some(gap) = self.pod_gap() {
+            format!("{gap} To accept what is not simulated, add the line `{ACCEPT}` to the manifest.")
         } else if held == 0 {
             "It has no `expect` command, so nothing was checked. Add one.".into()
         } else {
@@ -191,6 +206,7 @@ impl Run {
         if self.recordings().any(|recording| !recording.is_empty()) {
             checked.remarks.notes.push("JavaScript did not run: its recorded commands were replayed.".into());
         }
+        checked.hide(&Secrets::of(self.player.world()));
         checked
     }
 }

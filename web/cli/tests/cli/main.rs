@@ -5,6 +5,7 @@ mod containers;
 mod incidents;
 mod input;
 mod output;
+mod pods;
 
 use std::io::Write;
 use std::path::{Path, PathBuf};

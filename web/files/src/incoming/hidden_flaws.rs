@@ -10,6 +10,7 @@ use super::servers::{Missing, Role, Server, Servers};
 use super::words;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use vitrine_core::sim::NodeSetup;
 
 const PROTECTED: &str = "`protected-mode yes` without a password for the default user refuses other hosts, \
                          which is not simulated. Set a password.";
@@ -62,7 +63,7 @@ pub(super) fn record(servers: &mut Servers, is_remote: bool) {
     let is_isolated = |node: &Server| node.container.is_some_and(|it| it.is_isolated);
     let is_reached_by_peers = |node: &Server| {
         let by_peers = match node.role {
-            Role::Alone => false,
+            Role::Alone | Role::NotRunning => false,
             Role::ClusterMaster | Role::ClusterReplicaOf(_) => is_remote || is_cluster_spread,
             // Only Sentinels connect to a replica.
             Role::ReplicaOf(_) => is_remote && has_sentinels,
@@ -96,6 +97,14 @@ pub(super) fn record(servers: &mut Servers, is_remote: bool) {
         servers.assume(format!("{unknown}: {UNKNOWN_BUILD}"));
     }
     protected_mode::simulate(servers, &simulated);
+}
+
+/// Records the gaps of pods, whose scripts have started these `nodes`.
+pub(super) fn record_pods(servers: &mut Servers, nodes: &[NodeSetup]) {
+    let is_bound =
+        |node: &&NodeSetup| binds_loopback(&Server { conf: node.conf.clone(), ..Server::default() });
+    let names: Vec<&str> = nodes.iter().filter(is_bound).map(|node| node.name.as_str()).collect();
+    add_gap(&mut servers.missing, &names, BOUND);
 }
 
 /// Records the gaps of a file that comes with pasted output, whose addresses and protected mode are dropped.
@@ -177,7 +186,7 @@ fn accepts_only_tls(node: &Server) -> bool {
 
 fn connects_without_tls(node: &Server, has_sentinels: bool) -> bool {
     let is_missing = match node.role {
-        Role::Alone => false,
+        Role::Alone | Role::NotRunning => false,
         Role::Master => has_sentinels && !is_on(node, "tls-replication"),
         Role::ReplicaOf(_) | Role::SentinelOf(_) => !is_on(node, "tls-replication"),
         Role::ClusterMaster => !is_on(node, "tls-cluster"),

@@ -1,4 +1,4 @@
-//! What people bring: dumps, append-only files, redis.conf, sentinel.conf, nodes.conf, docker-compose.yml, redis-cli output, scenarios, lessons, and folders and archives of them.
+//! What people bring: dumps, append-only files, redis.conf, sentinel.conf, nodes.conf, docker-compose.yml, Kubernetes manifests, redis-cli output, scenarios, lessons, and folders and archives of them.
 //!
 //! The way of a file, from the drop to a cluster:
 //!
@@ -29,6 +29,7 @@ mod changes;
 mod choice;
 mod compose;
 mod conf;
+mod deployment_files;
 mod device;
 mod estimate;
 mod fixed_addresses;

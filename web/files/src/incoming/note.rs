@@ -35,6 +35,13 @@ pub enum Problem {
         /// What to do, as a sentence.
         advice: &'static str,
     },
+    /// A tool turns it into a Kubernetes manifest.
+    Unrendered {
+        /// What it is: `a Helm chart template`.
+        what: &'static str,
+        /// The commands that print the manifest. Any one of them is enough.
+        commands: Vec<String>,
+    },
     /// Nobody knows what it is.
     Unknown,
     /// A text that is longer than any of its kind.
@@ -126,9 +133,12 @@ impl fmt::Display for Problem {
                 )
             }
             Problem::Foreign { what, advice } => write!(f, "This is {what}. {advice}"),
+            Problem::Unrendered { what, commands } => {
+                write!(f, "This is {what}. Drop the output of `{}`.", commands.join("` or `"))
+            }
             Problem::Unknown => f.write_str(
                 "This file type is not supported. Drop a dump.rdb, an append-only file, redis.conf, \
-                 sentinel.conf, nodes.conf, docker-compose.yml, a scenario, or a zip of them. Or paste the output of \
+                 sentinel.conf, nodes.conf, docker-compose.yml, a Kubernetes manifest, a scenario, or a zip of them. Or paste the output of \
                  CLUSTER NODES, INFO, CONFIG GET or SENTINEL masters.",
             ),
             Problem::TextTooLong { len } => {

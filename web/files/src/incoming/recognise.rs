@@ -8,7 +8,7 @@ use super::note::{ArchiveProblem, Problem};
 use super::survey::Product;
 use super::text::{self, Encoding, TEXT_LEN_MAX};
 use super::version::{self, Chosen};
-use super::{archive, conf, kubernetes, nodes_conf, pasted, words};
+use super::{archive, conf, deployment_files, kubernetes, nodes_conf, pasted, words};
 use crate::runbook;
 use std::fmt;
 
@@ -43,7 +43,7 @@ pub enum Kind {
     Output,
     /// Services for Docker.
     Compose,
-    /// A Kubernetes manifest with a configuration in it, which follows as a file of its own.
+    /// A Kubernetes manifest. If no pod runs a server, the configurations in its ConfigMaps follow as files of their own.
     Kubernetes,
     /// Variables for docker-compose.yml.
     Env,
@@ -85,7 +85,7 @@ impl fmt::Display for Found {
             Kind::NodesConf => f.write_str("a node's cluster view")?,
             Kind::Output => f.write_str("redis-cli output")?,
             Kind::Compose => f.write_str("Docker Compose services")?,
-            Kind::Kubernetes => f.write_str("a Kubernetes manifest, from which only ConfigMaps are read")?,
+            Kind::Kubernetes => f.write_str("a Kubernetes manifest")?,
             Kind::Env => f.write_str("Docker environment variables")?,
             Kind::Acl => f.write_str("ACL users and rules")?,
             Kind::Scenario => f.write_str("a scenario")?,
@@ -140,6 +140,10 @@ pub fn recognise(files: Vec<Brought>) -> Incoming {
     if opening.found.iter().any(|found| !is_leftover(found.file.path())) {
         let leftovers = opening.found.iter_mut().filter(|found| is_leftover(found.file.path()));
         leftovers.for_each(|found| found.kind = Kind::Unusable(LEFTOVER));
+    }
+    if opening.found.iter().any(|found| found.kind == Kind::Kubernetes) {
+        let identify = |file: Brought| Some(Found { kind: kind_of(&file, &file.head(HEAD_LEN).ok()?), file });
+        kubernetes::examine(&mut opening.found, &identify);
     }
     find_runbooks(&mut opening.found);
     pasted::find(&mut opening.found);
@@ -223,25 +227,10 @@ impl Opening {
                 self.add(inner, depth + 1)?;
             }
         } else {
-            match kind_of(&file, &head) {
-                Kind::Kubernetes => self.add_manifest(file),
-                kind => self.push(file, kind),
-            }
+            let kind = kind_of(&file, &head);
+            self.push(file, kind);
         }
         Ok(())
-    }
-
-    /// Adds a Kubernetes manifest, and the configurations in it.
-    fn add_manifest(&mut self, manifest: Brought) {
-        let found = |file: Brought| Some(Found { kind: kind_of(&file, &file.head(HEAD_LEN).ok()?), file });
-        let mut inner: Vec<Found> =
-            kubernetes::config_files(&manifest).into_iter().filter_map(found).collect();
-        inner.retain(|found| matches!(found.kind, Kind::RedisConf | Kind::SentinelConf | Kind::Acl));
-        self.push(
-            manifest,
-            if inner.is_empty() { Kind::Unusable(kubernetes::MANIFEST) } else { Kind::Kubernetes },
-        );
-        self.found.append(&mut inner);
     }
 }
 
@@ -323,7 +312,8 @@ fn kind_of(file: &Brought, head: &[u8]) -> Kind {
     let is_long_yaml = head.len() == HEAD_LEN && (name.ends_with(".yml") || name.ends_with(".yaml"));
     let longer = is_long_yaml.then(|| file.head(YAML_HEAD_LEN).ok()).flatten();
     let text = longer.map_or(text, |bytes| text::decode(&bytes).0);
-    kubernetes::kind_of(&text, &name).unwrap_or_else(|| kind_of_text(&text, &name, head.len() < HEAD_LEN))
+    deployment_files::kind_of(&text, file.path())
+        .unwrap_or_else(|| kind_of_text(&text, &name, head.len() < HEAD_LEN))
 }
 
 /// Whether a file begins as the commands of an append-only file do: `*2\r\n$6\r\nSELECT`, or `#TS:` and a time.

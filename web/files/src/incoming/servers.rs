@@ -10,7 +10,7 @@ use super::note::{Note, Problem};
 use super::protected_mode::Preset;
 use super::recognise::{Incoming, Kind};
 use super::sentinels::{self, Source, machines};
-use super::{backup, compose, fixed_addresses, version, words};
+use super::{backup, compose, fixed_addresses, kubernetes, version, words};
 use crate::gaps::Gaps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -37,6 +37,8 @@ pub enum Role {
     ClusterReplicaOf(String),
     /// It is a Sentinel: the names of its masters, as a sentence lists them.
     SentinelOf(String),
+    /// Its pod does not get as far as starting it.
+    NotRunning,
 }
 
 impl fmt::Display for Role {
@@ -49,6 +51,7 @@ impl fmt::Display for Role {
             Role::ClusterReplicaOf(master) => write!(f, "a replica of {master} in the cluster"),
             Role::SentinelOf(names) if names.is_empty() => f.write_str("a Sentinel"),
             Role::SentinelOf(names) => write!(f, "a Sentinel for {names}"),
+            Role::NotRunning => f.write_str("not running"),
         }
     }
 }
@@ -158,9 +161,11 @@ pub struct Servers {
     pub versions: Vec<String>,
     /// The paths of the files that a docker-compose.yml names and that were read, such as start scripts.
     pub read: BTreeSet<String>,
+    /// How to log in at the terminals, if they are pods that need it. Only their scripts know.
+    pub login_hint: Option<String>,
     /// The shards of the cluster that they are.
     pub(super) shards: Vec<ShardPlan>,
-    /// Whether the nodes have their nodes.conf.
+    /// Whether the nodes have their nodes.conf, or are pods, which write their own.
     pub(super) formed: bool,
     /// The view that all nodes share. Their nodes.conf files take quadratic space, so only a build writes them.
     pub(super) topology: Option<Topology>,
@@ -287,6 +292,9 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
         let keys = pick(incoming.keys.iter(), &conf.config()).cloned();
         servers.add("A1".into(), users.path(), &conf, keys);
         all.push(servers);
+    }
+    if incoming.of_kind(&Kind::Kubernetes).next().is_some() {
+        all.splice(..0, kubernetes::servers(incoming)?);
     }
     all.iter_mut().for_each(|servers| servers.note_unread_data(incoming));
     Ok(all)

@@ -24,11 +24,21 @@ impl Found {
     /// A file with one of these endings is meant to be part of a setup.
     pub const SETUP_ENDINGS: [&str; 5] = [".conf", ".vitrine", ".rdb", ".aof", ".acl"];
 
+    /// Returns whether it describes servers on Kubernetes, and its problem says what to open instead.
+    pub fn has_deployment_advice(&self) -> bool {
+        match &self.kind {
+            Kind::Unusable(Problem::Foreign { what, .. }) => what.contains("Enterprise"),
+            kind => matches!(kind, Kind::Unusable(Problem::Unrendered { .. })),
+        }
+    }
+
     /// Returns whether ignoring this file leaves a gap: it is damaged, or has an `expected` ending.
     pub fn is_needed(&self, expected: &[&str]) -> bool {
         let path = self.file.path();
         let is_damaged = match &self.kind {
-            Kind::Unusable(Problem::Unknown | Problem::Empty | Problem::Foreign { .. }) => false,
+            Kind::Unusable(
+                Problem::Unknown | Problem::Empty | Problem::Foreign { .. } | Problem::Unrendered { .. },
+            ) => false,
             kind => matches!(kind, Kind::Unusable(_)),
         };
         let is_expected = expected.iter().any(|end| path.to_ascii_lowercase().ends_with(end));

@@ -26,7 +26,7 @@ mod tests;
 use archive::Archive;
 pub use place::Place;
 use server::Server;
-pub use stand_in::{Replacements, StandIn};
+pub use stand_in::{Replacements, Secrets, StandIn};
 pub use versions::Versions;
 use vitrine_core::sim::World;
 
@@ -44,8 +44,15 @@ pub struct RealServers {
 /// All nodes of a world as files of real servers at a place. `wall_us` is the present time there, in microseconds since the Unix epoch.
 ///
 /// # Errors
-/// The servers cannot be at this place: why, in a sentence.
+/// The servers are pods, or cannot be at this place: why, in a sentence.
 pub fn real_servers(world: &World, place: &Place, wall_us: u64) -> Result<RealServers, String> {
+    if world.has_pods() {
+        return Err(
+            "These servers are pods, which their manifest starts: run `kubectl apply -f` with it. A saved \
+                    scenario has the manifest, with other passwords."
+                .into(),
+        );
+    }
     let mut servers = Server::all(world, place, wall_us)?;
     let versions = Versions::that_read(servers.iter().filter_map(Server::dump_head));
     let versions = servers.iter().fold(versions, |all, server| all.and(Versions::from(server.version)));

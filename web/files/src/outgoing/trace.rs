@@ -12,6 +12,7 @@ pub fn json_lines(world: &World, from_us: u64) -> String {
     let clients: BTreeMap<u64, String> =
         world.view().clients.into_iter().map(|client| (u64::from(client.client), client.name)).collect();
     let host = |number: u64| u32::try_from(number).map(|host| world.name_of_host(host).to_owned()).ok();
+    let secrets = super::Secrets::of(world);
     let line = |record: &TraceRecord| {
         let mut record = serde_json::to_value(record).ok()?;
         for (field, value) in record.as_object_mut()? {
@@ -24,6 +25,7 @@ pub fn json_lines(world: &World, from_us: u64) -> String {
                 *value = Value::String(name);
             }
         }
+        secrets.hide_in_json(&mut record);
         Some(format!("{record}\n"))
     };
     let trace = world.trace().records_after(0);

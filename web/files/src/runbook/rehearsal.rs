@@ -423,7 +423,9 @@ impl Rehearsal {
 
     /// Returns the run as a scenario, with a `run until` step that marks the start of the runbook.
     fn scenario(&self, hides_secrets: bool, remarks: &mut Vec<String>) -> Result<String, String> {
-        let mut scenario = match (!hides_secrets).then(|| Scenario::of(&self.world)) {
+        let mut scenario = match (!hides_secrets && crate::outgoing::Secrets::of(&self.world).is_empty())
+            .then(|| Scenario::of(&self.world))
+        {
             None => crate::redact::without_secrets(&self.world)?,
             Some(Ok(scenario)) => scenario,
             Some(Err(_)) => {

@@ -22,7 +22,7 @@ use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::testbed::FAILED_TEST;
 use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::{Progress, World};
-use vitrine_files::outgoing::StandIn;
+use vitrine_files::outgoing::{Secrets, StandIn};
 use vitrine_protocol::shared::seeds::{seed_of, seed_text};
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{TermEntry, TermKind};
@@ -157,7 +157,10 @@ fn settled(world: &World) -> bool {
 /// Returns why a node of a new world failed to load its files, quoting its log.
 pub fn refused_file(world: &World) -> Option<String> {
     let nodes = world.present_nodes();
-    let (_, node) = nodes.find(|node| !node.process.has_process() && node.starts > 0)?;
+    // A pod that crashes is something to look at, and may recover.
+    let is_pod = |name: &str| world.node_index(name).is_some_and(|node| world.is_pod(node));
+    let (_, node) =
+        nodes.find(|node| !node.process.has_process() && node.starts > 0 && !is_pod(&node.name))?;
     let said = world.log_after(&node.name, 0).filter(|line| line.level == LogLevel::Warning);
     let redacted = |text: &str| match text.strip_prefix(">>> ") {
         Some(line) => format!(">>> '{}'", vitrine_files::incoming::redacted_line(line.trim_matches('\''))),
@@ -274,7 +277,8 @@ impl Engine {
         let seed_here = seed ^ runs.wrapping_mul(0x9E37_79B9_7F4A_7C15);
         // The planned shards determine the nodes' colours and order, whichever nodes are masters now.
         let gatherer = Gatherer::new(&setup);
-        let setup = Setup { seed: seed_here, formation: None, start_us, ..setup };
+        let setup = Setup { formation: setup.formation.filter(|_| runs == 0), ..setup };
+        let setup = vitrine_files::readiness::for_first_start(Setup { seed: seed_here, start_us, ..setup });
         let world = World::restore(setup, images, wall_us)?;
         let mut engine = Engine::with_gatherer(gatherer, world, seed, true);
         engine.begin.text = text;
@@ -313,6 +317,8 @@ impl Engine {
     /// # Errors
     /// The run cannot be shared, or is too long for a link.
     pub fn share(&self, link: bool, generated: bool) -> Result<String, String> {
+        // The secrets of a manifest never leave the page.
+        let generated = generated || !Secrets::of(self.world()).is_empty();
         let scenario =
             if generated { StandIn::new(self.world()).scenario() } else { Scenario::of(self.world()) }?;
         if link { link_to(&scenario) } else { Ok(scenario.to_text()) }

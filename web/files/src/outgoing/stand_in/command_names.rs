@@ -32,6 +32,10 @@ impl CommandNames {
         }
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     fn get(&self, word: &[u8]) -> Option<&Renamed> {
         self.0.get(&word.to_ascii_lowercase())
     }

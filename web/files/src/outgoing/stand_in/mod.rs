@@ -5,15 +5,19 @@
 
 mod command_names;
 mod passwords;
+mod places;
+mod pods;
 
 use super::nodes_conf;
 use crate::incoming::{Brought, Kind, owned_slots, recognise};
 use passwords::Passwords;
+use serde_json::Value;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::sim::files::{FileBody, FirstFile, Generated};
+use vitrine_core::sim::kubernetes::{LINKS_PATH, carry};
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::setup::CONF_PATH;
-use vitrine_core::sim::{Action, Scenario, World};
+use vitrine_core::sim::{Action, Scenario, Setup, World};
 
 /// Replaces what is secret in one world, the same way wherever it stands.
 pub struct StandIn<'a> {
@@ -33,13 +37,74 @@ impl Replacements {
     }
 }
 
+/// The secrets of pods, which no report may show.
+#[derive(Clone, Default)]
+pub struct Secrets(Option<Passwords>);
+
+impl std::fmt::Debug for Secrets {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Secrets")
+    }
+}
+
+impl Secrets {
+    /// Those in the manifest of a setup; none if it has no manifest.
+    pub fn in_setup(setup: &Setup) -> Secrets {
+        let mut passwords = Passwords::default();
+        if crate::readiness::has_manifest(setup) {
+            setup.manifest().iter().for_each(|it| passwords.learn_manifest(&it.0, std::iter::empty()));
+        }
+        Secrets(Some(passwords).filter(|it| !it.is_empty()))
+    }
+
+    /// Those in a world's manifest, in its servers and in the lines that were typed; none if it has no pods.
+    pub fn of(world: &World) -> Secrets {
+        if !world.has_pods() {
+            return Secrets(None);
+        }
+        let mut passwords = StandIn::new(world).passwords;
+        for record in world.actions() {
+            if let Action::TypeLine { line, .. } = &record.action {
+                passwords.in_line(line);
+            }
+        }
+        Secrets(Some(passwords).filter(|it| !it.is_empty()))
+    }
+
+    /// Returns true if there are none.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// Returns a text with `…` in place of each secret, in plain text or in base64.
+    pub fn hide(&self, text: &str) -> String {
+        self.0.as_ref().map_or_else(|| text.to_owned(), |passwords| passwords.hidden_in(text))
+    }
+
+    /// Hides the secrets in every string of a JSON value.
+    pub fn hide_in_json(&self, value: &mut Value) {
+        match value {
+            _ if self.is_empty() => {}
+            Value::String(text) => *text = self.hide(text),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.hide_in_json(item)),
+            Value::Object(map) => map.values_mut().for_each(|item| self.hide_in_json(item)),
+            _ => {}
+        }
+    }
+}
+
 impl<'a> StandIn<'a> {
     /// For a world.
     pub fn new(world: &'a World) -> StandIn<'a> {
         let views = world.nodes().flatten().filter_map(|node| node.cluster_view());
         let fullest = views.max_by_key(|view| view.slots_assigned);
         let owned = fullest.map(|view| view.nodes.into_iter().flat_map(|node| node.slots).collect());
-        StandIn { world, passwords: Passwords::default(), owned }
+        let mut passwords = Passwords::default();
+        if world.has_pods() {
+            let manifest = world.first_setup().manifest().map(|it| it.0).unwrap_or_default();
+            passwords.learn_manifest(&manifest, world.setup().nodes.iter().map(|node| node.conf.as_str()));
+        }
+        StandIn { world, passwords, owned }
     }
 
     /// Returns the replacements that it has chosen so far.
@@ -71,6 +136,9 @@ impl<'a> StandIn<'a> {
     pub fn beginning(&mut self) -> Result<Scenario, String> {
         let mut scenario = Scenario::new(self.world.first_setup().clone());
         scenario.setup.nodes.iter_mut().for_each(|node| node.conf = self.passwords.in_conf(&node.conf));
+        if self.world.has_pods() {
+            self.put_manifest_into(&mut scenario.setup);
+        }
         for files in self.world.first_files().chunk_by(|a, b| a.node == b.node) {
             let node = files[0].node;
             let files = self.files_of_node(files).map_err(|why| format!("{node}: {why}"))?;
@@ -79,6 +147,23 @@ impl<'a> StandIn<'a> {
                 .extend(files.into_iter().map(|(path, body)| TimedCommand::file(node, &path, body)));
         }
         Ok(scenario)
+    }
+
+    /// Puts the manifest back where it was among the comments that are gone: after the first node's port.
+    fn put_manifest_into(&mut self, setup: &mut Setup) {
+        let (Some((manifest, options)), Some(first)) =
+            (self.world.first_setup().manifest(), setup.nodes.first_mut())
+        else {
+            return;
+        };
+        let lines = first.conf.split_inclusive('\n');
+        let port_end = lines.scan(0, |end, line| {
+            *end += line.len();
+            Some((*end, line))
+        });
+        let at =
+            port_end.filter(|it| it.1.starts_with("port ")).map(|it| it.0).next().unwrap_or(first.conf.len());
+        first.conf.insert_str(at, &carry(&self.passwords.in_manifest(&manifest), options));
     }
 
     /// A node's nodes.conf, configuration and users, and one dump for each of its datasets. All other files are left out.
@@ -115,6 +200,15 @@ impl<'a> StandIn<'a> {
         let has_users = text.lines().all(|line| line.starts_with("user ") || line.trim().is_empty());
         if nodes_conf::is_one(bytes) && !text.starts_with('*') {
             Some(bytes.to_vec().into())
+        } else if path == LINKS_PATH {
+            // Only the link of the data folder has no checksum of a file with passwords.
+            Some(
+                text.split_inclusive('\n')
+                    .filter(|line| line.starts_with('\t'))
+                    .collect::<String>()
+                    .into_bytes()
+                    .into(),
+            )
         } else if path == CONF_PATH {
             Some(self.passwords.in_conf(text).into_bytes().into())
         } else if has_users && !path.contains(".aof") {

@@ -1,6 +1,7 @@
 //! Replaces each password with another one: `password-1`, `password-2` … So logins that worked still work, and those that failed still fail.
 
 use super::command_names::CommandNames;
+use super::pods::Needles;
 use crate::gaps::is_marked;
 use crate::release::Release;
 use crate::secrets::{Secret, hash_of, secrets};
@@ -16,11 +17,13 @@ pub(super) struct Passwords {
     by_hash: BTreeMap<String, String>,
     /// The old ones that stood somewhere in full.
     known: BTreeSet<String>,
-    commands: CommandNames,
+    kept: BTreeSet<String>,
+    pub commands: CommandNames,
+    pub needles: Needles,
 }
 
 /// A password as JavaScript may spell it, unless that is how it is: with escapes in a string, and percent-encoded in a URL.
-fn spellings(password: &str) -> impl Iterator<Item = String> {
+pub(super) fn spellings(password: &str) -> impl Iterator<Item = String> {
     let escaped = |quote: char| password.replace('\\', "\\\\").replace(quote, &format!("\\{quote}"));
     let encoded = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.!~*'()".contains(&byte) {
         true => char::from(byte).to_string(),
@@ -32,17 +35,33 @@ fn spellings(password: &str) -> impl Iterator<Item = String> {
 }
 
 impl Passwords {
-    fn of_hash(&mut self, hash: String) -> String {
+    /// Leaves a password as it is, because it is no secret.
+    pub fn keep(&mut self, password: &str) {
+        self.kept.insert(password.to_owned());
+    }
+
+    /// The new password for an old one that it has seen.
+    pub fn replacement(&self, password: &str) -> Option<String> {
+        self.by_hash.get(&hash_of(password.as_bytes())).cloned()
+    }
+
+    /// Returns true if it has seen no password.
+    pub fn is_empty(&self) -> bool {
+        self.by_hash.is_empty() && self.commands.is_empty()
+    }
+
+    pub fn of_hash(&mut self, hash: String) -> String {
         let next = self.by_hash.len() + 1;
         self.by_hash.entry(hash).or_insert_with(|| format!("password-{next}")).clone()
     }
 
     /// The new password for an old one. None stays none.
     pub fn instead_of(&mut self, password: &[u8]) -> String {
-        if password.is_empty() {
-            return String::new();
+        let text = String::from_utf8_lossy(password).into_owned();
+        if text.is_empty() || self.kept.contains(&text) {
+            return text;
         }
-        self.known.insert(String::from_utf8_lossy(password).into_owned());
+        self.known.insert(text);
         self.of_hash(hash_of(password))
     }
 
@@ -79,6 +98,9 @@ impl Passwords {
 
     /// A line for redis-cli, or one of a configuration.
     pub fn in_line(&mut self, line: &str) -> String {
+        if line.split_whitespace().next() == Some("kubectl") {
+            return self.in_shell_line(line);
+        }
         // Nobody can tell what is secret in a line whose quotes do not close. It stays as wrong as it was.
         let Some(old) = split_args(line.as_bytes()) else { return "\"".to_owned() };
         let mut words = old.clone();

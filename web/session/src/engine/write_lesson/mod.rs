@@ -13,7 +13,7 @@ use vitrine_core::sim::scenario::{
     Whom,
 };
 use vitrine_core::sim::world::World;
-use vitrine_files::outgoing::StandIn;
+use vitrine_files::outgoing::{Secrets, StandIn};
 use vitrine_protocol::lesson::text::TEXT_LEN_MAX;
 use vitrine_protocol::shared::secrets::{MASK, masked};
 use vitrine_protocol::shared::words::{bytes, split_args};
@@ -43,7 +43,7 @@ impl Engine {
     /// The run has no actions yet, or the world's files are too large for a lesson.
     pub(super) fn write_lesson(&self, generated: bool) -> Result<String, String> {
         let world = self.world();
-        let mut stand_in = generated.then(|| StandIn::new(world));
+        let mut stand_in = (generated || !Secrets::of(world).is_empty()).then(|| StandIn::new(world));
         let mut head = stand_in.as_mut().map_or_else(|| Scenario::beginning_of(world), StandIn::beginning)?;
         let mut moments = self.moments(stand_in)?;
         if let Some(first) = moments.first_mut() {

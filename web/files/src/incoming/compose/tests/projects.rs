@@ -147,31 +147,3 @@ fn files_are_laid_over_one_another() {
     );
     assert!(said(&all[0]).contains("broken/compose.yml: Line 2"), "{}", said(&all[0]));
 }
-
-#[test]
-fn yaml_for_kubernetes_is_named_with_what_to_drop() {
-    let pod = "apiVersion: v1\nkind: Pod\nspec:\n  containers:\n  - name: cache\n    image: redis:7\n";
-    for (name, text, what, advice) in [
-        ("pod.yml", pod, "a Kubernetes manifest", "kubectl cp"),
-        ("pod.json", "{\"apiVersion\": \"v1\", \"kind\": \"Pod\"}", "a Kubernetes manifest", "ConfigMap"),
-        (
-            "pod.yaml",
-            &pod.replace("redis:7", "{{ .Values.image }}"),
-            "a Helm chart template",
-            "helm template",
-        ),
-        (
-            "prod.yaml",
-            "image:\n  repository: bitnami/redis\n",
-            "the values file of a Helm chart",
-            "helm template -f",
-        ),
-        ("Chart.yaml", "apiVersion: v2\nname: cache\n", "the metadata of a Helm chart", "helm template"),
-    ] {
-        let told = recognise(vec![Brought::new(name, text)]).found[0].to_string();
-        assert!(told.contains(what) && told.contains(advice), "{told}");
-    }
-    let map = "kind: ConfigMap\napiVersion: v1\nmetadata: {name: c}\ndata:\n  mode: fast\n  redis.conf: |\n    port 7009\n    hz 33\n";
-    let opened = servers(&[("all.yaml", &format!("{pod}---\n{map}---\n"))]);
-    assert_eq!((opened.from.as_str(), config(&opened, "A1").hz), ("all.yaml/c/redis.conf", 33));
-}

@@ -1,0 +1,134 @@
+//! Splits a manifest into objects. Each keeps its own text where it can, because the audit shows fixes as diffs of it.
+
+use super::super::brought::Brought;
+use super::super::deployment_files::without_prompt;
+use super::super::note::Problem;
+use super::super::recognise::read_text;
+use super::foreign::mentions_redis;
+use crate::gaps::ACCEPT;
+use std::rc::Rc;
+use vitrine_kubernetes::manifest::fields::kind;
+use vitrine_kubernetes::manifest::{MANIFEST_LEN_MAX, Value, read_objects, write_objects};
+
+/// The most objects in all manifests together.
+const OBJECTS_MAX: usize = 2000;
+/// What the API server adds to `metadata`.
+const SERVER_FIELDS: [&str; 6] =
+    ["managedFields", "uid", "resourceVersion", "generation", "creationTimestamp", "selfLink"];
+/// This annotation repeats the whole object, with its secrets.
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+/// How much more may be read.
+pub(super) struct Budget {
+    bytes: usize,
+    objects: usize,
+}
+
+impl Budget {
+    pub const FULL: Budget = Budget { bytes: MANIFEST_LEN_MAX, objects: OBJECTS_MAX };
+}
+
+/// An object of a manifest.
+#[derive(Clone)]
+pub(super) struct Document {
+    pub path: Rc<str>,
+    pub object: Value,
+    /// Its YAML, if that holds exactly this object.
+    pub text: Option<Rc<str>>,
+    /// Its file has the line that accepts gaps.
+    pub accepts_gaps: bool,
+}
+
+/// Removes what the API server has added. Returns true if any of it had a value.
+fn clean(object: &mut Value) -> bool {
+    let remove = |map: Option<&mut Value>, key: &str| {
+        let removed = map.and_then(|map| map.as_object_mut()?.remove(key));
+        // `kubectl create --dry-run` prints empty fields.
+        removed.is_some_and(|it| !it.is_null() && it.as_object().is_none_or(|map| !map.is_empty()))
+    };
+    let mut has_changed = remove(Some(object), "status");
+    has_changed |= remove(object.pointer_mut("/metadata/annotations"), LAST_APPLIED);
+    for field in SERVER_FIELDS {
+        has_changed |= remove(object.get_mut("metadata"), field);
+    }
+    if object["metadata"]["annotations"].as_object().is_some_and(|map| map.is_empty()) {
+        remove(object.get_mut("metadata"), "annotations");
+    }
+    has_changed
+}
+
+/// Splits YAML at its document markers. They cannot be at the start of any other line.
+fn split(text: &str) -> Vec<String> {
+    let mut parts = vec![String::new()];
+    for line in text.lines() {
+        let rest = line.strip_prefix("---").or(line.strip_prefix("..."));
+        let rest = rest.filter(|rest| rest.is_empty() || rest.starts_with([' ', '\t'])).map(str::trim_start);
+        parts.extend(rest.map(|_| String::new()));
+        if let Some(part) = parts.last_mut().filter(|_| rest != Some("")) {
+            part.extend([rest.unwrap_or(line), "\n"]);
+        }
+    }
+    parts
+}
+
+fn too_large() -> Problem {
+    let why = format!(
+        "Manifests can have at most {} MiB and {OBJECTS_MAX} objects together. Keep only the objects that \
+         belong to Redis, for example with `kubectl get -l` or `helm template --show-only`.",
+        MANIFEST_LEN_MAX >> 20
+    );
+    Problem::Text { why }
+}
+
+/// Reads the objects of a file.
+///
+/// # Errors
+/// It is too large, or is neither YAML nor JSON.
+pub(super) fn read(file: &Brought, budget: &mut Budget) -> Result<Vec<Document>, Problem> {
+    // UTF-16 takes two bytes for a letter.
+    if file.len() > 2 * budget.bytes as u64 {
+        return Err(too_large());
+    }
+    let whole = read_text(file)?.0;
+    budget.bytes = budget.bytes.checked_sub(whole.len()).ok_or_else(too_large)?;
+    let (text, path) = (without_prompt(&whole), Rc::<str>::from(file.path()));
+    let (parts, accepts_gaps) = (split(text), text.lines().any(|line| line.trim() == ACCEPT));
+    if parts.len() > 2 * OBJECTS_MAX {
+        return Err(too_large());
+    }
+    let mut documents = Vec::new();
+    for part in parts {
+        let objects = read_objects(&part).map_err(|why| {
+            // A folder may have other applications' manifests with placeholders.
+            if !mentions_redis(text) {
+                return Problem::Foreign {
+                    what: "a manifest that is not valid YAML",
+                    advice: "If Redis needs it, fix it.",
+                };
+            }
+            // Only the whole text has the right line numbers.
+            let why = read_objects(text).err().unwrap_or(why);
+            Problem::Text {
+                why: format!("This manifest is not valid YAML: {why}. Fix it, and drop it again."),
+            }
+        })?;
+        let is_own = |object: &Value| {
+            let names_kind = |line: &str| line.starts_with("kind:") && !line.contains("List");
+            part.lines().any(names_kind) && !kind(object).is_empty()
+        };
+        for mut object in objects {
+            let text = (!clean(&mut object) && is_own(&object)).then(|| part.trim_start_matches('\n').into());
+            documents.push(Document { path: path.clone(), object, text, accepts_gaps });
+        }
+    }
+    budget.objects = budget.objects.checked_sub(documents.len()).ok_or_else(too_large)?;
+    Ok(documents)
+}
+
+/// Returns documents as one manifest.
+pub(super) fn join(documents: &[Document]) -> String {
+    let text = |it: &Document| {
+        it.text.as_deref().map_or_else(|| write_objects(std::slice::from_ref(&it.object)), str::to_owned)
+    };
+    documents.iter().map(text).collect::<Vec<_>>().join("---\n")
+}

@@ -1,0 +1,142 @@
+//! Kubernetes manifests, as servers whose scenario has the header `kubernetes` (docs/OPENING.md).
+//!
+//! ```text
+//! documents ──→ operators ──→ selection ──→ trial ──→ Servers
+//! each object   resources     the objects   a run that shows
+//! and its text  as workloads  that matter   roles and gaps
+//! ```
+
+mod documents;
+mod foreign;
+mod operators;
+mod selection;
+#[cfg(test)]
+mod tests;
+mod trial;
+
+use super::brought::Brought;
+use super::deployment_files::KUSTOMIZATION;
+use super::keys::folder_of;
+use super::note::Problem;
+use super::recognise::{Found, Incoming, Kind};
+use super::servers::Servers;
+use super::words;
+use documents::{Budget, Document};
+use std::collections::BTreeSet;
+use vitrine_kubernetes::manifest::fields::{kind, labels, name};
+
+/// How many files are taken from the ConfigMaps of one manifest.
+const FILES_MAX: usize = 100;
+/// How many operator resources are offered. Each needs a trial.
+const OFFERS_MAX: usize = 8;
+
+const NO_SERVERS: Problem = Problem::Foreign {
+    what: "a Kubernetes manifest without a pod that runs Redis or Valkey",
+    advice: "Drop it together with the StatefulSet or Deployment of the servers.",
+};
+
+/// The kustomizations that change their manifests.
+fn kustomizations(all: &[Found]) -> impl Iterator<Item = &Found> {
+    all.iter().filter(|it| matches!(it.kind, Kind::Unusable(Problem::Unrendered { what: KUSTOMIZATION, .. })))
+}
+
+/// The files in ConfigMaps, as `manifest.yml/NAME/redis.conf`.
+fn config_files(path: &str, documents: &[Document]) -> Vec<Brought> {
+    let mut files = Vec::new();
+    for map in documents.iter().map(|it| &it.object).filter(|object| kind(object) == "ConfigMap") {
+        let entries = labels(&map["data"]).into_iter().filter(|(_, text)| text.contains([' ', '\n']));
+        files.extend(entries.map(|(key, text)| Brought::new(&format!("{path}/{}/{key}", name(map)), text)));
+    }
+    files.truncate(FILES_MAX);
+    files
+}
+
+/// Marks the manifests that cannot be used. If none has servers, the configurations in their ConfigMaps become files of their own,
+/// which `identify` recognises.
+#[inline(never)]
+pub(super) fn examine(all: &mut Vec<Found>, identify: &dyn Fn(Brought) -> Option<Found>) {
+    let folders: Vec<String> = kustomizations(all).map(|it| folder_of(it.file.path()).to_owned()).collect();
+    let (mut read, mut budget) = (Vec::new(), Budget::FULL);
+    for (at, found) in all.iter_mut().enumerate().filter(|it| it.1.kind == Kind::Kubernetes) {
+        let path = found.file.path();
+        let folder = folders.iter().find(|it| it.is_empty() || path.starts_with(&format!("{it}/")));
+        match folder.map_or_else(|| documents::read(&found.file, &mut budget), |it| Err(foreign::patched(it)))
+        {
+            Ok(documents) => read.push((at, documents)),
+            Err(problem) => found.kind = Kind::Unusable(problem),
+        }
+    }
+    let has_servers = read.iter().flat_map(|it| &it.1).any(|it| selection::has_servers(&it.object));
+    for (at, documents) in read {
+        let named = documents.iter().find_map(|it| foreign::problem(&it.object));
+        let inner = if has_servers { Vec::new() } else { config_files(all[at].file.path(), &documents) };
+        let mut inner: Vec<Found> = inner.into_iter().filter_map(identify).collect();
+        inner.retain(|found| matches!(found.kind, Kind::RedisConf | Kind::SentinelConf | Kind::Acl));
+        if !has_servers && inner.is_empty() {
+            all[at].kind = Kind::Unusable(named.unwrap_or(NO_SERVERS));
+        }
+        all.append(&mut inner);
+    }
+}
+
+/// The servers of the manifests: one offer for the plain workloads, and one for each operator resource.
+///
+/// # Errors
+/// The objects are invalid, or have too many pods.
+#[inline(never)]
+pub(super) fn servers(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
+    let (mut all, mut budget) = (Vec::new(), Budget::FULL);
+    for file in incoming.of_kind(&Kind::Kubernetes) {
+        all.extend(documents::read(file, &mut budget)?);
+    }
+    let all = operators::without_generated(all);
+    let mut drafts = operators::drafts(&all);
+    if all.iter().any(|it| selection::runs_servers(&it.object)) {
+        drafts.insert(0, Draft { documents: all.clone(), ..Draft::default() });
+    }
+    if incoming.chosen.is_forced && !drafts.is_empty() {
+        let why = "Pods run the versions of their images. Change the images instead of choosing a version.";
+        return Err(Problem::NoServers { why: why.into() });
+    }
+    let has_more = drafts.len() > OFFERS_MAX;
+    let offer = |mut draft: Draft| {
+        selection::select(&mut draft);
+        if let Some(found) = kustomizations(&incoming.found).next() {
+            draft.guess(format!("A kustomization is not applied. {found}"));
+        }
+        if has_more {
+            draft.notes.push(format!(
+                "Only the first {OFFERS_MAX} setups are offered. Open fewer resources at once."
+            ));
+        }
+        let paths: BTreeSet<&str> = draft.documents.iter().map(|it| &*it.path).collect();
+        let from = words::list(&paths.into_iter().collect::<Vec<_>>());
+        let mut text = documents::join(&draft.documents);
+        if all.iter().any(|it| it.accepts_gaps) && !text.contains(crate::gaps::ACCEPT) {
+            text.insert_str(0, &format!("{}\n", crate::gaps::ACCEPT));
+        }
+        let refusal = |why| Problem::NoServers { why: format!("{from} cannot be opened: {why}.") };
+        Ok(Servers { from: from.clone(), ..trial::run(&text, draft).map_err(refusal)? })
+    };
+    drafts.into_iter().take(OFFERS_MAX).map(offer).collect()
+}
+
+/// The objects of one offer, and what is known about them before they run.
+#[derive(Default)]
+struct Draft {
+    documents: Vec<Document>,
+    notes: Vec<String>,
+    gaps: Vec<String>,
+    /// A gap may be the cause of a failure.
+    is_guessed: bool,
+    /// The shards that an operator creates, each with its master first.
+    shards: Vec<Vec<String>>,
+}
+
+impl Draft {
+    /// Adds a gap that may be the cause of a failure.
+    fn guess(&mut self, gap: String) {
+        self.gaps.push(gap);
+        self.is_guessed = true;
+    }
+}

@@ -1,0 +1,83 @@
+//! The resources of operators, as plain workloads with the same pod names, topology and configuration.
+//!
+//! A start script does what the operator does when it creates the pods. Nothing does what it does later.
+
+mod opstree;
+mod spotahome;
+mod workload;
+
+use super::Draft;
+use super::documents::Document;
+use super::foreign::group;
+use std::collections::BTreeSet;
+use vitrine_kubernetes::manifest::Value;
+use vitrine_kubernetes::manifest::fields::{items, kind, name, text};
+
+/// How many resources are read. That is more than are offered.
+const RESOURCES_MAX: usize = 40;
+
+/// Returns true for a resource that can be opened.
+pub(super) fn is_known(object: &Value) -> bool {
+    match kind(object) {
+        "RedisFailover" => group(object) == "databases.spotahome.com",
+        "Redis" | "RedisReplication" | "RedisSentinel" | "RedisCluster" => {
+            group(object).ends_with("opstreelabs.in")
+        }
+        _ => false,
+    }
+}
+
+/// Returns the objects of a dump without those that an operator has created from a resource in it.
+pub(super) fn without_generated(mut all: Vec<Document>) -> Vec<Document> {
+    let key = |object: &Value| (kind(object).to_owned(), name(object).to_owned());
+    let mut owners: BTreeSet<_> =
+        all.iter().map(|it| &it.object).filter(|it| is_known(it)).map(key).collect();
+    // A pod belongs to a ReplicaSet, that to a Deployment, and that to the resource.
+    for _ in 0..3 {
+        all.retain(|it| {
+            let is_known_owner =
+                |owner: &Value| owners.contains(&(text(&owner["kind"]), text(&owner["name"])));
+            let is_generated = items(&it.object["metadata"]["ownerReferences"]).iter().any(is_known_owner);
+            owners.extend(is_generated.then(|| key(&it.object)));
+            !is_generated
+        });
+    }
+    all
+}
+
+/// The gap of servers that an operator manages.
+pub(super) fn gap(resource: &str) -> String {
+    format!(
+        "An operator manages the {resource}. Its own repairs are not simulated, so a failure here may be one that it \
+         would repair."
+    )
+}
+
+/// Returns a draft for each resource. A RedisSentinel belongs to the RedisReplication that it monitors.
+pub(super) fn drafts(all: &[Document]) -> Vec<Draft> {
+    let resources: Vec<&Value> = all.iter().map(|it| &it.object).filter(|it| is_known(it)).collect();
+    let mut drafts = Vec::new();
+    for resource in all.iter().filter(|it| is_known(&it.object)).take(RESOURCES_MAX) {
+        let (object, mut draft) = (&resource.object, Draft::default());
+        draft.guess(gap(&format!("{} `{}`", kind(object), super::words::key(name(object).as_bytes()))));
+        let mut objects = match kind(object) {
+            "RedisFailover" => spotahome::objects(object, &mut draft),
+            _ => opstree::objects(object, &resources, &mut draft),
+        };
+        if objects.is_empty() {
+            continue;
+        }
+        if let Some(namespace) = object["metadata"]["namespace"].as_str() {
+            objects.iter_mut().for_each(|it| it["metadata"]["namespace"] = namespace.into());
+        }
+        let is_data = |it: &&Document| ["ConfigMap", "Secret"].contains(&kind(&it.object));
+        draft.documents.extend(all.iter().filter(is_data).cloned());
+        draft.documents.extend(objects.into_iter().map(|object| Document {
+            object,
+            text: None,
+            ..resource.clone()
+        }));
+        drafts.push(draft);
+    }
+    drafts
+}

@@ -1,0 +1,89 @@
+//! Spotahome's RedisFailover: a StatefulSet of servers, and a Deployment of Sentinels.
+
+use super::super::Draft;
+use super::workload::{Monitor, Pods};
+use serde_json::json;
+use vitrine_kubernetes::manifest::Value;
+use vitrine_kubernetes::manifest::fields::{items, name, number, text, texts};
+
+const IMAGE: &str = "redis:6.2.6-alpine";
+const MASTER_NAME: &str = "mymaster";
+const SERVER_DEFAULTS: [&str; 3] = ["tcp-keepalive 60", "save 900 1", "save 300 10"];
+const SENTINEL_DEFAULTS: [&str; 3] =
+    ["down-after-milliseconds 5000", "failover-timeout 10000", "parallel-syncs 2"];
+/// The fields of `redis` and `sentinel` that change what the pods run.
+const NOT_SIMULATED: [&str; 9] = [
+    "command",
+    "shutdownConfigMap",
+    "startupConfigMap",
+    "initContainers",
+    "extraContainers",
+    "hostNetwork",
+    "customLivenessProbe",
+    "customReadinessProbe",
+    "customStartupProbe",
+];
+
+pub(super) fn objects(resource: &Value, draft: &mut Draft) -> Vec<Value> {
+    let (spec, own) = (&resource["spec"], name(resource));
+    let secret = spec["auth"]["secretPath"].as_str().map(|name| json!({"name": name, "key": "password"}));
+    let monitor =
+        Monitor { service: format!("rfs-{own}"), master_name: MASTER_NAME.into(), secret: Value::Null };
+    let pods = |part: &str, prefix: &str| {
+        let replicas = number(&spec[part]["replicas"]).filter(|count| *count > 0).unwrap_or(3);
+        Pods {
+            name: format!("{prefix}-{own}"),
+            container: part.into(),
+            replicas,
+            image: spec[part]["image"].as_str().unwrap_or(IMAGE).into(),
+            labels: json!({
+                "app.kubernetes.io/component": part,
+                "app.kubernetes.io/name": own,
+                "app.kubernetes.io/part-of": "redis-failover",
+            }),
+            placement: spec[part].clone(),
+            resources: spec[part]["resources"].clone(),
+            secret: secret.clone().unwrap_or_default(),
+            monitor: Some(monitor.clone()),
+            budget: match spec[part]["disablePodDisruptionBudget"] == true {
+                true => Value::Null,
+                false => json!({"minAvailable": if replicas > 2 { 2 } else { 1 }}),
+            },
+            ..Pods::default()
+        }
+    };
+    let (redis, claim) = (&spec["redis"], &spec["redis"]["storage"]["persistentVolumeClaim"]);
+    let rename = |it: &Value| format!("rename-command \"{}\" \"{}\"", text(&it["from"]), text(&it["to"]));
+    let custom = texts(&redis["customConfig"])
+        .into_iter()
+        .chain(items(&redis["customCommandRenames"]).iter().map(rename));
+    let mut servers = Pods {
+        kind: "StatefulSet",
+        port: number(&redis["port"]).unwrap_or(6379),
+        claim: claim.is_object().then(|| claim["metadata"]["name"].as_str().unwrap_or("redis-data").into()),
+        conf: SERVER_DEFAULTS.map(String::from).into_iter().chain(custom).collect(),
+        ..pods("redis", "rfr")
+    };
+    servers.first_pod = Some(servers.first_host());
+    let options =
+        SENTINEL_DEFAULTS.map(String::from).into_iter().chain(texts(&spec["sentinel"]["customConfig"]));
+    let sentinels = Pods {
+        kind: "Deployment",
+        port: 26379,
+        conf: options
+            .map(|it| format!("sentinel {}", it.replacen(' ', &format!(" {MASTER_NAME} "), 1)))
+            .collect(),
+        first_pod: servers.first_pod.clone(),
+        ..pods("sentinel", "rfs")
+    };
+    for part in ["redis", "sentinel"] {
+        let fields = NOT_SIMULATED.iter().filter(|field| !spec[part][field].is_null());
+        draft
+            .gaps
+            .extend(fields.map(|field| format!("`{part}.{field}` of the RedisFailover is not simulated.")));
+    }
+    if spec["bootstrapNode"].is_object() {
+        draft.gaps.push("`bootstrapNode` is not simulated: the first pod is the master.".into());
+    }
+    [servers.servers(), sentinels.sentinels(servers.port, sentinels.replicas / 2 + 1)].concat()
+}

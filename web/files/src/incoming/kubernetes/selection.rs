@@ -1,0 +1,205 @@
+//! Keeps the objects that matter to the servers, so that links stay short and other applications' Secrets stay out.
+
+use super::super::words;
+use super::foreign::{self, mentions_redis};
+use super::{Draft, operators};
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_kubernetes::image::{Family, Image};
+use vitrine_kubernetes::manifest::fields::{items, kind, labels, name, text};
+use vitrine_kubernetes::manifest::{Manifest, Value};
+
+const WORKLOADS: [&str; 8] = [
+    "StatefulSet",
+    "Deployment",
+    "ReplicaSet",
+    "ReplicationController",
+    "DaemonSet",
+    "Job",
+    "CronJob",
+    "Pod",
+];
+/// Words in the images of programs that stand between clients and servers.
+const PROXIES: [&str; 5] = ["haproxy", "envoy", "twemproxy", "predixy", "nutcracker"];
+
+fn template(object: &Value) -> &Value {
+    match kind(object) {
+        "Pod" => object,
+        "CronJob" => &object["spec"]["jobTemplate"]["spec"]["template"],
+        _ => &object["spec"]["template"],
+    }
+}
+
+fn containers(object: &Value) -> &[Value] {
+    items(&template(object)["spec"]["containers"])
+}
+
+fn describe(object: &Value) -> String {
+    format!("{} `{}`", words::key(kind(object).as_bytes()), words::key(name(object).as_bytes()))
+}
+
+/// A Job's own image, such as `redis-cluster-init`, has a script and no server.
+fn is_opaque_job(object: &Value) -> bool {
+    let is_opaque =
+        |it: &Value| Image::of(&text(&it["image"])).family() == Family::Custom && it["command"].is_null();
+    kind(object) == "Job" && containers(object).iter().any(is_opaque)
+}
+
+/// Returns true if an object is a workload that probably runs servers. Its scripts may be in other objects.
+pub(super) fn runs_servers(object: &Value) -> bool {
+    let is_server = |container: &Value| {
+        let command = format!("{}{}", container["command"], container["args"]);
+        Image::of(&text(&container["image"])).family() != Family::Other
+            || ["redis-server", "valkey-server", "redis-sentinel"].iter().any(|it| command.contains(it))
+    };
+    let is_hook = !object["metadata"]["annotations"]["helm.sh/hook"].is_null();
+    WORKLOADS.contains(&kind(object))
+        && !kind(object).ends_with("Job")
+        && !is_hook
+        && containers(object).iter().any(is_server)
+}
+
+/// Returns true if an object runs servers, or makes an operator run them.
+pub(super) fn has_servers(object: &Value) -> bool {
+    runs_servers(object) || operators::is_known(object)
+}
+
+/// Keeps the last of the objects with one name, as `kubectl apply` does.
+fn remove_duplicates(draft: &mut Draft) -> Vec<Value> {
+    let (mut seen, mut conflicts) = (BTreeMap::new(), Vec::new());
+    for document in std::mem::take(&mut draft.documents).into_iter().rev() {
+        let object = &document.object;
+        let key = (kind(object).to_owned(), text(&object["metadata"]["namespace"]), name(object).to_owned());
+        match seen.get(&key) {
+            Some(&at) if draft.documents[at as usize].object == *object => {}
+            Some(_) => conflicts.push(document.object),
+            None => {
+                seen.insert(key, draft.documents.len() as u32);
+                draft.documents.push(document);
+            }
+        }
+    }
+    draft.documents.reverse();
+    conflicts
+}
+
+/// Removes the pods and ReplicaSets of a dump whose workload is in it too.
+fn remove_owned(draft: &mut Draft) {
+    let present: BTreeSet<(String, String)> =
+        draft.documents.iter().map(|it| (kind(&it.object).to_owned(), name(&it.object).to_owned())).collect();
+    let is_present = |owner: &Value| {
+        let name = text(&owner["name"]);
+        let deployment =
+            name.rsplit_once('-').filter(|_| owner["kind"] == "ReplicaSet").map(|it| it.0.to_owned());
+        deployment.is_some_and(|it| present.contains(&("Deployment".to_owned(), it)))
+            || WORKLOADS.contains(&kind(owner)) && present.contains(&(text(&owner["kind"]), name))
+    };
+    draft.documents.retain(|it| !items(&it.object["metadata"]["ownerReferences"]).iter().any(is_present));
+}
+
+/// Says what leaving out a workload means.
+fn note_skipped(draft: &mut Draft, skipped: &[Value]) {
+    let mut others = Vec::new();
+    for object in skipped {
+        let (what, pod) = (describe(object), template(object).to_string());
+        let has_image = |words: &[&str]| {
+            containers(object).iter().any(|it| words.iter().any(|word| text(&it["image"]).contains(word)))
+        };
+        if has_image(&PROXIES) && mentions_redis(&pod) {
+            draft
+                .gaps
+                .push(format!("The {what} is a proxy, which is not simulated. Clients connect to the pods."));
+        } else if is_opaque_job(object) {
+            draft.gaps.push(format!("The {what} is not simulated, because its script is inside its image."));
+        } else if kind(object) == "CronJob" && pod.contains("-cli") && mentions_redis(&pod) {
+            draft.gaps.push(format!("The {what} is not simulated. Check its commands as a runbook."));
+        } else if object["metadata"]["annotations"]["helm.sh/hook"].is_null() {
+            others.push(what);
+        }
+    }
+    if !others.is_empty() {
+        draft.notes.push(format!(
+            "Skipped, because no Redis or Valkey server runs there: {}.",
+            words::list(&others)
+        ));
+    }
+}
+
+/// Notes an object that is no workload, if leaving it out may matter.
+fn note_other(draft: &mut Draft, object: &Value) {
+    let what = describe(object);
+    let note = match kind(object) {
+        "NetworkPolicy" => "NetworkPolicies are not simulated: every pod can reach every other.".to_owned(),
+        "HorizontalPodAutoscaler" => "Autoscalers are not simulated. Use `kubectl scale`.".to_owned(),
+        _ if operators::is_known(object) || !mentions_redis(&object.to_string()) => return,
+        _ => match foreign::problem(object) {
+            Some(problem) => return draft.gaps.push(format!("The {what} is not opened. {problem}")),
+            None => return,
+        },
+    };
+    if !draft.notes.contains(&note) {
+        draft.notes.push(note);
+    }
+}
+
+/// Notes a controller that the manifest lacks.
+fn note_owner(draft: &mut Draft, workloads: &[Value]) {
+    let mut owners = workloads.iter().flat_map(|it| items(&it["metadata"]["ownerReferences"]));
+    let Some(owner) = owners.next() else { return };
+    let what =
+        format!("{} `{}`", words::key(kind(owner).as_bytes()), words::key(text(&owner["name"]).as_bytes()));
+    draft.guess(match WORKLOADS.contains(&kind(owner)) {
+        true => {
+            format!("The pods belong to the {what}, which is missing, so nothing recreates them. Add it.")
+        }
+        false => operators::gap(&what),
+    });
+}
+
+/// Removes the objects that the servers do not need, and notes what that changes.
+pub(super) fn select(draft: &mut Draft) {
+    let conflicts = remove_duplicates(draft);
+    remove_owned(draft);
+    let objects: Vec<Value> = draft.documents.iter().map(|it| it.object.clone()).collect();
+    // The trial reports the error.
+    let Ok(manifest) = Manifest::of(objects.iter().filter(|it| !is_opaque_job(it)).cloned().collect()) else {
+        return;
+    };
+    let is_simulated = |object: &Value| {
+        // An application's Deployment may have the name of a StatefulSet.
+        manifest.workload(name(object)).is_some_and(|workload| {
+            let images = workload.template.containers.iter().map(|it| &it.image);
+            containers(object).iter().zip(images).all(|(container, image)| container["image"] == **image)
+        }) && kind(object) != "CronJob"
+    };
+    let (workloads, others): (Vec<Value>, Vec<Value>) =
+        objects.into_iter().partition(|it| WORKLOADS.contains(&kind(it)));
+    let (kept, skipped): (Vec<Value>, Vec<Value>) = workloads.into_iter().partition(|it| is_simulated(it));
+    note_owner(draft, &kept);
+    note_skipped(draft, &skipped);
+    others.iter().for_each(|object| note_other(draft, object));
+
+    let specs: String = kept.iter().map(|it| it["spec"].to_string()).collect();
+    let strings: BTreeSet<&str> = specs.split('"').collect();
+    let selects = |selector: &Value, workloads: &[Value]| {
+        let wanted = labels(selector);
+        let has_labels = |it: &Value| {
+            wanted.iter().all(|(key, value)| text(&template(it)["metadata"]["labels"][key]) == *value)
+        };
+        !wanted.is_empty() && workloads.iter().any(has_labels)
+    };
+    let is_for_others = |selector: &Value| selects(selector, &skipped) && !selects(selector, &kept);
+    let matters = |object: &Value| match kind(object) {
+        "ConfigMap" | "Secret" => strings.contains(name(object)),
+        "Service" => !is_for_others(&object["spec"]["selector"]),
+        "PodDisruptionBudget" => !is_for_others(&object["spec"]["selector"]["matchLabels"]),
+        kind => WORKLOADS.contains(&kind) && is_simulated(object),
+    };
+    draft.documents.retain(|it| matters(&it.object));
+    let conflicts: BTreeSet<String> = conflicts.iter().filter(|it| matters(it)).map(describe).collect();
+    if !conflicts.is_empty() {
+        let list = words::list(&conflicts.into_iter().collect::<Vec<_>>());
+        draft.guess(format!(
+            "The files have several definitions of the {list}. The last is used; open only one."
+        ));
+    }
+}

@@ -1,0 +1,228 @@
+//! Starts the pods once. Only their scripts know who is a master, and what they need that is not simulated.
+
+use super::super::note::Note;
+use super::super::servers::{Role, Server, Servers};
+use super::super::version::{Chosen, sync_gap};
+use super::super::{hidden_flaws, words};
+use super::Draft;
+use crate::gaps::Gaps;
+use crate::login::logins_of;
+use crate::outgoing::Secrets;
+use crate::readiness::is_forming;
+use crate::redact::{redacted, redacted_line};
+use crate::release::Release;
+use std::collections::BTreeSet;
+use vitrine_core::sim::kubernetes::{LOG_PREFIX, Options, PodStatus};
+use vitrine_core::sim::{Setup, World};
+use vitrine_kubernetes::SECOND_US;
+use vitrine_kubernetes::image::Image;
+
+/// The most events in one trial. The page cannot interrupt it.
+const EVENTS_MAX: u64 = 1_500_000;
+/// How long the servers run once the pods are ready, in seconds. Sentinels need 10 s to find the replicas.
+const AFTER_START_S: u32 = 15;
+/// The longest trial, in seconds.
+const TRIAL_S_MAX: u32 = 660;
+/// How many pods that are not ready get an explanation.
+const EXPLAINED_MAX: usize = 3;
+/// The maximum length of a quoted log line, in characters.
+const QUOTE_LEN_MAX: usize = 200;
+
+/// Runs a setup until its pods have started. Also returns false if the events ran out first.
+fn start(setup: Setup) -> Result<(World, bool), String> {
+    let (mut world, mut quiet_s) = (World::new(setup)?, 0);
+    for _ in 0..TRIAL_S_MAX {
+        let events_left = EVENTS_MAX.saturating_sub(world.events());
+        if !world.run_until_or_events(world.now_us() + SECOND_US, events_left).reached {
+            return Ok((world, quiet_s > 0));
+        }
+        quiet_s = if is_forming(&world) { 0 } else { quiet_s + 1 };
+        if quiet_s == AFTER_START_S {
+            break;
+        }
+    }
+    Ok((world, true))
+}
+
+fn is_clustered(world: &World, node: u32) -> bool {
+    world.node_at(node).is_some_and(|node| node.cluster().is_some())
+}
+
+/// Returns the nodes of a cluster that nothing has formed. With ordered starts, only the first may be running.
+fn unformed(world: &World) -> Vec<String> {
+    let mut views = world.nodes().flatten().filter_map(|node| node.cluster_view());
+    if views.any(|view| view.slots_assigned > 0) {
+        return Vec::new();
+    }
+    let nodes = 0..world.setup().nodes.len() as u32;
+    let place = |node: u32| world.workload_of(node).map(|(workload, container)| (&workload.name, container));
+    let clustered: BTreeSet<_> =
+        nodes.clone().filter(|&it| is_clustered(world, it)).filter_map(place).collect();
+    let members = nodes.filter(|&it| place(it).is_some_and(|place| clustered.contains(&place)));
+    members.map(|node| world.name_of_host(node).to_owned()).collect()
+}
+
+/// Plans the shards that `redis-cli --cluster create` would choose for pods with different addresses.
+fn plan_cluster(servers: &mut Servers, world: &World, mut names: Vec<String>) {
+    let replicas = usize::from(names.len() >= 6);
+    servers.notes.push(Note::Say(format!(
+        "The manifest does not create the cluster, so it is created as by `redis-cli --cluster create \
+         --cluster-replicas {replicas}`."
+    )));
+    let workloads = names.iter().filter_map(|name| Some(&world.workload_of(world.node_index(name)?)?.0.name));
+    let workloads: Vec<&String> = workloads.collect::<BTreeSet<_>>().into_iter().collect();
+    if workloads.len() > 1 {
+        servers.has_guessed_settings = true;
+        servers.assume(format!(
+            "{} are assumed to be one cluster, with the first pods as masters.",
+            words::list(&workloads)
+        ));
+    }
+    if replicas > 0 {
+        let masters = names.len() / 2;
+        names[masters..].rotate_left(1);
+    }
+    servers.form(&names, replicas);
+}
+
+fn role_of(world: &World, node: u32) -> Role {
+    if let Some(view) = world.sentinel_view(node) {
+        return Role::SentinelOf(words::list(&view.masters.iter().map(|it| &it.name).collect::<Vec<_>>()));
+    }
+    let Some(server) = world.node_at(node) else { return Role::NotRunning };
+    let name = |master| world.name_of_host(master).to_owned();
+    let mut nodes = 0..world.setup().nodes.len() as u32;
+    match (world.master_followed_by(node), server.status().master) {
+        (Some(master), _) if server.cluster().is_some() => Role::ClusterReplicaOf(name(master)),
+        (Some(master), _) => Role::ReplicaOf(name(master)),
+        (None, Some(master)) => Role::ReplicaOf(format!("{}:{}", master.host, master.port)),
+        _ if server.cluster().is_some() => Role::ClusterMaster,
+        _ if nodes.any(|other| world.master_followed_by(other) == Some(node)) => Role::Master,
+        _ => Role::Alone,
+    }
+}
+
+/// Returns the last words of a pod's first container that is not ready, or else the pod's last warning.
+fn last_words(world: &World, pod: &PodStatus) -> Option<String> {
+    let container = pod.init_containers.iter().chain(&pod.containers).find(|it| !it.is_ready);
+    let node = container.and_then(|it| it.node).or_else(|| pod.containers.iter().find_map(|it| it.node));
+    let is_serving = container
+        .is_some_and(|it| it.node.is_some_and(|node| world.nodes().nth(node as usize).flatten().is_some()));
+    let log = node
+        .filter(|_| !is_serving)
+        .into_iter()
+        .flat_map(|node| world.log_after(world.name_of_host(node), 0));
+    let lines = log
+        .flat_map(|line| line.text.lines())
+        .filter(|it| !it.trim().is_empty() && !it.starts_with(LOG_PREFIX));
+    let last: Vec<&str> = lines.rev().take(2).collect();
+    let text = match last[..] {
+        // Redis quotes a rejected line above its reason.
+        [why, line] if line.starts_with(">>> ") => {
+            format!("`{}`: {}", redacted_line(line[4..].trim_matches('\'')), redacted(why))
+        }
+        [line, ..] => redacted(line),
+        [] => redacted(&world.pod_events().rfind(|it| it.pod == pod.name && it.is_warning)?.text),
+    };
+    Some(Secrets::of(world).hide(&text).chars().take(QUOTE_LEN_MAX).collect())
+}
+
+/// Returns a gap for what has not started.
+fn start_gaps(world: &World) -> Vec<String> {
+    let pods = world.pods();
+    let unready: Vec<&PodStatus> = pods.iter().filter(|it| !it.is_ready && it.phase != "Succeeded").collect();
+    let explain = |pod: &&PodStatus| {
+        let why = last_words(world, pod).map(|words| format!(" Last message: {words}.")).unwrap_or_default();
+        format!("The pod {} is not ready after 10 minutes ({}).{why}", pod.name, pod.status)
+    };
+    let mut gaps: Vec<String> = unready.iter().take(EXPLAINED_MAX).map(explain).collect();
+    if let Some(others @ [_, ..]) = unready.get(EXPLAINED_MAX..) {
+        gaps.push(format!(
+            "Also not ready: {}.",
+            words::list(&others.iter().map(|it| &it.name).collect::<Vec<_>>())
+        ));
+    }
+    let is_down = world.nodes().flatten().filter_map(|node| node.cluster_view()).any(|view| !view.ok);
+    if gaps.is_empty() && is_down {
+        let why = world.formation().and_then(|it| it.error.or(it.obstacle));
+        gaps.push(format!(
+            "The cluster does not come up{}.",
+            why.map(|it| format!(": {}", redacted(&it))).unwrap_or_default()
+        ));
+    }
+    gaps
+}
+
+/// Says which version simulates each image, and whether the real ones can replicate.
+fn note_versions(servers: &mut Servers, world: &World) {
+    let mut marked = Vec::new();
+    for (node, server) in (0..).zip(&servers.nodes) {
+        let Some((workload, name)) = world.workload_of(node) else { continue };
+        let Some(container) = workload.template.containers.iter().find(|it| it.name == name) else {
+            continue;
+        };
+        let (version, reference) = (Image::of(&container.image).version(), container.image.split('@').next());
+        let source = format!("The image `{}`", words::key(reference.unwrap_or_default().as_bytes()));
+        let chosen = match Release::of_image(&container.image) {
+            Some(release) => Chosen::of(release, &source),
+            None => Chosen { note: format!("{source} is simulated as {version}."), ..Chosen::default() },
+        };
+        let mut conf = format!("{}\n", version.mark());
+        chosen.record_release(&mut conf);
+        if !server.is_sentinel() {
+            marked.push(Server {
+                conf,
+                name: server.name.clone(),
+                role: server.role.clone(),
+                ..Server::default()
+            });
+        }
+        if !servers.versions.contains(&chosen.note) {
+            servers.versions.push(chosen.note);
+        }
+    }
+    sync_gap(&marked).into_iter().for_each(|gap| servers.assume(gap));
+}
+
+/// Returns the servers of a manifest, with the roles that they have once its pods have started.
+///
+/// # Errors
+/// What is wrong with the manifest, without a capital letter or a full stop.
+pub(super) fn run(manifest: &str, draft: Draft) -> Result<Servers, String> {
+    let setup = Setup::of_manifest(1, manifest, Options::default())?;
+    let server = |node: &vitrine_core::sim::NodeSetup| Server {
+        name: node.name.clone(),
+        conf: node.conf.clone(),
+        ip: Some(node.ip.clone()),
+        ..Server::default()
+    };
+    // The pods write their own nodes.conf files.
+    let mut servers =
+        Servers { nodes: setup.nodes.iter().map(server).collect(), formed: true, ..Servers::default() };
+    servers.shards = draft.shards.into_iter().map(|nodes| (nodes, None)).collect();
+    let (mut world, mut has_finished) = start(servers.setup(1))?;
+    let names = unformed(&world);
+    if servers.shards.is_empty() && !names.is_empty() {
+        plan_cluster(&mut servers, &world, names);
+        (world, has_finished) = start(servers.setup(1))?;
+    }
+    for (node, server) in (0..).zip(&mut servers.nodes) {
+        server.role = role_of(&world, node);
+        server.from = world.workload_of(node).map(|it| it.0.name.clone()).unwrap_or_default();
+    }
+    servers.login_hint = (0..servers.nodes.len() as u32).find_map(|node| logins_of(&world, node).hint());
+    note_versions(&mut servers, &world);
+    hidden_flaws::record_pods(&mut servers, &world.setup().nodes);
+    let mut own = Gaps::of_pods(&world);
+    own.open.extend(match has_finished {
+        true => start_gaps(&world),
+        false => vec![
+            "These pods take too long to try, so their roles are not verified. Reduce `replicas`.".into(),
+        ],
+    });
+    servers.has_guessed_settings |= draft.is_guessed || own.has_guessed_settings;
+    let secrets = Secrets::of(&world);
+    draft.gaps.into_iter().chain(own.open).for_each(|gap| servers.assume(secrets.hide(&gap)));
+    servers.notes.extend(draft.notes.into_iter().chain(world.pod_assumptions().cloned()).map(Note::Say));
+    Ok(servers)
+}

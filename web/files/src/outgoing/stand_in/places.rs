@@ -1,0 +1,160 @@
+//! Finds passwords in text whose syntax is not known: scripts, configuration inside scripts, and kubectl lines with JSON or YAML.
+
+use crate::secrets::{OPTIONS, SETTINGS};
+use std::ops::Range;
+
+const QUOTES: [char; 2] = ['"', '\''];
+/// How much of a line before a word is looked at, in bytes.
+const CONTEXT_LEN_MAX: usize = 400;
+/// The longest password, in bytes.
+const VALUE_LEN_MAX: usize = 1024;
+/// The endings of names that refer to a password without holding it.
+const REFERENCES: [&str; 9] = ["file", "files", "path", "name", "enabled", "user", "dir", "key", "ref"];
+
+/// Returns true for the name of a variable or a key that holds a password.
+pub(super) fn is_secret_name(name: &str) -> bool {
+    let name = name.to_ascii_lowercase().replace('-', "_");
+    let endings =
+        ["pass", "passwd", "_pwd", "_pw", "secret", "token", "auth", "api_key", "access_key", "secret_key"];
+    endings.iter().any(|end| name.ends_with(end))
+        || name.contains("password") && !REFERENCES.iter().any(|end| name.ends_with(end))
+}
+
+/// Returns false for a switch, a variable, a path, an option or a pattern.
+pub(super) fn may_be_password(value: &str) -> bool {
+    let is_switch =
+        ["yes", "no", "true", "false", "on", "off", "0", "1"].contains(&&*value.to_ascii_lowercase());
+    value.contains(char::is_alphanumeric)
+        && !is_switch
+        && !value.starts_with(['$', '`', '/', '-', '%', '(', '{', '<', '>'])
+        && ![".*", "${", "$("].iter().any(|it| value.contains(it))
+}
+
+/// Returns true if an argument with this name is followed by a password.
+pub(super) fn takes_password(option: &str, is_for_cli: bool) -> bool {
+    let name = option.trim_start_matches('-').to_ascii_lowercase();
+    SETTINGS.contains(&name.as_str())
+        || is_for_cli && OPTIONS.contains(&option)
+        || option.starts_with("--") && name.ends_with("password")
+}
+
+/// The value at the start of `text[at..]`, without its quotes. In a line of a configuration, only a space ends it.
+fn value_at(text: &str, at: usize, is_conf: bool) -> Range<usize> {
+    let end = text[at..].char_indices().find(|&(len, c)| c == '\n' || len >= VALUE_LEN_MAX);
+    let rest = &text[at..end.map_or(text.len(), |it| at + it.0)];
+    let Some(quote) = ["\\\"", "\"", "'"].into_iter().find(|quote| rest.starts_with(quote)) else {
+        let ends = |c: char| c.is_whitespace() || !is_conf && "\"'\\;&|`".contains(c);
+        let word = rest.split(ends).next().unwrap_or_default();
+        return at..at + if is_conf { word } else { word.trim_end_matches([')', ',', '}', ']']) }.len();
+    };
+    let inner = &rest[quote.len()..];
+    let mut ends = inner.match_indices(quote).map(|it| it.0);
+    let len = ends.find(|&end| quote != "\"" || !inner[..end].ends_with('\\')).unwrap_or(0);
+    at + quote.len()..at + quote.len() + len
+}
+
+/// The position after the spaces at `at`, and after the quote and the comma that end a word in a list.
+fn after_separator(text: &str, at: usize) -> Option<usize> {
+    let rest = &text[at..];
+    let after = rest.strip_prefix(QUOTES).unwrap_or(rest);
+    let next = after.trim_start_matches([' ', '\t', ',', '=']);
+    let next = next.strip_prefix("\\\n").map_or(next, str::trim_start);
+    (next.len() < after.len()).then(|| text.len() - next.len())
+}
+
+/// The password that the word at `word` announces. `line` is the text before it, in lowercase.
+fn announced(text: &str, word: Range<usize>, line: &str) -> Option<Range<usize>> {
+    let (name, rest) = (&text[word.clone()], &text[word.end..]);
+    let (is_for_cli, is_conf) =
+        (line.contains("-cli"), matches!(line.trim_matches([' ', '\t', '#']), "" | "sentinel"));
+    let next =
+        |at: usize| Some(value_at(text, after_separator(text, at)?, is_conf && !name.starts_with('-')));
+    let is_misspelled = is_conf && ["requirep", "masterau"].iter().any(|start| name.starts_with(start));
+    if name.eq_ignore_ascii_case("auth-pass") && !line.contains("set ")
+        || is_for_cli && name.eq_ignore_ascii_case("auth")
+    {
+        // The name of a master or a user may come first.
+        let first = next(word.end)?;
+        return next(first.end)
+            .filter(|second| text[second.clone()].contains(char::is_alphanumeric))
+            .or(Some(first));
+    }
+    if (takes_password(name, is_for_cli) || is_misspelled)
+        && !line.ends_with("get ")
+        && !line.contains("grep ")
+    {
+        return next(word.end);
+    }
+    let is_literal = line.ends_with("--from-literal=") && line.contains("secret");
+    if !is_secret_name(name) && !is_literal {
+        return None;
+    }
+    let after = rest.trim_start_matches(['"', '\'', '\\']);
+    // An entry of `env` has its value in the next field.
+    let field = after.trim_start_matches([',', ' ', '\n', '"']).strip_prefix("value");
+    let value = match field.map(|it| it.trim_start_matches('"')).and_then(|it| it.strip_prefix(':')) {
+        Some(value) => value.trim_start_matches(' '),
+        None if after.starts_with(':') && !line.ends_with('{') && !name.ends_with("ecret") => {
+            after[1..].trim_start_matches(' ')
+        }
+        None => rest.strip_prefix('=')?,
+    };
+    Some(value_at(text, text.len() - value.len(), false))
+}
+
+/// The places where a password is expected. A variable or a path may be there instead.
+pub(super) fn places(text: &str) -> Vec<Range<usize>> {
+    let is_in_word = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
+    let (mut found, mut at, mut line_start) = (Vec::new(), 0, 0);
+    while let Some(first) = text[at..].chars().next() {
+        let rest = &text[at..];
+        let len = rest.find(|c| !is_in_word(c)).unwrap_or(rest.len()).max(first.len_utf8());
+        let before = &text.as_bytes()[at.saturating_sub(CONTEXT_LEN_MAX).max(line_start)..at];
+        let line = || String::from_utf8_lossy(before).to_ascii_lowercase();
+        match first {
+            '\n' if !text[..at].ends_with('\\') => line_start = at + 1,
+            '>' if text[..at].ends_with([' ', '"', '\'']) && line().contains("user ") => {
+                let is_conf = line().trim_start().starts_with("user ");
+                let rule = value_at(text, at + 1, is_conf);
+                found.extend(
+                    Some(rule)
+                        .filter(|it| is_conf || !text[it.clone()].ends_with(".acl") && it.start == at + 1),
+                );
+            }
+            ':' if rest.starts_with("://") => {
+                let address = value_at(text, at + 3, true);
+                let login =
+                    text[address.clone()].rsplit_once('@').map(|it| it.0).filter(|it| !it.contains('/'));
+                let password = |login: &str| {
+                    address.start + login.find(':').map_or(0, |colon| colon + 1)..address.start + login.len()
+                };
+                found.extend(login.map(password));
+            }
+            _ if is_in_word(first) => found.extend(announced(text, at..at + len, &line())),
+            _ => {}
+        }
+        at += len;
+    }
+    found.retain(|place| !place.is_empty());
+    found
+}
+
+#[test]
+fn passwords_are_found_in_scripts_and_patches() {
+    for (text, expected) in [
+        ("requirepass a;b\nmasterauth \"c d\"\nrequirepas e", "a;b|c d|e"),
+        ("echo \"sentinel auth-pass m a\" >> f; redis-cli sentinel set m auth-pass b", "a|b"),
+        ("sh -c 'redis-cli \\\n -a a ping'; x=$(redis-cli -u redis://u:b@h AUTH u c)", "a|b|c"),
+        ("user u on >a ~*\necho \"user v >b\" >users.acl", "a|b"),
+        ("export REDIS_PASSWORD='a b' REDIS_PASSWORD_FILE=x; redis-server --requirepass=c", "a b|c"),
+        ("kubectl create secret generic s --from-literal=k=a", "a"),
+        (
+            r#"{"stringData":{"password":"a"},"args":["--requirepass","b"],"name":"A_PASS","value":"c"}"#,
+            "a|b|c",
+        ),
+        ("cp -a x y; grep requirepass f\nredis-cli config get requirepass x -a $P\necho ${PASS:-x}", ""),
+    ] {
+        let found = places(text).into_iter().map(|place| &text[place]).filter(|it| may_be_password(it));
+        assert_eq!(found.collect::<Vec<_>>().join("|"), expected, "{text}");
+    }
+}

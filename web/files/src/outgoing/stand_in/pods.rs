@@ -1,0 +1,304 @@
+//! Replaces the secrets in a manifest, and in the scripts and kubectl lines that go with it.
+//!
+//! A password is replaced where one is expected. It is also replaced anywhere else, and in base64, unless it is a word such as `redis`
+//! that the manifest needs.
+
+use super::passwords::{Passwords, spellings};
+use super::places::{is_secret_name, may_be_password, places, takes_password};
+use crate::gaps::ACCEPT;
+use crate::incoming::is_directive;
+use crate::secrets::hash_of;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use vitrine_core::command_table;
+use vitrine_core::config::text::split_args;
+use vitrine_kubernetes::manifest::fields::{kind, text};
+use vitrine_kubernetes::manifest::{MISSING_SECRET, Manifest, Value, data_of, read_objects, write_objects};
+
+/// A shorter secret is replaced only where a password is expected.
+const NEEDLE_LEN_MIN: usize = 4;
+/// From this length on, a secret is replaced even inside of a word.
+const INNER_LEN_MIN: usize = 12;
+/// Weak passwords that scripts also use as words.
+const COMMON: &str = "password secret default master replica slave sentinel redis valkey admin root test local data \
+    echo exit then else done true false while until export sleep 6379 26379";
+/// The endings of the keys in Secrets whose values are settings.
+const SETTING_KEYS: [&str; 9] =
+    ["port", "host", "user", "name", "enabled", "mode", "db", "database", "master_set"];
+
+/// The texts that are replaced anywhere.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Needles {
+    /// Each text and its replacement, by its first bytes.
+    by_start: BTreeMap<Vec<u8>, BTreeMap<String, String>>,
+    /// The names, keys, images and paths of the manifest.
+    structure: String,
+    /// A Deployment's pods are named after its template, which changes with its passwords.
+    revisions: Vec<(String, String)>,
+}
+
+fn is_whole_word(text: &str, place: &Range<usize>) -> bool {
+    let is_letter = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    !text[..place.start].ends_with(is_letter) && !text[place.end..].starts_with(is_letter)
+}
+
+impl Needles {
+    fn add(&mut self, old: String, new: String) {
+        if let Some(start) = old.as_bytes().get(..NEEDLE_LEN_MIN) {
+            self.by_start.entry(start.to_vec()).or_default().entry(old).or_insert(new);
+        }
+    }
+
+    fn is_needed(&self, word: &str) -> bool {
+        let mut places = self.structure.match_indices(word).map(|(at, _)| at..at + word.len());
+        COMMON.split_whitespace().any(|it| it.eq_ignore_ascii_case(word))
+            || is_directive(word)
+            || command_table::lookup_any(word.as_bytes()).is_some()
+            || places.any(|place| word.len() >= INNER_LEN_MIN || is_whole_word(&self.structure, &place))
+    }
+
+    fn find(&self, text: &str) -> Vec<(Range<usize>, String)> {
+        let mut found = Vec::new();
+        for (at, start) in text.as_bytes().windows(NEEDLE_LEN_MIN).enumerate() {
+            for (old, new) in self.by_start.get(start).into_iter().flatten() {
+                let place = at..at + old.len();
+                if text.get(place.clone()) == Some(old)
+                    && (old.len() >= INNER_LEN_MIN || is_whole_word(text, &place))
+                {
+                    found.push((place, new.clone()));
+                }
+            }
+        }
+        found
+    }
+}
+
+/// What a text of a manifest is.
+#[derive(Clone, Copy, PartialEq)]
+enum Content {
+    /// A name, an image or a path.
+    Structure,
+    /// A script, a configuration or an argument.
+    Free,
+    /// A secret as a whole.
+    Secret,
+}
+
+fn content_of_data(is_secret: bool, key: &str, value: &str) -> Content {
+    let first =
+        value.lines().find(|line| !line.trim().is_empty() && !line.starts_with('#')).unwrap_or_default();
+    let is_file = [".conf", ".acl", ".sh"].iter().any(|end| key.ends_with(end))
+        || value.starts_with("#!/")
+        || first.split_once(' ').is_some_and(|(word, _)| is_directive(word))
+        || first.starts_with("redis://");
+    let is_setting = SETTING_KEYS.iter().any(|end| key.to_ascii_lowercase().ends_with(end))
+        || ["", "yes", "no", "true", "false"].contains(&value.trim());
+    match () {
+        _ if is_file || is_setting => Content::Free,
+        _ if is_secret || is_secret_name(key) && may_be_password(value) => Content::Secret,
+        _ => Content::Free,
+    }
+}
+
+/// Calls `visit` for each key and text below a value, and stores what it returns for a text.
+fn walk(value: &mut Value, content: Content, visit: &mut dyn FnMut(&str, Content) -> String) {
+    match value {
+        Value::Array(items) => {
+            let (mut is_for_cli, mut is_announced) = (false, false);
+            for item in items {
+                let word = text(item);
+                let is_password =
+                    content == Content::Free && is_announced && !word.starts_with("$(") && !word.is_empty();
+                walk(item, if is_password { Content::Secret } else { content }, visit);
+                is_for_cli |= word.ends_with("-cli");
+                is_announced = takes_password(&word, is_for_cli);
+            }
+        }
+        Value::Object(map) => {
+            let name = map.get("name").map(text).unwrap_or_default();
+            for (key, value) in map {
+                visit(key, Content::Structure);
+                let content = match key.as_str() {
+                    "value" if is_secret_name(&name) && may_be_password(&text(value)) => Content::Secret,
+                    "value" | "command" | "args" | "annotations" => Content::Free,
+                    _ => content,
+                };
+                // A checksum of a Secret can be searched for its password.
+                if let Some(annotations) = value.as_object_mut().filter(|_| key == "annotations") {
+                    annotations.retain(|key, _| !key.contains("checksum") && !key.contains("last-applied"));
+                }
+                walk(value, content, visit);
+            }
+        }
+        _ => {
+            let old = text(value);
+            let new = visit(&old, content);
+            if new != old {
+                *value = new.into();
+            }
+        }
+    }
+}
+
+fn walk_object(object: &mut Value, visit: &mut dyn FnMut(&str, Content) -> String) {
+    let is_secret = kind(object) == "Secret";
+    let data = (is_secret || kind(object) == "ConfigMap").then(|| data_of(object));
+    if let Some(map) = object.as_object_mut().filter(|_| data.is_some()) {
+        map.retain(|key, _| !["data", "stringData", "binaryData"].contains(&key.as_str()));
+    }
+    walk(object, Content::Structure, visit);
+    for (key, value) in data.into_iter().flatten() {
+        visit(&key, Content::Structure);
+        let new = visit(&value, content_of_data(is_secret, &key, &value));
+        object["data"][key] = if is_secret { STANDARD.encode(new) } else { new }.into();
+    }
+}
+
+fn splice(text: &str, mut changes: Vec<(Range<usize>, String)>) -> String {
+    changes.sort_by_key(|(place, _)| (place.start, std::cmp::Reverse(place.end)));
+    let (mut out, mut at) = (String::new(), 0);
+    for (place, new) in changes {
+        if place.start >= at {
+            out.extend([&text[at..place.start], &new]);
+            at = place.end;
+        }
+    }
+    out + &text[at..]
+}
+
+impl Passwords {
+    /// Records a password. One that is not `is_certain` may be any word of a message.
+    fn learn(&mut self, old: &str, is_certain: bool) {
+        // Without a shell, `--requirepass $NAME` makes that text the password.
+        let is_variable = old
+            .strip_prefix('$')
+            .is_some_and(|name| self.needles.is_needed(name.trim_matches(['{', '}', '(', ')'])));
+        if old == MISSING_SECRET || is_variable {
+            return self.keep(old);
+        }
+        if old.is_empty() || !is_certain && self.replacement(old).is_some() {
+            return;
+        }
+        let new = self.instead_of(old.as_bytes());
+        let is_word = old.len() < INNER_LEN_MIN && (old.len() < 6 || old.chars().all(char::is_alphabetic));
+        if (is_certain || !is_word) && !self.needles.is_needed(old) {
+            spellings(old).chain([old.to_owned()]).for_each(|it| self.needles.add(it, new.clone()));
+        }
+        for end in ["", "\n"] {
+            self.needles.add(STANDARD.encode(format!("{old}{end}")), STANDARD.encode(format!("{new}{end}")));
+        }
+        self.needles.add(hash_of(old.as_bytes()), hash_of(new.as_bytes()));
+    }
+
+    fn learn_from_text(&mut self, text: &str) {
+        for value in places(text).into_iter().map(|place| &text[place]).filter(|it| may_be_password(it)) {
+            // The `data` of a Secret is in base64.
+            let decoded = STANDARD.decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+            match decoded.filter(|_| text.contains("\"data\"") || text.contains("\ndata:")) {
+                Some(decoded) => self.learn(decoded.trim_end(), true),
+                None => self.learn(value, false),
+            }
+        }
+        for rule in text.split(" #").skip(1).filter_map(|rest| rest.get(..64)) {
+            if rule.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+                let new = self.of_hash(rule.to_ascii_lowercase());
+                self.needles.add(rule.to_owned(), hash_of(new.as_bytes()));
+            }
+        }
+        for line in text.lines().filter(|line| line.trim_start().starts_with("rename-command")) {
+            let Some(words) = split_args(line.trim().as_bytes()).filter(|words| words.len() == 3) else {
+                continue;
+            };
+            let name = String::from_utf8_lossy(&words[2]).into_owned();
+            if name.len() >= NEEDLE_LEN_MIN && may_be_password(&name) && !self.needles.is_needed(&name) {
+                self.commands.learn(&words);
+                self.needles.add(name.clone(), self.commands.in_code(&name));
+            }
+        }
+    }
+
+    /// Records the secrets of a manifest, and the passwords in the `confs` with which its scripts have started servers.
+    pub(super) fn learn_manifest<'a>(&mut self, manifest: &str, confs: impl Iterator<Item = &'a str>) {
+        let (mut objects, mut texts) = (read_objects(manifest).unwrap_or_default(), Vec::new());
+        for object in &mut objects {
+            walk_object(object, &mut |text, content| {
+                texts.push((text.to_owned(), content));
+                text.to_owned()
+            });
+        }
+        let of = |content: Content| texts.iter().filter(move |it| it.1 == content).map(|it| it.0.as_str());
+        let names: std::collections::BTreeSet<&str> = of(Content::Structure).collect();
+        self.needles.structure.extend(names.into_iter().flat_map(|name| [name, "\n"]));
+        self.keep(MISSING_SECRET);
+        of(Content::Secret).for_each(|secret| self.learn(secret.trim_end(), true));
+        for line in confs.flat_map(str::lines).filter(|line| !line.starts_with('#')) {
+            places(line).into_iter().for_each(|place| self.learn(&line[place], true));
+        }
+        of(Content::Free).for_each(|text| self.learn_from_text(text));
+    }
+
+    /// The known secrets in a text, each with its replacement.
+    fn secrets_in(&self, text: &str) -> Vec<(Range<usize>, String)> {
+        let expected = places(text)
+            .into_iter()
+            .filter_map(|place| Some((place.clone(), self.replacement(&text[place])?)));
+        self.needles.find(text).into_iter().chain(expected).collect()
+    }
+
+    /// Returns a text with `…` in place of each known secret.
+    pub(super) fn hidden_in(&self, text: &str) -> String {
+        // The scenarios in a report have replacements, as text and in base64.
+        let is_replacement = |word: &str| {
+            ["password-", "cGFzc3dvcmQt"].iter().any(|start| {
+                word.strip_prefix(start)
+                    .is_some_and(|rest| rest.len() <= 4 && !rest.starts_with(char::is_lowercase))
+            })
+        };
+        let secrets = self.secrets_in(text).into_iter().filter(|it| !is_replacement(&text[it.0.clone()]));
+        splice(text, secrets.map(|(place, _)| (place, "…".into())).collect())
+    }
+
+    /// A line for the shell.
+    pub(super) fn in_shell_line(&mut self, line: &str) -> String {
+        self.learn_from_text(line);
+        let line = splice(line, self.secrets_in(line));
+        self.needles.revisions.iter().fold(line, |line, (old, new)| line.replace(old, new))
+    }
+
+    /// A manifest that [`Passwords::learn_manifest`] has seen. Its comments go, because old passwords are in them.
+    pub(super) fn in_manifest(&mut self, manifest: &str) -> String {
+        let mut objects = read_objects(manifest).unwrap_or_default();
+        // A script may enable a line of a configuration by removing its `#`.
+        let edits_comments =
+            manifest.lines().any(|line| line.split_once("sed ").is_some_and(|it| it.1.contains('#')));
+        let is_kept = |line: &&str| {
+            edits_comments
+                || line.starts_with("#!")
+                || line.trim() == ACCEPT
+                || !line.trim_start().starts_with('#')
+        };
+        for object in &mut objects {
+            walk_object(object, &mut |text, content| match content {
+                Content::Structure => text.to_owned(),
+                Content::Secret => {
+                    self.instead_of(text.trim_end().as_bytes()) + &text[text.trim_end().len()..]
+                }
+                Content::Free if !text.contains('\n') => splice(text, self.secrets_in(text)),
+                Content::Free => {
+                    splice(text, self.secrets_in(text)).split_inclusive('\n').filter(is_kept).collect()
+                }
+            });
+        }
+        let accepts = manifest.lines().any(|line| line.trim() == ACCEPT);
+        let new = if accepts { format!("{ACCEPT}\n") } else { String::new() } + &write_objects(&objects);
+        if let (Ok(old), Ok(new)) = (Manifest::parse(manifest), Manifest::of(objects)) {
+            let pairs = old.workloads.iter().zip(&new.workloads);
+            let revisions =
+                pairs.map(|(old, new)| (old.template.revision.clone(), new.template.revision.clone()));
+            self.needles.revisions.extend(revisions);
+        }
+        new
+    }
+}
