@@ -16,6 +16,7 @@ mod faults;
 mod files;
 mod formed;
 mod golden;
+mod kubernetes;
 mod ledger;
 mod long_run;
 mod membership_sweep;

@@ -306,6 +306,10 @@ impl Manifest {
         for container in &mut template.containers {
             container.role = self.role_of(&workload.template, container);
         }
+        for container in template.init_containers.iter_mut().chain(&mut template.containers) {
+            container.handles_sigterm =
+                container.role == Role::Passive || self.handles_sigterm(&workload.template, container);
+        }
         let calls_redis =
             template.containers.iter().any(|it| self.scripts_of(&template, it).contains("-cli"));
         workload.template = Rc::new(template);

@@ -46,6 +46,13 @@ impl Manifest {
         scripts
     }
 
+    pub(super) fn handles_sigterm(&self, template: &Template, container: &Container) -> bool {
+        commands(&self.scripts_of(template, container)).any(|command| {
+            let mut words = words(command).map(file_name);
+            words.next().is_some_and(|first| ["trap", "tini", "dumb-init"].contains(&first))
+        })
+    }
+
     pub(super) fn role_of(&self, template: &Template, container: &Container) -> Role {
         let (image, scripts) = (Image::of(&container.image), self.scripts_of(template, container));
         let names =

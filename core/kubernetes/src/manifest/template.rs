@@ -69,6 +69,8 @@ pub struct Container {
     pub image: String,
     /// What it runs.
     pub role: Role,
+    /// Whether SIGTERM ends its script. The first process of a container ignores a signal that it has no handler for.
+    pub handles_sigterm: bool,
     /// `command`, not expanded.
     pub command: Vec<String>,
     /// `args`, not expanded.
@@ -211,6 +213,7 @@ impl Container {
             name: text(&value["name"]),
             image: text(&value["image"]),
             role: Role::Script,
+            handles_sigterm: false,
             command: texts(&value["command"]),
             args: texts(&value["args"]),
             folder: value["workingDir"].as_str().map(str::to_owned),

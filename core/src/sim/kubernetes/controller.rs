@@ -56,6 +56,7 @@ impl World {
                 client: None,
                 pod: None,
                 generations: 0,
+                has_succeeded: false,
                 has_used_address: false,
                 machine: None,
                 memory: Default::default(),
@@ -66,7 +67,7 @@ impl World {
         Ok(slot)
     }
 
-    fn create_pod(&mut self, workload: &Workload, ordinal: u32) {
+    pub(super) fn create_pod(&mut self, workload: &Workload, ordinal: u32) {
         let slot = match self.ensure_slot(workload, ordinal) {
             Ok(slot) => slot,
             Err(why) => {
@@ -127,7 +128,10 @@ impl World {
 
     /// A Job replaces a pod that has failed, after a back-off. Nothing replaces a bare pod.
     fn reconcile_single(&mut self, workload: &Workload, slot: Option<usize>) {
-        let Some(slot) = slot.filter(|&slot| self.cluster().slots[slot].generations > 0) else {
+        let is_missing = |own: &Slot| {
+            own.pod.is_none() && !own.has_succeeded && (own.generations == 0 || own.kind == Kind::Job)
+        };
+        let Some(slot) = slot.filter(|&slot| !is_missing(&self.cluster().slots[slot])) else {
             return self.create_pod(workload, 0);
         };
         let failures = self.cluster().slots[slot].generations;

@@ -27,6 +27,8 @@ const STABLE_US: u64 = 600 * SECOND_US;
 const GRACE_US_MIN: u64 = 2 * SECOND_US;
 /// The exit code after SIGKILL.
 pub(super) const KILLED: i32 = 137;
+/// The exit code after SIGTERM.
+const TERMINATED: i32 = 143;
 /// Why a node is down, in words that follow its name.
 pub(super) const WAITS: &str = "is waiting for its container to start it";
 
@@ -376,8 +378,10 @@ impl World {
                 "Killing",
                 "The shell of container {} does not pass SIGTERM on to its server",
             ),
-            // A shell as the first process ignores SIGTERM, but how long a pod without a server lingers rarely matters.
-            None => self.end_container(place, 143),
+            None if self.pod(place.0).is_some_and(|pod| pod.container(place.1).handles_sigterm) => {
+                self.end_container(place, TERMINATED)
+            }
+            None => self.container_event(place, "Killing", "The script of container {} ignores SIGTERM"),
         }
         self.pods_changed();
     }
@@ -413,8 +417,12 @@ impl World {
         if restarts {
             run.backoff_us = (2 * delay_us).clamp(BACKOFF_US, BACKOFF_US_MAX);
         }
+        if pod.has_finished() && pod.failed_us().is_none() {
+            self.cluster_mut().slots[slot].has_succeeded = true;
+        }
         if is_init && code == 0 {
-            pod.runs[at + 1..].iter_mut().for_each(|run| run.state = State::Waiting(now_us + RELIST_US));
+            let later = self.pod_mut(slot).into_iter().flat_map(|pod| &mut pod.runs[at + 1..]);
+            later.for_each(|run| run.state = State::Waiting(now_us + RELIST_US));
             self.set_stage(slot, Stage::Initializing(at + 1));
         } else if restarts && delay_us > 0 {
             let text = format!(
@@ -489,6 +497,7 @@ impl World {
             // What kept the old pod down does not apply to the next one.
             self.forget_downtime(&self.procs[node as usize].name.clone());
             self.procs[node as usize].restart = None;
+            self.procs[node as usize].zone = None;
             self.power_on(node);
         }
         self.delete_doomed_claims();

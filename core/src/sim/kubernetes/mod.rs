@@ -74,6 +74,8 @@ struct Slot {
     pod: Option<Pod>,
     /// How many pods it has had.
     generations: u32,
+    /// Whether one of its pods has run to its end, as a Job's should.
+    has_succeeded: bool,
     /// Whether its nodes' address has been a pod's.
     has_used_address: bool,
     /// The machine of its last pod.

@@ -167,6 +167,7 @@ impl World {
             has_settled: false,
             timer_us: None,
         }));
+        let have_run = (0..self.procs.len() as u32).any(|node| self.data_folder(node).is_some());
         for workload in &manifest.workloads {
             // A workload that was scaled to 0 keeps its nodes, for their claims.
             let is_kept =
@@ -175,7 +176,13 @@ impl World {
             while ordinal < workload.replicas
                 || workload.replicas == 0 && workload.kind != Kind::Pod && is_kept(self, ordinal)
             {
-                self.ensure_slot(workload, ordinal)?;
+                let slot = self.ensure_slot(workload, ordinal)?;
+                // Stored pods return as after a power loss: all at once, and with their Jobs done.
+                match workload.kind {
+                    Kind::Job => self.cluster_mut().slots[slot].has_succeeded = have_run,
+                    _ if have_run && ordinal < workload.replicas => self.create_pod(workload, ordinal),
+                    _ => {}
+                }
                 ordinal += 1;
             }
         }

@@ -150,7 +150,11 @@ impl World {
                 updated: count(&|pod| {
                     pod.template.revision == workload.template.revision && !pod.is_terminating()
                 }),
-                succeeded: count(&|pod| pod.has_finished() && pod.failed_us().is_none()),
+                succeeded: cluster
+                    .slots
+                    .iter()
+                    .filter(|it| it.workload == workload.name && it.has_succeeded)
+                    .count() as u32,
                 revision: workload.template.revision.clone(),
             }
         };

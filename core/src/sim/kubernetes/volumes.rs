@@ -92,7 +92,7 @@ impl World {
         }
     }
 
-    fn data_folder(&self, node: u32) -> Option<String> {
+    pub(super) fn data_folder(&self, node: u32) -> Option<String> {
         self.links(node).into_iter().find(|link| link.path.is_empty()).map(|link| link.location)
     }
 

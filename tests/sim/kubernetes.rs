@@ -1,0 +1,317 @@
+//! Pods: the rules of Kubernetes' controllers, kubelet, DNS and volumes, as its documentation states them.
+
+#[cfg(target_arch = "wasm32")]
+use wasm_bindgen_test::wasm_bindgen_test as test;
+
+use crate::common::*;
+use vitrine_core::sim::{Scenario, Target, World};
+
+/// redis-0 is the master of the other pods.
+const MANIFEST: &str = r#"kind: Service
+metadata: {name: pods}
+spec: {clusterIP: None, selector: {app: redis}}
+---
+kind: Service
+metadata: {name: any}
+spec: {selector: {app: redis}, ports: [{port: 7000, targetPort: redis}]}
+---
+kind: StatefulSet
+metadata: {name: redis}
+spec:
+  replicas: 2
+  serviceName: pods
+  template:
+    metadata: {labels: {app: redis}}
+    spec:
+      volumes: [{name: data, emptyDir: {}}]
+      containers:
+        - name: redis
+          image: redis:7.2
+          ports: [{name: redis, containerPort: 6379}]
+          volumeMounts: [{name: data, mountPath: /data}]
+          readinessProbe: {exec: {command: [sh, -c, "test ! -f /tmp/sick"]}, periodSeconds: 1, failureThreshold: 2}
+          command: [sh, -c]
+          args:
+            - |
+              [ $HOSTNAME = redis-0 ] || set -- --replicaof redis-0.pods 6379
+              exec redis-server --appendonly yes --repl-diskless-sync-delay 0 "$@"
+"#;
+const EMPTY_DIR: &str = "volumes: [{name: data, emptyDir: {}}]";
+const CLAIM: (&str, &str) =
+    ("  template:", "  volumeClaimTemplates: [{metadata: {name: data}}]\n  template:");
+const START: &str = "kubectl rollout status sts/redis\n";
+
+fn header(edits: &[(&str, &str)]) -> String {
+    let edit = |text: String, (old, new): &(&str, &str)| {
+        assert!(text.contains(old), "{old}");
+        text.replacen(old, new, 1)
+    };
+    format!("kubernetes <<END\n{}END\n", edits.iter().fold(MANIFEST.to_owned(), edit))
+}
+
+#[track_caller]
+fn pods(edits: &[(&str, &str)], lines: &str) -> World {
+    let world = plays(&(header(edits) + lines));
+    assert_eq!(world.pod_gaps().next(), None);
+    world
+}
+
+/// When a pod had the events whose text starts like this, in seconds.
+fn seconds_of(world: &World, pod: &str, start: &str) -> Vec<u64> {
+    let events = world.pod_events().filter(|event| event.pod == pod && event.text.starts_with(start));
+    events.map(|event| event.at_us / SECOND).collect()
+}
+
+#[test]
+fn a_statefulset_starts_in_order_and_updates_in_reverse() {
+    let world = pods(
+        &[],
+        &format!("{START}expect link redis-1 up within 5s\nkubectl rollout restart sts/redis\n{START}"),
+    );
+    let at = |pod, text| seconds_of(&world, pod, text);
+    assert_eq!(at("redis-1", "Successfully assigned")[0], at("redis-0", "The pod is ready")[0]);
+    assert_eq!(at("redis-0", "The pod is being deleted"), [at("redis-1", "The pod is ready")[1]]);
+    replays(&world);
+
+    let world = pods(&[("replicas: 2", "replicas: 2\n  podManagementPolicy: Parallel")], "run for 1s\n");
+    assert_eq!(seconds_of(&world, "redis-1", "Successfully assigned"), [0]);
+}
+
+#[test]
+fn a_volume_lives_as_long_as_its_kind() {
+    let no_volume = ("volumeMounts: [{name: data, mountPath: /data}]", "");
+    let in_memory = ("emptyDir: {}", "emptyDir: {medium: Memory}");
+    let (restart, reboot, deletion) = ("kill redis-0", "crash redis-0 for 1s", "kubectl delete pod redis-0");
+    let rescale = "kubectl scale sts redis --replicas=0\nrun for 9s\nkubectl scale sts redis --replicas=2";
+    let claim_deletion = "kubectl delete pvc data-redis-0 --wait=false\nkubectl delete pod redis-0";
+    for (edits, event, keys) in [
+        (&[no_volume][..], restart, 0),
+        (&[in_memory], restart, 1),
+        (&[in_memory], reboot, 0),
+        (&[], reboot, 1),
+        (&[], deletion, 0),
+        (&[CLAIM], deletion, 1),
+        (&[CLAIM], rescale, 1),
+        (&[CLAIM], claim_deletion, 0),
+    ] {
+        let end = format!(
+            "run for 20s\nexpect keys redis-0 {keys}\nexpect keys redis-1 {keys}\nexpect lost {}\n",
+            1 - keys
+        );
+        pods(edits, &format!("{START}redis-0> SET k v\nrun for 3s\n{event}\n{end}"));
+    }
+}
+
+#[test]
+fn a_claim_waits_for_a_pod_that_was_scaled_away() {
+    let alone = ("set -- --replicaof redis-0.pods 6379", "true");
+    let away = "kubectl scale sts redis --replicas=1\nrun for 5s\n";
+    let lines = format!("{START}redis-1> SET k v\nrun for 2s\n{away}");
+    assert_eq!(pods(&[CLAIM, alone], &lines).setup_now().nodes.len(), 1);
+    replays(&pods(
+        &[CLAIM, alone],
+        &format!(
+            "{lines}kubectl scale sts redis --replicas=3\n{START}expect keys redis-1 1\nexpect keys redis-2 0\n"
+        ),
+    ));
+}
+
+#[test]
+fn a_recreated_pod_has_another_address() {
+    let addresses = |world: &World| world.pods().into_iter().map(|pod| pod.ip.unwrap()).collect::<Vec<_>>();
+    let first = addresses(&pods(&[], START));
+    let lines = format!("{START}kubectl delete pod --all\n{START}expect link redis-1 up within 5s\n");
+    let after = |ips: &str| addresses(&plays(&(header(&[]).replacen("kubernetes", ips, 1) + &lines)));
+    assert!(after("kubernetes ips fresh").iter().all(|ip| !first.contains(ip)));
+    assert_eq!(after("kubernetes ips reused"), [&*first[1], &*first[0]]);
+    assert_eq!(addresses(&pods(&[], &format!("{START}kill redis-0\nrun for 9s\n"))), first);
+}
+
+#[test]
+fn names_and_services_follow_readiness() {
+    let ask = |host: &str| format!("kubectl exec redis-1 -- redis-cli -h {host} ping\n");
+    let sick = |pod: &str| format!("kubectl exec {pod} -- touch /tmp/sick\nrun for 3s\n");
+    let unknown = "expect error like \"*Name or service not known*\"\n";
+    let mut lines = START.to_owned();
+    for host in
+        ["redis-0.pods", "redis-0.pods.default.svc.cluster.local", "pods", "redis-1", "any.default -p 7000"]
+    {
+        lines += &format!("{}expect reply PONG\n", ask(host));
+    }
+    for host in ["redis-0", "redis-0.pods.other.svc", "redis-2.pods"] {
+        lines += &(ask(host) + unknown);
+    }
+    lines += &format!("{}{}{unknown}", sick("redis-0"), ask("redis-0.pods"));
+    lines += &format!("{}{}expect error like \"*refused*\"\n", sick("redis-1"), ask("any -p 7000"));
+    pods(&[], &lines);
+    let published = ("clusterIP: None", "clusterIP: None, publishNotReadyAddresses: true");
+    pods(&[published], &format!("{START}{}{}expect reply PONG\n", sick("redis-0"), ask("redis-0.pods")));
+}
+
+#[test]
+fn clients_follow_a_pod_to_its_new_address_once_it_is_ready() {
+    let slow = ("periodSeconds: 1", "initialDelaySeconds: 10, periodSeconds: 1");
+    let lines = "workload app rate 20 seeds redis-0 retries 0\nrun for 1s\nkubectl delete pod redis-0\n";
+    let mut world =
+        pods(&[CLAIM, slow], &format!("{START}{lines}expect process redis-0 running within 5s\n"));
+    let acknowledged = |world: &World| world.workload_stats("app").unwrap().run.ok;
+    let before = acknowledged(&world);
+    world.run_for(9 * SECOND);
+    assert_eq!(acknowledged(&world), before);
+    world.run_for(4 * SECOND);
+    assert!(acknowledged(&world) > before);
+}
+
+#[test]
+fn a_failing_container_backs_off_up_to_five_minutes() {
+    let world = pods(&[("--appendonly yes", "--appendonly maybe")], "run for 16m\n");
+    let starts = seconds_of(&world, "redis-0", "Started container");
+    let delays: Vec<u64> = starts.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    assert_eq!(delays, [1, 10, 20, 40, 80, 160, 300, 300]);
+    let [pod] = &world.pods()[..] else { panic!("redis-1 waits for redis-0") };
+    assert_eq!((&*pod.status, pod.restarts()), ("CrashLoopBackOff", 8));
+}
+
+#[test]
+fn a_liveness_probe_restarts_the_container_in_its_pod() {
+    let lines = "kubectl exec redis-0 -- touch /tmp/sick\nexpect log redis-0 \"*Liveness probe*(2 of 2)*\" within 3s\nrun for 9s\n";
+    let pod =
+        pods(&[("readinessProbe", "livenessProbe")], &format!("{START}run for 1s\n{lines}")).pods().remove(0);
+    assert_eq!((pod.restarts(), pod.is_ready, pod.created_us), (1, true, 0));
+}
+
+#[test]
+fn a_pod_stops_with_its_hook_then_sigterm_then_sigkill() {
+    let hook = |command: &str| {
+        format!("lifecycle: {{preStop: {{exec: {{command: [sleep, {command}]}}}}}}\n          command:")
+    };
+    let (short, long) = (hook("'5'"), hook("'99'"));
+    for (edit, seconds, is_killed) in [
+        (("\n          command:", &*format!("\n          {short}")), 5, false),
+        (("\n          command:", &*format!("\n          {long}")), 30, false),
+        (("exec redis-server", "redis-server --port 6379 \"$@\"; echo"), 30, true),
+    ] {
+        let world = pods(&[edit], &format!("{START}kubectl delete pod redis-1\n"));
+        let at = |text| seconds_of(&world, "redis-1", text);
+        assert_eq!(at("Container redis exited")[0] - at("Stopping container")[0], seconds);
+        assert_eq!(at("The grace period is over").len(), usize::from(is_killed));
+    }
+}
+
+#[test]
+fn a_sidecar_without_a_trap_keeps_its_pod_until_the_end_of_the_grace_period() {
+    for (trap, seconds) in [("", 30), ("trap exit TERM;", 0)] {
+        let sidecar = format!(
+            "containers:\n        - {{name: idle, image: busybox, command: [sh, -c, '{trap} while true; do sleep 1; done']}}"
+        );
+        let world = pods(&[("containers:", &sidecar)], &format!("{START}kubectl delete pod redis-1\n"));
+        let at = |text| seconds_of(&world, "redis-1", text);
+        assert_eq!(at("Container idle exited")[0] - at("Stopping container idle")[0], seconds);
+    }
+}
+
+#[test]
+fn a_job_runs_until_it_succeeds_and_never_again() {
+    let job = "kind: Job\nmetadata: {name: count}\nspec: {template: {spec: {restartPolicy: Never, containers: \
+               [{name: it, image: redis, command: [redis-cli, -h, redis-0.pods, incr, runs]}]}}}\n---\nkind: Service";
+    let lines = "kubectl wait job/count --for=condition=Complete\nkubectl delete pod --all\nrun for 1m\nexpect value runs 1 on redis-0\n";
+    let world = pods(&[CLAIM, ("kind: Service", job)], lines);
+    assert!(world.pods_are_settled());
+    let mut again =
+        World::restore(world.setup_now(), &world.durable_images(), world.setup().wall_us).unwrap();
+    again.run_for(SECOND);
+    assert_eq!(again.pods().into_iter().map(|pod| pod.name).collect::<Vec<_>>(), ["redis-0", "redis-1"]);
+}
+
+#[test]
+fn a_drain_respects_budgets_and_anti_affinity() {
+    let budget = "kind: PodDisruptionBudget\nmetadata: {name: most}\nspec: {minAvailable: 1, selector: {matchLabels: {app: redis}}}\n---\nkind: Service";
+    let apart = format!(
+        "{EMPTY_DIR}\n      affinity: {{podAntiAffinity: {{requiredDuringSchedulingIgnoredDuringExecution: [{{labelSelector: {{matchLabels: {{app: redis}}}}}}]}}}}"
+    );
+    let header = header(&[("kind: Service", budget), (EMPTY_DIR, &apart)]).replacen(
+        "kubernetes",
+        "kubernetes machines 2",
+        1,
+    );
+    let drain = |machine| format!("kubectl drain {machine} --delete-emptydir-data --timeout=20s\n");
+    let lines = format!(
+        "{header}{START}{}{}expect error like \"*disruption budget*\"\n",
+        drain("node-2"),
+        drain("node-1")
+    );
+    let statuses = |world: World| world.pods().into_iter().map(|pod| pod.status).collect::<Vec<_>>();
+    assert_eq!(statuses(plays(&lines)), ["Running", "Pending"]);
+    assert_eq!(statuses(plays(&format!("{lines}kubectl uncordon node-2\n{START}"))), ["Running", "Running"]);
+}
+
+#[test]
+fn a_pod_on_a_dead_machine_is_replaced_only_by_force() {
+    let lines = format!("{START}crash zone node-2\nkubectl delete pod redis-1 --wait=false\nrun for 1m\n");
+    assert_eq!(pods(&[], &lines).pods()[1].status, "Terminating");
+    let world = pods(&[], &format!("{lines}kubectl delete pod redis-1 --force --grace-period=0\n{START}"));
+    assert_eq!(world.pods()[1].machine.as_deref(), Some("node-3"));
+}
+
+#[test]
+fn a_rewritten_configuration_stays_in_its_volume() {
+    let file = ("exec redis-server", "touch /data/my.conf; exec redis-server /data/my.conf");
+    let lines = format!(
+        "{START}redis-0> CONFIG SET hz 20\nredis-0> CONFIG REWRITE\nrun for 1s\nkubectl delete pod redis-0\n{START}"
+    );
+    pods(&[file, CLAIM], &format!("{lines}expect config redis-0 hz 20\n"));
+    pods(&[file], &format!("{lines}expect config redis-0 hz 10\n"));
+}
+
+#[test]
+fn a_stored_world_has_the_current_manifest_and_its_data() {
+    let changes = "kubectl scale sts redis --replicas=3\nkubectl set image sts/redis redis=valkey/valkey:9\n";
+    let world = pods(&[CLAIM], &format!("{START}redis-0> SET k v\n{changes}{START}run for 2s\n"));
+    let setup = Scenario::parse(&Scenario::new(world.setup_now()).to_text()).unwrap().setup;
+    let mut again =
+        World::restore(setup, &world.durable_images(), world.setup().wall_us + world.now_us()).unwrap();
+    again.run_for(20 * SECOND);
+    assert_eq!(
+        again.pods().iter().filter(|pod| pod.is_ready && pod.containers[0].image.contains("valkey")).count(),
+        3
+    );
+    let terminal = again.terminal(Target::Node("redis-2".into())).unwrap();
+    assert_eq!(say_one(&mut again, terminal, "GET k"), "\"v\"");
+}
+
+#[test]
+fn a_clone_in_the_middle_of_a_script_continues_like_the_original() {
+    let waits =
+        ("exec redis-server", "for i in 1 2 3 4 5; do sleep 1; echo $RANDOM; done; exec redis-server");
+    let mut world = pods(&[waits], "run for 5s\n");
+    let mut clone = world.clone();
+    [&mut world, &mut clone].into_iter().for_each(|world| _ = world.run_for(30 * SECOND));
+    assert!(world.pods_are_settled());
+    assert_eq!(clone.hash(), world.hash());
+}
+
+#[test]
+fn a_header_is_printed_as_it_was_written() {
+    let text = format!(
+        "vitrine 1\nseed 1\n{}",
+        header(&[]).replacen("kubernetes", "kubernetes machines 5 ips reused", 1)
+    );
+    assert_eq!(Scenario::parse(&text).unwrap().to_text(), text);
+}
+
+#[test]
+fn what_is_not_simulated_is_a_gap_or_is_refused() {
+    let world = plays(&(header(&[("exec redis-server", "tune-redis; exec redis-server")]) + START));
+    assert!(world.pod_gaps().any(|gap| gap.contains("tune-redis")));
+    for (line, why) in [
+        ("restart redis-0 as valkey-9", "kubectl set image"),
+        ("remove-node redis-1", "kubectl scale"),
+        (":supervise all restart always", "kubelet"),
+        ("kubectl edit sts redis", "kubectl failed"),
+        ("kubectl delete pod redis-9", "not found"),
+    ] {
+        let refusal = refusal(&format!("{}{START}{line}\n", header(&[])));
+        assert!(refusal.contains(why), "{refusal}");
+    }
+    assert!(refusal(&header(&[("replicas: 2", "replicas: 201")])).contains("at most 200 pods"));
+}
