@@ -264,6 +264,38 @@ fn a_rewritten_configuration_stays_in_its_volume() {
 }
 
 #[test]
+fn a_server_cannot_write_what_its_container_cannot() {
+    let rewrite = format!("{START}redis-0> CONFIG REWRITE\n");
+    pods(&[], &format!("{rewrite}expect error like \"*without a config file*\"\n"));
+    let conf = [
+        (
+            "kind: Service",
+            "kind: ConfigMap\nmetadata: {name: conf}\ndata: {my.conf: hz 20}\n---\nkind: Service",
+        ),
+        ("volumes: [", "volumes: [{name: conf, configMap: {name: conf}}, "),
+        ("volumeMounts: [", "volumeMounts: [{name: conf, mountPath: /conf}, "),
+        ("exec redis-server", "exec redis-server /conf/my.conf"),
+    ];
+    pods(
+        &conf,
+        &format!("{rewrite}expect error like \"*Read-only file system*\"\nexpect config redis-0 hz 20\n"),
+    );
+    pods(
+        &[("mountPath: /data", "mountPath: /data, readOnly: true")],
+        "expect log redis-0 \"*Read-only file system*\" within 5s\n",
+    );
+}
+
+#[test]
+fn a_pod_is_not_ready_before_its_post_start_hook_ends() {
+    let hook = (
+        "\n          command:",
+        "\n          lifecycle: {postStart: {sleep: {seconds: 20}}}\n          command:",
+    );
+    assert_eq!(seconds_of(&pods(&[hook], "run for 23s\n"), "redis-0", "The pod is ready"), [22]);
+}
+
+#[test]
 fn a_stored_world_has_the_current_manifest_and_its_data() {
     let changes = "kubectl scale sts redis --replicas=3\nkubectl set image sts/redis redis=valkey/valkey:9\n";
     let world = pods(&[CLAIM], &format!("{START}redis-0> SET k v\n{changes}{START}run for 2s\n"));
@@ -303,11 +335,16 @@ fn a_header_is_printed_as_it_was_written() {
 fn what_is_not_simulated_is_a_gap_or_is_refused() {
     let world = plays(&(header(&[("exec redis-server", "tune-redis; exec redis-server")]) + START));
     assert!(world.pod_gaps().any(|gap| gap.contains("tune-redis")));
+    let world = plays(&header(&[(EMPTY_DIR, "hostNetwork: true")]));
+    assert_eq!(
+        world.pod_gaps().filter(|gap| gap.contains("`hostNetwork`") || gap.contains("no volume")).count(),
+        2
+    );
     for (line, why) in [
         ("restart redis-0 as valkey-9", "kubectl set image"),
         ("remove-node redis-1", "kubectl scale"),
         (":supervise all restart always", "kubelet"),
-        ("kubectl edit sts redis", "kubectl failed"),
+        ("kubectl edit sts redis\nexpect error", "refused: Some"),
         ("kubectl delete pod redis-9", "not found"),
     ] {
         let refusal = refusal(&format!("{}{START}{line}\n", header(&[])));

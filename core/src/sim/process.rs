@@ -104,6 +104,8 @@ pub(crate) struct Process {
     pub zone: Option<Rc<str>>,
     /// It is a container of a pod, so the kubelet starts it.
     pub is_pod: bool,
+    /// False if its container starts it with arguments only.
+    pub has_conf_file: bool,
     /// Its machine was taken away.
     pub removed: bool,
     /// The seed of its next start, if that is not to be drawn.
@@ -151,6 +153,7 @@ impl Process {
             log: Default::default(),
             zone: None,
             is_pod: false,
+            has_conf_file: true,
             removed: false,
             next_seed: None,
         }

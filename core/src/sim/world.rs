@@ -523,7 +523,9 @@ impl World {
         let was_connected = standing.is_some();
         let (now, pid, costs) = (process.clock.now(now), process.pid, &self.setup.cpu);
         let checked = marks::check_before_start(&conf_text);
-        let launch = Launch { now, conf_text, seed, pid, costs, standing, net: &self.net, host: index };
+        let has_conf_file = process.has_conf_file;
+        let launch =
+            Launch { now, conf_text, has_conf_file, seed, pid, costs, standing, net: &self.net, host: index };
         let life = match checked.and_then(|()| process.kind.start(launch)) {
             Ok(program) => {
                 process.program = Some(program);

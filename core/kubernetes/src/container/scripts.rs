@@ -12,11 +12,12 @@ pub const SHELLS: &str = "sh bash ash dash";
 pub const WRAPPERS: &str =
     "busybox docker-entrypoint.sh dumb-init env gosu nice nohup setpriv setsid stdbuf su-exec time tini";
 
-/// Returns true if a script sets a trap on TERM. It often does so after it has started its server.
+/// Returns true if a script sets a trap on TERM, and has a command that could stop its server. It often sets the trap after the start.
 fn traps_term(script: &str) -> bool {
     let names_term = |rest: &str| rest.split([' ', ';']).any(|word| is_among("TERM SIGTERM 15", word));
     let lines = script.lines().filter(|line| !line.trim_start().starts_with('#'));
-    lines.filter_map(|line| line.split_once("trap ")).any(|(_, rest)| names_term(rest))
+    let can_stop = ["kill", "shutdown"].iter().any(|word| script.to_lowercase().contains(word));
+    can_stop && lines.filter_map(|line| line.split_once("trap ")).any(|(_, rest)| names_term(rest))
 }
 
 /// Returns true if a statement ends with a single program, which a shell can become instead of starting it.

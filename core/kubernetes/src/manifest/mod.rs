@@ -3,6 +3,7 @@
 //! Workloads without a server are left out, except Jobs that call redis-cli. All objects are in one namespace.
 
 pub mod fields;
+mod gaps;
 mod roles;
 mod selector;
 mod template;
@@ -16,7 +17,7 @@ pub use variables::{MISSING_SECRET, data_of, expand};
 pub use yaml::{MANIFEST_LEN_MAX, read_objects, read_yaml, write_objects};
 
 use crate::SECOND_US;
-use crate::image::{Family, Image};
+
 use fields::{amount, items, kind, name, number, text};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -167,13 +168,12 @@ impl Service {
             let target = Some(text(&value["targetPort"])).filter(|target| !target.is_empty());
             Some(ServicePort { name: text(&value["name"]), port, target: target.unwrap_or(port.to_string()) })
         };
-        let tolerates =
-            &object["metadata"]["annotations"]["service.alpha.kubernetes.io/tolerate-unready-endpoints"];
+
         Service {
             name: name(object).to_owned(),
             is_headless: spec["clusterIP"] == "None",
-            // Older charts have only the annotation, which worked when they were written.
-            has_unready: spec["publishNotReadyAddresses"] == true || text(tolerates) == "true",
+            // Since 1.24, the annotation `tolerate-unready-endpoints` has no effect.
+            has_unready: spec["publishNotReadyAddresses"] == true,
             selector: Selector::of_labels(&spec["selector"]),
             ports: items(&spec["ports"]).iter().filter_map(port).collect(),
         }
@@ -253,7 +253,18 @@ impl Manifest {
         let mut objects: Vec<Value> = objects.into_iter().rev().filter(|it| keys.insert(key(it))).collect();
         objects.reverse();
         let mut manifest = Manifest::default();
-        for object in &objects {
+        let namespace = |object: &Value| text(&object["metadata"]["namespace"]);
+        let has_redis = |it: &&Value| {
+            !it["spec"]["template"].is_null()
+                && ["redis", "valkey"].iter().any(|word| it["spec"].to_string().contains(word))
+        };
+        let used: std::collections::BTreeSet<String> =
+            objects.iter().filter(has_redis).map(namespace).collect();
+        let applies = |it: &&Value| {
+            used.is_empty()
+                || used.iter().any(|used| used.is_empty() || ["", used].contains(&&*namespace(it)))
+        };
+        for object in objects.iter().filter(applies) {
             let spec = &object["spec"];
             match kind(object) {
                 kind @ ("ConfigMap" | "Secret") => {
@@ -282,6 +293,7 @@ impl Manifest {
         if manifest.workloads.iter().map(|it| u64::from(it.replicas)).sum::<u64>() > PODS_MAX.into() {
             return Err(format!("a simulation can have at most {PODS_MAX} pods; reduce `replicas`"));
         }
+        manifest.note_shared_gaps();
         manifest.objects = objects;
         if manifest.namespace.is_empty() {
             manifest.namespace = manifest.implied_namespace().unwrap_or_else(|| "default".to_owned());
@@ -329,46 +341,9 @@ impl Manifest {
         if kind(object) == "DaemonSet" {
             self.gaps.push(format!("The {what} is simulated as a Deployment with one pod."));
         }
-        self.note_gaps(&what, &workload.template);
+        self.note_gaps(&what, object, &workload.template);
         self.workloads.push(workload);
         Ok(())
-    }
-
-    fn note_gaps(&mut self, what: &str, template: &Template) {
-        let mut gaps = Vec::new();
-        if template.has_host_network {
-            gaps.push(format!("The {what} has `hostNetwork`, which is not simulated: its pods get new IPs."));
-        }
-        for container in template.init_containers.iter().chain(&template.containers) {
-            let whose = format!("The container `{}` of the {what}", container.name);
-            if container.role == Role::Passive {
-                let is_harmless = Image::of(&container.image).name.contains("exporter");
-                let list = if is_harmless { &mut self.assumptions } else { &mut gaps };
-                list.push(format!("{whose} is not simulated. It counts as ready."));
-                continue;
-            }
-            let missing = self.missing_data(template, container).into_iter();
-            gaps.extend(
-                missing.map(|it| format!("The {what} needs {it}, which is missing. Add it to the manifest.")),
-            );
-            let probes = container.probes.iter().flatten().map(|probe| &probe.handler);
-            if probes
-                .chain(&container.post_start)
-                .chain(&container.pre_stop)
-                .any(|it| *it == Handler::Request)
-            {
-                gaps.push(format!("{whose} has an HTTP or gRPC probe or hook. It always succeeds here."));
-            }
-            let is_custom = matches!(Image::of(&container.image).family(), Family::Custom | Family::Other);
-            if container.is_node() && is_custom && container.command.is_empty() {
-                gaps.push(format!(
-                    "{whose} has an unknown image. Its entry point is simulated as that of `redis`."
-                ));
-            }
-        }
-        gaps.retain(|gap| !self.gaps.contains(gap));
-        gaps.dedup();
-        self.gaps.extend(gaps);
     }
 
     /// The simulated workload with this name.

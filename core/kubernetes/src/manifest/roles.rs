@@ -49,7 +49,8 @@ impl Manifest {
     pub(super) fn handles_sigterm(&self, template: &Template, container: &Container) -> bool {
         commands(&self.scripts_of(template, container)).any(|command| {
             let mut words = words(command).map(file_name);
-            words.next().is_some_and(|first| ["trap", "tini", "dumb-init"].contains(&first))
+            words.next().is_some_and(|first| ["tini", "dumb-init"].contains(&first))
+                || words.any(|it| ["TERM", "SIGTERM"].contains(&it)) && command.contains("trap ")
         })
     }
 

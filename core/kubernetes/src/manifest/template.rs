@@ -42,8 +42,6 @@ pub struct Template {
     pub subdomain: String,
     /// `enableServiceLinks`.
     pub has_service_links: bool,
-    /// `hostNetwork`.
-    pub has_host_network: bool,
 }
 
 /// What a container runs.
@@ -87,6 +85,8 @@ pub struct Container {
     pub ports: Vec<(String, u16)>,
     /// `resources.limits.memory`.
     pub memory_limit_bytes: Option<u64>,
+    /// `readOnlyRootFilesystem`.
+    pub has_read_only_root: bool,
     /// Its probes, in the order of [`Probe::KINDS`].
     pub probes: [Option<Probe>; 3],
     /// `lifecycle.postStart`.
@@ -222,10 +222,16 @@ impl Container {
             mounts: items(&value["volumeMounts"]).iter().map(mount).collect(),
             ports: items(&value["ports"]).iter().filter_map(port).collect(),
             memory_limit_bytes: quantity(&value["resources"]["limits"]["memory"]).filter(|bytes| *bytes > 0),
+            has_read_only_root: value["securityContext"]["readOnlyRootFilesystem"] == true,
             probes: ["startupProbe", "livenessProbe", "readinessProbe"].map(|key| Probe::of(&value[key])),
             post_start: Handler::of(&value["lifecycle"]["postStart"]),
             pre_stop: Handler::of(&value["lifecycle"]["preStop"]),
         }
+    }
+
+    /// The variables that `$(NAME)` in a probe stands for. One with `valueFrom` is empty there.
+    pub fn literal_variables(&self) -> Vec<(String, String)> {
+        self.env.iter().map(|entry| (text(&entry["name"]), text(&entry["value"]))).collect()
     }
 
     /// Returns true if it is simulated as a node.
@@ -288,7 +294,6 @@ impl Template {
             hostname: text(&spec["hostname"]),
             subdomain: text(&spec["subdomain"]),
             has_service_links: spec["enableServiceLinks"] != false,
-            has_host_network: spec["hostNetwork"] == true,
         }
     }
 

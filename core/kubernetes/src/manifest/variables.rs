@@ -7,14 +7,16 @@ use serde_json::Value;
 
 /// The value of a key in a Secret that the manifest lacks. Such a Secret is usually created by hand.
 pub const MISSING_SECRET: &str = "assumed-password";
-/// The longest value after `$(NAME)` is expanded, in bytes.
+/// `$(NAME)` is not expanded beyond this many bytes. Linux allows twice as many for a whole environment.
 const VALUE_LEN_MAX: usize = 1 << 20;
 
 /// Replaces `$(NAME)` as the kubelet does: an unknown name stays, and `$$` is `$`.
 pub fn expand(text: &str, variables: &[(String, String)]) -> String {
     let (mut expanded, mut rest) = (String::new(), text);
+    let unclosed_len = text.rsplit(')').next().map_or(0, str::len);
     while let Some((before, after)) = rest.split_once('$') {
-        let reference = after.strip_prefix('(').and_then(|inner| inner.split_once(')'));
+        let inner = after.strip_prefix('(').filter(|_| after.len() > unclosed_len);
+        let reference = inner.and_then(|inner| inner.split_once(')'));
         let value = reference.and_then(|(name, _)| variables.iter().rfind(|it| it.0 == name));
         expanded.push_str(before);
         rest = match (reference, value.filter(|_| expanded.len() < VALUE_LEN_MAX)) {
@@ -95,6 +97,7 @@ impl Manifest {
             let prefixed = |(key, value): (&String, &String)| (text(&entry["prefix"]) + key, value.clone());
             variables.extend(data.into_iter().flatten().map(prefixed));
         }
+        let mut len = 0;
         for entry in &container.env {
             let from = &entry["valueFrom"];
             let value = match reference(from, "KeyRef") {
@@ -108,9 +111,13 @@ impl Manifest {
                     let divisor = super::fields::quantity(&from["resourceFieldRef"]["divisor"]).unwrap_or(1);
                     container.memory_limit_bytes.map(|bytes| bytes.div_ceil(divisor.max(1)).to_string())
                 }
+                None if len > VALUE_LEN_MAX => Some(text(&entry["value"])),
                 None => Some(expand(&text(&entry["value"]), &variables)),
             };
-            variables.extend(value.map(|value| (text(&entry["name"]), value)));
+            len += value.as_ref().map_or(0, String::len);
+            variables.extend(
+                value.filter(|_| len <= 2 * VALUE_LEN_MAX).map(|value| (text(&entry["name"]), value)),
+            );
         }
         variables
     }

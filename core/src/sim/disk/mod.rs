@@ -263,6 +263,8 @@ pub(crate) struct Disk {
     next_op: u32,
     /// Operations that are done but for the stall of the disk, in order.
     held: Vec<u32>,
+    /// The beginnings of the paths that a pod mounts read-only. An empty one stands for all relative paths.
+    pub(crate) read_only_paths: Vec<String>,
     /// When the kernel writes back by itself.
     pub writeback_at_us: Option<u64>,
     /// Changes of what is durable, if somebody mirrors the disk.
@@ -367,6 +369,7 @@ impl Disk {
             ops: BTreeMap::new(),
             next_op: 0,
             held: Vec::new(),
+            read_only_paths: Vec::new(),
             writeback_at_us: None,
             changes: None,
         }
@@ -666,7 +669,7 @@ impl Disk {
                 | R::FsyncDir { .. }
                 | R::Lock { .. }
         );
-        if writes && self.trouble.read_only {
+        if writes && (self.trouble.read_only || self.is_mounted_read_only(&path)) {
             return Err(DiskError::ReadOnly);
         }
         match request {
@@ -778,11 +781,17 @@ impl Disk {
         Ok(DiskReply::Names(names))
     }
 
+    fn is_mounted_read_only(&self, path: &str) -> bool {
+        self.read_only_paths
+            .iter()
+            .any(|start| if start.is_empty() { !path.starts_with('/') } else { path.starts_with(start) })
+    }
+
     fn open_or_create(&mut self, path: &Rc<str>) -> Result<u32, DiskError> {
         if let Some(&number) = self.names.get(path) {
             return Ok(number);
         }
-        if self.trouble.read_only {
+        if self.trouble.read_only || self.is_mounted_read_only(path) {
             return Err(DiskError::ReadOnly);
         }
         if path.is_empty() || self.folders.contains(path) {

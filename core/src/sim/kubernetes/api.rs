@@ -88,7 +88,8 @@ impl Api for Server<'_> {
                 "A running simulation cannot change which containers of `{name}` run a server or a Sentinel. Open the changed manifest."
             ));
         }
-        let cluster = self.0.cluster_mut();
+        let (now_us, cluster) = (self.now_us(), self.0.cluster_mut());
+        cluster.changed_us = now_us;
         manifest.namespace.clone_from(&cluster.manifest.namespace);
         (cluster.manifest, cluster.text) = (Rc::new(manifest), None);
         self.0.pods_changed();
@@ -97,6 +98,14 @@ impl Api for Server<'_> {
 
     fn delete_pod(&mut self, pod: &str, grace_us: Option<u64>) {
         if let Some(slot) = self.0.cluster().slot_of_pod(pod) {
+            let mut nodes = self.0.cluster().slots[slot].nodes.iter().map(|it| it.1);
+            let is_cut_off =
+                |node| self.0.procs[node as usize].life.has_process() && !self.0.groups().is_empty();
+            if grace_us == Some(0) && nodes.any(is_cut_off) {
+                let why =
+                    "A pod that is deleted by force during a partition may keep running beside the new one.";
+                self.0.pod_gap(slot, why);
+            }
             self.0.begin_deletion(slot, grace_us);
         }
     }
@@ -125,9 +134,13 @@ impl Api for Server<'_> {
     }
 
     fn cordon(&mut self, machine: &str, is_cordoned: bool) {
-        let mut machines = self.0.cluster_mut().cordoned.iter_mut().enumerate();
-        if let Some((_, cordoned)) = machines.find(|it| machine_name(it.0) == machine) {
-            *cordoned = is_cordoned;
+        let cluster = self.0.cluster_mut();
+        if let Some(at) = (0..cluster.cordoned.len()).find(|&at| machine_name(at) == machine) {
+            cluster.cordoned[at] = is_cordoned;
+            // No fault is left that could end for a machine without pods.
+            if !is_cordoned && cluster.pods().all(|it| it.1.machine != Some(at)) {
+                cluster.powerless.remove(&at);
+            }
         }
         self.0.pods_changed();
     }

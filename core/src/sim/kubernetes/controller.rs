@@ -137,7 +137,10 @@ impl World {
         let failures = self.cluster().slots[slot].generations;
         let failed_us = self.pod(slot).and_then(Pod::failed_us).filter(|_| workload.kind == Kind::Job);
         let retry_us = failed_us.map(|at_us| at_us + (kubelet::BACKOFF_US << (failures - 1).min(5)));
-        if failures <= workload.retries && retry_us.is_some_and(|at_us| self.is_due(at_us)) {
+        if failures <= workload.retries
+            && workload.template.restart_policy == "Never"
+            && retry_us.is_some_and(|at_us| self.is_due(at_us))
+        {
             self.finish_deletion(slot);
             self.create_pod(workload, 0);
         }
@@ -175,8 +178,14 @@ impl World {
                 if workload.is_ordered {
                     return;
                 }
-            } else if workload.replicas > 0 {
-                self.remove_slot_nodes(slot, workload.deletes_scaled_claims);
+            } else {
+                if workload.deletes_scaled_claims {
+                    self.delete_own_claims(slot);
+                }
+                // A world cannot be stored without nodes.
+                if workload.replicas > 0 {
+                    self.remove_slot_nodes(slot);
+                }
             }
         }
         let Update::Rolling { partition, unavailable: allowed } = workload.update else { return };
@@ -196,11 +205,11 @@ impl World {
     }
 
     /// Removes the nodes of a pod that was scaled away. Its claims wait for the next pod with its name.
-    fn remove_slot_nodes(&mut self, slot: usize, deletes_claims: bool) {
+    fn remove_slot_nodes(&mut self, slot: usize) {
         if self.cluster().slots[slot].nodes.is_empty() {
             return;
         }
-        self.detach_claims(slot, deletes_claims);
+        self.detach_claims(slot);
         for (_, node) in std::mem::take(&mut self.cluster_mut().slots[slot].nodes) {
             self.procs[node as usize].is_pod = false;
             self.remove_node(node);

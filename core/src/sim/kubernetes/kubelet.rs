@@ -1,9 +1,9 @@
 //! The life of a pod and of its containers: start, restart with back-off, and termination.
 
-use super::Slot;
 use super::probes::ProbeState;
 use super::scheduler::machine_name;
 use super::tasks::{Place, Purpose};
+use super::{Kind, Slot};
 use crate::sim::chunks::Chunks;
 use crate::sim::fault::Fault;
 use crate::sim::scenario::units::show_time;
@@ -12,7 +12,7 @@ use crate::sim::world::World;
 use std::rc::Rc;
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::container::{Environment, Task};
-use vitrine_kubernetes::manifest::{Container, Handler, Labels, Role, Template, expand};
+use vitrine_kubernetes::manifest::{Container, Handler, Labels, Manifest, Role, Template, expand};
 
 /// From scheduling to the first container. The image is assumed to be on the machine, and volumes to attach at once.
 const SANDBOX_US: u64 = 2 * SECOND_US;
@@ -76,6 +76,10 @@ pub(super) struct Run {
     pub node: Option<u32>,
     pub state: State,
     pub environment: Rc<Environment>,
+    /// The objects at its last start.
+    pub manifest: Rc<Manifest>,
+    /// Whether its postStart hook runs.
+    pub is_starting: bool,
     pub restarts: u32,
     /// The delay before the next restart.
     backoff_us: u64,
@@ -116,6 +120,8 @@ impl Pod {
             node: slot.nodes.iter().find(|it| it.0 == container.name && container.is_node()).map(|it| it.1),
             state: State::Waiting(0),
             environment: Rc::default(),
+            manifest: Rc::default(),
+            is_starting: false,
             restarts: 0,
             backoff_us: 0,
             last_exit: None,
@@ -280,7 +286,10 @@ impl World {
         let Some(&Run { state, stop, node, .. }) = self.run(place) else { return };
         match (state, stop) {
             (State::Waiting(at_us), _) => {
-                let may_start = self.pod(place.0).is_some_and(|pod| !pod.is_terminating());
+                // A postStart hook blocks the kubelet's work on its pod.
+                let is_free =
+                    |pod: &Pod| !pod.is_terminating() && !pod.runs.iter().any(|run| run.is_starting);
+                let may_start = self.pod(place.0).is_some_and(is_free);
                 if may_start && self.is_due(at_us) && !node.is_some_and(|node| self.is_held_down(node)) {
                     self.start_container(place);
                 }
@@ -310,7 +319,7 @@ impl World {
     }
 
     fn start_container(&mut self, place: Place) {
-        let (now_us, log_lines) = (self.s.now_us, self.log_lines);
+        let (now_us, log_lines, manifest) = (self.s.now_us, self.log_lines, self.cluster().manifest.clone());
         let (Some(environment), Some(pod)) = (self.environment_of(place), self.pod_mut(place.0)) else {
             return;
         };
@@ -322,14 +331,15 @@ impl World {
             |words: &[String]| words.iter().map(|word| expand(word, &environment.variables)).collect();
         let task = Task::Main { command: expanded(&container.command), args: expanded(&container.args) };
         run.restarts += u32::from(run.last_exit.is_some_and(|exit| !is_init || exit.1 != 0));
-        run.log_starts = [run.log_starts[1], log_lines];
+        (run.log_starts, run.manifest) = ([run.log_starts[1], log_lines], manifest);
         (run.state, run.environment, run.forwards_signals) =
             (State::Running(now_us), Rc::new(environment), false);
         run.probes = ProbeState::at_start(container, now_us);
         self.container_event(place, "Started", "Started container {}");
         if container.role != Role::Passive {
             self.spawn(Some(place), Purpose::Main, task);
-            self.run_hook(place, container.post_start.as_ref(), Purpose::PostStart);
+            let is_starting = self.run_hook(place, container.post_start.as_ref(), Purpose::PostStart);
+            self.run_mut(place).into_iter().for_each(|run| run.is_starting = is_starting);
         }
         self.pods_changed();
     }
@@ -406,11 +416,16 @@ impl World {
             self.cluster_mut().ended.retain(|ended| ended.0 != node);
         }
         self.clear_container(place);
+        let workload = self.cluster().manifest.workload(&self.cluster().slots[slot].workload);
+        let retries = workload.filter(|it| it.kind == Kind::Job).map_or(u32::MAX, |job| job.retries);
         let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
         let (is_init, policy) = (at < pod.first_main(), pod.template.restart_policy.as_str());
-        let restarts =
-            !pod.is_terminating() && policy != "Never" && (code != 0 || !is_init && policy == "Always");
+        let restarts = !pod.is_terminating()
+            && policy != "Never"
+            && pod.runs[at].restarts < retries
+            && (code != 0 || !is_init && policy == "Always");
         let run = &mut pod.runs[at];
+        run.is_starting = false;
         let delay_us = if now_us - since_us >= STABLE_US { 0 } else { run.backoff_us };
         (run.last_exit, run.stop, run.probes) = (Some((now_us, code)), None, Default::default());
         run.state = if restarts { State::Waiting(now_us + delay_us.max(RELIST_US)) } else { State::Ended };
@@ -447,6 +462,7 @@ impl World {
             (0..self.pod(slot).map_or(0, |pod| pod.runs.len()))
                 .for_each(|at| self.end_container((slot, at), 255));
             self.set_stage(slot, Stage::PowerLost);
+            self.update_machine_power(slot);
         }
     }
 
@@ -455,7 +471,8 @@ impl World {
         let Some(place @ (slot, _)) = self.place_of_node(node) else { return };
         if self.pod(slot).is_some_and(|pod| pod.stage == Stage::PowerLost) {
             self.release_address(slot);
-            return self.set_stage(slot, Stage::Creating(self.s.now_us + SANDBOX_US));
+            self.set_stage(slot, Stage::Creating(self.s.now_us + SANDBOX_US));
+            return self.update_machine_power(slot);
         }
         if !self.procs[node as usize].life.has_process() {
             self.end_container(place, KILLED);

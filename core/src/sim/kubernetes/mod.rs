@@ -92,6 +92,10 @@ pub(crate) struct Cluster {
     text: Option<Rc<str>>,
     options: Options,
     slots: Vec<Slot>,
+    /// When kubectl last changed an object, in virtual microseconds.
+    changed_us: u64,
+    /// The machines whose pods have all lost power.
+    powerless: BTreeSet<usize>,
     /// Whether each machine is cordoned.
     cordoned: Vec<bool>,
     tasks: BTreeMap<u32, Task>,

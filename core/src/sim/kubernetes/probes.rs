@@ -41,6 +41,7 @@ impl ProbeState {
 impl Run {
     pub fn is_ready(&self) -> bool {
         matches!(self.state, State::Running(_))
+            && !self.is_starting
             && self.probes[STARTUP].passes
             && self.probes[READINESS].passes
     }
@@ -54,13 +55,15 @@ impl World {
     /// Starts the probes that are due. Only the startup probe runs until it has passed, and only the readiness probe during a stop.
     pub(super) fn advance_probes(&mut self, place: Place, since_us: u64) {
         for kind in [STARTUP, LIVENESS, READINESS] {
-            let Some(&Run { probes, stop, .. }) = self.run(place) else { return };
+            let Some(&Run { probes, stop, is_starting: false, .. }) = self.run(place) else { return };
             let is_active =
                 (kind == STARTUP) != probes[STARTUP].passes && (kind == READINESS || stop.is_none());
             if !is_active || probes[kind].is_running || !self.is_due(probes[kind].due_us) {
                 continue;
             }
             let (now_us, Some(probe)) = (self.s.now_us, self.probe(place, kind).cloned()) else { continue };
+            let literals =
+                self.pod(place.0).map(|pod| pod.container(place.1).literal_variables()).unwrap_or_default();
             let Some(run) = self.run_mut(place) else { return };
             // It runs at a fixed rate, and skips the periods that it has missed.
             let first_us = since_us + probe.delay_us.max(SECOND_US);
@@ -69,7 +72,7 @@ impl World {
             run.probes[kind].is_running = true;
             match &probe.handler {
                 Handler::Exec(words) => {
-                    let command = words.iter().map(|word| expand(word, &run.environment.variables)).collect();
+                    let command = words.iter().map(|word| expand(word, &literals)).collect();
                     let task = Task::Exec { command, input: None, has_terminal: false };
                     self.spawn(
                         Some(place),

@@ -16,14 +16,22 @@ pub(super) fn machine_address(machine: usize) -> String {
 }
 
 impl World {
-    /// Returns false if a machine has pods, and all of them have lost power.
     pub(super) fn machine_has_power(&self, machine: usize) -> bool {
-        let cluster = self.cluster();
-        let mut pods = cluster
-            .pods()
-            .filter(|it| it.1.machine == Some(machine) && !cluster.slots[it.0].nodes.is_empty());
-        pods.next()
-            .is_none_or(|first| [first].into_iter().chain(pods).any(|it| it.1.stage != Stage::PowerLost))
+        !self.cluster().powerless.contains(&machine)
+    }
+
+    /// A pod has lost power, or has got it back. A machine has none once all its pods with nodes have none.
+    pub(super) fn update_machine_power(&mut self, slot: usize) {
+        let Some(machine) = self.pod(slot).and_then(|pod| pod.machine) else { return };
+        let cluster = self.cluster_mut();
+        let is_there = |it: &(usize, &super::Pod)| {
+            it.1.machine == Some(machine) && !cluster.slots[it.0].nodes.is_empty()
+        };
+        if cluster.pods().filter(is_there).all(|it| it.1.stage == Stage::PowerLost) {
+            cluster.powerless.insert(machine);
+        } else {
+            cluster.powerless.remove(&machine);
+        }
     }
 
     /// Picks the machine with the fewest pods of the same workload, as the default scheduler tends to.

@@ -145,6 +145,7 @@ impl World {
         // Workloads and panels read ports, passwords and the mode from the setup.
         Rc::make_mut(&mut self.setup).nodes[node as usize].conf = machine.mark(&(conf + &comments));
         self.run_mut(place).into_iter().for_each(|run| run.forwards_signals = server.gets_signals);
+        self.procs[node as usize].has_conf_file = server.conf_path.is_some();
         self.await_until(id, Wait::Server, u64::MAX);
         self.forget_downtime(&self.procs[node as usize].name.clone());
         let before = (self.procs[node as usize].ip.clone(), self.procs[node as usize].port);

@@ -42,8 +42,12 @@ impl World {
     }
 
     /// Whether clients reach a pod. They use a Service with an address if it has one, or else a headless one, or else its own address.
-    fn is_served(&self, pod: &Pod) -> bool {
-        let services = || self.cluster().manifest.services.iter().filter(|it| it.selects(&pod.labels));
+    fn is_served(&self, pod: &Pod, port: u16) -> bool {
+        let leads_there = |service: &&Service| {
+            let has_port = service.ports.iter().any(|it| pod.template.port(&it.target) == Some(port));
+            service.selects(&pod.labels) && (service.is_headless || has_port)
+        };
+        let services = || self.cluster().manifest.services.iter().filter(leads_there);
         let is_behind = |service: &Service| {
             let mut backends = service.ports.iter().flat_map(|port| self.backends(service, &port.target));
             backends.any(|backend| Some(backend.0) == pod.ip)
@@ -60,10 +64,14 @@ impl World {
         let mut records = Records { namespace: cluster.manifest.namespace.clone(), ..Records::default() };
         for (at, service) in cluster.manifest.services.iter().enumerate() {
             let ip = service_address(at);
-            let addresses = match service.is_headless {
+            let mut addresses: Vec<String> = match service.is_headless {
                 true => cluster.pods().filter_map(|it| endpoint(service, it.1).cloned()).collect(),
                 false => vec![ip.clone()],
             };
+            // CoreDNS shuffles its replies, and a server takes the first address. So that must not always be pod 0's.
+            let turn = cluster.pods().fold(self.setup.seed, |sum, it| sum.wrapping_add(it.1.uid.into()));
+            let by = turn % addresses.len().max(1) as u64;
+            addresses.rotate_left(by as usize);
             for port in service.ports.iter().filter(|_| !service.is_headless) {
                 records.proxies.insert((ip.clone(), port.port), self.backends(service, &port.target));
             }
@@ -85,9 +93,13 @@ impl World {
             });
             let (key, pod) = (format!("{hostname}.{subdomain}"), own.pod.as_ref());
             for host in hosts.map(|host| &self.net.hosts[host as usize]) {
-                let is_served = pod.is_some_and(|pod| pod.ip.is_some() && self.is_served(pod));
-                let entry =
-                    PodHost { own_names: [hostname.clone(), key.clone()], ip: host.ip.clone(), is_served };
+                let port = host.own_ports.first().copied().unwrap_or_default();
+                let is_served = pod.is_some_and(|pod| pod.ip.is_some() && self.is_served(pod, port));
+                let entry = PodHost {
+                    own_names: [hostname.clone(), format!("{key}.{}.svc.cluster.local", records.namespace)],
+                    ip: host.ip.clone(),
+                    is_served,
+                };
                 records.hosts.insert(host.name.clone(), entry);
                 records.meant.insert(key.clone(), host.ip.clone());
             }

@@ -150,6 +150,8 @@ impl World {
             text: Some(text.into()),
             options,
             slots: Vec::new(),
+            changed_us: 0,
+            powerless: Default::default(),
             cordoned: vec![false; options.machines.map_or(needed, usize::from)],
             tasks: Default::default(),
             operator_files: Default::default(),

@@ -313,7 +313,11 @@ impl World {
                 let output = unwritten.concat();
                 self.end_probe(place, kind, if status == 0 { Ok(()) } else { Err(&output) })
             }
-            (Purpose::PostStart, Some(place)) if status != 0 => {
+            (Purpose::PostStart, Some(place)) if status == 0 => {
+                self.run_mut(place).into_iter().for_each(|run| run.is_starting = false);
+                self.pods_changed();
+            }
+            (Purpose::PostStart, Some(place)) => {
                 self.container_event(
                     place,
                     "FailedPostStartHook",

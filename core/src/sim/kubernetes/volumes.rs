@@ -24,6 +24,8 @@ use vitrine_kubernetes::manifest::{Mount, Source, Template, expand};
 pub const LINKS_PATH: &str = "/etc/redis.mounts";
 /// Scripts cannot read a longer file, in bytes.
 const TEXT_LEN_MAX: u64 = 1 << 20;
+/// A running container sees a changed ConfigMap or Secret this much later, and through `subPath` never.
+const VOLUME_SYNC_US: u64 = 60_000_000;
 const CLAIMS: &str = "/claims";
 const HOST: &str = "/host";
 const EMPTY_DIRS: &str = "/volumes";
@@ -48,10 +50,11 @@ fn inside<'a>(path: &'a str, folder: &str) -> Option<&'a str> {
 /// The location of a volume; `None` if ConfigMaps and Secrets supply its files.
 fn root_of(template: &Template, volume: &str) -> Option<String> {
     let folder = match template.volume(volume).map_or(&Source::EmptyDir, |it| &it.source) {
+        Source::Claim(claim) => return Some(format!("{CLAIMS}/{claim}")),
         Source::EmptyDir => EMPTY_DIRS,
         Source::Memory => MEMORY,
         Source::HostPath => HOST,
-        Source::Claim(_) | Source::ClaimTemplate => CLAIMS,
+        Source::ClaimTemplate => CLAIMS,
         Source::Objects(_) => return None,
     };
     Some(format!("{folder}/{volume}"))
@@ -200,6 +203,15 @@ impl World {
         })
     }
 
+    fn is_writable(&self, place: Place, path: &str) -> bool {
+        let has_read_only_root =
+            self.pod(place.0).is_some_and(|pod| pod.container(place.1).has_read_only_root);
+        // The official image declares /data as a volume.
+        let is_root =
+            |location: &str| inside(location, CONTAINERS).is_some() && inside(path, "/data").is_none();
+        self.locate(Some(place), path).is_some_and(|it| it.1 && !(has_read_only_root && is_root(&it.0)))
+    }
+
     /// The files that a job sees.
     pub(super) fn files_at(&mut self, place: Option<Place>) -> Files {
         let in_memory = |(path, bytes): (&String, &Rc<[u8]>)| {
@@ -228,7 +240,10 @@ impl World {
             match (root_of(&pod.template, &it.volume), pod.template.volume(&it.volume).map(|it| &it.source)) {
                 (Some(root), _) => mount(&it.path, &(root + suffix), &all),
                 (None, Some(Source::Objects(sources))) => {
-                    let objects = self.cluster().manifest.files_in(sources).into_iter();
+                    let cluster = self.cluster();
+                    let is_synced = suffix.is_empty() && self.s.now_us >= cluster.changed_us + VOLUME_SYNC_US;
+                    let manifest = if is_synced { &cluster.manifest } else { &pod.runs[at].manifest };
+                    let objects = manifest.files_in(sources).into_iter();
                     mount(
                         &it.path,
                         suffix,
@@ -285,10 +300,8 @@ impl World {
     ) {
         let slot = place.0;
         self.unlink_files(slot, node);
-        let data = self
-            .locate(Some(place), folder)
-            .map(|it| it.0)
-            .filter(|_| self.procs[node as usize].kind.holds_data());
+        let data_is_own = self.procs[node as usize].kind.holds_data();
+        let data = self.locate(Some(place), folder).map(|it| it.0).filter(|_| data_is_own);
         let mut links: Vec<Link> =
             data.iter().map(|it| Link { path: String::new(), location: it.clone(), checksum: 0 }).collect();
         if self.data_folder(node) != data {
@@ -297,6 +310,9 @@ impl World {
             }
             data.iter().for_each(|data| self.move_files(slot, data, |world| world.set_links(node, &links)));
         }
+        let is_read_only = |path: &str| !self.is_writable(place, path);
+        let mut read_only_paths = Vec::from_iter((is_read_only(folder) && data_is_own).then(String::new));
+        read_only_paths.extend(conf_path.filter(|path| is_read_only(path)).map(|_| CONF_PATH.to_owned()));
         let mut copies = vec![(CONF_PATH.to_owned(), conf_path.map(str::to_owned), Some(conf.to_owned()))];
         let files = self.files_at(Some(place)).files;
         for directive in ["aclfile", "cluster-config-file"] {
@@ -306,9 +322,11 @@ impl World {
             let text = files
                 .get(&join("/", &path))
                 .and_then(|file| if let File::Text(it) = file { Some(it.to_string()) } else { None });
+            read_only_paths.extend((!self.is_writable(place, &path)).then(|| path.clone()));
             copies.push((path.clone(), Some(join("/", &path)), text));
         }
         self.change_disk(node, End::Conf, |disk, _| {
+            disk.read_only_paths = read_only_paths;
             for (path, _, text) in &copies {
                 // This also creates the folder of a file that the server has yet to write.
                 disk.preload(path, text.as_deref().unwrap_or_default().as_bytes());
@@ -366,7 +384,7 @@ impl World {
                 Source::ClaimTemplate => format!("{}-{}-{}", volume.name, own.workload, own.ordinal),
                 _ => return None,
             };
-            Some((name, format!("{CLAIMS}/{}", volume.name)))
+            Some((name, root_of(&own.template, &volume.name)?))
         });
         claims.collect()
     }
@@ -383,11 +401,19 @@ impl World {
         }
     }
 
+    /// Deletes the claims from `volumeClaimTemplates` of a pod that was scaled away.
+    pub(super) fn delete_own_claims(&mut self, slot: usize) {
+        let own = &self.cluster().slots[slot];
+        let suffix = format!("-{}-{}", own.workload, own.ordinal);
+        let names = self.claims_of(slot).into_iter().map(|it| it.0).filter(|name| name.ends_with(&suffix));
+        let names: Vec<String> = names.filter(|name| !self.cluster().deleted_claims.contains(name)).collect();
+        self.cluster_mut().doomed_claims.extend(names);
+        self.delete_doomed_claims();
+    }
+
     /// A slot is about to lose its nodes, so the files of its claims move to memory.
-    pub(super) fn detach_claims(&mut self, slot: usize, are_deleted: bool) {
-        for location in
-            self.stored_files(slot).into_keys().filter(|it| !are_deleted && inside(it, CLAIMS).is_some())
-        {
+    pub(super) fn detach_claims(&mut self, slot: usize) {
+        for location in self.stored_files(slot).into_keys().filter(|it| inside(it, CLAIMS).is_some()) {
             let bytes = self.read_location(Some(slot), &location).unwrap_or_default();
             self.memory_of(Some(slot)).insert(location, bytes.into());
         }

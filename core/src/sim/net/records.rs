@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 /// What the host of a pod's container knows about itself, and how clients reach it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PodHost {
-    /// The names in its /etc/hosts, as keys.
+    /// The names in its /etc/hosts.
     pub own_names: [String; 2],
     pub ip: String,
     /// Whether a Service sends clients to it. Workloads and terminals know it by its node's name, which stands for that Service.
@@ -54,7 +54,9 @@ impl Records {
         let key = self.key(name).unwrap_or_default();
         let published = self.published.get(&key).map(Vec::as_slice);
         match (self.hosts.get(asker), self.hosts.get(name)) {
-            (Some(own), _) if own.own_names.contains(&key) => Some(std::slice::from_ref(&own.ip)),
+            (Some(own), _) if own.own_names.iter().any(|it| it.eq_ignore_ascii_case(name)) => {
+                Some(std::slice::from_ref(&own.ip))
+            }
             // A pod's bare name resolves only inside it.
             (Some(_), _) => published.or(Some(&[])),
             (None, Some(host)) => (!host.is_served).then_some(&[]),

@@ -114,6 +114,8 @@ pub(crate) struct Ports {
 pub(crate) struct Launch<'a> {
     pub now: Now,
     pub conf_text: String,
+    /// False for a server whose settings are all arguments.
+    pub has_conf_file: bool,
     pub seed: u64,
     pub pid: u32,
     pub costs: &'a CpuCosts,

@@ -17,7 +17,7 @@ pub(super) fn ports(conf: &str) -> Option<Ports> {
 }
 
 pub(super) fn start(
-    Launch { now, conf_text, seed, pid, costs, standing, .. }: Launch<'_>,
+    Launch { now, conf_text, has_conf_file, seed, pid, costs, standing, .. }: Launch<'_>,
 ) -> Result<Running, String> {
     // Every client here is on another host, so protected mode applies only where a redis.conf speaks of it.
     let guarded = conf_text.lines().any(|line| {
@@ -26,7 +26,7 @@ pub(super) fn start(
     });
     let options = NodeOptions {
         conf_text,
-        conf_path: Some(CONF_PATH.to_string()),
+        conf_path: has_conf_file.then(|| CONF_PATH.to_string()),
         seed,
         pid,
         executable: "/usr/bin/redis-server".to_string(),

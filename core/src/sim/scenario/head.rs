@@ -409,6 +409,7 @@ pub(crate) struct Building {
     taken: BTreeSet<String>,
     /// The first node that has the address of another, and its line. Later lines decide whether it may: they can add Sentinels, or make a cluster.
     sharing: Option<(u32, String)>,
+    has_pods: bool,
     versions: Choices,
     cost_model: Option<CostModel>,
     /// The costs that `cpu` lines have set, in the order of [`WORK`].
@@ -429,6 +430,7 @@ impl Default for Building {
             names: BTreeSet::new(),
             taken: BTreeSet::new(),
             sharing: None,
+            has_pods: false,
             versions: Choices::default(),
             cost_model: None,
             costs: [None; WORK.len()],
@@ -475,7 +477,9 @@ impl Building {
 
     /// Whether there is a node of this name.
     pub fn has_node(&self, name: &str) -> bool {
-        self.names.contains(name)
+        // `kubectl scale` adds pods with other ordinals.
+        let stem = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
+        self.names.contains(name) || self.has_pods && self.names.iter().any(|known| stem(known) == stem(name))
     }
 
     /// The head is complete.
@@ -537,6 +541,7 @@ impl Building {
                 return Err("`kubernetes` must come before all other nodes".into());
             }
             self.take_nodes(Setup::of_manifest(self.setup.seed, &manifest, options)?);
+            self.has_pods = true;
             return Ok(());
         }
         match head {

@@ -8,6 +8,7 @@ use super::expect::{ANSWER_WITHIN_US, Expect};
 use super::kubernetes::kubectl_line;
 use super::{Command, Console, Host, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, When, Whom, YEAR_US};
 use crate::sim::fault::{Action, Target};
+use crate::sim::kubernetes::UNSUPPORTED;
 use crate::sim::trace::TraceHash;
 use crate::sim::world::{Progress, World};
 use serde::Serialize;
@@ -562,8 +563,12 @@ impl Script {
             return false;
         }
         let world = drive.host.world();
+        let result = drive.console.last_terminal().and_then(|terminal| world.shell_result(terminal));
         match drive.console.answer(world).filter(|_| self.refused.is_none()) {
             None if self.refused.is_some() => {}
+            Some(answer) if result.is_some_and(|result| result.status == UNSUPPORTED) => {
+                self.refuse(world.now_us(), answer.text)
+            }
             Some(answer) if answer.error && self.expected_answer().is_none() => {
                 let last = answer.text.lines().last().unwrap_or_default();
                 self.failed(world.now_us(), format!("kubectl failed: {last}"));

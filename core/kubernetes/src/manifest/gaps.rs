@@ -1,0 +1,106 @@
+//! What a manifest has, or lacks, that the simulation cannot follow.
+
+use super::fields::{items, kind, text};
+use super::{Handler, Manifest, Role, Source, Template, Value, Workload};
+use crate::image::{Family, Image};
+use std::collections::BTreeMap;
+
+/// Returns the fields of a workload that change how its pods behave, and are not simulated.
+fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
+    let own = &object["spec"];
+    let pod = if kind(object) == "Pod" { own } else { &own["template"]["spec"] };
+    let containers = || items(&pod["containers"]).iter();
+    let has_own_grace = |it: &Value| {
+        ["livenessProbe", "startupProbe"]
+            .iter()
+            .any(|probe| !it[probe]["terminationGracePeriodSeconds"].is_null())
+    };
+    let is_sidecar = |it: &Value| it["restartPolicy"] == "Always" && !text(&it["image"]).contains("exporter");
+    let affinity = &pod["affinity"]["podAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+    let fields = [
+        ("hostNetwork", pod["hostNetwork"] == true),
+        ("hostAliases", !items(&pod["hostAliases"]).is_empty()),
+        ("dnsPolicy", pod["dnsPolicy"] == "Default" || pod["dnsPolicy"] == "None"),
+        ("readinessGates", !items(&pod["readinessGates"]).is_empty()),
+        ("podAffinity", !items(affinity).is_empty()),
+        ("nodeName", kind(object) != "Pod" && !text(&pod["nodeName"]).is_empty()),
+        ("ordinals.start", own["ordinals"]["start"].as_u64().is_some_and(|start| start > 0)),
+        ("paused", own["paused"] == true),
+        ("initContainers[].restartPolicy", items(&pod["initContainers"]).iter().any(is_sidecar)),
+        ("lifecycle.stopSignal", containers().any(|it| !it["lifecycle"]["stopSignal"].is_null())),
+        ("livenessProbe.terminationGracePeriodSeconds", containers().any(has_own_grace)),
+        (
+            "helm.sh/hook: pre-install",
+            text(&object["metadata"]["annotations"]["helm.sh/hook"]).contains("pre-install"),
+        ),
+    ];
+    fields.into_iter().filter(|field| field.1).map(|field| field.0)
+}
+
+impl Manifest {
+    pub(super) fn note_gaps(&mut self, what: &str, object: &Value, template: &Template) {
+        let mut gaps = Vec::new();
+        gaps.extend(
+            ignored_fields(object).map(|field| format!("The {what} has `{field}`, which is not simulated.")),
+        );
+        for container in template.init_containers.iter().chain(&template.containers) {
+            let whose = format!("The container `{}` of the {what}", container.name);
+            if container.role == Role::Passive {
+                let is_harmless = Image::of(&container.image).name.contains("exporter");
+                let list = if is_harmless { &mut self.assumptions } else { &mut gaps };
+                list.push(format!("{whose} is not simulated. It counts as ready."));
+                continue;
+            }
+            let unknown = container.mounts.iter().filter(|mount| template.volume(&mount.volume).is_none());
+            gaps.extend(unknown.map(|it| {
+                format!("{whose} mounts `{}`, which is no volume. Kubernetes rejects that.", it.volume)
+            }));
+            let missing = self.missing_data(template, container).into_iter();
+            gaps.extend(
+                missing.map(|it| format!("The {what} needs {it}, which is missing. Add it to the manifest.")),
+            );
+            let probes = container.probes.iter().flatten().map(|probe| &probe.handler);
+            if probes
+                .chain(&container.post_start)
+                .chain(&container.pre_stop)
+                .any(|it| *it == Handler::Request)
+            {
+                gaps.push(format!("{whose} has an HTTP or gRPC probe or hook. It always succeeds here."));
+            }
+            let is_custom = matches!(Image::of(&container.image).family(), Family::Custom | Family::Other);
+            if container.is_node() && is_custom && container.command.is_empty() {
+                gaps.push(format!(
+                    "{whose} has an unknown image. Its entry point is simulated as that of `redis`."
+                ));
+            }
+        }
+        gaps.retain(|gap| !self.gaps.contains(gap));
+        gaps.dedup();
+        self.gaps.extend(gaps);
+    }
+
+    /// Notes what concerns several objects.
+    pub(super) fn note_shared_gaps(&mut self) {
+        let mut users: BTreeMap<&str, u32> = BTreeMap::new();
+        for workload in &self.workloads {
+            for volume in &workload.template.volumes {
+                if let Source::Claim(claim) = &volume.source {
+                    *users.entry(claim).or_default() += workload.replicas;
+                }
+            }
+        }
+        let shared = users.into_iter().filter(|it| it.1 > 1);
+        self.gaps.extend(
+            shared.map(|it| format!("Several pods share the claim `{}`. Here each has its own.", it.0)),
+        );
+        let is_selected = |it: &Workload| {
+            it.has_nodes() && self.services.iter().any(|service| service.selects(&it.template.labels))
+        };
+        if !self.services.is_empty()
+            && self.workloads.iter().any(Workload::has_nodes)
+            && !self.workloads.iter().any(is_selected)
+        {
+            self.gaps.push("No Service selects a Redis pod, so clients connect to the pods directly. Check the selectors.".into());
+        }
+    }
+}
