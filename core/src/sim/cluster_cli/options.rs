@@ -103,6 +103,14 @@ impl Options {
                 *flag = true;
                 continue;
             }
+            if !option.starts_with('-') && !options.command.is_empty() && options.args.is_empty() {
+                // The nodes may follow an option, as in `--cluster create --cluster-replicas 1 NODES`.
+                options.args.push(option.clone());
+                while let Some(arg) = rest.next_if(|a| !a.starts_with('-')) {
+                    options.args.push(arg.clone());
+                }
+                continue;
+            }
             if !option.starts_with('-') {
                 // A command's own arguments; the cluster manager has none.
                 break;
