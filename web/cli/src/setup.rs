@@ -159,7 +159,9 @@ impl Setup {
             (offers, problems) = incoming.offers();
         }
         // Without a setup, the sources of a manifest say how to produce one.
-        let sources = incoming.found.iter().filter(|it| offers.is_empty() && it.has_deployment_advice());
+        let has_no_setup =
+            offers.iter().all(|offer| matches!(offer, Offer::Servers(it) if it.nodes.is_empty()));
+        let sources = incoming.found.iter().filter(|it| has_no_setup && it.has_deployment_advice());
         collected.named.extend(sources.take(ADVICE_MAX).map(|it| it.file.path().to_owned()));
         collected.report_unused(incoming.unused(&offers), &Found::SETUP_ENDINGS);
         let mut remarks = collected.remarks;

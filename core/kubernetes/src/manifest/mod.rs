@@ -25,6 +25,8 @@ use std::rc::Rc;
 
 /// The maximum number of pods.
 pub const PODS_MAX: u32 = 200;
+/// The annotation with which Argo CD orders the objects that it applies.
+pub const SYNC_WAVE: &str = "argocd.argoproj.io/sync-wave";
 /// The maximum number of containers in a pod.
 const CONTAINERS_MAX: usize = 20;
 
@@ -82,6 +84,8 @@ pub struct Workload {
     pub retries: u32,
     /// Whether a StatefulSet deletes the claims of the pods that it scales away.
     pub deletes_scaled_claims: bool,
+    /// Its [`SYNC_WAVE`]. It is first applied once the workloads of earlier waves are ready.
+    pub wave: i32,
     /// What its pods are made of.
     pub template: Rc<Template>,
 }
@@ -224,6 +228,7 @@ impl Workload {
             min_ready_us: u64::from(number::<u32>(&spec["minReadySeconds"]).unwrap_or(0)) * SECOND_US,
             retries: number(&spec["backoffLimit"]).unwrap_or(6),
             deletes_scaled_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
+            wave: number(&object["metadata"]["annotations"][SYNC_WAVE]).unwrap_or(0),
             template: Rc::new(Template::of(template, items(&spec["volumeClaimTemplates"]))),
         }))
     }

@@ -119,11 +119,25 @@ impl World {
                 .map(|(slot, it)| (it.ordinal, slot))
                 .collect();
             slots.sort_unstable();
+            if slots.iter().all(|it| self.cluster().slots[it.1].generations == 0)
+                && self.awaits_wave(workload)
+            {
+                continue;
+            }
             match workload.kind {
                 Kind::StatefulSet | Kind::Deployment => self.reconcile_replicas(workload, &slots),
                 Kind::Job | Kind::Pod => self.reconcile_single(workload, slots.first().map(|it| it.1)),
             }
         }
+    }
+
+    /// Returns true while the workloads of an earlier wave are not ready.
+    fn awaits_wave(&self, workload: &Workload) -> bool {
+        let all = &self.cluster().manifest.workloads;
+        let mut statuses = all.iter().zip(self.pod_workloads());
+        !self.cluster().has_settled
+            && statuses
+                .any(|(other, it)| other.wave < workload.wave && it.ready < it.wanted && it.succeeded == 0)
     }
 
     /// A Job replaces a pod that has failed, after a back-off. Nothing replaces a bare pod.

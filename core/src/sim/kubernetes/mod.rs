@@ -20,10 +20,10 @@ mod view;
 mod volumes;
 
 pub use setup::{Addresses, MARK, Options, carry};
-pub use volumes::LINKS_PATH;
 pub(crate) use setup::{carried_by, without_manifest};
 pub use vitrine_kubernetes::manifest::{Kind, Manifest};
 pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, WorkloadStatus};
+pub use volumes::LINKS_PATH;
 
 use crate::host::LogLevel;
 use crate::sim::chunks::Chunks;

@@ -109,6 +109,7 @@ pub(super) fn kind_of(text: &str, path: &str) -> Option<Kind> {
     let (what, command) = match () {
         _ if text.starts_with("#!") || name.ends_with(".md") => return None,
         _ if text.lines().any(is_terraform) => return Some(Kind::Unusable(terraform(text))),
+        _ if name.ends_with(".tf") => return Some(Kind::Unusable(Problem::Unknown)),
         _ if name.starts_with("kustomization") || has("kind: Kustomization") && !has("spec:") => {
             // A plain list of files changes nothing.
             let is_plain = |line: &str| {

@@ -2,9 +2,9 @@
 
 use super::keys::KeySet;
 use super::note::{Note, Problem};
-use super::pasted;
 use super::recognise::{Incoming, Kind, link_in, read_text};
 use super::servers::{self, Servers};
+use super::{kubernetes, pasted};
 
 /// A text that the page opens by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +68,10 @@ impl Incoming {
             problems.push(problem);
             Vec::new()
         });
+        if self.of_kind(&Kind::Kubernetes).next().is_some() {
+            let pods = kubernetes::servers(self, &mut problems);
+            all = pods.into_iter().chain(all).collect();
+        }
         match pasted::describe(self) {
             Ok(Some(servers)) if pasted::leads(self) => {
                 // The output's setup includes the other files, except for their data.

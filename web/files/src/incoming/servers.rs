@@ -10,7 +10,7 @@ use super::note::{Note, Problem};
 use super::protected_mode::Preset;
 use super::recognise::{Incoming, Kind};
 use super::sentinels::{self, Source, machines};
-use super::{backup, compose, fixed_addresses, kubernetes, version, words};
+use super::{backup, compose, fixed_addresses, version, words};
 use crate::gaps::Gaps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -292,9 +292,6 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
         let keys = pick(incoming.keys.iter(), &conf.config()).cloned();
         servers.add("A1".into(), users.path(), &conf, keys);
         all.push(servers);
-    }
-    if incoming.of_kind(&Kind::Kubernetes).next().is_some() {
-        all.splice(..0, kubernetes::servers(incoming)?);
     }
     all.iter_mut().for_each(|servers| servers.note_unread_data(incoming));
     Ok(all)

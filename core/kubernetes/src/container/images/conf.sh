@@ -19,7 +19,7 @@ redis_configure_default() {
     redis_conf_set appendonly "${REDIS_AOF_ENABLED:-yes}"
     if is_boolean_yes "${REDIS_RDB_POLICY_DISABLED:-}"; then redis_conf_set save ""; fi
     for policy in ${REDIS_RDB_POLICY:-}; do redis_conf_set save "${policy/\#/ }"; done
-    if ! is_boolean_yes "${REDIS_ALLOW_REMOTE_CONNECTIONS:-yes}"; then redis_conf_set bind 127.0.0.1; fi
+    if ! is_boolean_yes "${REDIS_ALLOW_REMOTE_CONNECTIONS:-yes}"; then redis_conf_set bind 127.0.0.1; else redis_conf_set bind 0.0.0.0; fi
     if is_boolean_yes "${REDIS_TLS_ENABLED:-}"; then redis_conf_set tls-port "${REDIS_TLS_PORT_NUMBER:-6379}"; fi
     if [[ -n "$REDIS_PASSWORD" ]]; then
         redis_conf_set requirepass "\"$REDIS_PASSWORD\""

@@ -39,6 +39,27 @@ pub(super) struct Document {
     pub accepts_gaps: bool,
 }
 
+impl Document {
+    /// Sets an annotation. The text stays, if one more line does that.
+    pub fn annotate(&mut self, key: &str, value: &str) {
+        let metadata = self.object.get_mut("metadata").filter(|it| it.is_object());
+        let Some(metadata) =
+            metadata.filter(|it| it["annotations"].is_null() || it["annotations"].is_object())
+        else {
+            return;
+        };
+        metadata["annotations"][key] = value.into();
+        let edited = self.text.as_deref().and_then(|text| {
+            let (before, after) = text.split_once("\nmetadata:\n")?;
+            let indent = &after[..after.len() - after.trim_start_matches(' ').len()];
+            Some(format!("{before}\nmetadata:\n{indent}annotations: {{{key}: '{value}'}}\n{after}"))
+        });
+        let is_exact =
+            |text: &String| read_objects(text).is_ok_and(|read| read == std::slice::from_ref(&self.object));
+        self.text = edited.filter(is_exact).map(Rc::from);
+    }
+}
+
 /// Removes what the API server has added. Returns true if any of it had a value.
 fn clean(object: &mut Value) -> bool {
     let remove = |map: Option<&mut Value>, key: &str| {

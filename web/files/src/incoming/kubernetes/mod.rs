@@ -21,6 +21,7 @@ use super::note::Problem;
 use super::recognise::{Found, Incoming, Kind};
 use super::servers::Servers;
 use super::words;
+use crate::gaps::ACCEPT;
 use documents::{Budget, Document};
 use std::collections::BTreeSet;
 use vitrine_kubernetes::manifest::fields::{kind, labels, name};
@@ -80,60 +81,85 @@ pub(super) fn examine(all: &mut Vec<Found>, identify: &dyn Fn(Brought) -> Option
 }
 
 /// The servers of the manifests: one offer for the plain workloads, and one for each operator resource.
-///
-/// # Errors
-/// The objects are invalid, or have too many pods.
 #[inline(never)]
-pub(super) fn servers(incoming: &Incoming) -> Result<Vec<Servers>, Problem> {
-    let (mut all, mut budget) = (Vec::new(), Budget::FULL);
-    for file in incoming.of_kind(&Kind::Kubernetes) {
-        all.extend(documents::read(file, &mut budget)?);
-    }
-    let all = operators::without_generated(all);
+pub(super) fn servers(incoming: &Incoming, problems: &mut Vec<Problem>) -> Vec<Servers> {
+    let mut budget = Budget::FULL;
+    // `examine` has reported the files that cannot be read.
+    let files =
+        incoming.of_kind(&Kind::Kubernetes).filter_map(|file| documents::read(file, &mut budget).ok());
+    let all = operators::without_generated(files.flatten().collect());
     let mut drafts = operators::drafts(&all);
     if all.iter().any(|it| selection::runs_servers(&it.object)) {
         drafts.insert(0, Draft { documents: all.clone(), ..Draft::default() });
     }
-    if incoming.chosen.is_forced && !drafts.is_empty() {
-        let why = "Pods run the versions of their images. Change the images instead of choosing a version.";
-        return Err(Problem::NoServers { why: why.into() });
-    }
-    let has_more = drafts.len() > OFFERS_MAX;
-    let offer = |mut draft: Draft| {
-        selection::select(&mut draft);
+    let (has_more, mut offers) = (drafts.len() > OFFERS_MAX, Vec::new());
+    for mut draft in drafts.into_iter().take(OFFERS_MAX) {
         if let Some(found) = kustomizations(&incoming.found).next() {
             draft.guess(format!("A kustomization is not applied. {found}"));
         }
         if has_more {
-            draft.notes.push(format!(
-                "Only the first {OFFERS_MAX} setups are offered. Open fewer resources at once."
-            ));
+            draft
+                .notes
+                .push(format!("Only the first {OFFERS_MAX} setups are offered. Open fewer resources."));
         }
-        let paths: BTreeSet<&str> = draft.documents.iter().map(|it| &*it.path).collect();
-        let from = words::list(&paths.into_iter().collect::<Vec<_>>());
-        let mut text = documents::join(&draft.documents);
-        if all.iter().any(|it| it.accepts_gaps) && !text.contains(crate::gaps::ACCEPT) {
-            text.insert_str(0, &format!("{}\n", crate::gaps::ACCEPT));
+        draft.accepts_gaps = all.iter().any(|it| it.accepts_gaps);
+        match offer(draft, incoming) {
+            Ok(servers) => offers.push(servers),
+            Err(why) => problems.push(Problem::NoServers { why }),
         }
-        let refusal = |why| Problem::NoServers { why: format!("{from} cannot be opened: {why}.") };
-        Ok(Servers { from: from.clone(), ..trial::run(&text, draft).map_err(refusal)? })
-    };
-    drafts.into_iter().take(OFFERS_MAX).map(offer).collect()
+    }
+    offers
+}
+
+/// Names the files of some documents, or their folder if there are many.
+fn source_of(documents: &[Document]) -> String {
+    let paths: Vec<&str> =
+        documents.iter().map(|it| &*it.path).collect::<BTreeSet<_>>().into_iter().collect();
+    let mut folder = paths.first().map_or("", |path| folder_of(path));
+    while !folder.is_empty() && !paths.iter().all(|path| path.starts_with(&format!("{folder}/"))) {
+        folder = folder_of(folder);
+    }
+    if paths.len() < 3 || folder.is_empty() {
+        words::list(&paths)
+    } else {
+        format!("{} manifests in {folder}", paths.len())
+    }
+}
+
+fn offer(mut draft: Draft, incoming: &Incoming) -> Result<Servers, String> {
+    if incoming.chosen.is_forced {
+        return Err(
+            "Pods run the versions of their images. Change the images instead of choosing a version.".into(),
+        );
+    }
+    let all_files = source_of(&draft.documents);
+    selection::select(&mut draft);
+    let (from, gaps) = (source_of(&draft.documents), draft.gaps.join(" "));
+    let refusal = |why| format!("Cannot open {all_files}: {why}. {gaps}").trim_end().to_owned();
+    let mut servers = Servers { from, ..trial::run(draft).map_err(refusal)? };
+    servers.note_unread_data(incoming);
+    Ok(servers)
 }
 
 /// The objects of one offer, and what is known about them before they run.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Draft {
     documents: Vec<Document>,
     notes: Vec<String>,
     gaps: Vec<String>,
     /// A gap may be the cause of a failure.
     is_guessed: bool,
+    accepts_gaps: bool,
     /// The shards that an operator creates, each with its master first.
     shards: Vec<Vec<String>>,
 }
 
 impl Draft {
+    fn manifest(&self) -> String {
+        let text = documents::join(&self.documents);
+        if self.accepts_gaps && !text.contains(ACCEPT) { format!("{ACCEPT}\n{text}") } else { text }
+    }
+
     /// Adds a gap that may be the cause of a failure.
     fn guess(&mut self, gap: String) {
         self.gaps.push(gap);

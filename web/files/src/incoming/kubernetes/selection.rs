@@ -97,14 +97,28 @@ fn remove_owned(draft: &mut Draft) {
 }
 
 /// Says what leaving out a workload means.
-fn note_skipped(draft: &mut Draft, skipped: &[Value]) {
+fn note_skipped(draft: &mut Draft, skipped: &[Value], rest: &[Value]) {
+    let maps: BTreeMap<&str, bool> = (rest.iter().filter(|it| kind(it) == "ConfigMap"))
+        .map(|map| (name(map), mentions_redis(&map["data"].to_string())))
+        .collect();
     let mut others = Vec::new();
     for object in skipped {
         let (what, pod) = (describe(object), template(object).to_string());
         let has_image = |words: &[&str]| {
             containers(object).iter().any(|it| words.iter().any(|word| text(&it["image"]).contains(word)))
         };
-        if has_image(&PROXIES) && mentions_redis(&pod) {
+        let volumes = items(&template(object)["spec"]["volumes"]).iter();
+        let mounted: Vec<&str> = volumes.filter_map(|volume| volume["configMap"]["name"].as_str()).collect();
+        let missing = mounted.iter().find(|name| !maps.contains_key(**name)).filter(|_| runs_servers(object));
+        if let Some(name) = missing {
+            let name = words::key(name.as_bytes());
+            draft.guess(format!(
+                "The {what} needs the ConfigMap `{name}`, which is missing. Add the output of `kubectl create \
+                 configmap {name} --from-file=FOLDER --dry-run=client -o yaml`."
+            ));
+        } else if has_image(&PROXIES)
+            && (mentions_redis(&pod) || mounted.iter().any(|it| maps.get(*it) == Some(&true)))
+        {
             draft
                 .gaps
                 .push(format!("The {what} is a proxy, which is not simulated. Clients connect to the pods."));
@@ -175,7 +189,7 @@ pub(super) fn select(draft: &mut Draft) {
         objects.into_iter().partition(|it| WORKLOADS.contains(&kind(it)));
     let (kept, skipped): (Vec<Value>, Vec<Value>) = workloads.into_iter().partition(|it| is_simulated(it));
     note_owner(draft, &kept);
-    note_skipped(draft, &skipped);
+    note_skipped(draft, &skipped, &others);
     others.iter().for_each(|object| note_other(draft, object));
 
     let specs: String = kept.iter().map(|it| it["spec"].to_string()).collect();

@@ -13,27 +13,37 @@ use crate::redact::{redacted, redacted_line};
 use crate::release::Release;
 use std::collections::BTreeSet;
 use vitrine_core::sim::kubernetes::{LOG_PREFIX, Options, PodStatus};
-use vitrine_core::sim::{Setup, World};
+use vitrine_core::sim::{NodeSetup, Setup, World};
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::image::Image;
+use vitrine_kubernetes::manifest::fields::name;
+use vitrine_kubernetes::manifest::{Role as ContainerRole, SYNC_WAVE, Value, Workload};
 
-/// The most events in one trial. The page cannot interrupt it.
-const EVENTS_MAX: u64 = 1_500_000;
+/// The most work in one trial, in events. The page cannot interrupt it.
+const WORK_MAX: u64 = 1_500_000;
+/// In a cluster, an event counts once more for each so many nodes, because gossip grows with them.
+const NODES_PER_WORK: u64 = 10;
 /// How long the servers run once the pods are ready, in seconds. Sentinels need 10 s to find the replicas.
 const AFTER_START_S: u32 = 15;
 /// The longest trial, in seconds.
 const TRIAL_S_MAX: u32 = 660;
+/// A larger cluster is planned without a second trial.
+const FORMED_NODES_MAX: usize = 30;
 /// How many pods that are not ready get an explanation.
 const EXPLAINED_MAX: usize = 3;
 /// The maximum length of a quoted log line, in characters.
 const QUOTE_LEN_MAX: usize = 200;
 
-/// Runs a setup until its pods have started. Also returns false if the events ran out first.
+/// Runs a setup until its pods have started. Also returns false if the work ran out first.
 fn start(setup: Setup) -> Result<(World, bool), String> {
-    let (mut world, mut quiet_s) = (World::new(setup)?, 0);
+    let (mut world, mut quiet_s, mut work_left) = (World::new(setup)?, 0, WORK_MAX);
     for _ in 0..TRIAL_S_MAX {
-        let events_left = EVENTS_MAX.saturating_sub(world.events());
-        if !world.run_until_or_events(world.now_us() + SECOND_US, events_left).reached {
+        let known =
+            world.nodes().flatten().filter_map(|node| node.cluster()).map(|it| it.nodes().len()).max();
+        let weight = 1 + known.unwrap_or(0) as u64 / NODES_PER_WORK;
+        let progress = world.run_until_or_events(world.now_us() + SECOND_US, work_left / weight);
+        work_left = work_left.saturating_sub(progress.events * weight);
+        if !progress.reached {
             return Ok((world, quiet_s > 0));
         }
         quiet_s = if is_forming(&world) { 0 } else { quiet_s + 1 };
@@ -42,6 +52,45 @@ fn start(setup: Setup) -> Result<(World, bool), String> {
         }
     }
     Ok((world, true))
+}
+
+/// Returns the servers of a manifest before they run.
+fn servers_of(draft: &Draft) -> Result<Servers, String> {
+    let setup = Setup::of_manifest(1, &draft.manifest(), Options::default())?;
+    let server =
+        |node: NodeSetup| Server { name: node.name, conf: node.conf, ip: Some(node.ip), ..Server::default() };
+    Ok(Servers {
+        nodes: setup.nodes.into_iter().map(server).collect(),
+        shards: draft.shards.iter().map(|nodes| (nodes.clone(), None)).collect(),
+        // The pods write their own nodes.conf files.
+        formed: true,
+        ..Servers::default()
+    })
+}
+
+/// Some Sentinels look for their master only once, so their instructions say to apply them last. Returns the draft in that
+/// order, if only Sentinels have failed to start.
+fn with_sentinels_last(draft: &Draft, world: &World) -> Option<Draft> {
+    let manifest = world.manifest()?;
+    let stuck = manifest.workloads.iter().zip(world.pod_workloads()).filter(|(_, it)| it.ready < it.wanted);
+    let stuck: Vec<&Workload> = stuck.map(|it| it.0).filter(|it| it.has_nodes()).collect();
+    let has_server =
+        |it: &&Workload| it.template.containers.iter().any(|it| it.role == ContainerRole::Server);
+    if stuck.is_empty() || stuck.iter().any(has_server) {
+        return None;
+    }
+    let (mut draft, wave) =
+        (draft.clone(), manifest.workloads.iter().map(|it| it.wave).max()?.saturating_add(1));
+    for workload in stuck {
+        let is_own = |it: &Value| name(it) == workload.name && it["spec"]["template"].is_object();
+        draft.documents.iter_mut().find(|it| is_own(&it.object))?.annotate(SYNC_WAVE, &wave.to_string());
+        draft.notes.push(format!(
+            "The Sentinels of `{}` fail if they are applied together with the servers. They are applied once the \
+             servers are ready, by the annotation `{SYNC_WAVE}`.",
+            workload.name
+        ));
+    }
+    Some(draft)
 }
 
 fn is_clustered(world: &World, node: u32) -> bool {
@@ -188,26 +237,29 @@ fn note_versions(servers: &mut Servers, world: &World) {
 ///
 /// # Errors
 /// What is wrong with the manifest, without a capital letter or a full stop.
-pub(super) fn run(manifest: &str, draft: Draft) -> Result<Servers, String> {
-    let setup = Setup::of_manifest(1, manifest, Options::default())?;
-    let server = |node: &vitrine_core::sim::NodeSetup| Server {
-        name: node.name.clone(),
-        conf: node.conf.clone(),
-        ip: Some(node.ip.clone()),
-        ..Server::default()
-    };
-    // The pods write their own nodes.conf files.
-    let mut servers =
-        Servers { nodes: setup.nodes.iter().map(server).collect(), formed: true, ..Servers::default() };
-    servers.shards = draft.shards.into_iter().map(|nodes| (nodes, None)).collect();
+pub(super) fn run(mut draft: Draft) -> Result<Servers, String> {
+    let mut servers = servers_of(&draft)?;
     let (mut world, mut has_finished) = start(servers.setup(1))?;
-    let names = unformed(&world);
+    if let Some(ordered) = with_sentinels_last(&draft, &world).filter(|_| has_finished) {
+        let others = servers_of(&ordered)?;
+        let (other_world, _) = start(others.setup(1))?;
+        if other_world.pods_are_settled() {
+            (draft, servers, world) = (ordered, others, other_world);
+        }
+    }
+    let (names, mut is_only_planned) = (unformed(&world), false);
     if servers.shards.is_empty() && !names.is_empty() {
         plan_cluster(&mut servers, &world, names);
-        (world, has_finished) = start(servers.setup(1))?;
+        // Forming takes long in a large cluster, and tells nothing new about pods that are ready.
+        is_only_planned = has_finished && world.pods_are_settled() && servers.nodes.len() > FORMED_NODES_MAX;
+        if !is_only_planned {
+            (world, has_finished) = start(servers.setup(1))?;
+        }
     }
     for (node, server) in (0..).zip(&mut servers.nodes) {
-        server.role = role_of(&world, node);
+        if !is_only_planned || server.role == Role::Alone {
+            server.role = role_of(&world, node);
+        }
         server.from = world.workload_of(node).map(|it| it.0.name.clone()).unwrap_or_default();
     }
     servers.login_hint = (0..servers.nodes.len() as u32).find_map(|node| logins_of(&world, node).hint());
@@ -215,6 +267,7 @@ pub(super) fn run(manifest: &str, draft: Draft) -> Result<Servers, String> {
     hidden_flaws::record_pods(&mut servers, &world.setup().nodes);
     let mut own = Gaps::of_pods(&world);
     own.open.extend(match has_finished {
+        true if is_only_planned => Vec::new(),
         true => start_gaps(&world),
         false => vec![
             "These pods take too long to try, so their roles are not verified. Reduce `replicas`.".into(),

@@ -26,7 +26,7 @@ pub(super) fn may_be_password(value: &str) -> bool {
         ["yes", "no", "true", "false", "on", "off", "0", "1"].contains(&&*value.to_ascii_lowercase());
     value.contains(char::is_alphanumeric)
         && !is_switch
-        && !value.starts_with(['$', '`', '/', '-', '%', '(', '{', '<', '>'])
+        && !value.starts_with(['$', '`', '/', '-', '%', '(', '{', '<', '>', '\\'])
         && ![".*", "${", "$("].iter().any(|it| value.contains(it))
 }
 
@@ -152,7 +152,10 @@ fn passwords_are_found_in_scripts_and_patches() {
             r#"{"stringData":{"password":"a"},"args":["--requirepass","b"],"name":"A_PASS","value":"c"}"#,
             "a|b|c",
         ),
-        ("cp -a x y; grep requirepass f\nredis-cli config get requirepass x -a $P\necho ${PASS:-x}", ""),
+        (
+            "cp -a x y; grep requirepass f\nredis-cli config get requirepass x -a $P\necho ${PASS:-x} AUTH=\"\\$P\"",
+            "",
+        ),
     ] {
         let found = places(text).into_iter().map(|place| &text[place]).filter(|it| may_be_password(it));
         assert_eq!(found.collect::<Vec<_>>().join("|"), expected, "{text}");

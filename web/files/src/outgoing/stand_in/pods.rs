@@ -182,7 +182,7 @@ impl Passwords {
             return;
         }
         let new = self.instead_of(old.as_bytes());
-        let is_word = old.len() < INNER_LEN_MIN && (old.len() < 6 || old.chars().all(char::is_alphabetic));
+        let is_word = old.len() < 6 || old.chars().all(char::is_alphabetic);
         if (is_certain || !is_word) && !self.needles.is_needed(old) {
             spellings(old).chain([old.to_owned()]).for_each(|it| self.needles.add(it, new.clone()));
         }
@@ -193,6 +193,10 @@ impl Passwords {
     }
 
     fn learn_from_text(&mut self, text: &str) {
+        // Comments may have disabled directives, but their prose has no passwords.
+        let is_prose =
+            |line: &&str| line.trim_start().starts_with('#') && line.split_whitespace().count() > 5;
+        let text = &text.split_inclusive('\n').filter(|line| !is_prose(line)).collect::<String>();
         for value in places(text).into_iter().map(|place| &text[place]).filter(|it| may_be_password(it)) {
             // The `data` of a Secret is in base64.
             let decoded = STANDARD.decode(value).ok().and_then(|bytes| String::from_utf8(bytes).ok());

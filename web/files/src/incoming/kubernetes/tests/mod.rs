@@ -84,7 +84,8 @@ fn world_of(servers: &Servers) -> World {
     let ready = servers.build(1).unwrap().finish();
     let text = Scenario::new(ready.setup).to_text();
     assert!(text.contains("\nkubernetes <<END\n"), "{text}");
-    start(World::restore(for_first_start(Scenario::parse(&text).unwrap().setup), &ready.images, 0).unwrap())
+    let setup = for_first_start(Scenario::parse(&text).unwrap().setup);
+    start(World::restore(setup.clone(), &ready.images, setup.wall_us).unwrap())
 }
 
 #[test]
@@ -164,6 +165,40 @@ fn other_objects_are_left_out_and_a_proxy_is_a_gap() {
 #[test]
 fn a_server_that_only_its_own_pod_can_reach_is_a_gap() {
     assert!(open(&manifest(1, "args: [--bind, 127.0.0.1]")).gaps().open[0].starts_with("redis-0: `bind`"));
+}
+
+#[test]
+fn sentinels_that_need_running_servers_are_applied_last() {
+    let sentinels = "---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: sentinel # Ours.
+spec:
+  template:
+    spec:
+      volumes: [{name: own}]
+      initContainers:
+        - name: find
+          image: redis
+          volumeMounts: [{name: own, mountPath: /own}]
+          command: [sh, -c, 'echo sentinel monitor m $(getent hosts redis-2.redis | cut -d\" \" -f1) 6379 1 > /own/s.conf']
+      containers:
+        - {name: sentinel, image: redis, command: [redis-sentinel, /own/s.conf], volumeMounts: [{name: own, mountPath: /own}]}
+";
+    let servers = open(&(manifest(3, "") + sentinels));
+    assert!(roles(&servers).ends_with("sentinel-0: a Sentinel for m"), "{:?}", servers.notes);
+    assert!(manifest_of(&servers).contains("sync-wave: '1'}\n  name: sentinel # Ours."));
+}
+
+#[test]
+fn a_missing_start_script_is_named() {
+    let (offers, problems) =
+        brought(&[("a.yaml", &stateful_set(1, "command: [sh, /conf/start.sh]"))]).offers();
+    assert!(
+        offers.is_empty() && problems[0].to_string().contains("needs the ConfigMap `conf`"),
+        "{problems:?}"
+    );
 }
 
 #[test]

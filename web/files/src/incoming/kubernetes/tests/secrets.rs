@@ -84,8 +84,9 @@ fn a_shared_run_has_no_secret_and_its_logins_work() {
     assert_eq!(replayed(&world).node_at(1).unwrap().status().keys, 1);
 
     // After a reload, the world starts from its disks.
+    let wall_us = world.first_setup().wall_us + world.now_us();
     let setup = Setup { start_us: world.now_us(), ..world.first_setup().clone() };
-    replayed(&start(World::restore(setup, &world.durable_images(), world.now_us()).unwrap()));
+    replayed(&start(World::restore(setup, &world.durable_images(), wall_us).unwrap()));
 }
 
 #[test]
