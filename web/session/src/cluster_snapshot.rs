@@ -140,6 +140,7 @@ impl Gatherer {
         }
         mark_removed(world, &mut nodes, &said);
         let zones = world.zones();
+        let kubernetes = world.has_pods().then(|| crate::pods::state(world, &mut nodes));
         let mut cluster = Cluster {
             ok: reference.as_ref().is_some_and(|view| view.ok),
             slots_ok: 0,
@@ -151,6 +152,7 @@ impl Gatherer {
             faults: faults(world, &entries),
             zone_losses: if zones.is_empty() { Vec::new() } else { world.zone_losses(&zones) },
             zones,
+            kubernetes,
             rival_masters: rival_masters(world, &nodes),
             remark: None,
             scene: Scene::Ring,
@@ -356,14 +358,19 @@ fn unknown(name: &str, program: ProgramKind, shard: u16) -> Node {
         isolated: false,
         watch: None,
         machine: None,
+        pod_status: None,
         gone: false,
     }
 }
 
-/// Marks removed nodes. One is still drawn as long as a running node lists it.
+/// Marks removed nodes, and those that were scaled away. One is still drawn as long as a running node lists it.
 fn mark_removed(world: &World, nodes: &mut [Node], said: &[NodeReport]) {
     let views = || said.iter().flatten().filter_map(|(_, view)| view.as_ref());
-    for (_, node) in (0..).zip(nodes).filter(|(index, _)| world.is_removed(*index)) {
+    let is_removed = |index: u32, node: &Node| {
+        world.is_removed(index)
+            || world.is_pod(index) && !node.process.is_up() && crate::pods::is_scaled_away(world, index)
+    };
+    for (_, node) in (0..).zip(nodes).filter(|(index, node)| is_removed(*index, node)) {
         node.process = Process::Removed;
         node.gone = !views().any(|view| view.nodes.iter().any(|known| known.name == node.id));
         if node.gone && !node.id.is_empty() {
@@ -578,6 +585,8 @@ fn faults(world: &World, entries: &[NodeEntry]) -> Vec<ActiveFault> {
         let stopped_by = |fault: &FaultEntry| fault.stops && fault.fault.node().as_ref() == Some(&node.name);
         if matches!(node.process, Life::Running)
             || world.is_removed(i as u32)
+            // The kubelet starts it.
+            || world.is_pod(i as u32) && !matches!(node.process, Life::Paused | Life::PowerLost)
             || active.iter().any(stopped_by)
         {
             continue;

@@ -105,6 +105,13 @@ pub fn complete(world: &World, node: Option<&str>, line: &str, cursor: usize) ->
                 found.add(help::name(id), help::params(id), format!("{}.", id.spec().summary));
             }
             found.add_all(&OWN);
+            if world.has_pods() {
+                found.add("kubectl", "command", "Lists, deletes and rolls pods, and drains machines.");
+            }
+        }
+        Some("kubectl") if world.has_pods() => {
+            let words = crate::pods::complete::words(world, &args[1..]);
+            words.into_iter().for_each(|(word, syntax, help)| found.add(word, syntax, help));
         }
         Some("redis-cli" | "--cluster") => cluster_words(world, &args, &mut found),
         Some("help" | "?") => help_words(&args, &mut found),

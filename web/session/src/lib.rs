@@ -17,6 +17,7 @@ pub mod files;
 mod machine_state;
 pub mod memory;
 mod news;
+mod pods;
 mod scout;
 mod scripts;
 pub mod storage;

@@ -21,6 +21,16 @@ pub fn formed() -> Engine {
     engine
 }
 
+/// A StatefulSet of three pods with Sentinel sidecars, on three machines.
+pub const PODS: &str = include_str!("pods/sidecars.vitrine");
+
+/// The world of [`PODS`], once they are ready.
+pub fn pods() -> Engine {
+    let mut engine = Engine::open(PODS, false).unwrap();
+    crate::engine::testing::until_started(&mut engine);
+    engine
+}
+
 /// Types lines into the cluster's terminal and lets a second pass.
 pub fn typed(engine: &mut Engine, lines: &[&str]) {
     for line in lines {

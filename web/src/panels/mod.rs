@@ -37,6 +37,7 @@ pub mod nodes;
 pub mod on_call;
 pub mod overview;
 pub mod pane;
+pub mod pods;
 pub mod replication;
 pub mod result;
 pub mod runbook;

@@ -22,7 +22,14 @@ impl Inspected<'_> {
     /// What most panes need: for their components.
     pub fn props(&self) -> NodeProps {
         let (node, act) = (self.node.name.clone(), self.act.clone());
-        NodeProps { node, is_modeled: self.node.is_modeled(), playing: self.playing, beat: self.beat, act }
+        NodeProps {
+            node,
+            is_modeled: self.node.is_modeled(),
+            is_in_pod: self.node.is_in_pod(),
+            playing: self.playing,
+            beat: self.beat,
+            act,
+        }
     }
 }
 
@@ -33,6 +40,8 @@ pub struct NodeProps {
     pub node: String,
     /// Whether its figures include those of a declared size.
     pub is_modeled: bool,
+    /// Whether a container's script writes its configuration.
+    pub is_in_pod: bool,
     pub playing: bool,
     /// Counts while frames come, a few times a second: what panes ask again by.
     pub beat: u64,

@@ -11,7 +11,8 @@ pub fn of_nodes(cluster: &Cluster, room: usize) -> Vec<String> {
     distinct(&cluster.nodes.iter().map(|node| node.name.as_str()).collect::<Vec<_>>(), room)
 }
 
-fn distinct(names: &[&str], room: usize) -> Vec<String> {
+/// The same for any names.
+pub fn distinct(names: &[&str], room: usize) -> Vec<String> {
     let fits = |name: &str| name.chars().count() <= room;
     let long: Vec<&str> = names.iter().copied().filter(|name| !fits(name)).collect();
     let shared = shared_start(&long);

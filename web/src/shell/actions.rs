@@ -15,7 +15,7 @@ use yew::prelude::*;
 pub fn view(app: &App, act: &Callback<Act>) -> Html {
     let is_off = app.world.cluster.nodes.is_empty() || app.stopped().is_some();
     let (breaks, loads) = (app.armed.is_some(), app.overlays.tray == Some(Tab::Workloads));
-    html! { if app.is_calm() { <Actions {is_off} {breaks} {loads} act={act.clone()} /> } }
+    html! { if app.is_calm() { <Actions {is_off} {breaks} {loads} has_pods={app.world.cluster.kubernetes.is_some()} act={act.clone()} /> } }
 }
 
 #[derive(PartialEq, Properties)]
@@ -26,20 +26,25 @@ struct Props {
     breaks: bool,
     /// Whether the workloads are open.
     loads: bool,
+    has_pods: bool,
     act: Callback<Act>,
 }
 
 #[component]
 fn Actions(props: &Props) -> Html {
-    let &Props { is_off, breaks, loads, ref act } = props;
+    let &Props { is_off, breaks, loads, has_pods, ref act } = props;
     html! {
         <section class="actions" aria-label="Actions">
             <button class="btn" id="action-fault" disabled={is_off} aria-expanded={breaks.to_string()}
                 onclick={act.reform(move |_| if breaks { Act::Arm(None) } else { Act::Break })}>{ icon("i-bolt") }{ "Inject a fault" }</button>
             <button class="btn" id="action-load" disabled={is_off} aria-expanded={loads.to_string()}
                 onclick={act.reform(move |_| toggle_workloads(loads))}>{ icon("i-up") }{ "Add load" }</button>
-            <button class="btn" id="action-node" disabled={is_off} aria-haspopup="dialog"
-                onclick={act.reform(|_| Act::Dialog(Some(Sheet::AddNodes(None))))}>{ icon("i-plus") }{ "Add a node" }</button>
+            if has_pods {
+                <button class="btn" id="action-pods" disabled={is_off} onclick={act.reform(|_| Act::Pods)}>{ icon("i-grid") }{ "Manage pods" }</button>
+            } else {
+                <button class="btn" id="action-node" disabled={is_off} aria-haspopup="dialog"
+                    onclick={act.reform(|_| Act::Dialog(Some(Sheet::AddNodes(None))))}>{ icon("i-plus") }{ "Add a node" }</button>
+            }
             <button class="btn" id="action-setting" disabled={is_off}
                 onclick={act.reform(|_| Act::ChangeSetting)}>{ icon("i-conf") }{ "Change a setting" }</button>
             <button class="btn" id="action-files" disabled={is_off} aria-haspopup="dialog"
@@ -68,6 +73,15 @@ fn node_to_configure(cluster: &Cluster, selected: Option<NodeIndex>) -> Option<N
 }
 
 impl App {
+    /// Opens the inspector on the Pods view.
+    pub(super) fn show_pods(&mut self) {
+        (self.selection.node, self.selection.plate) = (None, false);
+        (self.armed, self.overlays.tray) = (None, None);
+        self.overlays.show_sheet(None);
+        self.show_panel(Panel::Insp);
+        focus_once_shown("#pods");
+    }
+
     /// Opens the Config tab with the focus in its search field.
     pub(super) fn change_setting(&mut self) {
         self.selection.node = node_to_configure(&self.world.cluster, self.selection.node);

@@ -320,6 +320,13 @@ impl Vitrine {
         self.promise(move |id| ToEngine::Line { id, line: text }, said)
     }
 
+    /// Runs kubectl in the first terminal: `"delete pod redis-0"`. Resolves with its output once it exits, and rejects with its
+    /// error output if it fails.
+    pub fn kubectl(&self, command: String) -> Promise {
+        let line = format!("kubectl {}", command.trim_start().trim_start_matches("kubectl "));
+        self.promise(move |id| ToEngine::Edit { id, line }, said)
+    }
+
     /// The run so far as the text of a scenario, which gives it again; `scenario(true)` gives a link to it instead. With
     /// `scenario(false, true)` it has generated data and other passwords.
     pub fn scenario(&self, link: Option<bool>, generated: Option<bool>) -> Promise {

@@ -491,6 +491,13 @@ impl App {
             Act::Tool(tool, false) => self.close_tool(tool),
             Act::AllPanels(all) => self.show_all_panels(all),
             Act::ChangeSetting => self.change_setting(),
+            Act::Pods => self.show_pods(),
+            // Pods come from the manifest, and their zones are their machines.
+            Act::Dialog(Some(Sheet::AddNodes(_) | Sheet::Zones))
+                if self.world.cluster.kubernetes.is_some() =>
+            {
+                self.show_pods();
+            }
             Act::Heat(on) => self.view.heat = on,
             Act::Fold(folded) => self.view.fold(folded),
             Act::Shortcuts(on) => self.view.allow_shortcuts(on),

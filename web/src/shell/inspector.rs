@@ -3,6 +3,7 @@
 use crate::panels::machine;
 use crate::panels::overview::view as overview;
 use crate::panels::pane::{self, Inspected};
+use crate::panels::pods::view as pods;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::state::overlays::MenuTarget;
@@ -37,6 +38,8 @@ fn what(c: &Cluster, i: usize, n: &Node) -> String {
             return "Killed by the OOM killer".into();
         }
         Process::Stopped if n.troubles().contains(&Trouble::Aborted) => return "Out of memory".into(),
+        Process::Stopped if n.is_in_pod() => return "Not running".into(),
+        Process::Removed if n.is_in_pod() => return "Scaled away".into(),
         Process::Stopped => return "Shut down".into(),
         Process::Removed => return "Removed".into(),
         Process::Paused => return "Paused".into(),
@@ -76,7 +79,11 @@ pub fn Inspector(props: &Props) -> Html {
     let Some((i, n)) =
         props.selected.and_then(|i| Some((usize::from(i), props.cluster.nodes.get(usize::from(i))?)))
     else {
-        return html! { <aside class="insp" id="inspector" tabindex="-1" aria-label="Inspector">{ overview::view(&props.cluster, !props.slots, props.playing, props.beat, act) }</aside> };
+        let mut view = overview::view(&props.cluster, !props.slots, props.playing, props.beat, act);
+        if props.cluster.kubernetes.is_some() {
+            view = pods::overview(&props.cluster, view, props.playing, props.beat, act);
+        }
+        return html! { <aside class="insp" id="inspector" tabindex="-1" aria-label="Inspector">{ view }</aside> };
     };
     let panes = if n.is_sentinel() { SENTINEL_PANES } else { Pane::ALL };
     let pane = if panes.contains(&props.pane) { props.pane } else { panes[0] };
@@ -86,6 +93,7 @@ pub fn Inspector(props: &Props) -> Html {
             { tabs(act, &n.name, panes, pane) }
             <div class={classes!("pane", format!("pane--{}", pane.id()))} role="tabpanel" id="pane" tabindex="0"
                 aria-labelledby={format!("pane-tab-{}", place(pane))}>
+                if let Some(all) = &props.cluster.kubernetes { { pods::note(all, i as NodeIndex) } }
                 if n.machine.is_some() { { machine::view::notes(n) } }
                 { pane::view(pane, &Inspected {
                     index: i,

@@ -132,6 +132,7 @@ fn questions(at_us: u64) -> Vec<AnyQuestion> {
         faults::CheckLines("start C1".into()).into(),
         ledger::Ledger.into(),
         messages::UnderWay.into(),
+        pods::Pods.into(),
         place.into(),
         share::Carried.into(),
         share::TraceLines { last_us: 200_000 }.into(),
@@ -216,6 +217,12 @@ fn servers_outside_of_a_cluster_look_the_same_every_way() {
 #[test]
 fn sentinels_look_the_same_every_way() {
     is_the_same_every_way(SENTINELS);
+}
+
+#[test]
+fn pods_look_the_same_every_way() {
+    let steps = "node B2\nat 9s kubectl delete pod cache-1\n";
+    is_the_same_every_way(&format!("{}{steps}", vitrine_session::testing::PODS));
 }
 
 #[test]

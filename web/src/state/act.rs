@@ -62,6 +62,8 @@ pub enum Act {
     AllPanels(bool),
     /// Opens the Config tab of a running node.
     ChangeSetting,
+    /// Opens the Pods view of the inspector.
+    Pods,
     Menu(MenuTarget, i32, i32),
     CloseMenu,
     /// The card Break opens.

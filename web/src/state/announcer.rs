@@ -155,8 +155,8 @@ fn topic_of(mark: TapeMark) -> Option<Topic> {
     Some(match mark {
         M::Vote => return None,
         M::Crash | M::Kill | M::Shutdown | M::Pause | M::Wall | M::Other(_) => Topic::Fault,
-        M::OutOfMemory | M::Unhealthy | M::Lookup | M::SyncOverflow => Topic::Fault,
-        M::Resume | M::Restart | M::Heal => Topic::Repair,
+        M::OutOfMemory | M::Unhealthy | M::Lookup | M::SyncOverflow | M::PodDeleted => Topic::Fault,
+        M::Resume | M::Restart | M::Heal | M::PodReady => Topic::Repair,
         M::Fail => Topic::Failure,
         M::Ballot | M::Elected | M::GaveUp => Topic::Election,
         M::Up => Topic::Takeover,

@@ -157,6 +157,8 @@ pub enum MenuTarget {
     Client(NodeIndex),
     /// A zone, by its place among the cluster's.
     Zone(u16),
+    /// A machine that pods run on, by its place among those of Kubernetes.
+    Machine(u16),
     /// A message under way, by its number.
     Message(u64),
     /// All messages under way, as a list.

@@ -46,6 +46,7 @@ impl About {
             | TapeMark::Kill
             | TapeMark::OutOfMemory
             | TapeMark::Unhealthy
+            | TapeMark::PodDeleted
             | TapeMark::Lookup => Fact::Process,
             TapeMark::SyncOverflow => Fact::Link,
             _ => return None,

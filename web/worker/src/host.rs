@@ -411,7 +411,8 @@ impl Host {
         let Some(candidate) = &mut self.candidate else { return false };
         candidate.engine.advance(&wall_ms, budget_ms);
         let refused = candidate.engine.refused_file();
-        if refused.is_none() && candidate.engine.starting() {
+        // Pods take long to start, so the page shows their progress.
+        if refused.is_none() && candidate.engine.starting() && !candidate.engine.world().has_pods() {
             return true;
         }
         if let Some(LoadingWorld { id, engine }) = self.candidate.take() {

@@ -9,6 +9,9 @@ use crate::plan::Part;
 /// The name of each program, and its parts. The first part that matches a function gets it, and the last part is downloaded first.
 pub const PROGRAMS: [(&str, &[Part]); 2] = [("vitrine-engine", ENGINE), ("vitrine-page", PAGE)];
 
+/// Every setup is searched for a manifest.
+const FINDS_MANIFEST: &str = "vitrine_core::sim::kubernetes::setup::carried_by";
+
 const ENGINE: &[Part] = &[
     Part { name: "oncall", paths: &["vitrine_oncall::", "vitrine_session::engine::on_call::"], except: &[] },
     Part {
@@ -27,31 +30,40 @@ const ENGINE: &[Part] = &[
             "vitrine_kubernetes::",
             "vitrine_core::sim::kubernetes::",
             "vitrine_core::sim::net::records::",
-            "vitrine_files::incoming::kubernetes::",
-            "serde_saphyr::ser",
+            "vitrine_core::sim::setup::Setup::of_manifest",
+            "vitrine_core::sim::world::World::begin_pods",
+            "vitrine_core::sim::world::World::check_for_pods",
+            "vitrine_core::sim::world::World::environment_of",
+            "vitrine_core::sim::world::World::pod_",
+            "vitrine_core::sim::world::World::pods",
+            "vitrine_core::sim::world::World::put_manifest_into",
+            "vitrine_core::sim::world::World::run_shell_line",
+            "vitrine_core::sim::world::World::start_pod_process",
+            "vitrine_core::sim::world::World::task_event",
+            "vitrine_core::sim::world::World::wake_pods",
+            "vitrine_session::answers::why::answer::pod::",
+            "vitrine_session::engine::Engine::call_kubectl",
+            "vitrine_session::engine::Engine::head_with_pods",
+            "vitrine_session::engine::Engine::manifest_changed",
+            "vitrine_session::engine::Engine::poll_kubectl",
+            "vitrine_session::pods::",
+            "core::ptr::drop_in_place::<vitrine_core::sim::net::records::Records",
+            "core::ptr::drop_in_place::<vitrine_kubernetes::manifest::Manifest",
         ],
-        except: &[],
+        except: &[FINDS_MANIFEST, "vitrine_core::sim::world::World::pods_are_starting"],
     },
-    Part {
-        name: "runbook",
-        paths: &["vitrine_files::runbook::", "vitrine_shell::", "regex_lite::"],
-        except: &[],
-    },
+    // Pods need these two, and neither the runbook check nor the import.
+    Part { name: "shell", paths: &["vitrine_shell::", "regex_lite::"], except: &[] },
+    Part { name: "yaml", paths: &["serde_saphyr::", "granit_parser::", "annotate_snippets::"], except: &[] },
+    Part { name: "runbook", paths: &["vitrine_files::runbook::"], except: &[] },
     Part {
         name: "files",
-        paths: &[
-            "vitrine_files::",
-            "vitrine_session::files::",
-            "vitrine_core::sim::handover::",
-            "serde_saphyr::",
-            "granit_parser::",
-            "annotate_snippets::",
-            "zip::",
-        ],
+        paths: &["vitrine_files::", "vitrine_session::files::", "vitrine_core::sim::handover::", "zip::"],
         except: &[
             "vitrine_files::incoming::device::",
             "vitrine_files::login::",
             "vitrine_files::numbers::",
+            "vitrine_files::readiness::",
             "vitrine_files::secrets::",
         ],
     },
@@ -181,6 +193,25 @@ const ENGINE: &[Part] = &[
 
 const PAGE: &[Part] = &[
     Part { name: "oncall", paths: &["vitrine_web::panels::on_call::", "vitrine_oncall::"], except: &[] },
+    // A lesson's scenario is parsed here too.
+    Part {
+        name: "manifest",
+        paths: &[
+            "vitrine_kubernetes::",
+            "vitrine_shell::",
+            "vitrine_core::sim::kubernetes::",
+            "vitrine_core::sim::setup::Setup::of_manifest",
+            "serde_saphyr::",
+            "granit_parser::",
+            "annotate_snippets::",
+        ],
+        except: &[FINDS_MANIFEST],
+    },
+    Part {
+        name: "pods",
+        paths: &["vitrine_web::panels::pods::", "vitrine_web::panels::stage::pods::"],
+        except: &[],
+    },
     Part {
         name: "scenes",
         paths: &[

@@ -79,6 +79,7 @@ impl World {
     }
 
     /// The network tells a task something about its connection.
+    #[inline(never)]
     pub(crate) fn task_event(&mut self, id: u32, notice: &Notice) {
         let Some(task) = self.task(id) else { return };
         let is_waiting = matches!(task.wait, Wait::Connection | Wait::Reply | Wait::ClusterTool(_));

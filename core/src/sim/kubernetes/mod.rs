@@ -4,6 +4,8 @@
 //! pod is replaced. A machine is a zone.
 //!
 //! There is one timer. The rest of the world only leaves notes here and sets that timer, so nothing in this module is re-entered.
+//!
+//! The page loads this code on demand. So each entry point is `#[inline(never)]`, and xtask/split/src/parts.rs lists it.
 
 mod api;
 mod cluster_tool;
@@ -200,6 +202,7 @@ impl World {
     }
 
     /// The timer goes off. Returns false if it was moved.
+    #[inline(never)]
     pub(crate) fn wake_pods(&mut self) -> bool {
         let now_us = self.s.now_us;
         if self.cluster_mut().timer_us.take_if(|at_us| *at_us == now_us).is_none() {
@@ -231,6 +234,7 @@ impl World {
     }
 
     /// A pod's process has ended, or its host has lost power.
+    #[inline(never)]
     pub(crate) fn pod_process_ended(&mut self, node: u32) {
         let life = self.procs[node as usize].life.clone();
         self.explain_end(node);
@@ -239,6 +243,7 @@ impl World {
     }
 
     /// A pod's node is started by hand, or by the end of a fault.
+    #[inline(never)]
     pub(crate) fn start_pod_process(&mut self, node: u32) {
         self.power_on(node);
         self.cluster_mut().started.push(node);
@@ -278,6 +283,7 @@ impl World {
     }
 
     /// Refuses an action that the manifest would undo, or that has a kubectl command.
+    #[inline(never)]
     pub(crate) fn check_for_pods(&self, action: &Action) -> Result<(), String> {
         let is_pod = |name: &str| self.node_index(name).is_some_and(|node| self.procs[node as usize].is_pod);
         let (node, remedy) = match action {

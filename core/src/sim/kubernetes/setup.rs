@@ -115,6 +115,7 @@ impl Setup {
     /// # Errors
     /// What is wrong with the manifest.
     #[doc(hidden)]
+    #[inline(never)]
     pub fn of_manifest(seed: u64, manifest: &str, options: Options) -> Result<Setup, String> {
         let parsed = Manifest::parse(manifest)?;
         let pods = parsed.workloads.iter().flat_map(|it| (0..it.replicas).map(move |ordinal| (it, ordinal)));
@@ -140,6 +141,7 @@ impl Setup {
 
 impl World {
     /// Creates the state of Kubernetes if the setup has a manifest. The nodes exist, and none has started.
+    #[inline(never)]
     pub(crate) fn begin_pods(&mut self) -> Result<(), String> {
         let Some((text, options)) = self.setup.manifest() else { return Ok(()) };
         let manifest = Rc::new(Manifest::parse(&text)?);
@@ -209,6 +211,7 @@ impl World {
     }
 
     /// Makes a setup with the current nodes carry the current manifest, in place of what their pods have written.
+    #[inline(never)]
     pub(crate) fn put_manifest_into(&self, setup: &mut Setup) {
         for node in &mut setup.nodes {
             let Some(index) = self.node_index(&node.name).filter(|&it| self.procs[it as usize].is_pod) else {

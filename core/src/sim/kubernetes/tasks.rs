@@ -112,6 +112,7 @@ impl World {
     }
 
     /// Runs a line of a terminal in the operator's shell. `None` interrupts the one that runs.
+    #[inline(never)]
     pub(crate) fn run_shell_line(&mut self, terminal: u32, line: Option<String>) {
         let running =
             self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Line(terminal)).map(|it| *it.0);

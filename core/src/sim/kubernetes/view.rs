@@ -103,6 +103,11 @@ impl World {
         Some(&self.kubernetes.as_ref()?.manifest)
     }
 
+    /// The same objects. They are at another address after each change.
+    pub fn shared_manifest(&self) -> Option<&std::rc::Rc<Manifest>> {
+        Some(&self.kubernetes.as_ref()?.manifest)
+    }
+
     /// Returns true until the pods have settled for the first time, but for no more than 10 minutes.
     pub fn pods_are_starting(&self) -> bool {
         let is_early = self.s.now_us - self.setup.start_us < STARTING_US_MAX;

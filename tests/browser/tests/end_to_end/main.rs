@@ -25,6 +25,7 @@ mod on_call;
 mod opening;
 mod package;
 mod pasted_code;
+mod pods;
 mod reach;
 mod rehearsal;
 mod release;

@@ -1,5 +1,6 @@
 //! The cluster as a whole: its nodes, slot ownership, and active faults.
 
+use super::pods::Kubernetes;
 use super::{Belief, Node, NodeIndex, Process, SLOTS};
 use crate::beliefs::Beliefs;
 use crate::model::claim_len;
@@ -44,6 +45,8 @@ pub struct Cluster {
     pub zones: Vec<Zone>,
     /// The effect that losing each zone would have now; empty while no node runs.
     pub zone_losses: Vec<ZoneLoss>,
+    /// The machines and pods, in a world with a manifest.
+    pub kubernetes: Option<Box<Kubernetes>>,
 }
 
 /// A kind of diagram.
@@ -61,6 +64,8 @@ pub enum Scene {
     Sentinel,
     /// A column for each zone and a row for each shard. Only shown if the user selects it.
     Zones,
+    /// A box for each machine, with its pods. It takes the place of the zones in a world with a manifest.
+    Pods,
 }
 
 impl Cluster {
@@ -192,6 +197,7 @@ impl Cluster {
                 && a.name == b.name
                 && a.addr == b.addr
                 && a.gone == b.gone
+                && a.pod_status == b.pod_status
         };
         let same_nodes =
             self.nodes.len() == other.nodes.len() && self.nodes.iter().zip(&other.nodes).all(alike);

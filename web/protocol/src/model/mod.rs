@@ -9,6 +9,7 @@ pub mod cluster;
 pub mod machine;
 pub mod node;
 pub mod packets;
+pub mod pods;
 pub mod tape;
 pub mod watch;
 

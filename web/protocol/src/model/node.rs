@@ -81,6 +81,8 @@ pub struct Node {
     pub watch: Option<Box<Watch>>,
     /// Its declared size, its host's memory and its supervisor, if it has any of these or a [`Trouble`].
     pub machine: Option<Box<MachineState>>,
+    /// If it is a container, kubectl's STATUS of its pod, or `no pod`.
+    pub pod_status: Option<String>,
     /// Whether it was removed and no running node lists it any more. It keeps its index, but the ring does
     /// not draw it.
     pub gone: bool,
@@ -89,6 +91,11 @@ pub struct Node {
 impl Node {
     pub fn is_sentinel(&self) -> bool {
         self.program == ProgramKind::Sentinel
+    }
+
+    /// Returns true if it is a container of a pod, even while that pod is being replaced.
+    pub fn is_in_pod(&self) -> bool {
+        self.pod_status.is_some()
     }
 
     /// Returns true if its keys, bytes and offsets include those of a declared size.
@@ -173,6 +180,7 @@ impl Node {
             isolated: false,
             watch: None,
             machine: None,
+            pod_status: None,
             gone: false,
         }
     }

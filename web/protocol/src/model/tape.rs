@@ -86,12 +86,16 @@ pub enum TapeMark {
     DownRole,
     /// An OOM kill, a failed fork or a failed allocation.
     OutOfMemory,
-    /// Health checks found the process unhealthy.
+    /// Health checks found the process unhealthy, or its pod cannot start.
     Unhealthy,
     /// A DNS lookup blocked the process.
     Lookup,
     /// A full sync failed because the master's output buffer overflowed.
     SyncOverflow,
+    /// A pod began to terminate.
+    PodDeleted,
+    /// A pod became ready.
+    PodReady,
     /// Any other action, with the index of its menu row ([`crate::faults::row_with`]) if it has one.
     Other(Option<u8>),
 }

@@ -16,6 +16,7 @@ pub mod ledger;
 pub mod log;
 pub mod memory;
 pub mod messages;
+pub mod pods;
 pub mod replication;
 pub mod share;
 pub mod slots;
@@ -80,6 +81,7 @@ questions! {
     Ledger(ledger::Ledger),
     Writes(ledger::Writes),
     UnderWay(messages::UnderWay),
+    Pods(pods::Pods),
     Carried(share::Carried),
     RealServers(share::RealServers),
     TraceLines(share::TraceLines),

@@ -17,6 +17,7 @@ mod ledger;
 mod log;
 mod memory;
 mod messages;
+mod pods;
 mod replication;
 mod replies;
 mod share;
@@ -68,6 +69,7 @@ pub fn answer(question: AnyQuestion, engine: &Engine) -> Result<Vec<u8>, String>
         AnyQuestion::Ledger(question) => encoded(question, engine),
         AnyQuestion::Writes(question) => encoded(question, engine),
         AnyQuestion::UnderWay(question) => encoded(question, engine),
+        AnyQuestion::Pods(question) => encoded(question, engine),
         AnyQuestion::Carried(question) => encoded(question, engine),
         AnyQuestion::RealServers(question) => encoded(question, engine),
         AnyQuestion::TraceLines(question) => encoded(question, engine),

@@ -148,9 +148,9 @@ fn head_of(text: &str, seed: u64) -> Result<Scenario, String> {
 /// Returns true if every process has started and none is loading. This defines readiness for a world without
 /// a cluster.
 fn settled(world: &World) -> bool {
-    world.node_entries().iter().zip(world.nodes()).all(|(entry, node)| match entry.process {
+    (0..).zip(world.node_entries()).zip(world.nodes()).all(|((index, entry), node)| match entry.process {
         Life::Running => node.is_none_or(|node| !node.status().loading),
-        _ => entry.starts > 0,
+        _ => entry.starts > 0 || world.is_pod(index),
     })
 }
 
@@ -295,6 +295,9 @@ impl Engine {
     /// Returns this world's scenario header and zones, to be stored with its files. Empty for the default six
     /// nodes.
     pub fn head(&self) -> String {
+        if self.world().has_pods() {
+            return self.head_with_pods();
+        }
         let (world, zones) = (self.world(), self.world().zone_actions());
         let is_as_it_began = !world.has_new_addresses() && !world.has_other_nodes();
         let head = if is_as_it_began && zones.is_empty() {
@@ -327,6 +330,9 @@ impl Engine {
     /// Returns true if the world is ready to show: the cluster is up or, without a cluster, the nodes have
     /// loaded their files.
     pub(super) fn is_up(&mut self) -> bool {
+        if self.world().has_pods() && !crate::pods::are_ready(self.world()) {
+            return false;
+        }
         if !self.begin.formed {
             return settled(self.time.world());
         }

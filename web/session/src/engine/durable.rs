@@ -79,7 +79,9 @@ impl Engine {
         if self.durable.recording {
             self.durable.add(self.time.take_durable_changes());
         }
-        !self.durable.changes.is_empty() || (self.durable.recording && self.zones_changed())
+        let is_header_stale =
+            |it: &mut Engine| it.zones_changed() || it.world().has_pods() && it.manifest_changed();
+        !self.durable.changes.is_empty() || (self.durable.recording && is_header_stale(self))
     }
 
     /// Returns true if so much has changed that the next commit should not wait.

@@ -41,8 +41,11 @@ impl AwaitedReply {
 
 impl Engine {
     /// Runs and shows a command such as `A1> SET a 1`. Responds when the reply arrives, or when `move-slots`
-    /// ends. For `each>`, it responds with the first error, or once all nodes have replied.
+    /// or kubectl ends. For `each>`, it responds with the first error, or once all nodes have replied.
     pub(super) fn edit(&mut self, id: u32, line: &str) {
+        if line.starts_with("kubectl ") {
+            return self.call_kubectl(id, line);
+        }
         if let Ok(Command::Act(Action::MoveSlots { slots, to, login })) = parse_line(line) {
             let login = login.or_else(|| self.login_to_move(&to));
             match self.line(CLUSTER_TAB, &line_of(&Action::MoveSlots { slots, to, login })) {
@@ -122,6 +125,7 @@ impl Engine {
     pub(super) fn cancel_edits(&mut self) {
         let mut ids: Vec<u32> = self.edits.drain(..).map(|(id, _)| id).collect();
         ids.dedup();
+        ids.extend(self.pods.take_call());
         for id in ids {
             self.answer(id, Err(INTERRUPTED_BY_SEEK.into()));
         }

@@ -5,7 +5,7 @@ use crate::memory::Memory;
 use vitrine_core::sim::fault::{Action, ActionRecord};
 use vitrine_protocol::FromWorker;
 use vitrine_protocol::model::crowd;
-use vitrine_protocol::model::{Cluster, Frame, Phase, TapeItem, Time};
+use vitrine_protocol::model::{BootNode, Cluster, Frame, Phase, TapeItem, Time};
 
 /// The interval between refreshes of the node state while time runs, in milliseconds. Under load the numbers
 /// change with every event, and nobody can read them sixty times a second.
@@ -44,6 +44,8 @@ pub(super) struct Sent {
     actions: usize,
     /// Whether the last node list differed from the world's initial one.
     has_other_nodes: bool,
+    /// The last node list of a world with pods.
+    pod_nodes: Vec<BootNode>,
     clock: Option<FrameClock>,
     time: Option<Time>,
     refresh: Option<Refresh>,
@@ -94,7 +96,11 @@ impl Engine {
             return None;
         }
         if let Some(cluster) = &cluster {
-            self.send_nodes_if_changed();
+            if cluster.kubernetes.is_none() {
+                self.send_nodes_if_changed();
+            } else if self.sent.cluster.as_ref().is_none_or(|sent| sent.differs_structurally(cluster)) {
+                self.send_pod_nodes_if_changed();
+            }
             self.sent.cluster = Some(cluster.clone());
         }
         let frame = Frame {
@@ -130,6 +136,15 @@ impl Engine {
         if are_other {
             self.sent.has_other_nodes = world.has_other_nodes();
             self.out.push(FromWorker::Nodes(self.boot_nodes()));
+        }
+    }
+
+    /// The same for pods, which get their configurations from scripts and change without an action.
+    fn send_pod_nodes_if_changed(&mut self) {
+        let nodes = self.boot_nodes();
+        if nodes != self.sent.pod_nodes {
+            self.out.push(FromWorker::Nodes(nodes.clone()));
+            self.sent.pod_nodes = nodes;
         }
     }
 

@@ -331,12 +331,14 @@ fn refusal(line: &str, error: &ScenarioError) -> String {
     }
 }
 
-/// If a scenario command contains a redis-cli line, returns its target and the offset at which that line
+/// If a scenario command contains a redis-cli or kubectl line, returns its target and the offset at which that line
 /// starts.
 fn line_for_cli(line: &str) -> Option<(&str, usize)> {
-    let (verb, rest) = line.trim_start().strip_prefix(PREFIX)?.trim_start().split_once(' ')?;
+    let command = line.trim_start().strip_prefix(PREFIX)?.trim_start();
+    let (verb, rest) = command.split_once(' ')?;
     let (whom, rest) = match verb.strip_suffix('>') {
         Some(whom) => (whom, rest),
+        None if verb == "kubectl" => (verb, command),
         None if verb == "again" => (verb, rest),
         None if verb == "say" || verb == "type" => rest.trim_start().split_once(' ')?,
         None => return None,

@@ -21,6 +21,7 @@ mod on_call;
 mod pace;
 mod packets;
 mod pending;
+mod pods;
 mod queue;
 mod readiness;
 mod slot_move;
@@ -104,6 +105,7 @@ pub struct Engine {
     lesson: Option<lesson::LessonRun>,
     scripts: Scripts,
     pending: pending::Pending,
+    pods: pods::Pods,
     /// Background jobs, each in a separate world.
     jobs: VecDeque<jobs::Job>,
     audits: audit::Audits,
@@ -164,6 +166,7 @@ impl Engine {
             lesson: None,
             scripts: Scripts::default(),
             pending: pending::Pending::default(),
+            pods: pods::Pods::default(),
             jobs: VecDeque::new(),
             audits: audit::Audits::default(),
             teaching: teach::Teaching::default(),

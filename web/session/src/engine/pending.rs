@@ -30,10 +30,11 @@ impl Engine {
         let is_paused = self.pending.paused_by_page && !self.pace.playing && self.fast_forward.is_none();
         let awaits_ready =
             self.readiness.is_awaited() || self.covered.as_ref().is_some_and(|it| !it.ready.is_empty());
-        if !is_paused || !(awaits_ready || self.scripts.busy()) {
+        let awaits_reply = self.scripts.busy() || self.pods.is_awaited();
+        if !is_paused || !(awaits_ready || awaits_reply) {
             self.pending.since_ms = None;
         } else if now_ms - *self.pending.since_ms.get_or_insert(now_ms) >= GRACE_MS {
-            if self.begin.waiting || self.scripts.busy() {
+            if self.begin.waiting || awaits_reply {
                 self.play(true);
             } else {
                 // A run pauses at its end for inspection, so a read-only call must not resume it.
@@ -48,6 +49,7 @@ impl Engine {
         let mut rejected = self.scripts.cancel();
         rejected.extend(self.durable.take_held_answers());
         rejected.extend(self.hand_over_jobs(next));
+        rejected.extend(self.pods.take_call());
         rejected.extend(self.audits.cancel());
         rejected.into_iter().for_each(|id| next.answer(id, Err(REPLACED.into())));
         if self.fast_forward.as_ref().is_some_and(|forward| forward.is_awaited()) {

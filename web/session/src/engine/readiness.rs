@@ -19,6 +19,8 @@ pub(super) struct Readiness {
     /// Whether the cluster is still forming, or nodes are loading their files.
     pub starting: bool,
     looked_at_us: u64,
+    /// When the pods were last seen starting. The timeout begins after that.
+    pods_starting_us: u64,
     /// The IDs of the requests that wait for readiness.
     waiting: Vec<u32>,
     /// The world's action count when startup ended, because a lesson was prepared or the cluster failed to
@@ -40,7 +42,13 @@ impl Readiness {
 
 impl Default for Readiness {
     fn default() -> Readiness {
-        Readiness { starting: true, looked_at_us: 0, waiting: Vec::new(), actions_at_start: None }
+        Readiness {
+            starting: true,
+            looked_at_us: 0,
+            pods_starting_us: 0,
+            waiting: Vec::new(),
+            actions_at_start: None,
+        }
     }
 }
 
@@ -86,7 +94,11 @@ impl Engine {
         let formation = self.time.world().formation();
         let forming = formation.as_ref().is_some_and(|f| f.done_at_us.is_none() && f.error.is_none());
         let is_ready = !forming && self.is_up();
-        let deadline_us = self.time.world().setup().start_us + READY_TIMEOUT_US;
+        if self.world().pods_are_starting() {
+            self.readiness.pods_starting_us = now;
+        }
+        let deadline_us =
+            self.world().setup().start_us.max(self.readiness.pods_starting_us) + READY_TIMEOUT_US;
         if self.readiness.starting && (is_ready || now > deadline_us) {
             self.started();
             // A large cluster, or one that is still being built, may only need more time.
@@ -133,6 +145,7 @@ impl Engine {
             return Phase::Starting { what: "Ready. Press play to start".to_owned() };
         }
         let what = match self.time.world().formation() {
+            _ if self.world().pods_are_starting() => crate::pods::progress(self.world()),
             Some(f) => format!("Forming the cluster: {}", f.phase),
             None => "The nodes are loading their data and reconnecting".to_owned(),
         };

@@ -1,6 +1,6 @@
 //! The terminal tabs: sends input to each tab's redis-cli, and its output to the page.
 
-use super::{CLUSTER_TAB, Engine};
+use super::{CLUSTER_TAB, Engine, pods};
 use crate::acks::Acks;
 use crate::memory::Memory;
 use std::collections::{BTreeMap, BTreeSet};
@@ -113,6 +113,11 @@ impl Engine {
         let expanded = self.lesson.as_ref().and_then(|_| expand(self.world(), line).ok());
         self.time.type_line(terminal, expanded.as_deref().unwrap_or(line))?;
         self.take_terminals();
+        match (line.split_whitespace().next(), self.world().has_pods()) {
+            (Some("kubectl"), false) => self.note(tab, pods::NO_PODS.into()),
+            (_, true) if line.trim().eq_ignore_ascii_case("help") => self.note(tab, pods::HELP.into()),
+            _ => {}
+        }
         if lacks_prefix(line) {
             self.note(
                 tab,
@@ -227,6 +232,9 @@ impl Engine {
                     lesson.on_output(tab, terminal, line, &self.time);
                 }
             }
+            if tab == CLUSTER_TAB {
+                self.pods.follow(&lines);
+            }
             self.terminals.follow_writes(tab, &lines);
             copies.extend(self.copies_for_each(tab, &lines));
             let loses_login = tab == CLUSTER_TAB && self.terminals.loses_login(&lines);
@@ -236,6 +244,9 @@ impl Engine {
         if let Some(tab) = self.terminals.each.filter(|_| !copies.is_empty()) {
             copies.sort_by_key(|(at_us, _)| *at_us);
             self.print(tab, copies.into_iter().map(|(_, entry)| entry).collect());
+        }
+        if self.pods.is_awaited() {
+            self.poll_kubectl();
         }
     }
 

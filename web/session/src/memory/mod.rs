@@ -18,6 +18,7 @@ use crate::memory::manual::ManualFailovers;
 use crate::memory::notes::{Notes, parties};
 use crate::memory::samples::Samples;
 use crate::news::News;
+use crate::pods::marks::PodMarks;
 use std::rc::Rc;
 use vitrine_core::event::Event;
 use vitrine_core::sim::chunks::Chunks;
@@ -40,6 +41,7 @@ pub struct Memory {
     pub news: News,
     pub scenes: Notes,
     pub machines: MachineMarks,
+    pods: PodMarks,
     lanes: Lanes,
     items: Chunks<TapeItem>,
     /// How many items were dropped from the front.
@@ -62,6 +64,7 @@ impl Memory {
             samples: Samples::default(),
             failovers: ManualFailovers::default(),
             machines: MachineMarks::default(),
+            pods: PodMarks::default(),
             news: News::default(),
             scenes,
             followed: vec![None; names.len()],
@@ -181,6 +184,9 @@ impl Recorder for Memory {
             self.lanes.check_candidate(index as usize, stands, world.now_us(), &mut new);
             self.machines.look(world, index, &mut new);
             self.machines.read_log(world, index, &mut new);
+        }
+        if !logged.is_empty() && world.has_pods() {
+            self.pods.look(world, &mut new);
         }
         // Once a second, with the samples.
         if world.now_us() >= self.samples.due_us() {

@@ -48,7 +48,7 @@ fn contents(
     find: &str,
     editing: &UseStateHandle<Option<String>>,
 ) -> Html {
-    let file = html! { <File node={props.node.clone()} written={config.file.clone()} act={props.act.clone()}
+    let file = html! { <File node={props.node.clone()} written={config.file.clone()} is_in_pod={props.is_in_pod} act={props.act.clone()}
     name={if config.is_sentinel { "sentinel.conf" } else { "redis.conf" }} /> };
     if config.is_sentinel {
         return html! { <>
@@ -83,6 +83,7 @@ struct FileProps {
     name: &'static str,
     /// The text on the disk.
     written: String,
+    is_in_pod: bool,
     act: Callback<Act>,
 }
 
@@ -104,8 +105,8 @@ fn File(props: &FileProps) -> Html {
     });
     html! {
         <>
-        <div class="h3">{ props.name }<span>{ "on disk, used at the next start" }</span></div>
-        <textarea class="conf" aria-label={props.name} spellcheck="false" rows="12"
+        <div class="h3">{ props.name }<span>{ if props.is_in_pod { "from the manifest; change it with kubectl" } else { "on disk, used at the next start" } }</span></div>
+        <textarea class="conf" aria-label={props.name} spellcheck="false" rows="12" readonly={props.is_in_pod}
             value={text.as_ref().unwrap_or(&props.written).clone()} oninput={typed} />
         if let Some(put) = put { <div class="row"><button class="btn" onclick={put}>{ format!("Save to {}'s disk", props.node) }</button></div> }
         </>

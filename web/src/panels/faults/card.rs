@@ -134,7 +134,7 @@ fn list(props: &Props, filled: &Filled, show: &Callback<Option<Family>>) -> Html
     html! { <>
         <button class="break__back" id={BACK} aria-label={format!("{name}: back to all faults")} onclick={show.reform(|_| None)}>
             { icon("i-back") }{ name }</button>
-        <div role="group" aria-label={name}>{ for rows_of(family).map(entry) }</div>
+        <div role="group" aria-label={name}>{ for rows_of(family).filter(|row| row.is_offered(&props.cluster)).map(entry) }</div>
     </> }
 }
 

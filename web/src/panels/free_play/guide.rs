@@ -60,7 +60,11 @@ fn next_move(props: &Props, made: &[Move]) -> Move {
         Some(master) => master.process == Process::Up,
         None => !c.is_outside() && c.ok && c.slots_served() == SLOTS,
     };
-    if let Some((index, down)) = c.present().find(|(_, node)| !node.process.is_up()) {
+    // Without a fault, the kubelet starts a pod's server.
+    let has_fault = |index: usize| c.faults.iter().any(|fault| fault.nodes.contains(&(index as NodeIndex)));
+    let needs_help =
+        |(index, node): &(usize, &Node)| !node.process.is_up() && (!node.is_in_pod() || has_fault(*index));
+    if let Some((index, down)) = c.present().find(needs_help) {
         let index = index as NodeIndex;
         let verb = if down.process == Process::Paused { "resume" } else { "start" };
         let line = format!("{verb} {}", name_in_line(&down.name));

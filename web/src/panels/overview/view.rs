@@ -34,9 +34,9 @@ pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Call
             if c.nodes.is_empty() {
                 <p class="empty">{ "The engine is starting. Nodes will appear here." }</p>
             } else {
-            <div class="nodes__open">
+            if c.kubernetes.is_none() { <div class="nodes__open">
                 <button class="btn btn--sm" id="open-add-nodes" onclick={act.reform(|_| Act::Dialog(Some(Sheet::AddNodes(None))))}>{ "Add nodes …" }</button>
-                <button class="btn btn--sm" id="open-zones" onclick={act.reform(|_| Act::Dialog(Some(Sheet::Zones)))}>{ "Zones …" }</button></div>
+                <button class="btn btn--sm" id="open-zones" onclick={act.reform(|_| Act::Dialog(Some(Sheet::Zones)))}>{ "Zones …" }</button></div> }
             <table class="shards"><thead><tr><th>{ "Master" }</th><th>{ "Replicas" }</th>
                 if !outside { <th>{ "Slots" }</th> }<th>{ "Keys" }</th>if !outside { <th>{ "Epoch" }</th> }</tr></thead>
             <tbody>{ for owners.iter().map(|&i| {

@@ -48,6 +48,9 @@ pub fn wrong(c: &Cluster, index: usize, now_us: u64) -> Option<String> {
 
 /// How a process has ended that was neither killed by a fault nor lost power.
 pub fn stopped(n: &Node) -> String {
+    if let Some(status) = n.pod_status.as_ref().filter(|status| *status != "Running") {
+        return status.clone();
+    }
     if n.machine.is_some() { machine::stopped(n) } else { "shut down".to_owned() }
 }
 

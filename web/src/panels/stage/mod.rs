@@ -21,6 +21,7 @@ pub mod nodes;
 pub mod partition;
 pub mod picture;
 pub mod plate;
+pub mod pods;
 pub mod press;
 pub mod replicas;
 pub mod ring;
@@ -141,10 +142,17 @@ pub fn Stage(props: &Props) -> Html {
     // What was chosen with the tools holds only where they are there to undo it.
     let heat = (props.heat && tools) || crowd(props.cluster.nodes.len());
     let by_zone = use_state(|| None::<bool>);
-    // Zones that somebody has named are shown until the visitor chooses another view. Machines wait to be chosen.
-    let zones = props.cluster.zones.first().is_some_and(|zone| by_zone.unwrap_or(!zone.is_machine));
+    // Pods, and zones that somebody has named, are shown until the visitor chooses another view. Machines wait to be chosen.
+    let zones = match props.cluster.kubernetes {
+        Some(_) => by_zone.unwrap_or(true),
+        None => props.cluster.zones.first().is_some_and(|zone| by_zone.unwrap_or(!zone.is_machine)),
+    };
     let room = scene::use_room(props, shown, heat, zones, part);
-    let views = Views { heat, zones: room.is_some_and(|room| room.scene == Scene::Zones), by_zone };
+    let views = Views {
+        heat,
+        zones: room.is_some_and(|room| matches!(room.scene, Scene::Zones | Scene::Pods)),
+        by_zone,
+    };
     let compact = room.map_or(layout.form.is_compact(), |room| room.narrow);
     let chosen = use_state(Layers::default);
     let layers = if tools && room.is_none() { *chosen } else { Layers::default() };
@@ -278,14 +286,15 @@ fn header(
 fn switch(props: &Props, views: &Views, tools: bool, calls: &Calls) -> Html {
     let Views { heat, zones, .. } = *views;
     let (sign, drawing) = match props.cluster.scene {
-        Scene::Ring | Scene::Zones => ("i-ring", "Ring"),
+        Scene::Ring | Scene::Zones | Scene::Pods => ("i-ring", "Ring"),
         Scene::Server | Scene::Replicas => ("i-dot", "Servers"),
         Scene::Sentinel => ("i-eye", "Sentinels"),
     };
     let (crowd, lanes) = (crowd(props.cluster.nodes.len()), calls.plan.is_some());
+    let has_pods = props.cluster.kubernetes.is_some();
+    let has_zones = has_pods || !props.cluster.zones.is_empty();
     let choose = |heat: bool, lanes: bool, zones: bool| {
         let (act, show, by_zone) = (props.act.clone(), calls.show.clone(), views.by_zone.clone());
-        let has_zones = !props.cluster.zones.is_empty();
         Callback::from(move |_: MouseEvent| {
             by_zone.set(has_zones.then_some(zones));
             show.emit(lanes);
@@ -300,8 +309,8 @@ fn switch(props: &Props, views: &Views, tools: bool, calls: &Calls) -> Html {
                 <button id="show-calls" aria-pressed={lanes.to_string()} title="What happens to each of a client's calls" onclick={choose(false, true, false)}>
                     { icon(sign) }<span class="seg__long">{ drawing }{ " and client" }</span><span class="seg__short">{ "Client" }</span></button>
             }
-            if !props.cluster.zones.is_empty() && !crowd {
-                <button id="show-zones" aria-pressed={zones.to_string()} onclick={choose(false, false, true)}>{ icon("i-side") }{ "Zones" }</button>
+            if has_zones && !crowd {
+                <button id="show-zones" aria-pressed={zones.to_string()} onclick={choose(false, false, true)}>{ icon("i-side") }{ if has_pods { "Pods" } else { "Zones" } }</button>
             }
             if tools || crowd {
                 <button aria-pressed={(heat && !lanes).to_string()} onclick={choose(true, false, false)}>{ icon("i-grid") }{ "Heat map" }</button>

@@ -38,6 +38,9 @@ pub fn facts(c: &Cluster, node: NodeIndex) -> Option<(String, String)> {
             "The OOM killer ended it.".to_owned()
         }
         Process::Stopped if n.troubles().contains(&Trouble::Aborted) => "It ran out of memory.".to_owned(),
+        Process::Stopped | Process::Removed if n.is_in_pod() => {
+            format!("It is down: {}.", super::labels::stopped(n))
+        }
         Process::Stopped => "It was shut down.".to_owned(),
         Process::Removed => {
             "Its host was removed. Other nodes list it until they are told to forget it.".to_owned()

@@ -88,6 +88,8 @@ pub fn symbol(mark: TapeMark) -> (&'static str, bool) {
         TapeMark::Unhealthy => ("i-q", true),
         TapeMark::Lookup => ("i-dns", true),
         TapeMark::SyncOverflow => ("i-sync", true),
+        TapeMark::PodDeleted => ("i-minus", false),
+        TapeMark::PodReady => ("i-check", false),
         TapeMark::Other(row) => {
             (row.and_then(|at| ROWS.get(usize::from(at))).map_or("i-dot", |row| row.icon), row.is_some())
         }

@@ -1,5 +1,6 @@
 //! Which lines the tape has: one for each node, or of a crowd one for each shard or for several.
 
+use crate::shared::short_names;
 use crate::state::tape::history::{Lane, Tape, merged};
 use std::borrow::Cow;
 use vitrine_protocol::model::{Node, by_shard};
@@ -17,6 +18,9 @@ pub fn crowd(nodes: usize) -> Option<&'static str> {
     (nodes >= CROWD_FROM).then_some("tp--many")
 }
 
+/// How many letters a label has room for.
+const LABEL_LEN: usize = 14;
+
 /// One line of the tape.
 pub struct TapeRow<'a> {
     pub label: String,
@@ -31,8 +35,12 @@ pub fn rows<'a>(nodes: &[Node], tape: &'a Tape, future: Option<&'a Tape>) -> Vec
     if vitrine_protocol::model::crowd(nodes.len()) {
         return shared_rows(&order, nodes, tape, future);
     }
+    // The names of pods differ only at their ends, which a label would cut off.
+    let room = if nodes.iter().any(Node::is_in_pod) { LABEL_LEN } else { usize::MAX };
+    let labels =
+        short_names::distinct(&nodes.iter().map(|node| node.name.as_str()).collect::<Vec<_>>(), room);
     let row = |i: usize| TapeRow {
-        label: nodes[i].name.clone(),
+        label: labels[i].clone(),
         shard: nodes[i].shard,
         lane: Cow::Borrowed(lane_of(tape, i)),
         future: future.map(|f| Cow::Borrowed(lane_of(f, i))),

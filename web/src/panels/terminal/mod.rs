@@ -96,6 +96,9 @@ fn code_button(open: bool, act: &Callback<Act>) -> Html {
 /// What an empty tab says about its connection.
 fn about(tab: u16, cluster: &Cluster) -> &'static str {
     match tab {
+        0 if cluster.kubernetes.is_some() => {
+            "Type a Redis command, or a kubectl command such as kubectl get pods -o wide."
+        }
         0 if cluster.follows_sentinels() => {
             "Type a Redis command. This connection goes to the master that the Sentinels report."
         }

@@ -185,7 +185,19 @@ impl Row {
 
     /// Whether it fits a node.
     pub fn fits_node(&self, c: &Cluster, node: usize) -> bool {
-        c.nodes.get(node).is_some_and(|n| fits(self.fit, n))
+        c.nodes.get(node).is_some_and(|n| fits(self.fit, n) && self.is_allowed_on(n))
+    }
+
+    /// Returns false if the row changes what the manifest of the node's pod decides: its configuration, version or supervisor.
+    pub fn is_allowed_on(&self, node: &Node) -> bool {
+        let is_of_manifest = |ask: &Ask| self.takes_conf(ask) || ask.of == "version";
+        !node.is_in_pod()
+            || !(self.machine_part() == Some(MachinePart::Supervisor) || self.asks.iter().any(is_of_manifest))
+    }
+
+    /// Returns false if no node could ever take it.
+    pub fn is_offered(&self, c: &Cluster) -> bool {
+        c.kubernetes.is_none() || c.nodes.iter().any(|node| self.is_allowed_on(node))
     }
 
     /// Its lines for a subject, with these arguments, lasting so long (empty for until it is ended).

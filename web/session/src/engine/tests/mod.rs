@@ -18,6 +18,7 @@ mod news;
 mod obstacles;
 mod paces;
 mod pending;
+mod pods;
 mod rehearsal;
 mod released;
 mod sentinel;

@@ -1,6 +1,7 @@
 //! What a menu offers: for a node, a link, the clients of a workload, or a message.
 
 use crate::panels::messages::view::{arrival, sentence};
+use crate::panels::pods::commands as kubectl;
 use crate::panels::stage::client_cards::Client;
 use crate::panels::stage::zones::words::title;
 use crate::panels::stage::{client_sides, labels, wall};
@@ -179,16 +180,18 @@ pub fn root(target: MenuTarget, c: &Cluster, looked: Looked) -> Option<Menu> {
         MenuTarget::Client(host) => client_menu(host, c, looked),
         MenuTarget::Link(a, b) => link_menu((a, b), c, looked),
         MenuTarget::Zone(at) => zone_menu(at, c),
+        MenuTarget::Machine(at) => kubectl::machine_menu(c, at),
         MenuTarget::Message(number) => Some(message_menu(number, c, looked)),
         MenuTarget::UnderWay => Some(under_way_menu(looked)),
-        MenuTarget::More => Some(more_menu()),
+        MenuTarget::More => Some(more_menu(c)),
     }
 }
 
 fn node_menu(i: NodeIndex, c: &Cluster, looked: Looked) -> Option<Menu> {
     let (n, target) = (c.nodes.get(usize::from(i))?, MenuTarget::Node(i));
     let name = |i: NodeIndex| looked.name(c, i);
-    let mut out: Vec<MenuItem> = rows(Family::Process, target, c).collect();
+    let mut out = c.kubernetes.as_ref().map_or_else(Vec::new, |all| kubectl::node_items(all, i));
+    out.extend(rows(Family::Process, target, c));
     out.push(MenuItem::Rule);
     let isolate = ROWS.iter().find(|row| row.key == Some("I"));
     out.extend(isolate.filter(|row| row.fits_node(c, i.into())).map(MenuItem::Row));
@@ -259,6 +262,9 @@ fn machines(i: NodeIndex, n: &Node) -> Vec<MenuItem> {
     if n.process == Process::Removed {
         return Vec::new();
     }
+    if n.is_in_pod() {
+        return settings(n);
+    }
     let restart = |&version: &Version| {
         line("i-restart", &format!("Restart as {version}"), &line_of(&Action::restart_as(&n.name, version)))
     };
@@ -282,7 +288,13 @@ fn settings(n: &Node) -> Vec<MenuItem> {
     let supervisor = n.machine.as_ref().and_then(|machine| machine.settings.supervisor);
     let removal =
         supervisor.map(|_| line("i-minus", "Remove the supervisor", &format!("supervise {name} none")));
-    faults::machine::ROWS.iter().filter(fits).map(MenuItem::Row).chain(removal).collect()
+    faults::machine::ROWS
+        .iter()
+        .filter(fits)
+        .filter(|row| row.is_allowed_on(n))
+        .map(MenuItem::Row)
+        .chain(removal)
+        .collect()
 }
 
 fn client_moves(client: &Client, node: Option<&str>, c: &Cluster, looked: Looked) -> Vec<MenuItem> {
@@ -363,13 +375,16 @@ fn under_way_menu(looked: Looked) -> Menu {
     ("Messages in flight".to_owned(), String::new(), out)
 }
 
-fn more_menu() -> Menu {
+fn more_menu(c: &Cluster) -> Menu {
     let does = |symbol, text: &str, act: fn() -> Act| MenuItem::Do(symbol, text.into(), Todo::Act(act));
     let out = vec![
         does("i-play", "Lessons and free play", || Act::Dialog(Some(Sheet::Lessons))),
         does("i-risk", "What breaks this setup?", || Act::Audit(crate::state::audit::AuditAct::Open)),
         does("i-check", "Check my runbook", || Act::Dialog(Some(Sheet::Runbook))),
-        does("i-plus", "Add nodes", || Act::Dialog(Some(Sheet::AddNodes(None)))),
+        match c.kubernetes {
+            Some(_) => does("i-grid", "Manage pods", || Act::Pods),
+            None => does("i-plus", "Add nodes", || Act::Dialog(Some(Sheet::AddNodes(None)))),
+        },
         MenuItem::Rule,
         line("i-move", "Run to the next event", "next"),
         line("i-to-last", "Go back to the previous event", "last"),

@@ -12,8 +12,8 @@ use super::shown::{Detail, Shown, Topics};
 use super::surroundings::Surroundings;
 use super::viewport::View;
 use super::{
-    Props, fit, headline, labels, large, nodes, partition, replicas, route_view, sentinel, server, zones,
-    zoom,
+    Props, fit, headline, labels, large, nodes, partition, pods, replicas, route_view, sentinel, server,
+    zones, zoom,
 };
 use crate::shared::geometry::{Form, Layout, Point, Seat, Size};
 use crate::shared::snapshot::Shared;
@@ -58,6 +58,7 @@ pub enum Foot {
 /// The scene for a world, in a lesson with these topics. A lesson that will make a replica shows the line from its first step.
 pub fn choose(cluster: &Cluster, topics: Topics) -> Scene {
     match cluster.scene {
+        _ if topics.zones && cluster.kubernetes.is_some() => Scene::Pods,
         _ if topics.zones => Scene::Zones,
         Scene::Server if topics.replicas && cluster.nodes.len() > 1 => Scene::Replicas,
         scene => scene,
@@ -71,6 +72,7 @@ fn least_height(scene: Scene, cluster: &Cluster) -> Option<f64> {
         Scene::Server => Some(56.0 * cluster.nodes.len() as f64 + 12.0),
         Scene::Replicas | Scene::Sentinel => Some(170.0),
         Scene::Zones => Some(zones::layout::least_height(cluster)),
+        Scene::Pods => cluster.kubernetes.as_deref().map(pods::layout::least_height),
     }
 }
 
@@ -132,7 +134,7 @@ impl Room {
 
     /// Whether the foot has the stage's remark.
     pub fn has_remark(&self) -> bool {
-        matches!(self.scene, Scene::Replicas | Scene::Sentinel) && self.foot != Foot::None
+        matches!(self.scene, Scene::Replicas | Scene::Sentinel | Scene::Pods) && self.foot != Foot::None
     }
 
     /// The classes of the stage.
@@ -228,6 +230,7 @@ pub fn use_drawn(props: &Props, room: Option<Room>, shown: Shown, around: &Surro
     let streams = known(&streams).filter(|all| all.streams.len() == count);
     room.map(|room| match room.scene {
         Scene::Replicas => replicas::view::drawn(props, &room, shown, clients, streams),
+        Scene::Pods => pods::view::drawn(props, &room, shown),
         Scene::Zones => zones::view::drawn(props, &room, shown),
         Scene::Sentinel => sentinel::view::drawn(
             props,
@@ -286,6 +289,7 @@ pub fn view(
     let (name, last_key) = match room.scene {
         Scene::Replicas => ("Replication", around.last_key.clone()),
         Scene::Zones => ("Zones", None),
+        Scene::Pods => ("Machines and pods", None),
         Scene::Sentinel => ("Sentinels and servers", around.last_key.clone()),
         _ => ("Memory and disk", None),
     };

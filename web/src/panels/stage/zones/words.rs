@@ -131,7 +131,7 @@ fn why_survived(cluster: &Cluster, kind: &str) -> (String, bool) {
 /// Which zones the cluster cannot lose now, and whether there is such a one. None without zones, and while no node runs.
 pub fn verdict(cluster: &Cluster) -> Option<(String, bool)> {
     let all = || cluster.zones.iter().zip(&cluster.zone_losses);
-    let kind = if all().next()?.0.is_machine { "machine" } else { "zone" };
+    let kind = if all().next()?.0.is_machine || cluster.kubernetes.is_some() { "machine" } else { "zone" };
     let whole = if cluster.is_outside() { "These servers" } else { "The cluster" };
     let fatal: Vec<_> = all().filter(|(_, loss)| !loss.is_survived()).collect();
     let out = all().find(|(zone, _)| is_out(cluster, zone));

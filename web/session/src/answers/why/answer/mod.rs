@@ -6,6 +6,7 @@
 mod failing;
 mod link;
 mod machine;
+mod pod;
 mod process;
 pub mod refusal;
 pub mod role;

@@ -1,6 +1,6 @@
 //! Why a process runs or not.
 
-use super::{Subject, machine};
+use super::{Subject, machine, pod};
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::trace::Life;
 use vitrine_protocol::shared::words::clock_short;
@@ -40,13 +40,21 @@ pub fn error(it: Subject<'_>, life: &Life, since_us: u64) -> Option<String> {
 pub fn answer(it: Subject<'_>) -> String {
     let Some(entry) = it.world.node_entry(it.index) else { return "There is no such node.".into() };
     let at = clock_short(entry.since_us);
+    let is_in_pod = it.world.is_pod(it.index);
     let Some(what) = trouble(it) else {
-        return machine::running(it) + &running(it, &at);
+        let of_pod = if is_in_pod { pod::running(it) } else { String::new() };
+        return of_pod + &machine::running(it) + &running(it, &at);
     };
     if it.world.is_removed(it.index) {
         return format!(
             "{what} with its disk, and cannot start again. `:add-node {it}` adds a new, empty node."
         );
+    }
+    if is_in_pod && let Some(answer) = pod::down(it, &entry.process, entry.since_us) {
+        // The pod's status does not say what used up its memory.
+        let memory = it.world.memory_trouble(it.index).filter(|_| entry.process.memory_words().is_some());
+        return memory.map(|event| format!("{}. ", event.text.trim_end_matches('.'))).unwrap_or_default()
+            + &answer;
     }
     if let Some(answer) = machine::down(it, &what, entry.since_us) {
         return answer;

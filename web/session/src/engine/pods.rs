@@ -1,0 +1,122 @@
+//! A world with pods: the header that stores it, and kubectl for panels and scripts.
+
+use super::begin::setup_of;
+use super::{CLUSTER_TAB, Engine};
+use std::cell::RefCell;
+use std::rc::{Rc, Weak};
+use vitrine_core::sim::kubernetes::Manifest;
+use vitrine_core::sim::scenario::Scenario;
+use vitrine_core::sim::terminal::{TermKind, TermLine};
+use vitrine_core::sim::{Setup, World};
+use vitrine_protocol::{Answer, FromWorker};
+
+pub(super) const HELP: &str =
+    "These servers run in pods, so kubectl works here too: kubectl get pods -o wide";
+pub(super) const NO_PODS: &str = "kubectl needs pods. Open a Kubernetes manifest first.";
+const BUSY: &str = "The first terminal is still running a command. Wait for it, or interrupt it with Ctrl-C.";
+const OVERTAKEN: &str = "Another command ran in the terminal before the result was read.";
+/// The exit status after Ctrl-C.
+const SIGINT_STATUS: i32 = 130;
+
+/// The header last made for storage. Making one parses the manifest, which is too slow for every commit.
+struct Header {
+    manifest: Weak<Manifest>,
+    addresses: Vec<(String, u16)>,
+    text: String,
+}
+
+/// A kubectl line that has not exited yet.
+struct Call {
+    id: u32,
+    /// How many lines the terminal has begun since, this one included.
+    lines: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Pods {
+    header: RefCell<Option<Header>>,
+    call: Option<Call>,
+}
+
+impl Pods {
+    pub fn is_awaited(&self) -> bool {
+        self.call.is_some()
+    }
+
+    /// Forgets the request that waits for kubectl, and returns its ID.
+    pub fn take_call(&mut self) -> Option<u32> {
+        self.call.take().map(|call| call.id)
+    }
+
+    /// Follows the output of the first terminal.
+    pub fn follow(&mut self, lines: &[TermLine]) {
+        if let Some(call) = &mut self.call {
+            call.lines += lines.iter().filter(|line| line.kind == TermKind::Input).count();
+        }
+    }
+}
+
+fn manifest_of(world: &World) -> Weak<Manifest> {
+    world.shared_manifest().map_or_else(Weak::new, Rc::downgrade)
+}
+
+impl Engine {
+    /// Returns true if kubectl has changed the manifest since the header was stored. No disk change reveals that.
+    #[inline(never)]
+    pub(super) fn manifest_changed(&self) -> bool {
+        self.pods.header.borrow().as_ref().is_some_and(|it| !it.manifest.ptr_eq(&manifest_of(self.world())))
+    }
+
+    /// Returns the scenario header with the current manifest and addresses.
+    #[inline(never)]
+    pub(super) fn head_with_pods(&self) -> String {
+        let world = self.world();
+        let addresses: Vec<_> = world.node_entries().into_iter().map(|node| (node.ip, node.port)).collect();
+        let mut header = self.pods.header.take().filter(|it| it.manifest.ptr_eq(&manifest_of(world)));
+        let header = header.take_if(|it| it.addresses == addresses).unwrap_or_else(|| {
+            let now = world.setup_now();
+            // A restored world has another seed and no formation, so the rest comes from the first header.
+            let first = setup_of(&self.begin.text, self.seed).unwrap_or_else(|_| now.clone());
+            let mut setup = Setup { nodes: now.nodes, ..first };
+            setup.keep_nodes(|name| world.node_index(name).is_some_and(|node| !world.is_removed(node)));
+            Header { manifest: manifest_of(world), addresses, text: Scenario::new(setup).to_text() }
+        });
+        self.pods.header.borrow_mut().insert(header).text.clone()
+    }
+
+    /// Runs and shows a kubectl line. The request `id` gets its output once it exits.
+    #[inline(never)]
+    pub(super) fn call_kubectl(&mut self, id: u32, line: &str) {
+        self.take_terminals();
+        if !self.world().has_pods() || self.busy(CLUSTER_TAB) {
+            return self.answer(id, Err(if self.world().has_pods() { BUSY } else { NO_PODS }.into()));
+        }
+        self.pods.call = Some(Call { id, lines: 0 });
+        if let Err(why) = self.line(CLUSTER_TAB, line) {
+            self.pods.call = None;
+            self.answer(id, Err(why));
+        }
+    }
+
+    /// Responds to the request that waits for kubectl, if that has exited.
+    #[inline(never)]
+    pub(super) fn poll_kubectl(&mut self) {
+        let is_busy = self.busy(CLUSTER_TAB);
+        let Some(Call { id, lines }) = self.pods.call.take_if(|call| call.lines > usize::from(is_busy))
+        else {
+            return;
+        };
+        let ended = self.terminal(CLUSTER_TAB).and_then(|terminal| self.world().shell_result(terminal));
+        // The terminal keeps the result of its last kubectl line only.
+        let result = match ended.filter(|_| lines == 1) {
+            None => Err(OVERTAKEN.to_owned()),
+            Some(it) if it.status == 0 => Ok(Answer::Text(it.output.clone())),
+            Some(it) if it.status == SIGINT_STATUS => Err("Interrupted.".to_owned()),
+            Some(it) if it.errors.trim().is_empty() => {
+                Err(format!("kubectl exited with status {}.", it.status))
+            }
+            Some(it) => Err(it.errors.trim().to_owned()),
+        };
+        self.hold(FromWorker::Answer { id, result });
+    }
+}

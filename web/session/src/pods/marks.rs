@@ -1,0 +1,42 @@
+//! Timeline marks for the events of Kubernetes that change what clients see.
+
+use vitrine_core::sim::kubernetes::PodEvent;
+use vitrine_core::sim::world::World;
+use vitrine_protocol::model::{NodeIndex, TapeItem, TapeMark};
+
+/// The events that have been looked at: all before an instant, and some at it.
+#[derive(Clone, Copy, Default)]
+pub struct PodMarks {
+    at_us: u64,
+    count: usize,
+}
+
+fn mark(world: &World, event: &PodEvent) -> Option<TapeItem> {
+    let pod = &event.pod;
+    let (mark, text) = match event.reason {
+        "Deleting" => (TapeMark::PodDeleted, format!("pod {pod} is being deleted")),
+        "Ready" => (TapeMark::PodReady, format!("pod {pod} is ready")),
+        "BackOff" | "FailedScheduling" => (TapeMark::Unhealthy, format!("pod {pod}: {}", event.text)),
+        _ => return None,
+    };
+    // A pod that is deleted without a grace period may be gone already.
+    let status = world.pods().into_iter().find(|status| status.name == *pod);
+    let node =
+        status.and_then(|status| status.containers.iter().filter_map(|container| container.node).min());
+    let node = node.or_else(|| world.node_index(pod))?;
+    Some(TapeItem::Mark { node: Some(node as NodeIndex), at_us: world.now_us(), mark, text })
+}
+
+impl PodMarks {
+    /// Adds the marks for the events since the last call.
+    #[inline(never)]
+    pub fn look(&mut self, world: &World, marks: &mut Vec<TapeItem>) {
+        let events: Vec<&PodEvent> =
+            world.pod_events().rev().take_while(|event| event.at_us >= self.at_us).collect();
+        marks.extend(events.iter().rev().skip(self.count).filter_map(|event| mark(world, event)));
+        if let Some(last) = events.first() {
+            let count = events.iter().take_while(|event| event.at_us == last.at_us).count();
+            *self = PodMarks { at_us: last.at_us, count };
+        }
+    }
+}

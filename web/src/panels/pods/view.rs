@@ -1,0 +1,200 @@
+//! The pods by machine, as `kubectl get pods -o wide` lists them, with their events and the limits of the simulation.
+
+use super::commands::{self, Command};
+use super::words;
+use crate::browser::{events::tab_key, focus::focus};
+use crate::shared::snapshot::Shared;
+use crate::state::act::Act;
+use crate::state::asking::{ask, known, use_answer};
+use crate::widgets::markup::{icon, with_code};
+use crate::widgets::table::heading;
+use vitrine_protocol::model::pods::{Kubernetes, Pod, PodHealth};
+use vitrine_protocol::model::{Cluster, NodeIndex};
+use vitrine_protocol::questions::pods::{Pods, Report};
+use vitrine_protocol::shared::commands::prefixed;
+use vitrine_protocol::shared::words::{clock_short, count};
+use vitrine_protocol::{INTERRUPT, ToEngine};
+use yew::prelude::*;
+
+const TABS: [&str; 2] = ["Pods", "Servers"];
+const MODEL: &str = "The controllers, the scheduler, the kubelet, Services and DNS are modeled, and the manifest's own scripts run. \
+    An operator's own repairs are not simulated.";
+
+/// The inspector while no node is selected. `servers` is what it shows in a world without pods.
+#[inline(never)]
+pub fn overview(
+    cluster: &Shared<Cluster>,
+    servers: Html,
+    playing: bool,
+    beat: u64,
+    act: &Callback<Act>,
+) -> Html {
+    html! { <Overview cluster={cluster.clone()} {servers} {playing} {beat} act={act.clone()} /> }
+}
+
+/// What each pane of a node in a pod begins with.
+#[inline(never)]
+pub fn note(all: &Kubernetes, node: NodeIndex) -> Html {
+    let Some(pod) = all.pod_of(node) else { return Html::default() };
+    let machine = pod.machine.and_then(|at| all.machines.get(usize::from(at)));
+    let place = machine.map(|machine| format!(" on {}", machine.name)).unwrap_or_default();
+    let class = classes!("note", "pods__note", (pod.health == PodHealth::Failing).then_some("note--alert"));
+    html! { <p {class}>{ format!("Pod {}{place}: {}.", pod.name, words::state(pod)) }</p> }
+}
+
+#[derive(PartialEq, Properties)]
+struct Props {
+    cluster: Shared<Cluster>,
+    servers: Html,
+    playing: bool,
+    beat: u64,
+    act: Callback<Act>,
+}
+
+/// What became of the last button's command.
+#[derive(Clone, PartialEq)]
+enum Outcome {
+    Running(String),
+    Failed(String),
+}
+
+/// What the parts of the view are drawn from.
+struct Parts<'a> {
+    all: &'a Kubernetes,
+    report: Option<&'a Report>,
+    run: Callback<String>,
+    act: &'a Callback<Act>,
+}
+
+#[component]
+fn Overview(props: &Props) -> Html {
+    let (tab, outcome) = (use_state(|| 0), use_state(|| None::<Outcome>));
+    let told = use_answer((*tab == 0).then_some(Pods), props.beat, &props.act);
+    let Some(all) = props.cluster.kubernetes.as_deref() else { return Html::default() };
+    let run = {
+        let (act, outcome) = (props.act.clone(), outcome.clone());
+        Callback::from(move |line: String| {
+            outcome.set(Some(Outcome::Running(line.clone())));
+            let outcome = outcome.clone();
+            ask(
+                &act,
+                |id| ToEngine::Edit { id, line },
+                move |result| outcome.set(result.err().map(Outcome::Failed)),
+            );
+        })
+    };
+    let keys = {
+        let tab = tab.clone();
+        Callback::from(move |event: KeyboardEvent| {
+            if let Some(to) = tab_key(&event, *tab, TABS.len()) {
+                tab.set(to);
+                focus(&format!("pods-tab-{to}"));
+            }
+        })
+    };
+    let button = |(at, name): (usize, &'static str)| {
+        let (is_open, tab) = (*tab == at, tab.clone());
+        html! { <button role="tab" id={format!("pods-tab-{at}")} aria-selected={is_open.to_string()} aria-controls="pods"
+        tabindex={if is_open { "0" } else { "-1" }} onclick={move |_| tab.set(at)}>{ name }</button> }
+    };
+    let parts = Parts { all, report: known(&told), run, act: &props.act };
+    html! { <>
+        <div class="tabs pods__tabs" role="tablist" aria-label="Overview" onkeydown={keys}>{ for TABS.into_iter().enumerate().map(button) }</div>
+        <div class={if *tab == 0 { "pane pods" } else { "pods__servers" }} id="pods" role="tabpanel" tabindex="0"
+            aria-labelledby={format!("pods-tab-{}", *tab)}>
+            if *tab == 0 {
+                <div class="pods__status" role="status">{ status(outcome.as_ref(), props.playing, &props.act) }</div>
+                { parts.workloads() }
+                { for (0..all.machines.len() as u16).map(Some).chain([None]).map(|at| parts.machine(at)) }
+                { parts.report.map(report) }
+            } else {
+                { props.servers.clone() }
+            }
+        </div>
+    </> }
+}
+
+fn status(outcome: Option<&Outcome>, playing: bool, act: &Callback<Act>) -> Html {
+    let text = match outcome {
+        None => return Html::default(),
+        Some(Outcome::Failed(why)) => return html! { <p class="note note--alert">{ why }</p> },
+        Some(Outcome::Running(line)) if playing => format!("Running `{line}`"),
+        Some(Outcome::Running(line)) => format!("`{line}` continues when you resume time."),
+    };
+    html! { <><p class="note">{ with_code(&text) }</p>
+    <button class="btn btn--sm" onclick={act.reform(|_| Act::Type(0, INTERRUPT.into()))}>{ "Interrupt" }</button></> }
+}
+
+impl Parts<'_> {
+    fn buttons(&self, commands: impl IntoIterator<Item = Command>, of: &str) -> Html {
+        let button = |Command { label, line, .. }| {
+            html! { <button class="btn btn--sm" aria-label={format!("{label} {of}")} title={prefixed(&line)}
+            onclick={self.run.reform(move |_| line.clone())}>{ label }</button> }
+        };
+        html! { <div class="pods__buttons">{ for commands.into_iter().map(button) }</div> }
+    }
+
+    fn workloads(&self) -> Html {
+        let rows = self.all.workloads.iter().map(|workload| {
+            html! { <div class="pods__head"><h2>{ &workload.name }{ " " }<small>{ words::progress(workload) }</small></h2>
+            { self.buttons(commands::of_workload(workload), &workload.name) }</div> }
+        });
+        html! { <div>{ for rows }</div> }
+    }
+
+    /// A machine with its pods. `None` stands for the pods that have no machine.
+    fn machine(&self, at: Option<u16>) -> Html {
+        let machine = at.map(|at| &self.all.machines[usize::from(at)]);
+        let rows: Vec<Html> = self.all.pods_on(at).map(|pod| self.row(pod)).collect();
+        if machine.is_none() && rows.is_empty() {
+            return Html::default();
+        }
+        let name = machine.map_or("No machine", |machine| &machine.name).to_owned();
+        let is_bad = machine.is_none_or(|machine| machine.is_cordoned || !machine.is_ready);
+        html! { <div class="pods__machine">
+            <div class="pods__head"><h2>{ &name }{ " " }<small class={is_bad.then_some("pods__alert")}>{ machine.map(words::machine_state) }</small></h2>
+                { machine.map(|machine| self.buttons(commands::of_machine(machine), &name)) }</div>
+            if rows.is_empty() { <p class="empty">{ "No pods." }</p> } else {
+                <table class="pods__table" aria-label={format!("Pods: {name}")}>
+                    <thead><tr>{ for ["Name, IP, age", "Ready", "Status, restarts"].map(|name| html! { <th scope="col">{ name }</th> }) }
+                        <th scope="col"><span class="sr">{ "Actions" }</span></th></tr></thead>
+                    <tbody>{ for rows }</tbody>
+                </table>
+            }
+        </div> }
+    }
+
+    fn row(&self, pod: &Pod) -> Html {
+        let Command { icon: symbol, label, line } = commands::delete(pod);
+        let age = self.report.map(|report| words::age(report.now_us.saturating_sub(pod.created_us)));
+        let details: Vec<String> = pod.ip.clone().into_iter().chain(age).collect();
+        let alert = (pod.health == PodHealth::Failing).then_some("pods__alert");
+        html! { <tr key={pod.name.as_str()} id={format!("pod-{}", pod.name)}>
+            <td>if let Some(&node) = pod.nodes.first() {
+                    <button onclick={self.act.reform(move |_| Act::Select(Some(node)))}>{ &pod.name }</button>
+                } else { { &pod.name } }
+                <small>{ details.join(" · ") }</small></td>
+            <td>{ words::ready(pod) }</td><td class={alert}>{ &pod.status }<small>{ words::restarts(pod) }</small></td>
+            <td><button class="ib ib--sm" aria-label={format!("{label} {}", pod.name)} title={prefixed(&line)}
+                onclick={self.run.reform(move |_| line.clone())}>{ icon(symbol) }</button></td>
+        </tr> }
+    }
+}
+
+fn report(report: &Report) -> Html {
+    let events = report.events.iter().map(|event| {
+        html! { <li class={event.is_warning.then_some("pods__alert")}>
+        <small>{ format!("{} {}", clock_short(event.at_us), event.pod) }</small>{ &event.text }</li> }
+    });
+    html! { <div class="pods__report">
+        if !report.gaps.is_empty() {
+            { heading("Not simulated", &count(report.gaps.len(), "gap", "gaps")) }
+            { for report.gaps.iter().map(|gap| html! { <p class="note note--alert">{ with_code(gap) }</p> }) }
+        }
+        { heading("Events", "newest first") }
+        <ul class="pods__events">{ for events }</ul>
+        { heading("Assumptions", "") }
+        <p class="note">{ MODEL }</p>
+        { for report.assumptions.iter().map(|text| html! { <p class="note">{ with_code(text) }</p> }) }
+    </div> }
+}
