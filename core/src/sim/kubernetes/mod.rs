@@ -10,6 +10,7 @@
 mod api;
 mod cluster_tool;
 mod connections;
+mod container_view;
 mod controller;
 mod kubelet;
 mod probes;
@@ -120,6 +121,8 @@ pub(crate) struct Cluster {
     events: Chunks<PodEvent>,
     gaps: Rc<Vec<String>>,
     assumptions: Rc<Vec<String>>,
+    /// The first gap of the last line in a terminal. It says nothing about the manifest.
+    shell_gap: Option<Rc<str>>,
     /// Whether the Services must be computed again.
     is_dirty: bool,
     /// Whether all pods have been ready at once.

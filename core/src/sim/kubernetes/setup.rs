@@ -167,6 +167,7 @@ impl World {
             events: Default::default(),
             gaps: Default::default(),
             assumptions: Default::default(),
+            shell_gap: None,
             is_dirty: true,
             has_settled: false,
             timer_us: None,

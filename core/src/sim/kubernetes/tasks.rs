@@ -117,6 +117,7 @@ impl World {
         let running =
             self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Line(terminal)).map(|it| *it.0);
         running.into_iter().for_each(|id| drop(self.remove_task(id)));
+        self.cluster_mut().shell_gap = None;
         line.into_iter()
             .for_each(|line| self.spawn(None, Purpose::Line(terminal), container::Task::Line(line)));
     }
@@ -240,6 +241,9 @@ impl World {
                     noted.iter().for_each(|it| self.pod_gap(it.0, "A script starts too many processes."))
                 }
                 Effect::Disconnect => self.disconnect_task(id),
+                Effect::Gap(text) if noted.is_none() => {
+                    self.cluster_mut().shell_gap.get_or_insert(text.into());
+                }
                 Effect::Gap(text) => noted.iter().for_each(|place| self.pod_gap(place.0, &text)),
                 Effect::Assumption(text) => drop(remember(&mut self.cluster_mut().assumptions, &text)),
             }

@@ -3,6 +3,8 @@
 use crate::login::{Login, logins_of};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+use vitrine_kubernetes::manifest::data_of;
+use vitrine_kubernetes::manifest::fields::{kind, name};
 
 /// A runbook that replaces a master's disk. Its variable definitions end at the first empty line.
 const DISK_CHANGE: &str = include_str!("../../../../tests/corpus/runbooks/disk-change.sh");
@@ -15,6 +17,19 @@ fn quoted(value: &str) -> String {
 
 fn options(node: &NodeEntry) -> String {
     format!("-h {} -p {}", node.ip, node.port)
+}
+
+/// Returns a line that sets `PASSWORD`, from a Secret if one has it. It is empty without a password.
+fn secret_lookup(world: &World, password: &str) -> String {
+    if password.is_empty() {
+        return String::new();
+    }
+    let objects = world.manifest().into_iter().flat_map(|manifest| &manifest.objects);
+    let found = objects.filter(|it| kind(it) == "Secret").find_map(|secret| {
+        let key = data_of(secret).into_iter().find(|it| it.1 == password)?.0.replace('.', "\\.");
+        Some(format!("$(kubectl get secret {} -o jsonpath='{{.data.{key}}}' | base64 -d)", name(secret)))
+    });
+    format!("PASSWORD={}\n", found.unwrap_or_else(|| quoted(password)))
 }
 
 /// Returns a runbook that contains a typical operator mistake.
@@ -33,6 +48,18 @@ pub fn example(world: &World) -> String {
     } else {
         format!("export REDISCLI_AUTH={}\n", quoted(&password))
     };
+    if let Some(pod) = world.pod_of(server as u32) {
+        let container = world.workload_of(server as u32).map_or("", |it| it.1);
+        let user = if user.is_empty() { user } else { format!(" --user {}", quoted(&user)) };
+        let login = if password.is_empty() { String::new() } else { format!("{user} -a \"$PASSWORD\"") };
+        let secret = secret_lookup(world, &password);
+        let (name, port) = (pod.name, nodes[server].port);
+        return format!(
+            "#!/bin/bash\n# A master gets more memory, and its pod is replaced. This runbook has mistakes.\n{secret}\n\
+             kubectl exec {name} -c {container} -- redis-cli -p {port}{login} CONFIG SET maxmemory 200mb\n\
+             kubectl delete pod {name}\nkubectl get pods -o wide\n"
+        );
+    }
     let master = &nodes[server];
     let restart = format!("ssh {} sudo systemctl restart redis@{}", master.ip, master.port);
     let text = match pair.filter(|_| config.is_some_and(|config| config.cluster_enabled)) {

@@ -30,7 +30,7 @@ const GENERATED_DATA_REMARK: &str = "Your files are too large for a scenario. Th
 /// The maximum duration of a runbook, in virtual microseconds.
 const TIME_US_MAX: u64 = 3600 * SECOND_US;
 /// The number of events after which the check yields to its caller.
-const EVENTS_PER_POLL: u64 = 128;
+pub(super) const EVENTS_PER_POLL: u64 = 128;
 /// How long the workload runs before the first line, in virtual microseconds.
 pub(super) const WARM_UP_US: u64 = 2 * SECOND_US;
 /// The maximum wait for the servers to become ready before the warm-up.
@@ -123,6 +123,7 @@ impl Rehearsal {
         world.record_durable_changes(false);
         world.keep_ledger(true);
         world.record_history(true);
+        let judge = Judge::of(&world);
         Rehearsal {
             start_us: world.now_us(),
             world,
@@ -132,7 +133,7 @@ impl Rehearsal {
             lines: BTreeMap::new(),
             findings: Vec::new(),
             remarks: Vec::new(),
-            judge: Judge::default(),
+            judge,
             coverage: Coverage::new(runbook),
             variation,
             stand_ins: StandIns::default(),
@@ -175,6 +176,14 @@ impl Rehearsal {
         self.coverage.changed.insert(self.coverage.current);
     }
 
+    /// Attributes the events since `since_us` to an earlier line again, because a controller still acts on it.
+    pub fn resume_step(&mut self, since_us: u64, line: u32) {
+        let (last_us, last_line) = self.last_step();
+        if last_line != line {
+            self.steps.push((since_us.max(last_us), line));
+        }
+    }
+
     /// Returns the time and the line of the last step.
     pub fn last_step(&self) -> (u64, u32) {
         self.steps.last().copied().unwrap_or_default()
@@ -203,7 +212,8 @@ impl Rehearsal {
     /// Records a reply or other output of the current line.
     pub fn record_output(&mut self, text: &str, lines_max: usize) {
         if !text.trim().is_empty() {
-            push_capped(&mut self.line_report(self.line).replies, clipped(text, lines_max));
+            let text = clipped(&self.judge.pods.secrets.hide(text), lines_max);
+            push_capped(&mut self.line_report(self.line).replies, text);
         }
     }
 
@@ -250,6 +260,7 @@ impl Rehearsal {
             self.follow_short_sleep(Level::Error);
         }
         let name = node.map(|node| self.name(node));
+        let finding = Finding { text: self.judge.pods.secrets.hide(&finding.text), ..finding };
         if let Some((_, nodes)) = self.findings.iter_mut().find(|(other, _)| *other == finding) {
             nodes.extend(name.filter(|name| !nodes.contains(name)));
         } else if self.findings.len() < FINDINGS_MAX
@@ -304,6 +315,12 @@ impl Rehearsal {
         Ok(())
     }
 
+    /// Yields to the caller. Fails if the user has stopped the check.
+    pub async fn yield_now(&mut self) -> Run<()> {
+        self.work = EVENTS_PER_POLL;
+        self.yield_if_due().await
+    }
+
     /// Advances virtual time.
     pub async fn advance(&mut self, us: u64) -> Run<()> {
         if self.end_us.is_none() && self.elapsed_us().saturating_add(us) > TIME_US_MAX + self.extra_time_us()
@@ -344,6 +361,7 @@ impl Rehearsal {
             self.remarks.push(format!("The code `{}` did not run during the check.", app.name));
             self.act(Action::StopApp { name: app.name })?;
         }
+        self.wait_for_first_pods().await?;
         self.wait_until_stable(self.variation.start_delay_us(), READY_US_MAX).await?;
         self.count_operations();
         self.lines.clear();
@@ -409,14 +427,18 @@ impl Rehearsal {
         }
         self.enter(0);
         self.in_function = None;
+        self.wait_for_pods().await?;
         let detection_us = self.detection_us();
         // A reboot or a timed fault ends by itself.
         let ends = self.world.active_faults().into_iter().filter_map(|fault| fault.until_us);
         let last_us = ends
             .filter(|&until_us| until_us < self.now_us() + FAULT_US_MAX)
-            .fold(self.last_step().0, u64::max);
+            .fold(self.last_step().0.max(self.judge.pods.progress_us), u64::max);
         let min_us = (last_us + detection_us).saturating_sub(self.now_us());
         self.wait_until_stable(min_us.max(WARM_UP_US), 2 * detection_us + 20 * SECOND_US).await?;
+        // A pod may have failed its probes in the meantime.
+        self.wait_for_pods().await?;
+        self.judge_pod_settings().await?;
         self.judge_end();
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use super::tree::{self, ScopedCommand, render_word, render_words};
 use crate::runbook::read::{is_redis_command, parse_nested};
-use crate::runbook::tools::{is_program, overcommit_in, package_change};
+use crate::runbook::tools::{HELM_READERS, is_program, overcommit_in, package_change};
 use crate::runbook::words::file_name;
 use crate::shell::options::Options;
 use crate::shell::syntax::{Command, Kind, Redirect};
@@ -29,7 +29,7 @@ const HARMLESS: &str = "jq tput which type whoami id printenv pwd mktemp touch g
     nc top less more pushd popd stty umask ulimit";
 /// The verbs of systemctl, service, docker and kubectl that only read.
 const READ_ONLY_VERBS: &str = "status is-active is-enabled is-failed show cat list-units daemon-reload enable ps logs pull stats \
-    images inspect version info get describe top wait ls config port";
+    images inspect version info get describe top wait ls config port port-forward cluster-info api-resources explain events history";
 
 /// Whether a command changes a server, from the least to the most certain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -257,6 +257,9 @@ impl Effects {
         match verbs.find(|word| !is_in("compose container network volume rollout", word)) {
             None => Effect::No,
             Some(verb) if verb.contains('$') => Effect::Depends,
+            Some(verb) if verb == "delete" && rest.iter().any(|it| has_any(it, "pvc persistentvolume")) => {
+                Effect::Destroys
+            }
             Some(verb) => Effect::when(!is_in(READ_ONLY_VERBS, verb)),
         }
     }
@@ -291,6 +294,7 @@ fn of_program(name: &str, words: &[String]) -> Effect {
         "rm" | "mv" | "cp" | "scp" | "rsync" | "gzip" | "gunzip" => of_files(name, args),
         "find" if args.iter().any(|arg| arg.starts_with("-exec")) => Effect::Unknown,
         "find" if args.iter().any(|arg| arg == "-delete") => of_files("rm", &args[..1]),
+        "helm" if args.first().is_some_and(|verb| is_in(HELM_READERS, verb)) => Effect::No,
         "tar" => Effect::when(args.first().is_some_and(|mode| mode.contains('x'))),
         _ if name.starts_with("mkfs") => Effect::Destroys,
         "sed" => Effect::when(args.iter().any(|arg| arg.starts_with("-i") || arg.starts_with("--in-place"))),

@@ -1,6 +1,7 @@
 //! Observes changes while the runbook runs, and reports the mistakes that are visible at that moment.
 
-use super::node_state::{NodeState, setting};
+use super::node_state::NodeState;
+use super::pod_settings::{self, USER, value_of};
 use super::{Aspect, Failover, Forget, NewId};
 use crate::numbers::thousands;
 use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
@@ -22,6 +23,7 @@ const UNREADABLE: [&str; 2] = ["Can't handle RDB format version", "Wrong signatu
 impl Rehearsal {
     /// Compares the nodes with their state at the previous observation, and records the changes.
     pub fn observe(&mut self) {
+        self.track_pods();
         self.count_operations();
         self.end_peak();
         let before = self.judge.nodes.clone();
@@ -35,6 +37,8 @@ impl Rehearsal {
                 Some(before) => {
                     self.compare_process(node, before, now);
                     self.compare_role(node, before, now);
+                    self.compare_shard(node, before, now);
+                    self.compare_keys(node, before, now);
                     self.compare_rejections(node, before, now);
                 }
                 None => self.record_node_change(node, Aspect::Process, format!("{} was added.", now.name)),
@@ -87,7 +91,12 @@ impl Rehearsal {
                     }
                     false => "Fix its configuration or its files before you start it.",
                 };
-                self.add_finding_at(self.last_step().1, Level::Error, Topic::Process, text, advice);
+                // The kubelet tries again, and a pod that never gets ready is an error at the end.
+                let (level, text, advice) = match self.world.is_pod(node) {
+                    true => (Level::Warning, text.replacen("is not running", "exited with an error", 1), ""),
+                    false => (Level::Error, text, advice),
+                };
+                self.add_finding_at(self.last_step().1, level, Topic::Process, text, advice);
             }
         }
         if is_restarted && now.is_running() {
@@ -225,7 +234,9 @@ impl Rehearsal {
             ),
         };
         let text = format!("{name} was stopped while it was still a master.");
-        let advice = format!("{handover} until `ROLE` on {name} says `slave`.");
+        let hook =
+            if self.world.is_pod(node) { " A `preStop` hook can do this for every deletion." } else { "" };
+        let advice = format!("{handover} until `ROLE` on {name} says `slave`.{hook}");
         let finding = Finding { line, level: Level::Warning, topic: Topic::NoHandover, text, advice };
         self.report_unless_handed_over(node, master, &now.life, finding);
     }
@@ -260,19 +271,22 @@ impl Rehearsal {
 
     /// Reports the runtime settings that a node lost when it restarted.
     fn compare_settings(&mut self, node: u32) {
-        let Some(config) = self.world.node_at(node).map(|server| server.versioned_config().clone()) else {
+        if self.world.node_at(node).is_none() {
             return;
-        };
+        }
         let (own, others): (BTreeMap<_, _>, _) =
             std::mem::take(&mut self.judge.settings).into_iter().partition(|((at, _), _)| *at == node);
         self.judge.settings = others;
         for ((_, name), (line, value)) in own {
-            if setting(&config, &name).is_some_and(|now| now != value) {
+            if value_of(&self.world, node, &name).is_some_and(|now| now != value) {
                 let text = format!(
                     "The new value of `{name}` was lost when {NODE_NAMES} restarted in line {}.",
                     self.last_step().1
                 );
-                let advice = "Send `CONFIG REWRITE` after the change, or change redis.conf too.".into();
+                let advice = match self.world.is_pod(node) {
+                    true => pod_settings::ADVICE.into(),
+                    false => "Send `CONFIG REWRITE` after the change, or change redis.conf too.".into(),
+                };
                 self.add_node_finding(
                     Some(node),
                     Finding { line, level: Level::Error, topic: Topic::Config, text, advice },
@@ -306,7 +320,8 @@ impl Rehearsal {
             self.judge.failover_pauses.push(self.judge.pause.clone());
             self.judge.has_early_pause |= now_us >= self.judge.pause.start + SECOND_US;
         }
-        let directives = match words {
+        let is_pod = self.world.is_pod(node);
+        let directives: Vec<String> = match words {
             ["client", "pause", ms, ..] => {
                 let us = ms.parse::<u64>().unwrap_or(0).saturating_mul(1000);
                 self.judge.pause = now_us..now_us.saturating_add(us);
@@ -327,18 +342,22 @@ impl Rehearsal {
                 forget.accepted_at.insert(node, now_us);
                 return;
             }
-            ["config", "set", pairs @ ..] => pairs.iter().step_by(2).copied().collect(),
-            ["replicaof" | "slaveof", ..] => vec!["replicaof"],
+            ["config", "set", pairs @ ..] => pairs.iter().step_by(2).map(|name| (*name).to_owned()).collect(),
+            // Where Sentinels run, they decide which role a new pod gets.
+            ["replicaof" | "slaveof", ..] if is_pod && self.world.sentinels().next().is_some() => return,
+            ["replicaof" | "slaveof", ..] => vec!["replicaof".to_owned()],
+            ["acl", "setuser", user, ..] if is_pod => vec![format!("{USER}{user}")],
+            ["acl", "deluser", users @ ..] if is_pod => {
+                users.iter().map(|user| format!("{USER}{user}")).collect()
+            }
             _ => return,
         };
-        if directives.contains(&"maxmemory") {
+        if directives.iter().any(|name| name == "maxmemory") {
             self.judge_maxmemory(node);
         }
         for directive in directives {
-            if let Some(value) =
-                self.world.node_at(node).and_then(|server| setting(server.versioned_config(), directive))
-            {
-                self.judge.settings.insert((node, directive.to_owned()), (line, value));
+            if let Some(value) = value_of(&self.world, node, &directive) {
+                self.judge.settings.insert((node, directive), (line, value));
             }
         }
     }

@@ -36,6 +36,7 @@ impl Rehearsal {
                 self.add_node_finding(None, problem);
             }
         }
+        self.judge_pods();
         self.report_migrations();
         self.report_lasting_pauses();
         self.report_unsaved_settings();
@@ -224,6 +225,7 @@ impl Rehearsal {
                 ))
             }
             Life::Running => None,
+            _ if self.has_unready_pod(node) => None,
             _ if self.world.is_removed(node) => listed_by.contains_key(&state.id).then(|| {
                 let text = format!("{name} was removed, but the others still list it.");
                 finding(

@@ -8,6 +8,7 @@
 //! that depend on a declared size. `releases` covers releases that only a nearby version simulates, and
 //! `migrations` follows atomic slot migrations. `saves` and `evictions` follow work that outlasts its line,
 //! and `outages` finds the cause of the clients' failures. `containers` covers health checks and DNS names.
+//! `pods` follows the pods of a manifest, and `pod_rules` and `pod_settings` judge them.
 
 pub mod advice;
 mod clients;
@@ -22,6 +23,9 @@ mod logins;
 mod migrations;
 mod node_state;
 mod outages;
+mod pod_rules;
+mod pod_settings;
+mod pods;
 mod releases;
 mod saves;
 mod versions;
@@ -34,6 +38,7 @@ use super::{Clients, Finding, Run, SECOND_US};
 use node_state::NodeState;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::scenario::show_name;
+use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
 
 /// A property of a node whose changes are attributed to a line.
@@ -84,6 +89,7 @@ pub struct Judge {
     /// The slots that were open before the first line.
     initial_open_slots: BTreeSet<u32>,
     containers: containers::Containers,
+    pub pods: pods::Pods,
     data: data::KeySample,
     lockouts: lockouts::Lockouts,
     pub waits: waits::Waits,
@@ -133,6 +139,13 @@ pub struct Judge {
 }
 
 impl Judge {
+    /// Returns the judge of a run. The caller reports the gaps that the world already has.
+    pub fn of(world: &World) -> Judge {
+        let mut judge = Judge::default();
+        judge.pods.gaps = world.pod_gaps().cloned().collect();
+        judge
+    }
+
     fn cause(&self, node: u32, aspect: Aspect) -> u32 {
         self.causes.get(&(node, aspect)).copied().unwrap_or(0)
     }
@@ -158,6 +171,7 @@ impl Rehearsal {
         let lacks_slots = nodes.iter().any(|state| !state.id.is_empty())
             && inherited::served_slots(&nodes) < final_state::SLOTS;
         let clients_failed_before = before.errors > 0 || before.operations == 0 || lacks_slots;
+        let gaps = std::mem::take(&mut self.judge.pods.gaps);
         self.judge = Judge { initial: nodes.clone(), nodes, clients_failed_before, ..Judge::default() };
         self.judge.waits.scale = crate::scale::Scale::of(&self.world);
         self.judge.data = data::KeySample::of(&self.world, &self.judge.nodes, before.operations);
@@ -165,6 +179,7 @@ impl Rehearsal {
         self.judge.evictions = evictions::Evictions::of(&self.world);
         self.begin_lockouts();
         self.begin_releases();
+        self.begin_pods(gaps);
         self.report_missing_data();
         self.judge.initial_open_slots = self.open_slots();
         self.judge.initial_problems = self.problems().into_iter().map(|problem| problem.text).collect();

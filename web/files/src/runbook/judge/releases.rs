@@ -43,6 +43,12 @@ impl Rehearsal {
         named.filter(|it| it.version() == version).unwrap_or_else(|| Release::of_version(version))
     }
 
+    /// Records the release that a node's image names.
+    pub(super) fn name_release(&mut self, node: u32, release: Option<Release>) {
+        self.judge.releases.by_node.remove(&node);
+        self.judge.releases.by_node.extend(release.map(|release| (node, release)));
+    }
+
     /// Records that a node changes from `old` to `new`, and returns the version to simulate from now on.
     pub fn change_release(&mut self, node: u32, old: Release, new: Release) -> Version {
         let has_data = self.world.program_of(node).is_some_and(|kind| kind.holds_data());

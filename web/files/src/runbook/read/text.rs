@@ -139,6 +139,8 @@ pub fn redis_prompt(line: &str) -> Option<(&str, &str)> {
     let address = prompt.trim_end_matches("(TX)").split('[').next()?;
     let is_address = address.starts_with(char::is_alphanumeric)
         && address.chars().all(|c| c.is_alphanumeric() || "-_.:".contains(c));
+    // Pasted output such as `Master[0] -> Slots` has more after the database.
+    let is_address = is_address && (!prompt.contains('[') || prompt.trim_end_matches("(TX)").ends_with(']'));
     let is_redirect = is_program(address) || matches!(address, "1" | "2");
     (is_address && !is_redirect && (text.is_empty() || text.starts_with(' '))).then(|| (address, text.trim()))
 }

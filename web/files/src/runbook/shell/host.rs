@@ -42,9 +42,16 @@ impl Host for Shell {
         let Some((name, rest)) = args.split_first() else { return Ok(0) };
         self.begin_program(file_name(name));
         self.files.upgrades.called.clone_from(name);
+        let is_typed = self.is_for_redis_cli(args);
+        let container = match self.pod_shell() {
+            Some(shell) if !is_typed && !self.runs_own_program(&shell, args)? => Some(shell),
+            _ => None,
+        };
         self.descend()?;
-        let result = if self.is_for_redis_cli(args) {
+        let result = if is_typed {
             boxed(|| self.typed_into_redis_cli(args)).await
+        } else if let Some(shell) = &container {
+            boxed(|| self.run_container_program(shell, args)).await
         } else if let Some(unit) = name.strip_prefix("/etc/init.d/") {
             let args = [&[unit.to_owned()], rest].concat();
             boxed(|| self.tool("service", &args)).await
@@ -247,7 +254,11 @@ impl Host for Shell {
         }
         let busy_us = self.rehearsal.last_step().0.max(self.rehearsal.judge.waits.last_work_us);
         let idle_us = self.rehearsal.now_us() - began_us.max(busy_us);
-        if idle_us <= WAIT_US_MAX || self.deadline_us.is_some() {
+        let has_pods = self.rehearsal.world.has_pods();
+        if idle_us <= WAIT_US_MAX
+            || self.deadline_us.is_some()
+            || (has_pods && !self.rehearsal.pods_have_stalled(0))
+        {
             return Ok(());
         }
         self.enter(line);
@@ -257,6 +268,10 @@ impl Host for Shell {
          compare. Give the loop a limit, so that it fails with a message.";
         let (text, advice) = match self.rehearsal.any_sync_loop() {
             Some((why, advice)) => (format!("{text} {why}"), advice),
+            None if !self.rehearsal.world.pods_are_settled() => {
+                let (why, advice) = self.rehearsal.why_pods_wait("");
+                (format!("{text} {why}"), advice)
+            }
             None => (text, advice),
         };
         // The loop's own `sleep` is not at fault.

@@ -15,7 +15,7 @@ pub use wrappers::TIMED_OUT;
 
 use super::read::Runbook;
 use super::rehearsal::Rehearsal;
-use super::tools::{Connections, Files, Place};
+use super::tools::{Connections, Files, Kubectl, Place};
 use super::{Halt, Inputs, Level, Need, Pace, Report, Run, SECOND_US};
 use crate::shell::syntax::Statement;
 use crate::shell::{Configure, Flow, Host, State};
@@ -47,12 +47,13 @@ pub struct Shell {
     pub login_scopes: Vec<Scope>,
     pub connections: Connections,
     pub files: Files,
+    pub kubectl: Kubectl,
     /// The virtual time at which `timeout` interrupts the running command.
     deadline_us: Option<u64>,
     /// The line and the status of a statement with `&` that `wait` has not waited for.
     background: Option<(u32, i32)>,
     /// Whether the last program started a server, which keeps running in the background anyway.
-    has_started_server: bool,
+    pub has_started_server: bool,
     /// The nesting depth of `source`.
     sourced: u32,
     calls: Calls,
@@ -112,6 +113,7 @@ impl Shell {
             login_scopes: Vec::new(),
             connections: Connections::default(),
             files: Files::default(),
+            kubectl: Kubectl::default(),
             deadline_us: None,
             background: None,
             has_started_server: false,
@@ -183,8 +185,10 @@ impl Shell {
     /// Runs a statement on the machine that its prompt names.
     async fn run_statement(&mut self, statement: &Statement) -> Run {
         let host = self.runbook.source.get(statement.line as usize - 1).and_then(|line| line.host.as_ref());
-        if let Some(host) = host {
-            self.state.scope.place = Place::named(&self.rehearsal, host).ok();
+        match host.cloned() {
+            Some(host) if self.rehearsal.world.has_pods() => self.follow_prompt(&host),
+            Some(host) => self.state.scope.place = Place::named(&self.rehearsal, &host).ok(),
+            None => {}
         }
         self.list(std::slice::from_ref(statement)).await
     }

@@ -14,6 +14,7 @@ mod inputs;
 mod kernel;
 mod lockouts;
 mod machines;
+mod pods;
 mod programs;
 mod reading;
 mod restores;

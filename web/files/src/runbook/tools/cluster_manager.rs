@@ -1,6 +1,6 @@
 //! `redis-cli --cluster …`, and the answers to its questions.
 
-use super::hosts::node_at;
+use super::kubectl::Route;
 use super::redis_cli::port_of;
 use super::session::{Session, command_line};
 use crate::runbook::coverage::effect::{Effect, of_redis_cli};
@@ -10,6 +10,7 @@ use crate::runbook::words::clipped;
 use crate::runbook::{Level, Pace, Run, SECOND_US, Topic};
 use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Action, TermKind};
+use vitrine_kubernetes::image::Image;
 
 /// The maximum time that the tool may run between prompts, in virtual microseconds.
 const WORK_US_MAX: u64 = 1800 * SECOND_US;
@@ -24,13 +25,13 @@ fn tail(text: &str, lines: usize) -> String {
 }
 
 impl Shell {
-    /// Replaces the runbook's addresses with those of the simulated nodes. Returns the first node.
+    /// Replaces the runbook's addresses with those of the simulated nodes. Returns these nodes; `None` if one cannot be reached.
     fn resolve_addresses(
-        &self,
+        &mut self,
         verb: &str,
         args: &mut Vec<String>,
         from: usize,
-    ) -> Result<Option<u32>, String> {
+    ) -> Run<Option<Vec<u32>>> {
         if let Some([host, port]) = args.get(from..from + 2)
             && !host.contains(':')
             && !host.starts_with('-')
@@ -44,17 +45,32 @@ impl Shell {
             "add-node" => 2,
             _ => 1,
         };
-        let (world, mut first) = (&self.rehearsal.world, None);
+        let mut nodes = Vec::new();
         for arg in args.iter_mut().skip(from).filter(|arg| arg.contains(':')).take(most) {
             let Some((host, port)) = arg.rsplit_once(':') else { continue };
-            let node = node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), Some(port_of(port)?))?;
-            first = first.or(Some(node));
-            *arg = world
+            let image = self.pod_shell().and_then(|shell| Image::of(&shell.environment.image).release());
+            if most > 1
+                && !host.is_empty()
+                && host.parse::<std::net::IpAddr>().is_err()
+                && image.is_some_and(|(major, _)| major < 7)
+            {
+                let text = format!("ERR Invalid node address specified: {}", clipped(arg, 1));
+                let advice =
+                    "Before 7.0, redis-cli passes a name on to `CLUSTER MEET`. Use the pods' IP addresses.";
+                return self.fail(text, advice, 1).map(|_| None);
+            }
+            let Route::Node(node) = self.route(Some(host), Some(port_of(port)?), true)? else {
+                return Ok(None);
+            };
+            nodes.push(node);
+            *arg = self
+                .rehearsal
+                .world
                 .node_entry(node)
                 .map(|entry| format!("{}:{}", entry.ip, entry.port))
                 .unwrap_or_default();
         }
-        Ok(first)
+        Ok(Some(nodes))
     }
 
     /// Returns the answer to a prompt: from standard input, from pasted output, or an implied `yes`.
@@ -85,8 +101,11 @@ impl Shell {
         {
             return Err(format!("`--cluster {verb}` is not simulated with `cluster-databases` above 1. redis-cli would lose the keys outside database 0, so use valkey-cli 9.").into());
         }
-        let first = self.resolve_addresses(&verb, &mut args, at + 2)?;
-        session.node = first.ok_or("The address of a node is missing. Write it as `HOST:PORT`.")?;
+        let Some(nodes) = self.resolve_addresses(&verb, &mut args, at + 2)? else { return Ok(1) };
+        session.node = *nodes.first().ok_or("The address of a node is missing. Write it as `HOST:PORT`.")?;
+        if verb == "create" && self.skips_creation(&nodes, &args) {
+            return Ok(0);
+        }
         let mut words = vec!["redis-cli".to_owned()];
         words.extend(session.user.iter().flat_map(|user| ["--user".to_owned(), user.clone()]));
         words.extend(session.password.iter().flat_map(|password| ["-a".to_owned(), password.clone()]));

@@ -18,6 +18,7 @@ use vitrine_core::config::Config;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::world::World;
+use vitrine_kubernetes::container::File;
 
 /// The operator's home directory, in which a script starts.
 pub const HOME: &str = "/root";
@@ -184,6 +185,9 @@ impl Shell {
     }
 
     pub(super) fn node_of(&self, at: &Location) -> Result<u32, String> {
+        if self.rehearsal.world.has_pods() && at.place.is_none() {
+            return Err(super::NO_HOST_FILES.into());
+        }
         match resolve_nodes(&self.rehearsal.world, at.place.as_ref(), &at.path)?[..] {
             [node] => Ok(node),
             _ => Err(format!(
@@ -272,7 +276,16 @@ impl Shell {
 
     /// Returns the text of a file.
     pub fn read_file(&self, path: &str) -> Run<String> {
-        Ok(self.text_at(&self.location(path))?)
+        let Some(shell) = self.pod_shell() else { return Ok(self.text_at(&self.location(path))?) };
+        match self.file_in_pod(&shell, path)? {
+            Some(File::Text(text)) => Ok(text.to_string()),
+            Some(File::Opaque(_)) => {
+                Err("A dump or an AOF cannot be read as text here. Use `kubectl cp`.".into())
+            }
+            None => {
+                Err(format!("`{}` does not exist in {}. Check the path.", clipped(path, 1), shell.pod).into())
+            }
+        }
     }
 
     pub(super) fn text_at(&self, at: &Location) -> Result<String, String> {
@@ -314,6 +327,14 @@ impl Shell {
         })
     }
 
+    fn refuse_write_in_pod(&self, at: &Location) -> Run<()> {
+        match self.pod_shell() {
+            None => Ok(()),
+            Some(_) if at.path.ends_with(".conf") && !is_nodes_conf(file_name(&at.path)) => Err(super::NO_HOST_FILES.into()),
+            Some(_) => Err("A runbook cannot write or edit files inside a pod here. Redirect the output outside of `kubectl exec`.".into()),
+        }
+    }
+
     /// Writes a text to a file.
     pub fn write_file(&mut self, path: &str, text: &str, append: bool) -> Run<()> {
         let printed = self.files.output.take_if(|(target, _)| target == path);
@@ -326,6 +347,7 @@ impl Shell {
             };
         }
         let at = self.location(path);
+        self.refuse_write_in_pod(&at)?;
         let folder = self.location(path.rsplit_once('/').map_or(".", |(folder, _)| folder));
         if path.is_empty() || self.entry(&folder) == Some(Entry::Missing) {
             return Err(format!(
@@ -411,6 +433,7 @@ impl Shell {
     /// Runs `sed -i`.
     pub fn edit_files(&mut self, options: &Options<'_>, scripts: &[&str], files: &[String]) -> Run {
         for file in files {
+            self.refuse_write_in_pod(&self.location(file))?;
             if self.edit_image(options, scripts, file)? {
                 continue;
             }

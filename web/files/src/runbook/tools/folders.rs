@@ -9,6 +9,7 @@ use crate::runbook::shell::{NAMES_MAX, Shell, matches_glob};
 use crate::runbook::words::{clipped, file_name};
 use crate::runbook::{Pace, Run};
 use crate::shell::streams::{Reader, Sink};
+use vitrine_kubernetes::container::File;
 
 /// Folders that every machine has.
 const STANDARD_FOLDERS: &str =
@@ -77,6 +78,12 @@ impl Shell {
         if command.is_some_and(|words| !words.is_empty() && self.is_for_redis_cli(words)) {
             return Ok(None);
         }
+        if let Some(shell) = self.pod_shell().filter(|_| word.contains(['/', '.']) || word == "*") {
+            let why = || {
+                format!("`{}` matches files outside of the pod's volumes. Write the names.", clipped(word, 1))
+            };
+            return Ok(Some(self.expand_in_pod(&shell, pattern).ok_or_else(why)?));
+        }
         let (folder, name) = (&word[..word.rfind('/').map_or(0, |at| at + 1)], file_name(pattern));
         if let Some(mut names) = self.names_in(&self.location(folder)).filter(|_| !word.ends_with('/')) {
             names.retain(|own| matches_glob(name, own) && (!own.starts_with('.') || name.starts_with('.')));
@@ -137,6 +144,15 @@ impl Shell {
             };
             return Ok((is_open && self.pace == Pace::Person)
                 || self.streams.reader(stream) == Some(&Reader::Terminal));
+        }
+        if let Some(shell) = self.pod_shell() {
+            return match (operator, self.file_in_pod(&shell, path)?) {
+                (_, None) | ("-d", _) => Ok(false),
+                ("-e" | "-f" | "-r", _) => Ok(true),
+                ("-s", Some(file)) => Ok(file != File::Opaque(0) && file != File::Text("".into())),
+                _ => Err(format!("The test `{operator}` is not supported in a pod. Use `-e`, `-f` or `-s`.")
+                    .into()),
+            };
         }
         let at = self.location(path);
         self.find_backup(&at)?;

@@ -1,8 +1,10 @@
 //! Resolves host names, addresses, containers, units and paths to nodes.
 
+use super::kubectl::PodShell;
 use crate::labels::Label;
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::words::{clipped, names};
+use std::rc::Rc;
 use vitrine_core::sim::ProgramKind;
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
@@ -21,6 +23,8 @@ pub struct Place {
     is_named: bool,
     /// It is the inside of a container or a pod, not its host.
     pub is_container: bool,
+    /// The container, if it belongs to a pod of the manifest.
+    pub pod: Option<Rc<PodShell>>,
 }
 
 pub fn is_loopback(host: &str) -> bool {
@@ -103,7 +107,13 @@ impl Place {
             is_named: has_name && nodes.len() == 1,
             nodes,
             is_container: false,
+            pod: None,
         })
+    }
+
+    /// Returns the inside of a pod's container. `nodes` are those of the pod, with the container's own first.
+    pub(super) fn in_pod(nodes: Vec<u32>, shell: Rc<PodShell>) -> Place {
+        Place { nodes, is_named: true, is_container: true, pod: Some(shell) }
     }
 
     fn machine(world: &World, host: &str) -> Option<Place> {
@@ -124,6 +134,7 @@ impl Place {
             nodes: std::iter::once(own).chain(beside).collect(),
             is_named: true,
             is_container: false,
+            pod: None,
         })
     }
 

@@ -13,6 +13,7 @@ mod files;
 mod folders;
 mod hosts;
 mod kernel;
+mod kubectl;
 mod machines;
 mod packages;
 mod recreation;
@@ -29,18 +30,22 @@ mod usage;
 pub use files::{Files, HOME};
 pub use hosts::Place;
 pub use kernel::overcommit_in;
+pub use kubectl::{HELM_READERS, Kubectl, NO_HOST_FILES};
 pub use packages::package_change;
 pub use session::Connections;
 
 use super::Run;
+use super::shell::options::Options;
 use super::shell::{FILTERS, Shell, is_builtin};
 use super::words::clipped;
 use crate::shell::boxed;
 use crate::word_list::is_in;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use vitrine_core::sim::scenario::nearest;
 
 /// The programs that [`Shell::tool`] runs.
-const TOOLS: [&str; 38] = [
+const TOOLS: [&str; 40] = [
     "redis-cli",
     "valkey-cli",
     "redis-server",
@@ -52,6 +57,8 @@ const TOOLS: [&str; 38] = [
     "docker-compose",
     "podman",
     "kubectl",
+    "helm",
+    "base64",
     "systemctl",
     "service",
     "kill",
@@ -127,6 +134,33 @@ impl Shell {
         self.print(&(text + "\n"))
     }
 
+    fn base64(&mut self, args: &[String]) -> Run {
+        let options = Options::of(args, "w wrap");
+        options.only("base64", "d D decode w wrap")?;
+        let text = match &options.rest[..] {
+            [path] if path != "-" => self.read_file(path)?,
+            [] | [_] => self.input.as_mut().map(std::mem::take).unwrap_or_default(),
+            _ => return Err("`base64` takes one file. Use a pipe.".into()),
+        };
+        if options.has("d D decode") {
+            let Ok(bytes) = STANDARD.decode(text.replace('\n', "")) else {
+                let advice = "Select one value with `-o jsonpath`, and remove any `\\r` or quotes.";
+                return self.fail("base64: invalid input".into(), advice, 1);
+            };
+            return self.print(
+                &String::from_utf8(bytes).map_err(|_| "Binary data is not supported here. Use text.")?,
+            );
+        }
+        let encoded = STANDARD.encode(text);
+        match options.number("w wrap")?.unwrap_or(76) {
+            0 => self.print(&encoded),
+            width => {
+                let lines = encoded.as_bytes().chunks(width).map(|line| String::from_utf8_lossy(line) + "\n");
+                self.print(&lines.collect::<String>())
+            }
+        }
+    }
+
     /// Runs an external program.
     pub async fn tool(&mut self, name: &str, args: &[String]) -> Run {
         let name = name.trim_end_matches(".exe");
@@ -138,6 +172,10 @@ impl Shell {
             };
             return Err(format!("`{name}` is not supported here. {instead}").into());
         }
+        if self.kill_forwards(name, args)? {
+            return Ok(0);
+        }
+        self.refuse_for_pods(name, args)?;
         usage::check(name, args)?;
         self.rehearsal.advance(START_US).await?;
         self.refuse_hidden_effect(name, args)?;
@@ -159,6 +197,8 @@ impl Shell {
             "ssh" => boxed(|| self.ssh(args)).await,
             "docker" | "docker-compose" | "podman" => boxed(|| self.docker(name, args)).await,
             "kubectl" => boxed(|| self.kubectl(args)).await,
+            "helm" => self.helm(args),
+            "base64" => self.base64(args),
             "systemctl" | "service" => boxed(|| self.systemctl(name, args)).await,
             "redis-server" | "valkey-server" | "redis-sentinel" | "valkey-sentinel" => {
                 self.start_server(name, args).await

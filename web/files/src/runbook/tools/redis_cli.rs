@@ -1,200 +1,86 @@
 //! redis-cli: its options, its output formats, and commands at its prompt.
 
 use super::hosts::{is_loopback, node_at};
+use super::kubectl::Route;
 use super::session::{Reply, Session};
 use crate::runbook::read::placeholder_in;
 use crate::runbook::shell::{Shell, TIMED_OUT};
 use crate::runbook::words::clipped;
 use crate::runbook::{Halt, Run};
 use crate::shell::streams::Reader;
-use vitrine_core::resp::Value;
+use vitrine_kubernetes::container::redis_cli::{self, Invocation, Refusal, csv, is_verbatim, raw};
 
 /// The maximum count for `-r`.
 const REPEATS_MAX: u32 = 1000;
-/// The TLS options that take a value.
-const TLS_OPTIONS: [&str; 7] =
-    ["--cacert", "--cacertdir", "--cert", "--key", "--sni", "--tls-ciphers", "--tls-ciphersuites"];
-/// The commands whose reply redis-cli prints verbatim, even on a terminal.
-const VERBATIM: &str = "info,lolwut,cluster nodes,cluster info,client list,client info,memory doctor,memory malloc-stats,\
-                        latency doctor,latency graph";
 /// The `COUNT` for `--scan`. The keys and their order are the same for any count, and a large one saves time.
 const SCAN_COUNT: &str = "1000";
 
-/// The command line of redis-cli.
-#[derive(Default)]
-struct Invocation {
-    host: Option<String>,
-    port: Option<String>,
-    session: Session,
-    /// `-e`.
-    fails_on_error: bool,
-    /// `--no-raw` or `--raw`.
-    is_formatted: Option<bool>,
-    is_csv: bool,
-    uses_tls: bool,
-    /// `--no-auth-warning`.
-    is_quiet: bool,
-    /// `-x`.
-    reads_last_argument: bool,
-    repeats: Option<String>,
-    interval: Option<String>,
-    /// `--scan`.
-    is_scan: bool,
-    pattern: Option<String>,
-    /// `--cluster` and its arguments.
-    manager: Vec<String>,
-    command: Vec<String>,
-}
-
-/// Decodes percent escapes: `%40` becomes `@`.
-fn percent_decoded(text: &str) -> String {
-    let mut parts = text.split('%');
-    let mut bytes = parts.next().unwrap_or_default().as_bytes().to_vec();
-    for part in parts {
-        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].into_iter().chain(part[2..].bytes())),
-            None => bytes.extend([b'%'].into_iter().chain(part.bytes())),
+/// Parses the command line of redis-cli.
+fn invocation_of(args: &[String]) -> Result<Invocation, String> {
+    args.iter().try_for_each(|arg| placeholder_in(arg))?;
+    let unsupported = |option: &str| {
+        format!(
+            "The redis-cli option `{}` is not supported here. Send commands instead, or put `#` before the line.",
+            clipped(option, 1)
+        )
+    };
+    match Invocation::read(args) {
+        Ok(invocation) if invocation.asks_version => Err(unsupported("--version")),
+        Ok(invocation) => Ok(invocation),
+        Err(Refusal::NoValue(option)) => {
+            Err(format!("`{option}` needs a value after it. Add one, or check for an empty variable."))
         }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
-}
-
-impl Invocation {
-    fn read(args: &[String]) -> Result<Invocation, String> {
-        args.iter().try_for_each(|arg| placeholder_in(arg))?;
-        let (mut invocation, mut args) = (Invocation::default(), args.iter());
-        while let Some(arg) = args.next() {
-            let mut value = || {
-                args.next().cloned().ok_or_else(|| {
-                    format!("`{arg}` needs a value after it. Add one, or check for an empty variable.")
-                })
-            };
-            match arg.as_str() {
-                "-h" => invocation.host = Some(value()?),
-                "-p" => invocation.port = Some(value()?),
-                "-a" | "--pass" => invocation.session.password = Some(value()?),
-                "--user" => invocation.session.user = Some(value()?),
-                "-n" => invocation.session.database = Some(value()?),
-                "-u" => invocation.parse_uri(&value()?)?,
-                "-r" => invocation.repeats = Some(value()?),
-                "-i" => invocation.interval = Some(value()?),
-                "--pattern" => invocation.pattern = Some(value()?),
-                "--scan" => invocation.is_scan = true,
-                "-c" => invocation.session.follows_redirects = true,
-                "-e" => invocation.fails_on_error = true,
-                "-x" => invocation.reads_last_argument = true,
-                "--no-raw" | "--raw" => invocation.is_formatted = Some(arg == "--no-raw"),
-                "--no-auth-warning" => invocation.is_quiet = true,
-                "--csv" => invocation.is_csv = true,
-                "--tls" => invocation.uses_tls = true,
-                option if TLS_OPTIONS.contains(&option) => drop(value()?),
-                // Newer versions have these options. The check gives up on an unresponsive node after a
-                // second anyway.
-                "-t" | "--count" => drop(value()?),
-                "--insecure" | "-2" | "-4" => {}
-                option
-                    if option.starts_with("--cluster")
-                        || option == "--verbose"
-                        || !invocation.manager.is_empty() =>
-                {
-                    invocation.manager.push(arg.clone())
-                }
-                "--askpass" => {
-                    return Err("The password prompt is not supported. Write `-a PASSWORD`.".into());
-                }
-                option if option.starts_with('-') => {
-                    return Err(format!(
-                        "The redis-cli option `{}` is not supported here. Send commands instead, or put `#` before the line.",
-                        clipped(option, 1)
-                    ));
-                }
-                _ => invocation.command = [arg].into_iter().chain(args.by_ref()).cloned().collect(),
-            }
+        Err(Refusal::InvalidUri) => {
+            Err("Invalid URI for `-u`. Write `redis://user:password@host:port`.".into())
         }
-        Ok(invocation)
-    }
-
-    /// Parses `redis://user:password@host:port/database`.
-    fn parse_uri(&mut self, uri: &str) -> Result<(), String> {
-        let (_, rest) =
-            uri.split_once("://").ok_or("Invalid URI for `-u`. Write `redis://user:password@host:port`.")?;
-        self.uses_tls |= uri.starts_with("rediss:");
-        let (login, place) = rest.rsplit_once('@').unwrap_or(("", rest));
-        let (user, password) = login.split_once(':').unwrap_or(("", login));
-        let (place, database) = place.split_once('/').unwrap_or((place, ""));
-        let (host, port) = place.rsplit_once(':').unwrap_or((place, ""));
-        let session = &mut self.session;
-        let fields =
-            [&mut session.user, &mut session.password, &mut session.database, &mut self.host, &mut self.port];
-        for (field, text) in fields
-            .into_iter()
-            .zip([user, password, database, host, port])
-            .filter(|(_, text)| !text.is_empty())
-        {
-            *field = Some(percent_decoded(text));
+        Err(Refusal::Unsupported(option)) if option == "--askpass" => {
+            Err("The password prompt is not supported. Write `-a PASSWORD`.".into())
         }
-        Ok(())
-    }
-}
-
-/// Formats a reply as redis-cli prints it to a pipe, without the final newline.
-fn raw(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::Integer(number) => number.to_string(),
-        Value::Error(text) => String::from_utf8_lossy(text).into_owned() + "\n",
-        _ => match (value.as_bytes(), value.as_array()) {
-            (Some(bytes), _) => String::from_utf8_lossy(bytes).into_owned(),
-            (_, Some(items)) => items.iter().map(raw).collect::<Vec<_>>().join("\n"),
-            _ => value.to_string(),
-        },
-    }
-}
-
-/// Formats a reply as `--csv` prints it, without the final newline.
-fn csv(value: &Value) -> String {
-    let quoted = |bytes: &[u8]| Value::Bulk(bytes.to_vec()).to_string().trim_end().to_owned();
-    match value {
-        Value::Null => "NULL".into(),
-        Value::Error(text) => format!("ERROR,{}", quoted(text)),
-        Value::Status(text) | Value::Bulk(text) => quoted(text),
-        Value::Array(items) => items.iter().map(csv).collect::<Vec<_>>().join(","),
-        _ => raw(value),
+        Err(Refusal::Unsupported(option) | Refusal::Unknown(option)) => Err(unsupported(&option)),
     }
 }
 
 /// Parses a port as redis-cli does, ignoring whatever follows the digits.
 pub fn port_of(text: &str) -> Result<u16, String> {
-    let digits = text.trim_start().split(|c: char| !c.is_ascii_digit()).next().unwrap_or_default();
-    digits.parse().map_err(|_| {
+    redis_cli::port_of(text).ok_or_else(|| {
         format!("`{}` is not a valid port. Write a number, or check for an empty variable.", clipped(text, 1))
     })
 }
 
 impl Shell {
     pub(super) async fn redis_cli(&mut self, program: &str, args: &[String]) -> Run {
-        let mut invocation = Invocation::read(args)?;
+        let mut invocation = invocation_of(args)?;
         if let Some(status) = self.translate_valkey_options(program, &mut invocation.manager)? {
             return Ok(status);
         }
         self.connections.sessions += 1;
-        if invocation.session.password.is_some() && !invocation.is_quiet {
+        if invocation.password.is_some() && !invocation.is_quiet {
             self.print_diagnostic("Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe.")?;
         }
         if invocation.uses_tls {
             self.assume("TLS is not simulated. The check assumes that the certificates are right.", "");
         }
-        let password = match invocation.session.password.take() {
+        let password = match invocation.password.take() {
             None => self.client_password(program)?,
             given => given,
         };
-        let mut session =
-            Session { number: self.connections.sessions, password, ..invocation.session.clone() };
+        let mut session = Session {
+            number: self.connections.sessions,
+            password,
+            user: invocation.user.take(),
+            database: invocation.database.take(),
+            follows_redirects: invocation.follows_redirects,
+            ..Session::default()
+        };
         if !invocation.manager.is_empty() {
             return self.cluster_manager(session, invocation.manager).await;
         }
         let port = invocation.port.as_deref().map(port_of).transpose()?;
-        session.node = node_at(&self.rehearsal, self.scope.place.as_ref(), invocation.host.as_deref(), port)?;
+        let Route::Node(node) = self.route(invocation.host.as_deref(), port, session.follows_redirects)?
+        else {
+            return Ok(1);
+        };
+        session.node = node;
         if invocation.is_scan {
             return self.scan(&invocation, &mut session).await;
         }
@@ -249,9 +135,6 @@ impl Shell {
         let count = count
             .ok_or_else(|| format!("`-r` repeats up to {REPEATS_MAX} times here. Write a smaller number."))?;
         let interval: f64 = invocation.interval.as_deref().and_then(|text| text.parse().ok()).unwrap_or(0.0);
-        let name = args[..args.len().min(2)].join(" ").to_lowercase();
-        let is_verbatim =
-            VERBATIM.split(',').any(|known| known == name || args[0].eq_ignore_ascii_case(known));
         let is_formatted =
             invocation.is_formatted.unwrap_or(self.streams.reader(1) == Some(&Reader::Terminal));
         for _ in 0..count {
@@ -263,7 +146,7 @@ impl Shell {
                 Some(value) if is_error && invocation.fails_on_error => {
                     return self.print_diagnostic(raw(&value).trim_end()).map(|()| 1);
                 }
-                Some(value) if is_verbatim => drop(self.print_reply(&raw(&value))?),
+                Some(value) if is_verbatim(args) => drop(self.print_reply(&raw(&value))?),
                 Some(value) if invocation.is_csv => drop(self.print_reply(&(csv(&value) + "\n"))?),
                 Some(value) => {
                     self.print_reply(&(if is_formatted { shown } else { raw(&value) } + "\n"))?;
@@ -359,7 +242,13 @@ impl Shell {
             ("each", _) => running,
             ("cluster", _) => running.into_iter().take(1).collect(),
             (_, Some(open)) => vec![open.node],
-            _ => vec![node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), port)?],
+            _ if world.node_index(host).is_some() => {
+                vec![node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), port)?]
+            }
+            _ => match self.route(Some(host), port, false)? {
+                Route::Node(node) => vec![node],
+                Route::Failed => return Ok(0),
+            },
         };
         let mut status = 0;
         for node in nodes {

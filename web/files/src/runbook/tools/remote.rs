@@ -1,6 +1,7 @@
 //! Commands on other machines and in containers: ssh and kubectl, and how input and terminals reach a remote command.
 
-use super::hosts::{Place, is_loopback, node_at, unknown_machine};
+use super::hosts::{Place, is_loopback, unknown_machine};
+use super::kubectl::Route;
 use super::redis_cli::port_of;
 use super::supervisors::Grace;
 use crate::runbook::read::placeholder_in;
@@ -160,7 +161,7 @@ impl Shell {
             let nodes = Place::named(&self.rehearsal, host)?.nodes;
             return Ok(nodes.iter().any(|&node| self.process_state(node) != Some(Life::PowerLost)));
         }
-        let node = node_at(&self.rehearsal, self.scope.place.as_ref(), Some(host), Some(port))?;
+        let Route::Node(node) = self.route(Some(host), Some(port), false)? else { return Ok(false) };
         let is_open = self.process_state(node).is_some_and(|life| life.has_process());
         if !is_open {
             self.print_diagnostic(&format!(
@@ -194,7 +195,8 @@ impl Shell {
         boxed(|| self.run_attached(attached, scope, Remote::Program(&options.rest[2..]))).await
     }
 
-    pub(super) async fn kubectl(&mut self, args: &[String]) -> Run {
+    /// Treats each node as a pod that restarts in place.
+    pub(super) async fn kubectl_without_pods(&mut self, args: &[String]) -> Run {
         let options = Options::of(args, "n namespace c container context kubeconfig grace-period");
         let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
         if !matches!(words.first(), Some(&("get" | "logs" | "describe"))) {
@@ -212,7 +214,7 @@ impl Shell {
             }
             ["delete", "pod" | "pods" | "po", pods @ ..] if !pods.is_empty() => pods,
             ["delete", pods @ ..] if !pods.is_empty() && pods.iter().all(|pod| pod.starts_with("pod/")) => pods,
-            _ => return Err("The check supports only kubectl `exec`, `cp` and `delete pod`. Write what happens to each node, such as `:restart NODE`.".into()),
+            _ => return Err("Without a manifest, the check supports only kubectl `exec`, `cp` and `delete pod`. Write what happens to each node, such as `:restart NODE`. Open your Kubernetes manifest to check the rest.".into()),
         };
         for pod in pods {
             let nodes = Place::container(&self.rehearsal, pod)?.nodes;
@@ -223,7 +225,7 @@ impl Shell {
             }
             self.start(&nodes, false).await?;
             self.rehearsal
-                .record_output("The pod restarts immediately here, with its disk and its address.", 1);
+                .record_output("The pod restarts immediately here, with its disk and its address. Open your manifest to simulate pods.", 1);
         }
         Ok(0)
     }

@@ -1,0 +1,145 @@
+//! The mistakes that only pods allow, and the state that they are left in.
+
+use super::Aspect;
+use super::node_state::NodeState;
+use super::pods::{is_unready, trouble_of};
+use crate::runbook::rehearsal::Rehearsal;
+use crate::runbook::words::{count, names, verb};
+use crate::runbook::{Finding, Level, Topic};
+use vitrine_core::sim::Life;
+use vitrine_core::sim::kubernetes::Kind;
+
+/// Below this number of keys, a smaller count after a restart proves nothing.
+const KEYS_MIN: u64 = 10;
+
+impl Rehearsal {
+    /// Reports a pod that is stopped while the other pods of its shard are still down. `judge.nodes` still holds the
+    /// previous observation.
+    pub(super) fn compare_shard(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+        let is_meant_to_run = self.world.workload_of(node).is_some_and(|it| it.0.replicas > 0);
+        if !is_meant_to_run || !before.is_ready || now.is_running() {
+            return;
+        }
+        let shard = |at: u32, state: &NodeState| state.master.filter(|_| state.is_replica).unwrap_or(at);
+        let all = (0..).zip(&self.judge.nodes).filter(|&(at, _)| at != node && !self.world.is_removed(at));
+        let peers: Vec<_> =
+            all.filter(|(at, it)| it.is_data_node && shard(*at, it) == shard(node, before)).collect();
+        let was_stopped = |at: u32| self.judge.cause(at, Aspect::Process) > 0;
+        if peers.iter().any(|it| was_stopped(it.0)) && peers.iter().all(|it| !it.1.is_ready) {
+            let others: Vec<String> = peers.iter().map(|it| it.1.name.clone()).collect();
+            let text = format!(
+                "{} was stopped before {} {} back, so no server had their data.",
+                now.name,
+                names(&others),
+                verb(&others, "was", "were")
+            );
+            let advice = "`kubectl delete pod` does not wait for the new pod. Wait until it is ready, and until its \
+                          `INFO replication` says `master_link_status:up`.";
+            self.add_finding_at(self.last_step().1, Level::Error, Topic::NotInSync, text, advice);
+        }
+    }
+
+    /// Reports a master that has started without its keys, and that no replica has replaced.
+    pub(super) fn compare_keys(&mut self, node: u32, before: &NodeState, now: &NodeState) {
+        let is_back = now.is_ready && (!before.is_ready || before.starts != now.starts);
+        let is_heir = |(&heir, &master): (&u32, &u32)| master == node && !self.judge.is_replica(heir);
+        if !self.world.is_pod(node)
+            || !is_back
+            || !before.is_master()
+            || now.is_replica
+            || before.keys < KEYS_MIN
+            || now.keys > before.keys / 10
+            || self.judge.former_masters.iter().any(is_heir)
+        {
+            return;
+        }
+        let text = format!(
+            "The master {} came back empty; it had {}. A replica that syncs from it loses them too.",
+            now.name,
+            count(before.keys, "key", "keys")
+        );
+        let advice = "Fail over to a replica first, or save the data to a PersistentVolumeClaim. An `emptyDir` is deleted \
+                      with its pod.";
+        self.add_finding_at(self.last_step().1, Level::Error, Topic::Lost, text, advice);
+    }
+
+    /// Returns true if a node is down because of a pod that [`Rehearsal::judge_pods`] reports.
+    pub(super) fn has_unready_pod(&self, node: u32) -> bool {
+        self.world.pod_of(node).is_some_and(|pod| is_unready(&pod))
+    }
+
+    /// Reports the state that the pods and their machines are left in.
+    pub(super) fn judge_pods(&mut self) {
+        let pods = self.world.pods();
+        let mut found = Vec::new();
+        let mut report = |line, level, topic, text: String, advice: &str| {
+            found.push(Finding { line, level, topic, text, advice: advice.into() });
+        };
+        let state = &self.judge.pods;
+        for pod in pods.iter().filter(|pod| is_unready(pod) && !state.unready_before.contains(&pod.uid)) {
+            let nodes = || pod.containers.iter().filter_map(|it| it.node);
+            let (text, advice) = trouble_of(&self.world, pod);
+            let down = nodes().find(|&node| {
+                self.judge
+                    .nodes
+                    .get(node as usize)
+                    .is_some_and(|it| matches!(it.life, Life::Refused { .. } | Life::Exited { code: 1.. }))
+            });
+            let log = down.map(|node| self.last_warning(&self.name(node))).unwrap_or_default();
+            let stop = nodes().map(|node| self.judge.cause(node, Aspect::Process)).find(|line| *line > 0);
+            report(stop.unwrap_or(self.last_step().1), Level::Error, Topic::Process, text + &log, advice);
+        }
+        for (machine, &line) in state.cordons.iter().filter(|it| *it.1 > 0) {
+            let text = format!("The machine {machine} is left cordoned, so no pod can start there.");
+            report(
+                line,
+                Level::Warning,
+                Topic::Process,
+                text,
+                &format!("Finish with `kubectl uncordon {machine}`."),
+            );
+        }
+        for workload in
+            self.world.pod_workloads().iter().filter(|it| it.kind != Kind::Job && it.updated < it.pods)
+        {
+            let line = state.workloads.get(&workload.name).map_or(0, |it| it.1);
+            if line > 0 && self.world.pods_are_settled() {
+                let old = count((workload.pods - workload.updated).into(), "pod", "pods");
+                let text = format!("The update of {} has not reached {old}.", workload.name);
+                let advice = "With `OnDelete`, delete each pod. With a `partition`, lower it to 0.";
+                report(line, Level::Warning, Topic::Config, text, advice);
+            }
+        }
+        let (_, changed_us, line) = state.data;
+        if line > 0 && pods.iter().all(|pod| pod.created_us < changed_us) {
+            let text = "No pod has restarted since this change, so the servers do not use it yet.".into();
+            report(line, Level::Warning, Topic::Config, text, "Follow it with `kubectl rollout restart`.");
+        }
+        for (node, own) in
+            (0..).zip(&self.judge.nodes).filter(|it| self.world.has_pods() && self.world.is_removed(it.0))
+        {
+            let line = self.judge.cause(node, Aspect::Process);
+            if line > 0 && own.slots > 0 && !own.is_replica {
+                let heirs: Vec<String> = self
+                    .judge
+                    .former_masters
+                    .iter()
+                    .filter(|it| *it.1 == node)
+                    .map(|it| self.name(*it.0))
+                    .collect();
+                let after = match heirs.is_empty() {
+                    true => String::new(),
+                    false => format!(" {} {} over.", names(&heirs), verb(&heirs, "has taken", "have taken")),
+                };
+                let text = format!(
+                    "{} was scaled away while it served {}.{after}",
+                    own.name,
+                    count(own.slots, "slot", "slots")
+                );
+                let advice = "First move its slots with `redis-cli --cluster reshard`, and remove it with `--cluster del-node`.";
+                report(line, Level::Error, Topic::Slots, text, advice);
+            }
+        }
+        found.into_iter().for_each(|finding| self.add_node_finding(None, finding));
+    }
+}

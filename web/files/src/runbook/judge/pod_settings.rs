@@ -1,0 +1,96 @@
+//! The runtime settings that a server's next pod loses.
+//!
+//! Whether `CONFIG REWRITE` or `ACL SAVE` lasts depends on the volumes and on the start script, which may write the file
+//! again. So the check does not read the file: it replaces the pod in a copy of the world.
+
+use super::node_state::setting;
+use crate::runbook::rehearsal::{EVENTS_PER_POLL, NODE_NAMES, Rehearsal};
+use crate::runbook::{Finding, Level, Run, SECOND_US, Topic};
+use std::collections::{BTreeMap, BTreeSet};
+use vitrine_core::sim::scenario::Host;
+use vitrine_core::sim::world::World;
+use vitrine_core::sim::{Action, Target};
+
+/// What the name of an ACL user begins with among the settings.
+pub const USER: &str = "user ";
+/// How long the next pod may take to start its server, in virtual microseconds.
+const START_US_MAX: u64 = 300 * SECOND_US;
+pub const ADVICE: &str = "Put it into the manifest too. `CONFIG REWRITE` and `ACL SAVE` last only if the file is on a \
+                          PersistentVolumeClaim, and the start script keeps it.";
+
+/// Returns the value of a directive, or the rules of a user, on a running server.
+pub fn value_of(world: &World, node: u32, name: &str) -> Option<String> {
+    let server = world.node_at(node)?;
+    match name.strip_prefix(USER) {
+        Some(user) => {
+            let users = world.users(world.name_of_host(node))?.into_iter();
+            Some(users.filter(|it| it.name.eq_ignore_ascii_case(user)).map(|it| it.line).collect())
+        }
+        // A pod's script may name the same master differently.
+        None if name == "replicaof" && world.is_pod(node) => {
+            let master = server.status().master.map(|link| world.node_of_address(&link.host, link.port));
+            Some(format!("{master:?}"))
+        }
+        None => setting(server.versioned_config(), name),
+    }
+}
+
+impl Rehearsal {
+    /// Returns a copy of the world in which a node's next pod has started its server; `None` if it does not.
+    async fn with_next_pod(&mut self, node: u32) -> Run<Option<World>> {
+        let (mut world, Some(pod)) = (self.world.clone(), self.world.pod_of(node)) else { return Ok(None) };
+        self.running_workloads().iter().for_each(|name| drop(world.stop_workload(name)));
+        let Ok(terminal) = world.terminal(Target::Node(self.name(node))) else { return Ok(None) };
+        let line = format!("kubectl delete pod {} --wait=false", pod.name);
+        let until_us = world.now_us() + START_US_MAX + self.work_us();
+        let is_deleted = world.act(Action::TypeLine { terminal, line }).is_ok();
+        while is_deleted && world.now_us() < until_us {
+            let to_us = world.now_us() + SECOND_US / 2;
+            while !Host::run_until_or_events(&mut world, to_us, EVENTS_PER_POLL).reached {
+                self.yield_now().await?;
+            }
+            if world.node_at(node).is_some() && world.pod_of(node).is_some_and(|next| next.uid != pod.uid) {
+                return Ok(Some(world));
+            }
+            self.yield_if_due().await?;
+        }
+        Ok(None)
+    }
+
+    /// Reports the settings that the runbook has changed, and that the next pods do not have.
+    pub async fn judge_pod_settings(&mut self) -> Run<()> {
+        let (own, others): (BTreeMap<_, _>, _) =
+            std::mem::take(&mut self.judge.settings).into_iter().partition(|it| self.world.is_pod(it.0.0));
+        self.judge.settings = others;
+        for node in own.keys().map(|key| key.0).collect::<BTreeSet<u32>>() {
+            if self.world.node_at(node).is_none() {
+                continue;
+            }
+            let next = self.with_next_pod(node).await?;
+            for ((_, name), &(line, _)) in own.iter().filter(|it| it.0.0 == node) {
+                let (level, topic, text, advice) = match &next {
+                    Some(next) if value_of(next, node, name) == value_of(&self.world, node, name) => continue,
+                    Some(_) => (
+                        Level::Warning,
+                        Topic::Config,
+                        format!("The next pod of {NODE_NAMES} loses the new value of `{name}`."),
+                        ADVICE,
+                    ),
+                    None => (
+                        Level::Unchecked,
+                        Topic::Unchecked,
+                        format!(
+                            "The next pod of {NODE_NAMES} did not start its server, so it may lose this setting."
+                        ),
+                        "To see why, delete the pod in the runbook.",
+                    ),
+                };
+                self.add_node_finding(
+                    Some(node),
+                    Finding { line, level, topic, text, advice: advice.into() },
+                );
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,78 @@
+//! The pods of `kubectl run`, the usual way to get a client inside the cluster. They exist only in the runbook's shell.
+
+use super::container::scope_of;
+use super::{GLOBAL_OPTIONS, PodShell};
+use crate::runbook::Run;
+use crate::runbook::shell::options::Options;
+use crate::runbook::shell::{NAMES_MAX, Shell};
+use std::rc::Rc;
+use vitrine_kubernetes::container::Environment;
+use vitrine_kubernetes::image::{Family, Image};
+
+const USAGE: &str = "`kubectl run` only starts a client here. Write `kubectl run -i --rm NAME --image redis -- redis-cli \
+                     -h HOST`, or use `kubectl exec`.";
+
+impl Shell {
+    fn check_namespace(&self, options: &Options<'_>) -> Run<()> {
+        let namespace = self.rehearsal.world.manifest().map(|manifest| manifest.namespace.as_str());
+        match options.value("n namespace").is_none_or(|own| Some(own) == namespace) {
+            true => Ok(()),
+            false => Err("Only the namespace of the manifest is simulated. Start the client there.".into()),
+        }
+    }
+
+    pub(super) async fn run_client_pod(&mut self, args: &[String]) -> Run {
+        let valued = format!("{GLOBAL_OPTIONS} image env restart");
+        let options = Options::of(args, &valued);
+        options.only("kubectl run", &format!("{valued} rm i stdin t tty q quiet command"))?;
+        self.check_namespace(&options)?;
+        let image =
+            options.value("image").filter(|it| Image::of(it).family() != Family::Other).ok_or(USAGE)?;
+        let [_, name, command @ ..] = &options.rest[..] else { return Err(USAGE.into()) };
+        let variables = options.values("env").filter_map(|it| it.split_once('='));
+        let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        let environment =
+            Environment { image: image.into(), variables, hostname: name.clone(), ..Environment::default() };
+        let shell = Rc::new(PodShell::of_client(environment));
+        match command.first().map(String::as_str) {
+            Some("sleep") if self.kubectl.clients.len() < NAMES_MAX => {
+                self.kubectl.clients.insert(name.clone(), shell);
+                self.assume(
+                    "The check assumes that the client's pod is ready at once, and keeps running.",
+                    "",
+                );
+                self.print(&format!("pod/{name} created\n"))
+            }
+            Some(_) if options.has("i stdin") && self.output_matters() => {
+                // kubectl adds lines of its own, which depend on how quickly the pod starts.
+                Err("The output of `kubectl run` is not simulated. Use `kubectl exec`.".into())
+            }
+            Some(_) if options.has("i stdin") => {
+                self.attach_to_pod(scope_of(shell, Vec::new()), command, true, options.has("t tty")).await
+            }
+            _ => Err(USAGE.into()),
+        }
+    }
+
+    /// Runs a kubectl command that names the idle pod of a `kubectl run`.
+    pub(super) async fn use_client_pod(&mut self, shell: Rc<PodShell>, args: &[String]) -> Run {
+        let options = Options::of(args, &format!("{GLOBAL_OPTIONS} for timeout"));
+        self.check_namespace(&options)?;
+        let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
+        match words[..] {
+            ["exec", _, _, ..] => {
+                let (has_input, scope) = (options.has("i stdin"), scope_of(shell, Vec::new()));
+                self.attach_to_pod(scope, &options.rest[2..], has_input, has_input && options.has("t tty"))
+                    .await
+            }
+            [verb @ ("wait" | "delete"), _] | [verb @ ("wait" | "delete"), "pod" | "pods" | "po", _] => {
+                self.kubectl.clients.retain(|name, _| verb == "wait" || *name != shell.pod);
+                self.print_unknown("kubectl")
+            }
+            _ => Err(
+                "The pod of `kubectl run` supports only `exec`, `wait` and `delete` here. Name it by itself."
+                    .into(),
+            ),
+        }
+    }
+}

@@ -1,0 +1,288 @@
+//! Commands inside a pod. The shell, redis-cli and the text tools are the runbook's own. Any other program is started by
+//! the simulated `kubectl exec`, which has the container's files and scripts.
+
+use super::{GLOBAL_OPTIONS, NO_HOST_FILES, as_sentences};
+use crate::runbook::Run;
+use crate::runbook::coverage::effect::{Effect, Effects};
+use crate::runbook::shell::options::Options;
+use crate::runbook::shell::{FILTERS, Scope, Shell, matches_glob};
+use crate::runbook::tools::Place;
+use crate::runbook::tools::remote::{Attached, Remote};
+use crate::runbook::words::{clipped, file_name};
+use crate::shell::boxed;
+use crate::word_list::is_in;
+use std::rc::Rc;
+use vitrine_core::sim::kubernetes::PodStatus;
+use vitrine_kubernetes::container::{Environment, File, Files};
+use vitrine_kubernetes::image::{Family, Image};
+use vitrine_kubernetes::kubectl::{Exec, Next, resolve_exec};
+
+/// The programs that the runbook's shell runs itself, besides its builtins and text tools.
+const OWN_PROGRAMS: &str = ". alias base64 cd clear command df du env exec exit free logout printenv pwd sleep source time \
+                            timeout uptime wait watch yes";
+/// Programs of a container that only read.
+const READERS: &str = "dig getent host nslookup";
+
+/// The container in which commands run.
+#[derive(Debug, PartialEq, Eq)]
+pub struct PodShell {
+    pub pod: String,
+    /// Empty for the temporary pod of `kubectl run`, which is not part of the world.
+    container: String,
+    /// The pod's UID and the container's restart count when the shell started.
+    run: (u32, u32),
+    pub environment: Environment,
+}
+
+impl PodShell {
+    /// Returns the shell of a pod that `kubectl run` has started.
+    pub(super) fn of_client(environment: Environment) -> PodShell {
+        PodShell { pod: environment.hostname.clone(), container: String::new(), run: (0, 0), environment }
+    }
+
+    /// The working directory of a new process.
+    fn folder(&self) -> &str {
+        let has_data =
+            matches!(Image::of(&self.environment.image).family(), Family::Official | Family::Custom);
+        self.environment.folder.as_deref().unwrap_or(if has_data { "/data" } else { "/" })
+    }
+}
+
+pub(super) fn scope_of(shell: Rc<PodShell>, nodes: Vec<u32>) -> Scope {
+    let mut scope = Scope::new();
+    scope.export("HOSTNAME", &shell.environment.hostname);
+    shell.environment.variables.iter().for_each(|(name, value)| scope.export(name, value));
+    scope.folder = shell.folder().to_owned();
+    // Some questions, such as the client's version, need a node even if the pod has none.
+    scope.place = Some(Place::in_pod(if nodes.is_empty() { vec![0] } else { nodes }, shell));
+    scope
+}
+
+impl Shell {
+    /// Returns the container in which commands run now.
+    pub fn pod_shell(&self) -> Option<Rc<PodShell>> {
+        self.scope.place.as_ref()?.pod.clone()
+    }
+
+    /// Finds the container of a `kubectl exec`. Returns kubectl's status in its place if there is none.
+    pub(super) fn find_container(&mut self, args: &[String]) -> Run<Result<(Exec, PodStatus), i32>> {
+        let (world, pods) = (&self.rehearsal.world, self.rehearsal.world.pods());
+        let step = resolve_exec(args, world.manifest().ok_or("No manifest is open.")?, &pods);
+        match step.next {
+            Next::Exec(exec) => {
+                self.report_kubectl_errors(&step.errors, 0)?;
+                Ok(pods.into_iter().find(|pod| pod.name == exec.pod).map(|pod| (exec, pod)).ok_or(1))
+            }
+            Next::Unsupported(why) => Err(as_sentences(&why).into()),
+            Next::Exit(_) | Next::Sleep(_) => self.report_kubectl_errors(&step.errors, 1).map(Err),
+        }
+    }
+
+    /// Returns the scope of a new shell in a running container.
+    fn scope_in(&self, pod: &PodStatus, container: &str) -> Option<Scope> {
+        let own = pod.containers.iter().chain(&pod.init_containers).find(|it| it.name == container)?;
+        let mut nodes: Vec<u32> = pod.containers.iter().filter_map(|it| it.node).collect();
+        nodes.sort_by_key(|&node| Some(node) != own.node);
+        let environment = self.rehearsal.world.container_environment(&pod.name, container)?.clone();
+        let (run, container) = ((pod.uid, own.restarts), container.to_owned());
+        Some(scope_of(Rc::new(PodShell { pod: pod.name.clone(), container, run, environment }), nodes))
+    }
+
+    /// Follows a shell prompt such as `root@redis-0:/data#` into a pod, or out of it.
+    pub fn follow_prompt(&mut self, host: &str) {
+        if self.pod_shell().is_some_and(|shell| shell.environment.hostname == host) {
+            return;
+        }
+        if let Some(operator) = std::mem::take(&mut self.login_scopes).into_iter().next() {
+            self.scope = operator;
+        }
+        let pod = self.rehearsal.world.pods().into_iter().find(|pod| pod.name == host);
+        if let Some(scope) = pod.and_then(|pod| self.scope_in(&pod, &pod.containers.first()?.name)) {
+            let operator = std::mem::replace(&mut self.scope, scope);
+            self.login_scopes.push(operator);
+        }
+    }
+
+    pub(super) async fn exec_in_pod(&mut self, args: &[String]) -> Run {
+        let (exec, pod) = match self.find_container(args)? {
+            Ok(found) => found,
+            Err(status) => return Ok(status),
+        };
+        let scope = self.scope_in(&pod, &exec.container).ok_or("This container has not started.")?;
+        self.attach_to_pod(scope, &exec.command, exec.passes_input, exec.has_terminal).await
+    }
+
+    pub(super) async fn attach_to_pod(
+        &mut self,
+        scope: Scope,
+        command: &[String],
+        has_input: bool,
+        wants_tty: bool,
+    ) -> Run {
+        // Unlike Docker, kubectl does without a terminal if its input is none.
+        let has_terminal = wants_tty && self.input.is_none();
+        let attached = Attached { program: "kubectl exec", advice: "Remove `-i`.", has_input, has_terminal };
+        let status = boxed(|| self.run_attached(attached, scope, Remote::Program(command))).await?;
+        if status != 0 {
+            self.print_diagnostic(&format!("command terminated with exit code {status}"))?;
+        }
+        Ok(status)
+    }
+
+    /// Returns true if the runbook's shell runs a program itself, although it is in this container.
+    pub fn runs_own_program(&self, shell: &PodShell, args: &[String]) -> Run<bool> {
+        let (name, image) = (file_name(&args[0]), Image::of(&shell.environment.image));
+        let is_alive = |pod: &PodStatus| {
+            let mut all = pod.containers.iter().chain(&pod.init_containers);
+            all.any(|it| it.name == shell.container && it.is_running && (pod.uid, it.restarts) == shell.run)
+        };
+        let is_temporary = shell.container.is_empty();
+        if !is_temporary && !is_in("exit logout", name) && !self.rehearsal.world.pods().iter().any(is_alive) {
+            let pod = &shell.pod;
+            return Err(format!(
+                "The container of {pod} has ended, and this shell with it. Write `exit`, wait for the pod, and run \
+                 `kubectl exec` again."
+            )
+            .into());
+        }
+        let has_script = || {
+            let options = Options::leading(&args[1..], "o");
+            !options.has("c s") && !options.rest.is_empty()
+        };
+        Ok(match name {
+            "kubectl" | "helm" => {
+                return Err(
+                    format!("This `{name}` would run inside {}. Write `exit` before it.", shell.pod).into()
+                );
+            }
+            "redis-cli" | "valkey-cli" if image.family() == Family::Other => {
+                let image = clipped(image.name, 1);
+                return Err(format!(
+                    "It is not known whether the image `{image}` has {name}. Choose the server's container with `-c`."
+                )
+                .into());
+            }
+            "valkey-cli" if !image.is_valkey() => {
+                return Err("The image of this container has no valkey-cli. Write `redis-cli`.".into());
+            }
+            "redis-cli" | "valkey-cli" => true,
+            // The simulated container reports that Alpine has no bash.
+            "bash" if image.tag.contains("alpine") => false,
+            "sh" | "bash" => !has_script(),
+            _ => is_in(OWN_PROGRAMS, name) || FILTERS.contains(&name) || crate::shell::is_builtin(name),
+        })
+    }
+
+    /// Runs a program of the container.
+    pub async fn run_container_program(&mut self, shell: &PodShell, args: &[String]) -> Run {
+        let name = file_name(&args[0]);
+        if shell.container.is_empty() {
+            let name = clipped(name, 1);
+            return Err(format!(
+                "`{name}` is not simulated in the pod of `kubectl run`. Use `kubectl exec`."
+            )
+            .into());
+        }
+        if is_in("cp mv ln", name) && args.last().is_some_and(|path| self.location(path).is_conf()) {
+            return Err(NO_HOST_FILES.into());
+        }
+        let is_known = crate::runbook::tools::is_program(name) && !is_in("sh bash", name);
+        let is_script = !is_known && (args[0].contains('/') || is_in("sh bash", name));
+        if is_script {
+            self.assume(
+                "The commands inside this script count as one step, and their replies are not judged.",
+                "",
+            );
+        }
+        let is_step = !is_in(READERS, name) && Effects::default().of_words(args) != Effect::No;
+        let input = self.input.as_mut().filter(|it| is_script && !it.is_empty()).map(std::mem::take);
+        let mut words = ["exec", &shell.pod, "-c", &shell.container].map(str::to_owned).to_vec();
+        words.extend(input.iter().map(|_| "-i".to_owned()).chain(["--".to_owned()]));
+        let is_inherited = |name: &str, value: &str| {
+            name == "HOSTNAME" || shell.environment.variables.iter().any(|it| it.0 == name && it.1 == value)
+        };
+        let exported = self.scope.variables.keys().filter_map(|name| {
+            let value = self.scope.environment(name).filter(|value| !is_inherited(name, value))?;
+            Some(format!("{name}={value}"))
+        });
+        if let settings @ [_, ..] = &exported.collect::<Vec<_>>()[..] {
+            words.extend(std::iter::once("env".to_owned()).chain(settings.iter().cloned()));
+        }
+        if self.scope.folder != shell.folder() {
+            words.extend(["sh", "-c", "cd \"$0\" && exec \"$@\"", &self.scope.folder].map(str::to_owned));
+        }
+        words.extend_from_slice(args);
+        self.rehearsal.advance(crate::runbook::tools::START_US).await?;
+        boxed(|| self.run_kubectl(&words, input.as_deref(), is_step)).await
+    }
+
+    fn files_in(&self, shell: &PodShell) -> Files {
+        self.rehearsal.world.container_files(&shell.pod, &shell.container).unwrap_or_default()
+    }
+
+    /// Returns a file of the container; `None` if it does not exist. Only the content of volumes is fully known.
+    pub fn file_in_pod(&self, shell: &PodShell, path: &str) -> Result<Option<File>, String> {
+        let (mut files, path) = (self.files_in(shell), self.full_path(path));
+        let below = format!("{}/", path.trim_end_matches('/'));
+        let is_folder = files.files.keys().any(|it| it.starts_with(&below))
+            || files.mounts.iter().any(|it| it.0.trim_end_matches('/') == path);
+        let is_in_volume =
+            files.mounts.iter().any(|it| path.starts_with(&format!("{}/", it.0.trim_end_matches('/'))));
+        match files.files.remove(&path) {
+            None if path == "/dev/null" => Ok(Some(File::Text("".into()))),
+            None if is_folder || !is_in_volume => Err(format!(
+                "`{}` is not a simulated file of {}. Use a file in one of its volumes.",
+                clipped(&path, 1),
+                shell.pod
+            )),
+            file => Ok(file),
+        }
+    }
+
+    /// Expands a pattern such as `/data/*` in a volume of the container.
+    pub fn expand_in_pod(&self, shell: &PodShell, pattern: &str) -> Option<Vec<String>> {
+        let (files, name) = (self.files_in(shell), file_name(pattern));
+        let written = &pattern[..pattern.len() - name.len()];
+        let folder = format!("{}/", self.full_path(written).trim_end_matches('/'));
+        let is_in_volume =
+            files.mounts.iter().any(|it| folder.starts_with(&format!("{}/", it.0.trim_end_matches('/'))));
+        let names = files.files.keys().filter_map(|path| path.strip_prefix(&folder)?.split('/').next());
+        let mut found: Vec<String> = names
+            .filter(|own| matches_glob(name, own) && (!own.starts_with('.') || name.starts_with('.')))
+            .map(|own| format!("{written}{own}"))
+            .collect();
+        found.dedup();
+        (is_in_volume && !written.contains(['*', '?', '['])).then_some(found)
+    }
+
+    /// Runs `kubectl cp POD:FILE PATH` for a server's data files.
+    pub(super) fn copy_from_pod(&mut self, args: &[String]) -> Run {
+        let valued = format!("{GLOBAL_OPTIONS} c container retries");
+        let options = Options::of(args, &valued);
+        options.only("kubectl cp", &valued)?;
+        let unsupported =
+            "`kubectl cp` only copies a server's data files out of its pod here. Use `kubectl exec`.";
+        let [_, from, to] = &options.rest[..] else { return Err(unsupported.into()) };
+        let (pod, path) = from.split_once(':').filter(|_| !to.contains(':')).ok_or(unsupported)?;
+        let (namespace, pod) =
+            pod.split_once('/').unwrap_or((options.value("n namespace").unwrap_or(""), pod));
+        let container = options.value("c container").unwrap_or("");
+        let exec = ["exec", pod, "-n", namespace, "-c", container, "--", "tar"].map(str::to_owned);
+        let (exec, pod) = match self.find_container(&exec)? {
+            Ok(found) => found,
+            Err(status) => return Ok(status),
+        };
+        let node = pod.containers.iter().find(|it| it.name == exec.container).and_then(|it| it.node);
+        let node = node.ok_or(unsupported)?;
+        let files = self.rehearsal.world.container_files(&pod.name, &exec.container).unwrap_or_default();
+        let folder = format!("{}/", path.trim_end_matches('/'));
+        if !files.files.keys().any(|own| own == path || own.starts_with(&folder)) {
+            let text = format!("tar: {}: Cannot stat: No such file or directory", clipped(path, 1));
+            return match path.starts_with('/') {
+                true => self.fail(text, "Check the path, and wait until the server has saved.", 1),
+                false => Err("A relative path is not supported here. Write the full path.".into()),
+            };
+        }
+        self.copy("kubectl", &[format!("{}:{path}", self.rehearsal.name(node)), to.clone()])
+    }
+}

@@ -1,0 +1,126 @@
+//! `kubectl port-forward`: a local port leads to one pod, for as long as that pod exists.
+
+use super::GLOBAL_OPTIONS;
+use super::network::{REFUSED, Route};
+use crate::runbook::shell::Shell;
+use crate::runbook::shell::options::Options;
+use crate::runbook::{Pace, Run};
+use crate::word_list::is_in;
+
+/// The maximum number of forwarded ports.
+const FORWARDS_MAX: usize = 200;
+
+/// The far end of a forwarded port.
+pub struct Forward {
+    /// The UID of the pod.
+    uid: u32,
+    node: u32,
+}
+
+impl Shell {
+    pub(super) fn forward_ports(&mut self, args: &[String]) -> Run {
+        let valued = format!("{GLOBAL_OPTIONS} address");
+        let options = Options::of(args, &valued);
+        options.only("kubectl port-forward", &valued)?;
+        let usage = "Write `kubectl port-forward POD LOCAL:REMOTE &`, with port numbers.";
+        let [_, target, pairs @ ..] = &options.rest[..] else { return Err(usage.into()) };
+        if self.backgrounds == 0 && self.pace == Pace::Script {
+            return Err("`kubectl port-forward` does not return. Put `&` after it.".into());
+        } else if self.backgrounds == 0 {
+            self.assume(
+                "The check assumes that `kubectl port-forward` keeps running in another terminal.",
+                "",
+            );
+        }
+        self.has_started_server = true;
+        let exec = ["exec", "-q", target, "-n", options.value("n namespace").unwrap_or(""), "--", "true"];
+        let pod = match self.find_container(&exec.map(str::to_owned))? {
+            Ok((_, pod)) => pod,
+            Err(status) => return Ok(status),
+        };
+        let service =
+            target.split_once('/').filter(|(kind, _)| is_in("svc service services", kind)).map(|it| it.1);
+        for pair in pairs {
+            let (local, remote) = pair.split_once(':').unwrap_or((pair, pair));
+            let (local, remote) = local.parse::<u16>().ok().zip(remote.parse::<u16>().ok()).ok_or(usage)?;
+            let world = &self.rehearsal.world;
+            let listens = |&node: &u32| {
+                let target_port = |name: &str| {
+                    let service = world.manifest()?.services.iter().find(|it| it.name == name)?;
+                    let port = service.ports.iter().find(|it| it.port == remote)?;
+                    world.workload_of(node)?.0.template.port(&port.target)
+                };
+                world.node_entry(node).map(|entry| entry.port) == service.map_or(Some(remote), target_port)
+            };
+            let Some(node) = pod.containers.iter().filter_map(|it| it.node).find(listens) else {
+                return Err(format!(
+                    "No simulated server of {} is behind port {remote}. Check the port.",
+                    pod.name
+                )
+                .into());
+            };
+            if self.forwarded_node(local).is_some() || self.kubectl.forwards.len() >= FORWARDS_MAX {
+                let text = format!("Unable to listen on port {local}: address already in use");
+                return self.fail(text, "Stop the earlier `kubectl port-forward` first.", 1);
+            }
+            self.kubectl.forwards.insert(local, Forward { uid: pod.uid, node });
+            self.rehearsal.record_output(&format!("Forwarding from 127.0.0.1:{local} to {}.", pod.name), 1);
+        }
+        if pairs.is_empty() { Err(usage.into()) } else { Ok(0) }
+    }
+
+    /// Ends the forwarding if this command kills it. It is the only process that a runbook can have on this machine.
+    pub(in crate::runbook::tools) fn kill_forwards(&mut self, name: &str, args: &[String]) -> Run<bool> {
+        let targets = Options::of(args, "").rest;
+        let is_own = |target: &String| match name {
+            "kill" => target.starts_with('%') || target == "1",
+            _ => target.contains("port-forward") || target == "kubectl",
+        };
+        let is_probe = args.first().is_some_and(|signal| signal == "-0");
+        let forwards = &mut self.kubectl.forwards;
+        if !is_in("kill pkill killall", name)
+            || is_probe
+            || forwards.is_empty()
+            || !targets.iter().any(is_own)
+        {
+            return Ok(false);
+        }
+        if name == "kill"
+            && targets.len() == 1
+            && forwards.values().any(|it| Some(it.uid) != forwards.values().next().map(|it| it.uid))
+        {
+            return Err(
+                "It is not clear which `kubectl port-forward` this stops. Write `pkill -f port-forward`."
+                    .into(),
+            );
+        }
+        forwards.clear();
+        Ok(true)
+    }
+
+    fn forwarded_node(&self, port: u16) -> Option<u32> {
+        let forward = self.kubectl.forwards.get(&port)?;
+        self.rehearsal.world.pod_of(forward.node).filter(|pod| pod.uid == forward.uid).map(|_| forward.node)
+    }
+
+    /// Returns where a port of the operator's machine leads.
+    pub(super) fn forwarded(&mut self, host: &str, port: u16, needs_peers: bool) -> Run<Route> {
+        match self.forwarded_node(port) {
+            Some(_) if needs_peers => {
+                Err("With `-c` or `--cluster`, redis-cli needs the pods' addresses, which a forwarded port does not \
+                     reach. Run it with `kubectl exec`."
+                    .into())
+            }
+            Some(node) => Ok(Route::Node(node)),
+            None if self.kubectl.forwards.contains_key(&port) => {
+                let advice = "`kubectl port-forward` ends with its pod, even for a Service. Start it again.";
+                self.fail_to_connect(host, port, REFUSED, advice)
+            }
+            None => Err(format!(
+                "These servers run in pods, so nothing listens on port {port} of this machine. Write `kubectl exec POD -- \
+                 redis-cli …`, or start `kubectl port-forward` above."
+            )
+            .into()),
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! `kubectl apply`, helm, and the lines that install the setup that is already open.
+//!
+//! A file that the check cannot read may just as well hold the change that the runbook is about. So it counts as the
+//! open manifest only if the user says so, and only before the first change.
+
+use super::GLOBAL_OPTIONS;
+use crate::runbook::Run;
+use crate::runbook::shell::Shell;
+use crate::runbook::shell::options::Options;
+use crate::runbook::words::clipped;
+use crate::word_list::is_in;
+
+/// The input with which the user confirms that a file or a release is the open manifest.
+const OPEN: &str = "open";
+/// The commands of helm that do not change a release.
+pub const HELM_READERS: &str =
+    "dependency env get history lint list ls pull repo search show status template version";
+
+impl Shell {
+    /// Skips a line that installs what is already open, if the user has confirmed that for `name`.
+    fn skip_installation(&mut self, name: &str, instead: &str) -> Run<()> {
+        let shown = clipped(name, 1);
+        if self.rehearsal.last_step().1 != 0 {
+            return Err(format!("The content of `{shown}` is not known. {instead}").into());
+        }
+        if self.rehearsal.stand_in(name, "`open`, if this is part of the open manifest") != Some(OPEN) {
+            return Err(format!(
+                "The content of `{shown}` is not known. If it is part of the manifest that is open, enter `{OPEN}` for it. \
+                 {instead}"
+            )
+            .into());
+        }
+        self.assume(format!("`{shown}` is already installed, so this line was skipped."), "");
+        Ok(())
+    }
+
+    /// Returns the arguments and the standard input for `apply` or `create`; `None` if there is nothing to do.
+    pub(super) fn objects_to_apply(&mut self, args: &[String]) -> Run<Option<(Vec<String>, Option<String>)>> {
+        let options = Options::of(args, &format!("{GLOBAL_OPTIONS} f filename k kustomize"));
+        let paths: Vec<&str> =
+            options.values("f filename k kustomize").flat_map(|it| it.split(',')).collect();
+        let (mut texts, mut unknown) = (Vec::new(), Vec::new());
+        for &path in &paths {
+            match path {
+                "-" | "/dev/stdin" => texts.push(self.input.as_mut().map(std::mem::take).unwrap_or_default()),
+                _ => match self.read_file(path) {
+                    Ok(text) => texts.push(text),
+                    Err(_) => unknown.push(path),
+                },
+            }
+        }
+        let instead = "To check a change, put the objects into the runbook: `kubectl apply -f - <<EOF`.";
+        // Each file gets its input field at once.
+        let skipped: Vec<Run<()>> =
+            unknown.iter().map(|path| self.skip_installation(path, instead)).collect();
+        skipped.into_iter().collect::<Run<()>>()?;
+        if texts.is_empty() {
+            return Ok(paths.is_empty().then(|| (args.to_vec(), None)));
+        }
+        let (mut kept, mut words) = (Vec::new(), args.iter());
+        while let Some(word) = words.next() {
+            match word.as_str() {
+                "-f" | "--filename" => drop(words.next()),
+                _ if word.starts_with("-f") || word.starts_with("--filename=") => {}
+                _ => kept.push(word.clone()),
+            }
+        }
+        kept.extend(["-f".to_owned(), "-".to_owned()]);
+        Ok(Some((kept, Some(texts.join("\n---\n")))))
+    }
+
+    pub(in crate::runbook::tools) fn helm(&mut self, args: &[String]) -> Run {
+        let options =
+            Options::of(args, "n namespace f values set set-string version kube-context timeout repo");
+        let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
+        let instead = "To check a change, put the output of `helm template` into the runbook: `kubectl apply -f - <<EOF`.";
+        match words[..] {
+            [verb, ..] if is_in(HELM_READERS, verb) => self.run_read_only("helm"),
+            _ if !self.rehearsal.world.has_pods() => {
+                Err("helm is not simulated. Open the output of `helm template`, and write the steps with kubectl.".into())
+            }
+            ["install", release, ..] => self.skip_installation(release, instead).map(|()| 0),
+            ["upgrade", release, ..] if options.has("i install") => self.skip_installation(release, instead).map(|()| 0),
+            _ => Err(format!("helm cannot render a chart here, so its changes are not known. {instead}").into()),
+        }
+    }
+
+    /// Skips `--cluster create` if the setup has already formed this cluster from the pods. Returns whether it has.
+    pub(in crate::runbook::tools) fn skips_creation(&mut self, nodes: &[u32], args: &[String]) -> bool {
+        let world = &self.rehearsal.world;
+        let formation = world.setup().formation.as_ref().filter(|_| world.has_pods());
+        let Some(formation) = formation.filter(|_| self.rehearsal.last_step().1 == 0) else { return false };
+        let replicas =
+            Options::of(args, "cluster-replicas").number("cluster-replicas").ok().flatten().unwrap_or(0);
+        let mut formed: Vec<Option<u32>> = formation
+            .shards
+            .iter()
+            .flat_map(|shard| &shard.nodes)
+            .map(|name| world.node_index(name))
+            .collect();
+        let mut named: Vec<Option<u32>> = nodes.iter().copied().map(Some).collect();
+        formed.sort_unstable();
+        named.sort_unstable();
+        let is_same = formed == named && formation.shards.len() == nodes.len() / replicas.saturating_add(1);
+        if is_same {
+            self.assume("The open setup has already formed this cluster, so this line was skipped.", "");
+        }
+        is_same
+    }
+}

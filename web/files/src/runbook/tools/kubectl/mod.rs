@@ -1,0 +1,229 @@
+//! kubectl on a world with pods. `exec` runs in the runbook's own shell, so that its redis-cli is judged. Every other
+//! command is typed into a terminal of the world, where the simulated kubectl runs it.
+
+mod clients;
+mod container;
+mod forwards;
+mod installs;
+mod network;
+
+pub use container::PodShell;
+pub use installs::HELM_READERS;
+pub use network::Route;
+
+use crate::runbook::read::placeholder_in;
+use crate::runbook::shell::options::Options;
+use crate::runbook::shell::{Shell, TIMED_OUT};
+use crate::runbook::words::{clipped, file_name, time};
+use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
+use crate::shell::boxed;
+use crate::word_list::is_in;
+use forwards::Forward;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use vitrine_core::sim::kubernetes::{ShellResult, UNSUPPORTED};
+use vitrine_core::sim::terminal::{ANSWER_LEN_MAX, Answer};
+use vitrine_core::sim::{Action, Target};
+use vitrine_kubernetes::kubectl::{Effect, effect};
+
+/// The options that take a value and can precede the command.
+const GLOBAL_OPTIONS: &str = "n namespace context kubeconfig request-timeout";
+/// Programs that manage the processes of a machine.
+const HOST_PROGRAMS: &str = "ssh scp rsync docker docker-compose podman systemctl service kill pkill killall pgrep pidof \
+    ps reboot poweroff shutdown redis-server valkey-server redis-sentinel valkey-sentinel sync sysctl mkfs";
+/// Why a runbook cannot edit a server's files.
+pub const NO_HOST_FILES: &str = "These servers run in pods, which get their configuration from the manifest. Change it with \
+    `kubectl patch` or `kubectl apply`, and restart the pods. To reach a pod's files, use `kubectl exec`.";
+
+/// The state of kubectl on the operator's machine.
+#[derive(Default)]
+pub struct Kubectl {
+    terminal: Option<u32>,
+    /// The running `kubectl port-forward` commands, by local port.
+    forwards: BTreeMap<u16, Forward>,
+    /// The idle pods of `kubectl run`, by name.
+    clients: BTreeMap<String, Rc<PodShell>>,
+}
+
+/// Quotes a word for the shell, if necessary.
+fn quoted(word: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=:,@".contains(c);
+    match !word.is_empty() && word.chars().all(is_plain) {
+        true => word.to_owned(),
+        false => format!("'{}'", word.replace('\'', "'\\''")),
+    }
+}
+
+/// Returns the terminal line for these arguments and this standard input.
+fn line_of(args: &[String], input: Option<&str>) -> String {
+    let line = args.iter().fold("kubectl".to_owned(), |line, arg| line + " " + &quoted(arg));
+    let Some(input) = input else { return line };
+    let tag = (0..).map(|number| format!("END{number}")).take(100).find(|tag| !input.contains(tag));
+    match tag.filter(|_| input.ends_with('\n')) {
+        Some(tag) => format!("{line} <<'{tag}'\n{input}{tag}"),
+        None => format!("{line} < <(printf %s {})", quoted(input)),
+    }
+}
+
+/// Returns the remedy for an error of kubectl.
+fn advice_on(errors: &str) -> &'static str {
+    const ADVICE: [(&str, &str); 5] = [
+        ("namespaces \"", "Use the namespace of the manifest."),
+        (
+            "(NotFound)",
+            "Check the name and the namespace. A deleted pod is missing until its controller creates it again.",
+        ),
+        ("container not found", "Wait for the pod first: `kubectl wait --for=condition=Ready pod/NAME`."),
+        ("host assigned", "Wait for the pod first: `kubectl wait --for=condition=Ready pod/NAME`."),
+        ("local storage", "Make sure that a replica has the data, and add `--delete-emptydir-data`."),
+    ];
+    ADVICE.iter().find(|(part, _)| errors.contains(part)).map_or("", |(_, advice)| advice)
+}
+
+impl Shell {
+    /// Refuses a program that acts on a server's machine, if the servers are pods.
+    pub(super) fn refuse_for_pods(&self, name: &str, args: &[String]) -> Run<()> {
+        let acts_on_host = is_in(HOST_PROGRAMS, name.split('.').next().unwrap_or(name))
+            || super::package_change(name, args).is_some();
+        if !self.rehearsal.world.has_pods() || !acts_on_host {
+            return Ok(());
+        }
+        Err(format!(
+            "These servers run in pods, which `{name}` does not manage. Use `kubectl exec`, `kubectl delete pod` or \
+             `kubectl set image`, or a line such as `:kill NODE`."
+        )
+        .into())
+    }
+
+    pub(super) async fn kubectl(&mut self, args: &[String]) -> Run {
+        if !self.rehearsal.world.has_pods() {
+            return boxed(|| self.kubectl_without_pods(args)).await;
+        }
+        let own = &args[..args.iter().position(|arg| arg == "--").unwrap_or(args.len())];
+        own.iter().try_for_each(|arg| placeholder_in(arg))?;
+        let words = Options::of(own, GLOBAL_OPTIONS).rest;
+        if let Some(client) =
+            words.iter().skip(1).find_map(|word| self.kubectl.clients.get(file_name(word))).cloned()
+        {
+            return boxed(|| self.use_client_pod(client, args)).await;
+        }
+        let (args, input) = match words.first().map_or("", String::as_str) {
+            _ if effect(args) == Effect::Execs => return boxed(|| self.exec_in_pod(args)).await,
+            "run" => return boxed(|| self.run_client_pod(args)).await,
+            "port-forward" => return self.forward_ports(args),
+            "cp" => return self.copy_from_pod(args),
+            "apply" | "create" => match self.objects_to_apply(args)? {
+                Some(found) => found,
+                None => return Ok(0),
+            },
+            _ => (args.to_vec(), None),
+        };
+        let is_step = effect(&args) == Effect::Changes;
+        boxed(|| self.run_kubectl(&args, input.as_deref(), is_step)).await
+    }
+
+    /// Runs the simulated kubectl, prints its output and judges its status.
+    async fn run_kubectl(&mut self, args: &[String], input: Option<&str>, is_step: bool) -> Run {
+        let site = self.rehearsal.coverage.current;
+        let is_counted = self.rehearsal.coverage.changed.contains(&site);
+        if is_step {
+            self.rehearsal.begin_kubectl();
+        }
+        let result = self.await_kubectl(args, input).await;
+        if is_step {
+            self.rehearsal.end_kubectl();
+        }
+        let ShellResult { status, output, errors, .. } = result?;
+        let gap = self.rehearsal.world.shell_gap().map(str::to_owned);
+        if status == UNSUPPORTED || gap.is_some() {
+            if !is_counted {
+                self.rehearsal.coverage.changed.remove(&site);
+            }
+            return Err(match gap {
+                Some(gap) => format!("{gap} Write what it does with redis-cli, or put `#` before the line."),
+                None => as_sentences(errors.lines().last().unwrap_or_default()),
+            }
+            .into());
+        }
+        if output.len() >= 16 * ANSWER_LEN_MAX && self.output_matters() {
+            return Err("This output is too long. Select less with `-o jsonpath` or `--tail`.".into());
+        }
+        if is_step {
+            self.rehearsal.coverage.record_reply(status != 0);
+        }
+        self.connections.answer = Answer { text: format!("{output}{errors}"), error: status != 0 };
+        self.print(&output)?;
+        self.report_kubectl_errors(&errors, status)
+    }
+
+    /// Prints kubectl's standard error. A failure is a finding, unless the script tests or ignores it.
+    fn report_kubectl_errors(&mut self, errors: &str, status: i32) -> Run {
+        errors.lines().try_for_each(|line| self.print_diagnostic(line))?;
+        if status == 0 {
+            return Ok(0);
+        }
+        let is_error = |line: &&str| line.to_lowercase().starts_with("error");
+        let cause = errors.lines().find(is_error).or(errors.lines().find(|it| !it.starts_with("Defaulted")));
+        let cause = clipped(&self.rehearsal.judge.pods.secrets.hide(cause.unwrap_or_default()), 1);
+        self.rehearsal.record_output(&cause, 1);
+        if self.conditions + self.excuses == 0 {
+            let is_late = errors.contains("timed out") || errors.contains("timeout reached");
+            let (why, advice) = match is_late {
+                true => self.rehearsal.why_pods_wait(errors),
+                false => (String::new(), advice_on(errors)),
+            };
+            let text = format!("kubectl says: “{cause}” {why}");
+            self.rehearsal.add_finding(Level::Error, Topic::Reply, text.trim_end(), advice);
+        }
+        Ok(status)
+    }
+
+    /// Types a kubectl command, and waits until it exits. One that would wait forever ends the check.
+    async fn await_kubectl(&mut self, args: &[String], input: Option<&str>) -> Run<ShellResult> {
+        let terminal = match self.kubectl.terminal {
+            Some(terminal) => terminal,
+            None => {
+                let first = self.rehearsal.world.present_nodes().iter().next().map(|it| it.1.name.clone());
+                let target = Target::Node(first.unwrap_or_default());
+                self.rehearsal.act(Action::OpenTerminal { target })?.unwrap_or_default()
+            }
+        };
+        self.kubectl.terminal = Some(terminal);
+        self.rehearsal.act(Action::TypeLine { terminal, line: line_of(args, input) })?;
+        let timeout = Options::of(args, "timeout").value("timeout").unwrap_or_default();
+        let has_limit = self.time_left_us() < u64::MAX
+            || (!timeout.starts_with('-') && timeout.contains(|c| ('1'..='9').contains(&c)));
+        let began_us = self.rehearsal.now_us();
+        while !self
+            .rehearsal
+            .wait_until(SECOND_US.min(self.time_left_us()), |world| !world.terminal_busy(terminal))
+            .await?
+        {
+            self.rehearsal.world.take_terminal_output(terminal);
+            let is_late = self.time_left_us() == 0;
+            if is_late || (!has_limit && self.rehearsal.pods_have_stalled(began_us)) {
+                let errors = self.rehearsal.world.shell_result(terminal).map(|it| it.errors.clone());
+                self.rehearsal.act(Action::Interrupt { terminal })?;
+                if is_late {
+                    return Err(Halt::Exit(TIMED_OUT));
+                }
+                let (why, advice) = self.rehearsal.why_pods_wait(&errors.unwrap_or_default());
+                let waited = time(self.rehearsal.now_us() - began_us);
+                let text =
+                    format!("kubectl is still waiting after {waited}, so the runbook hangs here. {why}");
+                self.rehearsal.add_finding(Level::Error, Topic::Script, text.trim_end(), advice);
+                return Err(Halt::Over(String::new()));
+            }
+        }
+        self.rehearsal.world.take_terminal_output(terminal);
+        Ok(self.rehearsal.world.shell_result(terminal).cloned().unwrap_or_default())
+    }
+}
+
+/// Turns `kubectl: X is not simulated; use Y` into a cause and an advice.
+fn as_sentences(message: &str) -> String {
+    let Some((what, remedy)) = message.split_once("; ") else { return message.to_owned() };
+    let mut letters = remedy.chars();
+    let first = letters.next().map(|c| c.to_ascii_uppercase()).unwrap_or_default();
+    format!("{what}. {first}{}.", letters.as_str().trim_end_matches('.'))
+}

@@ -1,0 +1,105 @@
+//! Which node redis-cli reaches among pods: DNS and Services follow readiness, and a new pod has a new address.
+
+use crate::runbook::Run;
+use crate::runbook::shell::Shell;
+use crate::runbook::tools::hosts::{is_loopback, node_at};
+use crate::runbook::words::{clipped, names};
+use std::net::IpAddr;
+
+const DEFAULT_PORT: u16 = 6379;
+const UNKNOWN_NAME: &str = "Name or service not known";
+pub(super) const REFUSED: &str = "Connection refused";
+
+/// Where a connection ends.
+pub enum Route {
+    Node(u32),
+    /// The connection has failed, and redis-cli exits with 1.
+    Failed,
+}
+
+impl Shell {
+    /// Returns the node that redis-cli connects to. `needs_peers` means that it may also connect to the addresses
+    /// that the node reports.
+    pub fn route(&mut self, host: Option<&str>, port: Option<u16>, needs_peers: bool) -> Run<Route> {
+        let world = &self.rehearsal.world;
+        let plain = || node_at(&self.rehearsal, self.scope.place.as_ref(), host, port).map(Route::Node);
+        let (shell, name, wanted) =
+            (self.pod_shell(), host.unwrap_or("127.0.0.1"), port.unwrap_or(DEFAULT_PORT));
+        // Outside of a pod, a node's name is the simulator's way to address it.
+        if !world.has_pods() || (shell.is_none() && world.node_index(name).is_some()) {
+            return Ok(plain()?);
+        }
+        if name.is_empty() {
+            let advice = "The host is empty. A pod has no address until it starts, and a JSONPath `range` without `{end}` \
+                          prints its text once more.";
+            return self.fail_to_connect(name, wanted, UNKNOWN_NAME, advice);
+        }
+        let is_known = world.node_of_address(name, wanted).is_some() || self.rehearsal.was_pod_address(name);
+        let endpoints = match &shell {
+            None if is_loopback(name) => return self.forwarded(name, wanted, needs_peers),
+            Some(own) if is_loopback(name) || name == own.environment.hostname => {
+                Some(vec![(own.environment.ip.clone(), wanted)])
+            }
+            _ => world.pod_endpoints(shell.as_ref().map(|it| it.pod.as_str()), name, wanted),
+        };
+        let is_service = world.manifest().is_some_and(|it| it.services.iter().any(|it| it.name == name));
+        let is_cluster_name = is_known || is_service || is_loopback(name) || world.is_service_address(name);
+        if !is_cluster_name && (endpoints.is_none() || name.parse::<IpAddr>().is_ok()) {
+            // A name that merely resembles a node's would hide a wrong Service or namespace.
+            let given = self.rehearsal.stand_in(name, "the node that this is");
+            return given.and_then(|it| world.node_index(it)).map(Route::Node).ok_or_else(|| {
+                let name = clipped(name, 1);
+                format!(
+                    "The manifest has no host `{name}`. Use a Service, `POD.SERVICE` or an address from `kubectl get pod`, \
+                     or enter which node it is."
+                )
+                .into()
+            });
+        }
+        let Some(endpoints) = endpoints else {
+            let advice = match world.node_index(name) {
+                Some(_) => {
+                    "A pod's name resolves only inside that pod. Write `POD.SERVICE`, with the headless Service."
+                }
+                None => {
+                    "DNS has only the pods that are ready. Wait for the pod: `kubectl wait --for=condition=Ready`."
+                }
+            };
+            return self.fail_to_connect(name, wanted, UNKNOWN_NAME, advice);
+        };
+        let nodes = world.present_nodes();
+        let listener = |(ip, port): &(String, u16)| {
+            nodes.iter().find(|(_, entry)| entry.ip == *ip && entry.port == *port).map(|(node, _)| *node)
+        };
+        let found: Vec<u32> = endpoints.iter().filter_map(listener).collect();
+        if shell.is_none() {
+            self.assume("The check assumes that this redis-cli runs inside the Kubernetes cluster.", "");
+        }
+        if found.len() > 1 {
+            let all: Vec<String> = found.iter().map(|&node| self.rehearsal.name(node)).collect();
+            let text = format!(
+                "`{name}` leads to any of {}. Each run of the check takes the next one.",
+                names(&all)
+            );
+            self.assume(text, "To choose a pod, write `POD.SERVICE`.");
+        }
+        match found.get(self.rehearsal.variation.number as usize % found.len().max(1)) {
+            Some(&node) => Ok(Route::Node(node)),
+            None if endpoints.is_empty() => {
+                let advice =
+                    "No ready pod is behind this port of the Service. Check the port, or wait for the pods.";
+                self.fail_to_connect(name, wanted, REFUSED, advice)
+            }
+            None => {
+                let advice =
+                    "No server listens there. Check the port. A new pod has a new address, so read it again.";
+                self.fail_to_connect(name, wanted, REFUSED, advice)
+            }
+        }
+    }
+
+    pub(super) fn fail_to_connect(&mut self, host: &str, port: u16, why: &str, advice: &str) -> Run<Route> {
+        let text = format!("Could not connect to Redis at {}:{port}: {why}", clipped(host, 1));
+        self.fail(text, advice, 1).map(|_| Route::Failed)
+    }
+}
