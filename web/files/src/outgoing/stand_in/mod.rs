@@ -39,7 +39,7 @@ impl Replacements {
 
 /// The secrets of pods, which no report may show.
 #[derive(Clone, Default)]
-pub struct Secrets(Option<Passwords>);
+pub struct Secrets(Option<Box<Passwords>>);
 
 impl std::fmt::Debug for Secrets {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -54,7 +54,7 @@ impl Secrets {
         if crate::readiness::has_manifest(setup) {
             setup.manifest().iter().for_each(|it| passwords.learn_manifest(&it.0, std::iter::empty()));
         }
-        Secrets(Some(passwords).filter(|it| !it.is_empty()))
+        Secrets(Some(Box::new(passwords)).filter(|it| !it.is_empty()))
     }
 
     /// Those in a world's manifest, in its servers and in the lines that were typed; none if it has no pods.
@@ -68,7 +68,7 @@ impl Secrets {
                 passwords.in_line(line);
             }
         }
-        Secrets(Some(passwords).filter(|it| !it.is_empty()))
+        Secrets(Some(Box::new(passwords)).filter(|it| !it.is_empty()))
     }
 
     /// Returns true if there are none.
