@@ -4,7 +4,7 @@
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
 use crate::common::*;
-use vitrine_core::sim::{Scenario, Target, World};
+use vitrine_core::sim::{Action, Scenario, Target, World};
 
 /// redis-0 is the master of the other pods.
 const MANIFEST: &str = r#"kind: Service
@@ -320,6 +320,16 @@ fn a_clone_in_the_middle_of_a_script_continues_like_the_original() {
     [&mut world, &mut clone].into_iter().for_each(|world| _ = world.run_for(30 * SECOND));
     assert!(world.pods_are_settled());
     assert_eq!(clone.hash(), world.hash());
+}
+
+#[test]
+fn an_interrupted_exec_reports_no_exit_code() {
+    let mut world = pods(&[], START);
+    let terminal = world.terminal(Target::Cluster).unwrap();
+    world.type_line(terminal, "kubectl exec redis-0 -- sleep 99").unwrap();
+    world.run_for(SECOND);
+    act(&mut world, Action::Interrupt { terminal });
+    assert_eq!(world.shell_result(terminal).map(|it| (it.status, &*it.errors)), Some((130, "")));
 }
 
 #[test]

@@ -144,7 +144,9 @@ impl World {
 
     fn abandon_request(&mut self, id: u32) {
         self.disconnect_task(id);
-        self.end_tasks(|other| other.purpose == Purpose::Exec(id));
+        let started =
+            self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Exec(id)).map(|it| *it.0);
+        started.into_iter().for_each(|exec| drop(self.remove_task(exec)));
     }
 
     /// Makes a task wait, at most until an instant.
