@@ -77,6 +77,12 @@ pub struct Scope<P> {
     pub exit_status: Option<i32>,
 }
 
+impl<P: Clone> Default for Scope<P> {
+    fn default() -> Scope<P> {
+        Scope::new()
+    }
+}
+
 impl<P: Clone> Scope<P> {
     /// A shell without variables.
     pub fn new() -> Scope<P> {

@@ -171,7 +171,7 @@ impl Process {
         }
         for file in self.files_below(from).cloned().chain([from.to_owned()]).collect::<Vec<_>>() {
             let copy = format!("{to}{}", &file[from.len()..]);
-            if !(keeps_old && self.file(&copy).is_some()) && !self.is_read_only(&copy) {
+            if !(keeps_old && self.file(&copy).is_some() || self.is_read_only(&copy)) {
                 self.copy_file(&file, &copy)?;
             }
         }

@@ -97,15 +97,13 @@ impl World {
             }
             _ => return,
         };
-        match &mut task.wait {
-            Wait::ClusterTool(tool) => {
-                if tool.take(answer) {
-                    task.due_us = 0;
-                    self.wake_pods_at(0);
-                }
+        if let Wait::ClusterTool(tool) = &mut task.wait {
+            if tool.take(answer) {
+                task.due_us = 0;
+                self.wake_pods_at(0);
             }
-            _ if is_waiting => self.answer_task(id, answer),
-            _ => {}
+        } else if is_waiting {
+            self.answer_task(id, answer);
         }
     }
 }
