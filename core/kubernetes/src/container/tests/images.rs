@@ -62,7 +62,8 @@ fn a_daemon_lets_its_script_end() {
 
 #[test]
 fn bitnami_images_configure_themselves_from_variables() {
-    let cases: [(&str, &[(&str, &str)], &[&str]); 3] = [
+    type Variables<'a> = &'a [(&'a str, &'a str)];
+    let cases: [(&str, Variables, &[&str]); 3] = [
         (
             "bitnami/redis:7.2",
             &[
