@@ -155,6 +155,11 @@ test("the sitemap lists the page and all pages of the site", () => {
   assert.deepEqual(all(site.read("sitemap.xml"), /<loc>(.*?)<\/loc>/g), ["", ...site.pages.toSorted()].map((page) => SITE + page));
 });
 
+test("kubectl is shown as a shell command", () => {
+  const html = site.read("learn/kubernetes-rollout.html");
+  assert.match(html, /\$ (<\/\w+>)?<kbd>kubectl rollout restart/);
+});
+
 test("the recordings stay small", () => {
   const folder = join(root, "web/site/recordings");
   const pictures = readdirSync(folder).filter((name) => name.endsWith(".webp"));

@@ -2,6 +2,7 @@
 
 import { escape } from "./html.js";
 import type { Command, Lesson, Part, Question, Step } from "./lesson.js";
+import { isKubectl } from "./lesson.js";
 import { type Block, type Context, type Token, lessonMarkdown, listing } from "./markdown.js";
 import type { Picture, Reply } from "./recording.js";
 import type { Words } from "./words.js";
@@ -38,7 +39,7 @@ function command(view: LessonView, command: Command, reply: Reply | undefined): 
   const typed = terminal ? command.text.split(" ").map(described).join(" ") : command.text;
   // The command that starts an app includes all its code, so it is described instead (`LineButton::typed`).
   const app = body === undefined ? undefined : /^code\s+(\S+)$/.exec(typed)?.[1];
-  const [prompt, shown] = app ? ["", `JavaScript app ${app}`] : [terminal ? `${terminal}> ` : ":", typed];
+  const [prompt, shown] = app ? ["", `JavaScript app ${app}`] : [isKubectl(typed) ? "$ " : terminal ? `${terminal}> ` : ":", typed];
   const line = `<code><span class="dim">${escape(prompt)}</span><kbd>${escape(shown)}</kbd></code>`;
   const cut = reply && [...reply.text].length >= REPLY_LEN_MAX ? " …" : "";
   const output = reply ? `<samp${reply.isError ? ' class="al"' : ""}>${escape(reply.text)}${cut}</samp>` : "";
@@ -136,7 +137,7 @@ export function renderLesson(view: LessonView): string {
   const run = `<p class="run"><a class="button" href="../?lesson=${encodeURIComponent(name)}">${words.run}</a> <span class="dim">${words.runNote}</span></p>\n`;
   const intro = lesson.intro.map((block) => text(view, block)).join("");
   const steps = lesson.steps.map((each, number) => step(view, each, number)).join("");
-  const hasClusterPrompt = lesson.steps.some(({ parts }) => parts.some((part) => part.kind === "command" && part.terminal === "cluster"));
+  const hasClusterPrompt = lesson.steps.some(({ parts }) => parts.some((part) => part.kind === "command" && part.terminal === "cluster" && !isKubectl(part.text)));
   const note = hasClusterPrompt ? `<p class="dim"><code>cluster&gt;</code> ${words.clusterPrompt} <code>redis-cli -c</code>.</p>\n` : "";
   return `<article data-fingerprint="${lesson.fingerprint}">\n<h1>${escape(lesson.title)}</h1>\n${intro}${run}${note}${steps}${run}</article>`;
 }

@@ -4,7 +4,7 @@
 import { createHash } from "node:crypto";
 import { type Block, type Token, blocksOf, childrenOf, isNote, lessonMarkdown, plain } from "./markdown.js";
 
-/** A command. Only Redis commands have a `terminal`, such as `A1` or `cluster`. `body` is the text of a here-document. */
+/** A command. Only Redis commands and kubectl have a `terminal`, such as `A1` or `cluster`. `body` is the text of a here-document. */
 export type Command = { kind: "command"; terminal?: string; text: string; comment: string; body?: string };
 export type Check = { kind: "check"; text: string };
 export type Question = { kind: "question"; answers: { words: Token[]; isRight: boolean }[] };
@@ -27,6 +27,11 @@ const TASK_MARKER = /^\[([ xX])\]\s+/;
 /** A scenario line up to its comment, and that comment. A `#` inside a word or quotes starts none. */
 const COMMENTED = /^((?:\s*(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^\s#"']\S*(?!\S)))*)\s*#(.*)$/;
 
+/** kubectl runs in the cluster's terminal, but is not a Redis command. */
+export function isKubectl(text: string): boolean {
+  return text.startsWith("kubectl ");
+}
+
 function isScenario([{ type, info }]: Block): boolean {
   return type === "fence" && /^vitrine(\s|$)/i.test(info.trim());
 }
@@ -41,6 +46,8 @@ function tasksOf(scenario: string): (Command | Check)[] {
     const [, head = text, end] = /^(.*?)\s+<<(\w+)$/.exec(text) ?? [];
     if (terminal) {
       tasks.push({ kind: "command", terminal, text: typed, comment: "" });
+    } else if (isKubectl(line)) {
+      tasks.push({ kind: "command", terminal: "cluster", text: line, comment: "" });
     } else if (/^expect\s/i.test(text)) {
       tasks.push({ kind: "check", text: (comment.trim() || text).replace(/^expect\s+/i, "") });
     } else if (text) {

@@ -24,6 +24,7 @@ mod volumes;
 
 pub use setup::{Addresses, MARK, Options, carry};
 pub(crate) use setup::{carried_by, without_manifest};
+pub use vitrine_kubernetes::kubectl;
 pub use vitrine_kubernetes::manifest::{Kind, Manifest};
 pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, WorkloadStatus};
 pub use volumes::LINKS_PATH;

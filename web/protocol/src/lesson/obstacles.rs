@@ -109,12 +109,14 @@ pub fn obstacles(lesson: &Lesson, step: usize, cluster: &Cluster) -> Vec<Obstacl
     let before =
         step.checked_sub(1).map_or_else(|| OwnLines::of_world(lesson), |step| OwnLines::of(lesson, step));
     let of_step = OwnLines(lines.0[before.0.len()..].to_vec());
+    // kubectl does not name the nodes that it stops, and Kubernetes starts them again.
+    let replaces_pods = lines.begin_with("kubectl");
     let may_be_off = |node: &NodeIndex| {
         let node = cluster.nodes.get(usize::from(*node));
         node.is_some_and(|node| of_step.stop(&node.name) || before.leave_off(&node.name))
     };
     let faults = cluster.faults.iter().filter(|fault| match fault.line.as_str() {
-        "" => !fault.nodes.iter().all(may_be_off),
+        "" => !replaces_pods && !fault.nodes.iter().all(may_be_off),
         line => !is_own(line),
     });
     let faults = faults.map(|fault| Obstacle { text: fault.text.clone(), undo: fault.undo.clone() });
@@ -122,10 +124,11 @@ pub fn obstacles(lesson: &Lesson, step: usize, cluster: &Cluster) -> Vec<Obstacl
         !node.process.is_up() && !matches!(node.process, Process::Loading | Process::Removed)
     });
     let by_fault = |at: usize| cluster.faults.iter().any(|fault| fault.nodes.contains(&(at as NodeIndex)));
-    let down =
-        down.filter(|(at, node)| !by_fault(*at) && !lines.stop(&node.name)).map(|(_, node)| Obstacle {
+    let down = down.filter(|(at, node)| !replaces_pods && !by_fault(*at) && !lines.stop(&node.name)).map(
+        |(_, node)| Obstacle {
             text: format!("{} is down", node.name),
             undo: format!("start {}", name_in_line(&node.name)),
-        });
+        },
+    );
     faults.chain(down).collect()
 }

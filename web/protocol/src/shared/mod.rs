@@ -3,6 +3,7 @@
 pub mod commands;
 pub mod hex;
 pub mod join_names;
+pub mod kubectl;
 pub mod new_cluster;
 pub mod secrets;
 pub mod seeds;

@@ -14,6 +14,7 @@ use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::text::{LineButton, Task};
 use vitrine_protocol::lesson::{SAID_LEN_MAX, TaskState};
+use vitrine_protocol::shared::kubectl::is_kubectl;
 
 /// The maximum number of typed lines that a step remembers with their replies.
 const TYPED_LINES_MAX: usize = 2_000;
@@ -34,6 +35,8 @@ pub(super) struct TypedLine {
     is_own: bool,
     /// Whether it can remove keys, and these have not been checked since.
     may_delete: bool,
+    /// Whether it is a kubectl line, whose exit status is still to be read.
+    awaits_status: bool,
     pub answer: Answer,
     /// Whether the reply is complete.
     pub over: bool,
@@ -169,7 +172,8 @@ impl StepRun {
         match (line.kind, last) {
             (TermKind::Input, last) => {
                 if let Some(last) = last {
-                    last.over = true;
+                    // The terminal's status already belongs to the new line.
+                    (last.over, last.awaits_status) = (true, false);
                 }
                 self.on_input(tab, terminal, line, world);
             }
@@ -219,6 +223,7 @@ impl StepRun {
             task,
             is_own,
             may_delete,
+            awaits_status: world.has_pods() && is_kubectl(&line.text),
             answer: Answer::default(),
             over: false,
         });
@@ -269,6 +274,11 @@ impl StepRun {
     pub fn follow_replies(&mut self, world: &World) {
         for typed_line in &mut self.typed_lines {
             typed_line.over |= !world.terminal_busy(typed_line.terminal);
+            // A warning on the standard error is no failure, and a failure may print nothing.
+            if typed_line.over && std::mem::take(&mut typed_line.awaits_status) {
+                let result = world.shell_result(typed_line.terminal);
+                typed_line.answer.error = result.is_none_or(|result| result.status != 0);
+            }
             self.own_solution |= typed_line.is_own && typed_line.over && !typed_line.answer.error;
             if typed_line.over && std::mem::take(&mut typed_line.may_delete) {
                 self.dataset.note_deletion(world);

@@ -247,12 +247,13 @@ impl Engine {
     }
 
     /// Returns true if the lesson needs maximum speed: it executes steps automatically, skips a wait, or
-    /// waits for replicas.
+    /// waits for replicas or pods.
     pub fn lesson_runs_fast(&self) -> bool {
         self.lesson.as_ref().is_some_and(|run| {
             matches!(run.phase, LessonPhase::Autoplay { .. })
                 || (run.skips && self.pace.playing)
                 || self.lets_replicas_catch_up(run)
+                || (run.is_preparing() && self.world().pods_are_starting())
         })
     }
 
@@ -452,7 +453,10 @@ impl Engine {
     pub fn update_lesson(&mut self) {
         let Some(mut run) = self.lesson.take() else { return };
         let ready = !self.has_script() && !self.starting() && !self.lets_replicas_catch_up(&run);
-        if ready && let LessonPhase::Preparing { then } = run.phase {
+        if ready
+            && !self.world().pods_are_starting()
+            && let LessonPhase::Preparing { then } = run.phase
+        {
             run.phase = *then;
             run.hold.watched_us = self.now_us();
             run.begin(run.step.number, &self.time);

@@ -2,6 +2,7 @@
 
 use vitrine_core::command_table::{self, CommandId, Resolved, flags};
 use vitrine_core::sim::world::World;
+use vitrine_protocol::shared::kubectl::{Intent, intent, is_kubectl};
 use vitrine_protocol::shared::words::split_args;
 
 /// A placeholder for an argument where any node will do.
@@ -36,6 +37,13 @@ fn keys(words: &[Vec<u8>]) -> Vec<usize> {
 
 /// Returns true if a command only reads keys or server state.
 pub fn is_read_only(line: &str) -> bool {
+    if is_kubectl(line) {
+        return match intent(line) {
+            Intent::Reads => true,
+            Intent::RedisCli(command) => !is_kubectl(&command) && is_read_only(&command),
+            Intent::Changes => false,
+        };
+    }
     let asks = ["ping", "info", "role", "config|get", "cluster|info", "cluster|nodes", "cluster|slots"];
     let asks_a_sentinel =
         |name: &str| name.strip_prefix("sentinel|").is_some_and(|sub| SENTINEL_ASKS.contains(&sub));
@@ -65,6 +73,9 @@ pub struct NormalizedLine(Vec<Vec<u8>>);
 impl NormalizedLine {
     pub fn of(line: &str, world: &World) -> NormalizedLine {
         let mut words = split_args(line).unwrap_or_default();
+        if is_kubectl(line) {
+            return NormalizedLine(kubectl_words(line, &words));
+        }
         if words.first().is_some_and(|first| first.eq_ignore_ascii_case(b"redis-cli")) {
             words.remove(0);
         }
@@ -91,6 +102,22 @@ impl NormalizedLine {
     pub fn is_cluster_tool(&self) -> bool {
         self.0.first().is_some_and(|first| first == b"--cluster")
     }
+}
+
+/// kubectl is case-sensitive, and accepts `sts/redis` as well as `statefulset redis`.
+fn kubectl_words(line: &str, words: &[Vec<u8>]) -> Vec<Vec<u8>> {
+    if words.is_empty() {
+        // The shell accepts quoting that redis-cli does not.
+        return vec![line.trim().into()];
+    }
+    let in_full = |word: &[u8]| match word {
+        b"sts" | b"statefulsets" => b"statefulset".to_vec(),
+        b"deploy" | b"deployments" => b"deployment".to_vec(),
+        b"po" | b"pods" => b"pod".to_vec(),
+        b"svc" | b"services" => b"service".to_vec(),
+        _ => word.to_vec(),
+    };
+    words.iter().flat_map(|word| word.split(|&byte| byte == b'/')).map(in_full).collect()
 }
 
 /// Returns the address of the node that a word names as `HOST` or `HOST:PORT`.

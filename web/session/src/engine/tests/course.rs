@@ -73,8 +73,8 @@ fn lessons_name_their_differences_on_other_versions() {
 fn lessons_on_other_versions() {
     let mut wrong = Vec::new();
     for (name, text) in lessons() {
-        // A lesson that names its version is about that version.
-        if text.contains("\nversion ") {
+        // A lesson that names its version is about that version, and a manifest names its images.
+        if text.contains("\nversion ") || text.contains("\nkubernetes ") {
             continue;
         }
         for version in Version::ALL.iter().filter(|&&version| version != Version::default()) {

@@ -18,6 +18,7 @@ mod news;
 mod obstacles;
 mod paces;
 mod pending;
+mod pod_lessons;
 mod pods;
 mod rehearsal;
 mod released;
