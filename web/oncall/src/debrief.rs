@@ -14,6 +14,7 @@ use vitrine_core::sim::scenario::{Command, Condition, comment, expand, parse_lin
 use vitrine_core::store::glob::matches;
 use vitrine_files::numbers::time;
 use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_protocol::shared::kubectl::is_kubectl;
 use vitrine_protocol::shared::words::shortened;
 
 pub use crate::run::journal::{Event, Source};
@@ -105,6 +106,11 @@ pub(crate) async fn clues(at_alert: &Run) -> Result<Vec<Clue>, Problem> {
     Ok(found)
 }
 
+/// Returns true if the terminal takes a command without a colon.
+fn is_typed_as_is(line: &str) -> bool {
+    is_kubectl(line) || line.split_whitespace().next().is_some_and(|word| word.ends_with('>'))
+}
+
 /// Rewrites the commands in Markdown as the learner would type them.
 fn as_typed(markdown: &str, at_alert: &Run) -> String {
     let name = |role: &str, node: &str| at_alert.find_role(role, node).or_else(|_| Ok(node.to_owned()));
@@ -120,7 +126,7 @@ fn as_typed(markdown: &str, at_alert: &Run) -> String {
                 "# Wait for this: {}\n",
                 text["expect".len()..].split(" within ").next().unwrap_or(text).trim()
             ),
-            _ if first.ends_with('>') => format!("{line}\n"),
+            _ if is_typed_as_is(text) => format!("{line}\n"),
             _ => format!(":{text}\n"),
         }
     };
@@ -159,7 +165,7 @@ impl Shift {
                 (GIVE_UP, None) => "Gave up".into(),
                 (_, None) => "Reported it as resolved".into(),
                 (_, Some(Effect::Wait)) => format!("Waited {}", time(wait_us(line).unwrap_or(0))),
-                _ if line.split(' ').next().is_some_and(|word| word.ends_with('>')) => shortened(line, 200),
+                _ if is_typed_as_is(line) => shortened(line, 200),
                 _ => format!(":{}", shortened(line, 200)),
             };
             let is_command = made.effect.is_some_and(|effect| effect != Effect::Wait);

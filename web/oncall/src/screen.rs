@@ -124,6 +124,8 @@ pub struct Host {
     pub machine: Option<String>,
     /// The options of its `supervise` line.
     pub supervisor: String,
+    /// For a pod, the command that shows its manifest. That replaces the configuration file and the supervisor.
+    pub manifest_command: Option<String>,
 }
 
 /// Returns a time of day, such as `03:07:15`.
@@ -138,6 +140,10 @@ pub(crate) fn log_line(line: &LogLine) -> String {
 }
 
 fn state(run: &Run, node: u32, entry: &NodeEntry) -> String {
+    let pod = run.world.pod_of(node).filter(|pod| pod.status != "Running");
+    if let Some(pod) = pod.filter(|_| !entry.process.has_process() && entry.process != Life::PowerLost) {
+        return pod.status;
+    }
     match &entry.process {
         Life::Running => match run.world.node_at(node) {
             None => "Sentinel",
@@ -175,7 +181,11 @@ fn facts(world: &World, node: u32, entry: &NodeEntry) -> Vec<(String, String)> {
         entry.disk_trouble.capacity_bytes.or(Some(world.setup().disk.capacity_bytes).filter(|&it| it > 0));
     let disk = capacity.map_or(used.clone(), |capacity| format!("{used} of {}", bytes(capacity)));
     let mount = if entry.disk_trouble.read_only { ", mounted read-only" } else { "" };
+    let pod = world.pod_of(node);
     let rows = [
+        ("Pod", pod.as_ref().map(|it| format!("{}, {}, {} ready", it.name, it.status, it.ready_column()))),
+        ("Machine", pod.as_ref().and_then(|it| it.machine.clone())),
+        ("Restarts in this pod", pod.as_ref().map(|it| it.restarts().to_string())),
         ("Process", Some(process)),
         ("Version", world.version_of(name).map(|version| version.to_string())),
         ("Restarts by the supervisor", supervisor.as_ref().map(|it| it.restarts.to_string())),
@@ -266,6 +276,8 @@ impl Shift {
         let machine = world.machine_of(name).unwrap_or_default();
         let options = |part| MachineChange::to(part, &machine).to_string();
         let files = entry.files.iter().filter(|file| file.path != CONF_PATH);
+        // A pod's absolute paths are the simulator's own. `kubectl exec` shows them as they are mounted.
+        let files = files.filter(|file| !world.is_pod(node) || !file.path.starts_with('/'));
         Ok(Host {
             name: name.to_owned(),
             facts: facts(world, node, &entry),
@@ -277,6 +289,13 @@ impl Shift {
                 .collect(),
             machine: is_server.then(|| options(MachinePart::Host)),
             supervisor: options(MachinePart::Supervisor),
+            manifest_command: world.workload_of(node).map(|(workload, _)| {
+                format!(
+                    "kubectl get {} {} -o yaml",
+                    format!("{:?}", workload.kind).to_lowercase(),
+                    workload.name
+                )
+            }),
         })
     }
 }

@@ -23,6 +23,7 @@ use story::Story;
 use text::Draft;
 use vitrine_audit::retest::{flaws, remedies};
 use vitrine_audit::{Failure, Finding, Level, Options, Report};
+use vitrine_core::sim::Scenario;
 
 /// The most failures that the judge's audit tries. Each costs the learner time at every verdict.
 const FAILURES_MAX: usize = 2;
@@ -183,6 +184,12 @@ impl Subject<'_> {
 pub async fn incident_of(report: &Report, finding: usize) -> Result<String, String> {
     let finding =
         report.findings.get(finding).ok_or("The report has no such finding. Run the audit again.")?;
+    if Scenario::parse(&finding.scenario).is_ok_and(|it| it.setup.manifest().is_some()) {
+        return Err(
+            "A finding about pods cannot be saved as an incident. Open its scenario to watch the failure."
+                .into(),
+        );
+    }
     let limits = Options {
         max_outage_us: report.max_outage_us.filter(|_| finding.id == "max-outage"),
         max_lost: report.max_lost.filter(|_| finding.id == "max-lost"),

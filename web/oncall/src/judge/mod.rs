@@ -1,5 +1,6 @@
 //! Judges a repair by its outcome, on copies of the run. Its messages state symptoms, never causes.
 
+mod pods;
 mod restart;
 mod retest;
 mod service;
@@ -157,12 +158,13 @@ impl Reference {
 /// Judges a run as it is now.
 pub(crate) async fn judge(run: &Run, reference: &Reference) -> Result<Verdict, String> {
     let (recovered, result, figures, loss) = recover(run).await?;
+    let result = pods::gap(&recovered.world).map_or(result, Err);
     let watch_s = run.incident.rules.watch_us / SECOND_US;
     let service = Check::of(
         result.map(|()| format!("The application worked for {watch_s} s, and all nodes are healthy.")),
     );
     let mut verdict = Verdict { service, data: Check::untested(), retest: Check::untested(), figures };
-    if figures.is_restored {
+    if verdict.service.passed == Some(true) {
         verdict.data = Check::of(reference.judge(loss));
     }
     if verdict.data.passed == Some(true) {
@@ -190,9 +192,10 @@ pub(crate) fn objectives(run: &Run) -> Vec<String> {
         "" => "If the same thing happens again",
         own => own,
     };
+    let restart = if run.world.has_pods() { "the recreation of each pod" } else { "a restart" };
     vec![
         format!("The application works{replicas}."),
         "No more data is lost than was unavoidable, and persistence is no weaker than before.".into(),
-        format!("{condition}, {harm}. The repair must survive a restart."),
+        format!("{condition}, {harm}. The repair must survive {restart}."),
     ]
 }

@@ -1,4 +1,4 @@
-//! Applies the settings that a restart would bring to the servers of a copy.
+//! Applies the settings that a restart would bring to the servers of a copy. Pods are [recreated](super::pods) instead.
 
 use super::service::counts;
 use crate::SECOND_US;
@@ -24,7 +24,7 @@ pub struct Drift {
 /// Restarts all nodes of a copy, and compares their settings. The inner error names one that does not start.
 pub async fn drifts(run: &Run) -> Result<Result<Vec<Drift>, String>, String> {
     let nodes = (0..run.world.setup().nodes.len() as u32).filter(|&it| run.world.trouble_of(it).is_none());
-    let nodes: Vec<u32> = nodes.filter(|&node| counts(run, node)).collect();
+    let nodes: Vec<u32> = nodes.filter(|&node| counts(run, node) && !run.world.is_pod(node)).collect();
     let mut copy = run.clone();
     for &node in &nodes {
         let name = run.world.name_of_host(node).to_owned();

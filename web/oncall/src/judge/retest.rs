@@ -1,9 +1,10 @@
 //! Tests whether a repair lasts: the trigger is repeated on copies, and the audit tries its failures.
 
-use super::restart;
 use super::service::{Scope, settle};
+use super::{pods, restart};
 use crate::SECOND_US;
 use crate::incident::{Step, commands};
+use crate::moves::Operator;
 use crate::run::Run;
 use vitrine_audit::retest::Retest;
 use vitrine_core::sim::scenario::Command;
@@ -12,6 +13,7 @@ use vitrine_files::numbers::{count, names};
 /// The audit reports any setting that a restart changes. A second test, with those settings, shows whether that matters.
 const UNSAVED: &str = "unsaved-config";
 const WEAKER: &str = "weaker-persistence";
+const UNDONE_IN_PODS: &str = "The repair does not survive when the pods are recreated, one at a time. A new pod has only its manifest and its persistent volumes.";
 
 /// Repeats the trigger. The inner error completes the sentence "In the retest, …".
 async fn repeat_trigger(mut run: Run) -> Result<Result<String, String>, String> {
@@ -34,7 +36,10 @@ async fn repeat_trigger(mut run: Run) -> Result<Result<String, String>, String> 
             None => "one of its steps was not possible, so nothing shows that the repair lasts".into(),
         }));
     }
-    if settle(&mut run, Scope::Application).await?.is_err() {
+    let recovery = settle(&mut run, Scope::Application).await?;
+    if let Some(gap) = pods::gap(&run.world) {
+        return Ok(Err(format!("there was no result. {}", gap.trim_end_matches('.'))));
+    } else if recovery.is_err() {
         return Ok(Err("the application failed again, and did not recover".into()));
     }
     let (outage_s, lost) = (run.application.outage_s(began_us), run.loss().total());
@@ -88,6 +93,20 @@ fn weakened(run: &Run) -> Option<String> {
     run.weakened_master().filter(|_| !run.incident.rules.allowed.iter().any(|id| id == WEAKER))
 }
 
+/// Judges a run again after its nodes have restarted. The inner error is the gap that prevents a result.
+async fn lasts(mut run: Run) -> Result<Result<bool, String>, String> {
+    let is_back = settle(&mut run, Scope::Everything).await?.is_ok();
+    if let Some(gap) = pods::gap(&run.world) {
+        return Ok(Err(gap));
+    }
+    let has_retest = commands(&run.incident.retest).next().is_some();
+    Ok(Ok(is_back
+        && weakened(&run).is_none()
+        && run.loss().total() <= run.incident.rules.lost_max
+        && audit(&run).await.is_ok()
+        && (!has_retest || repeat_trigger(run).await?.is_ok())))
+}
+
 /// Judges a run that has recovered. The inner result is the text of the check.
 pub async fn judge(run: Run) -> Result<Result<String, String>, String> {
     if let Some(master) = weakened(&run) {
@@ -100,8 +119,7 @@ pub async fn judge(run: Run) -> Result<Result<String, String>, String> {
         Err(why) => return Ok(Err(why)),
     };
     let mut sentences = Vec::new();
-    let has_retest = commands(&run.incident.retest).next().is_some();
-    if has_retest {
+    if commands(&run.incident.retest).next().is_some() {
         match repeat_trigger(run.clone()).await? {
             Ok(text) => sentences.push(format!("In the retest, {text}.")),
             Err(text) => return Ok(Err(format!("In the retest, {text}."))),
@@ -111,21 +129,22 @@ pub async fn judge(run: Run) -> Result<Result<String, String>, String> {
         Ok(sentence) => sentences.extend(sentence),
         Err(why) => return Ok(Err(why)),
     }
-    if !drifts.is_empty() {
+    if run.world.has_pods() || !drifts.is_empty() {
         let nodes: Vec<&str> = drifts.iter().map(|drift| run.world.name_of_host(drift.node)).collect();
         let mut restarted = run.clone();
         restarted.write_off_losses();
-        restarted = restart::apply(restarted, &drifts).await?;
-        let lasts = settle(&mut restarted, Scope::Everything).await?.is_ok()
-            && weakened(&restarted).is_none()
-            && restarted.loss().total() <= run.incident.rules.lost_max
-            && audit(&restarted).await.is_ok()
-            && (!has_retest || repeat_trigger(restarted).await?.is_ok());
-        if !lasts {
-            let nodes = names(&nodes);
-            return Ok(Err(format!(
-                "A restart would undo the repair. Files and running settings differ on {nodes}."
-            )));
+        let mut operator = Operator::new(restart::apply(restarted, &drifts).await?);
+        let has_returned = pods::recreate(&mut operator).await?;
+        match lasts(operator.run).await? {
+            Err(gap) => return Ok(Err(gap)),
+            Ok(true) if has_returned => {}
+            Ok(_) if nodes.is_empty() => return Ok(Err(UNDONE_IN_PODS.into())),
+            Ok(_) => {
+                let nodes = names(&nodes);
+                return Ok(Err(format!(
+                    "A restart would undo the repair. Files and running settings differ on {nodes}."
+                )));
+            }
         }
     }
     Ok(Ok(sentences.join(" ")))

@@ -1,5 +1,6 @@
 //! Decides whether the service is back.
 
+use super::pods;
 use crate::SECOND_US;
 use crate::incident::{commands, with_roles};
 use crate::run::Run;
@@ -8,9 +9,9 @@ use vitrine_core::sim::scenario::{Command, comment, parse_line};
 use vitrine_files::numbers::count;
 use vitrine_protocol::shared::words::shortened;
 
-/// How long a setup may take to recover, apart from loads and full syncs.
+/// How long a setup may take to recover, apart from loads, full syncs and rollouts.
 const SETTLE_US: u64 = 90 * SECOND_US;
-/// The most that loads and full syncs can add.
+/// The most that these can add.
 const WORK_US_MAX: u64 = 3_600 * SECOND_US;
 
 /// What has to work.
@@ -67,10 +68,11 @@ pub async fn settle(run: &mut Run, scope: Scope) -> Result<Result<(), String>, S
     let (began_us, watch_us) = (run.now_us(), run.incident.rules.watch_us);
     let (mut calm_us, mut deadline_us) = (began_us, began_us + SETTLE_US);
     loop {
-        let before_us = run.now_us();
+        let (before_us, updated) = (run.now_us(), pods::updated(&run.world));
         run.advance(SECOND_US).await?;
         let (now_us, survey) = (run.now_us(), Survey::of(&run.world));
-        if survey.work_us > 0 && now_us < began_us + survey.work_us.min(WORK_US_MAX) {
+        let is_rolling = pods::updated(&run.world) > updated && now_us < began_us + WORK_US_MAX;
+        if is_rolling || survey.work_us > 0 && now_us < began_us + survey.work_us.min(WORK_US_MAX) {
             deadline_us = now_us + SETTLE_US;
         }
         let is_over = now_us >= calm_us + watch_us;
@@ -85,7 +87,7 @@ pub async fn settle(run: &mut Run, scope: Scope) -> Result<Result<(), String>, S
             let error = last.map(|it| format!(" The last error: `{}`", shortened(&it.message, 80)));
             Some(format!("Requests still fail, or are too slow.{}", error.unwrap_or_default()))
         } else if scope == Scope::Everything {
-            node_trouble(run, &survey).or_else(|| missed_goal(run))
+            node_trouble(run, &survey).or_else(|| pods::trouble(run)).or_else(|| missed_goal(run))
         } else {
             None
         };

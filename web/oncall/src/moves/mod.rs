@@ -2,6 +2,7 @@
 
 pub mod application;
 mod conf;
+mod kubectl;
 mod permission;
 mod ping;
 
@@ -14,6 +15,7 @@ use vitrine_core::sim::scenario::{
     Command, Console, PREFIX, TimeCommand, Whom, parse_line, with_exact_names,
 };
 use vitrine_core::sim::{Action, Life, TermKind as LineKind, TermLine};
+use vitrine_protocol::shared::kubectl::is_kubectl;
 use vitrine_protocol::{TermEntry, TermKind};
 
 /// The time that passes after a change, so that its first effects show.
@@ -86,6 +88,14 @@ pub struct Operator {
     pub printed: u64,
 }
 
+/// Returns the reply to `:help`.
+fn help(has_pods: bool) -> String {
+    let applies = |syntax: &str| !has_pods || !kubectl::REPLACED.iter().any(|it| syntax.starts_with(it));
+    let rows = HELP.iter().filter(|row| applies(row.0));
+    let rows = rows.map(|(syntax, effect)| format!("{PREFIX}{syntax}\n    {effect}"));
+    rows.chain(has_pods.then(|| kubectl::HELP.to_owned())).collect::<Vec<_>>().join("\n")
+}
+
 fn is_look(line: &str) -> bool {
     let args = split_args(line.as_bytes()).unwrap_or_default();
     let args: Vec<String> = args.iter().map(|arg| String::from_utf8_lossy(arg).to_lowercase()).collect();
@@ -148,6 +158,7 @@ impl Operator {
         }
         let effect = match parsed {
             Ok(Parsed::Wait(us)) => self.run.advance(us).await.map(|()| Ok(Effect::Wait))?,
+            Ok(Parsed::Say(_, line)) if is_kubectl(&line) => self.kubectl(line).await?,
             Ok(Parsed::Say(whom, line)) => self.say(whom, line).await?,
             Ok(Parsed::Actions(actions)) => self.act(actions).await?,
             Ok(Parsed::Answer(text)) => {
@@ -169,10 +180,7 @@ impl Operator {
     fn parse(&self, line: &str) -> Result<Parsed, String> {
         let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
         let command = match verb {
-            "help" => {
-                let rows = HELP.map(|(syntax, effect)| format!("{PREFIX}{syntax}\n    {effect}"));
-                return Ok(Parsed::Answer(rows.join("\n")));
-            }
+            "help" => return Ok(Parsed::Answer(help(self.run.world.has_pods()))),
             "ping" => return ping::ping(&self.run, rest).map(Parsed::Answer),
             "edit-conf" => Command::Act(conf::edit(&self.run.world, rest)?),
             "workload" => {
@@ -195,7 +203,6 @@ impl Operator {
 
     /// Sends a line to redis-cli and waits for its reply. The inner error is for the learner.
     async fn say(&mut self, whom: Whom, line: String) -> Result<Result<Effect, String>, String> {
-        let (is_each, is_look) = (whom == Whom::Each, is_look(&line));
         let prompt = match &whom {
             Whom::Node(name) => format!("{name}>"),
             Whom::Cluster => "cluster>".into(),
@@ -208,15 +215,28 @@ impl Operator {
         if lacks_prefix {
             return Ok(Err(format!("This is not a Redis command. Type {PREFIX}{line}")));
         }
+        let is_look = is_look(&line);
+        self.send(whom, line, is_look, if is_look { LOOK_US_MAX } else { REPLY_US_MAX }).await
+    }
+
+    /// Types a line and prints its output. It is interrupted after `limit_us`.
+    async fn send(
+        &mut self,
+        whom: Whom,
+        line: String,
+        is_look: bool,
+        limit_us: u64,
+    ) -> Result<Result<Effect, String>, String> {
+        // A shell line may have changed something before its typo.
+        let (is_each, is_shell) = (whom == Whom::Each, is_kubectl(&line));
         let terminals = match self.console.carry_out(&mut self.run.world, &Command::Say { whom, line }) {
             Ok(done) => done.terminals,
             Err(why) => return Ok(Err(why)),
         };
-        let limit_us = if is_look { LOOK_US_MAX } else { REPLY_US_MAX };
         let is_busy = |run: &Run| terminals.iter().any(|&terminal| run.world.terminal_busy(terminal));
         let is_late = !self.wait_while(limit_us, &is_busy).await?;
         let names: Vec<(Whom, u32)> = self.console.terminals().map(|(whom, it)| (whom.clone(), it)).collect();
-        let (mut is_rejected, mut has_reply) = (!is_late, false);
+        let (mut is_rejected, mut has_reply) = (!is_late && !is_shell, false);
         for (whom, terminal) in names.into_iter().filter(|(_, terminal)| terminals.contains(terminal)) {
             for line in self.run.world.take_terminal_output(terminal) {
                 // A redirect or a notice says nothing about the outcome.

@@ -5,7 +5,7 @@ use crate::incident::Resource;
 use crate::run::Run;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange, MachinePart};
-use vitrine_core::sim::{Action, Fault, Scope, marks, startup};
+use vitrine_core::sim::{Action, Fault, Scope, World, marks, startup};
 
 pub const NOT_AN_OPERATOR: &str = "An operator cannot do that. `:help` lists your commands.";
 
@@ -48,6 +48,31 @@ fn check_machine(run: &Run, node: &str, change: &MachineChange) -> Result<(), St
     reach(run, node)
 }
 
+/// Checks that kubectl has not taken more memory or more pods than the incident allows.
+pub fn check_manifest(before: &Run, after: &World) -> Result<(), String> {
+    let (Some(old), Some(new)) = (before.world.manifest(), after.manifest()) else { return Ok(()) };
+    for workload in new.workloads.iter().filter(|it| it.has_nodes()) {
+        let Some(former) = old.workload(&workload.name) else {
+            require(before, Resource::Nodes)?;
+            require(before, Resource::Memory)?;
+            continue;
+        };
+        // A workload that was scaled down may grow back.
+        let last = format!("{}-{}", workload.name, workload.replicas.saturating_sub(1));
+        if workload.replicas > former.replicas && !before.incident.has_node(&last) {
+            require(before, Resource::Nodes)?;
+        }
+        for container in workload.template.containers.iter().filter(|it| it.is_node()) {
+            let same = former.template.containers.iter().find(|it| it.name == container.name);
+            let limit = same.and_then(|it| it.memory_limit_bytes).unwrap_or(u64::MAX);
+            if container.memory_limit_bytes.unwrap_or(u64::MAX) > limit {
+                require(before, Resource::Memory)?;
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Returns the action as the learner may execute it.
 pub fn check(run: &Run, mut action: Action) -> Result<Action, String> {
     if let Some((node, change)) = action.machine_change() {
@@ -80,7 +105,8 @@ pub fn check(run: &Run, mut action: Action) -> Result<Action, String> {
         | Action::WriteConf { node, .. }
         | Action::DeleteFile { node, .. } => reach(run, node)?,
         Action::Upload { path, .. } if path.contains("redis.conf") || path.contains("sentinel.conf") => {
-            return Err("Use `:edit-conf` or the editor for the configuration file.".into());
+            let tool = if run.world.has_pods() { "`kubectl patch`" } else { "`:edit-conf` or the editor" };
+            return Err(format!("Use {tool} for the configuration file."));
         }
         Action::Upload { node, body: FileBody::Bytes(_), .. } => reach(run, node)?,
         Action::CopyFile { node, to, .. } => reach(run, node).and(reach(run, to))?,

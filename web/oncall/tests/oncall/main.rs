@@ -5,6 +5,7 @@ mod format;
 mod judge;
 mod live;
 mod moves;
+mod pods;
 mod site;
 
 use vitrine_oncall::attempt::{Attempt, RESOLVE};

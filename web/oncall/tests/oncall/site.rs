@@ -29,7 +29,7 @@ fn the_list_has_every_incident_with_its_level_and_title() {
     };
     let rows: Vec<String> = incidents().into_iter().map(row).collect();
     assert_eq!(list.lines().filter(|line| line.starts_with("| [")).collect::<Vec<_>>(), rows);
-    assert_eq!(rows.len(), 20);
+    assert_eq!(rows.len(), 22);
 }
 
 #[test]

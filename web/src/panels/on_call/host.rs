@@ -85,11 +85,33 @@ fn log(host: &Host, find: &UseStateHandle<String>) -> Html {
     </> }
 }
 
+/// Says where a pod's settings come from, with a button that prints them.
+fn manifest_note(props: &Props, command: &str, text: &str) -> Html {
+    let line = command.to_owned();
+    html! {
+        <div class="oc__row"><span class="dim">{ text }</span>
+            <button class="btn" id="oc-manifest" title={line.clone()} onclick={props.perform.reform(move |_| vec![line.clone()])}>{ "Show the manifest" }</button></div>
+    }
+}
+
+/// A pod's configuration cannot be edited, because its container writes it at every start.
+fn pod_config(props: &Props, host: &Host, command: &str) -> Html {
+    let rows = (host.conf.lines().count() + 1).clamp(4, 30).to_string();
+    html! { <>
+        <div class="oc__row"><h2>{ format!("{}'s {}", host.name, host.conf_name) }</h2></div>
+        <textarea class="conf" id="oc-conf" aria-label={host.conf_name.clone()} readonly=true {rows} value={host.conf.clone()} />
+        { manifest_note(props, command, "It comes from the manifest. Change that with kubectl patch or kubectl set env.") }
+    </> }
+}
+
 fn is_saved(draft: &str, host: &Host) -> bool {
     draft == host.conf
 }
 
 fn config(props: &Props, host: &Host, drafts: &UseStateHandle<BTreeMap<String, String>>) -> Html {
+    if let Some(command) = &host.manifest_command {
+        return pod_config(props, host, command);
+    }
     let with_draft = |drafts: UseStateHandle<BTreeMap<String, String>>, name: String| {
         Callback::from(move |text: Option<String>| {
             let mut all = (*drafts).clone();
@@ -145,7 +167,11 @@ fn machine(props: &Props, host: &Host) -> Html {
                 <div class="oc__row">{ props.process_buttons() }{ props.button("Sync the clock", "heal clock {}") }
                     if !props.screen.denied.contains(&Resource::Disk) { { props.button("Enlarge the disk", "heal disk {}") } }</div>
                 { host.machine.as_ref().map(|value| options("Memory and kernel", "host", value, "Apply")) }
-                { options("Supervisor", "supervise", &host.supervisor, "Apply") }
+                if let Some(command) = &host.manifest_command {
+                    { manifest_note(props, command, "The kubelet supervises this container. Change its probes and memory limit with kubectl patch.") }
+                } else {
+                    { options("Supervisor", "supervise", &host.supervisor, "Apply") }
+                }
                 <p class="empty">{ "Options: " }<a href="manual/size.html#host-memory" target="_blank">{ "memory and kernel" }</a>{ ", " }<a href="manual/supervisors.html" target="_blank">{ "supervisor" }</a></p>
             </div>
             <div><h2>{ "Files" }</h2><table class="table" aria-label="Files"><tbody>{ for host.files.iter().map(file) }</tbody></table>

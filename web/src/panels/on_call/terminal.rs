@@ -24,7 +24,7 @@ fn move_of(target: &str, line: &str) -> Option<String> {
     Some(match line.strip_prefix(PREFIX) {
         Some(command) => command.trim().to_owned(),
         None if first.starts_with('#') => return None,
-        None if first.ends_with('>') => line.to_owned(),
+        None if first.ends_with('>') || first == "kubectl" => line.to_owned(),
         None => format!("{target}> {line}"),
     })
 }
@@ -90,9 +90,11 @@ pub fn Terminal(Props { screen, server, is_busy, perform, act }: &Props) -> Html
 
 #[test]
 fn a_typed_line_goes_to_the_selected_server_unless_it_says_otherwise() {
-    let moves = [" INFO ", ":restart A2", "B1> PING", "# Wait", " "].map(|line| move_of("A1", line));
+    let moves = [" INFO ", ":restart A2", "B1> PING", "kubectl get pods", "# Wait", " "]
+        .map(|line| move_of("A1", line));
     assert_eq!(
         moves,
-        [Some("A1> INFO"), Some("restart A2"), Some("B1> PING"), None, None].map(|it| it.map(String::from))
+        [Some("A1> INFO"), Some("restart A2"), Some("B1> PING"), Some("kubectl get pods"), None, None]
+            .map(|it| it.map(String::from))
     );
 }
