@@ -217,7 +217,7 @@ mod tests {
         c.set_len(9000);
         assert_eq!(c.read(98, 4), [1, 1, 0, 0]);
         assert_eq!(c.read(8999, 10), [0]);
-        assert_eq!(c.read(9000, 10), []);
+        assert_eq!(c.read(9000, 10), b"");
         c.write_at(9010, b"!");
         assert_eq!(c.read(9000, 100), [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, b'!']);
         assert_eq!(c.groups[0].len(), 3);

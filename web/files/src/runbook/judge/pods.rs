@@ -120,9 +120,9 @@ impl Rehearsal {
             unready.peek().is_some() && unready.all(|pod| own.judge.pods.unready_before.contains(&pod.uid))
         };
         let has_no_step = self.last_step().1 == 0;
-        while !self.world.pods_are_settled()
-            && !self.pods_have_stalled(began_us)
-            && !(has_no_step && is_stuck(self))
+        while !(self.world.pods_are_settled()
+            || self.pods_have_stalled(began_us)
+            || has_no_step && is_stuck(self))
         {
             self.advance(SECOND_US).await?;
         }
