@@ -2,11 +2,13 @@
 
 use crate::SECOND_US;
 use crate::cause::Cause;
-use crate::health::{Aspect, Problem, is_about_auth, problems};
+use crate::health::{Aspect, Problem, is_about_auth};
 use crate::incidents::{Incidents, memory_symptom};
 use crate::lab::{Lab, Step};
 use crate::layout::{Layout, TIMEOUT_US_MAX, settings_of};
 use crate::measurement::Symptom;
+use crate::pods::START_US_MAX;
+use crate::pods::health::{problems, unready};
 use crate::probe::{Probe, Session};
 use crate::{connections, idle};
 use std::cell::RefCell;
@@ -15,6 +17,7 @@ use std::rc::Rc;
 use vitrine_core::node::Node;
 use vitrine_core::persist::aof::AofState;
 use vitrine_core::sim::app::AppState;
+use vitrine_core::sim::kubernetes::Kind;
 use vitrine_core::sim::scenario::Condition;
 use vitrine_core::sim::{Action, Life, World};
 use vitrine_files::numbers::time;
@@ -23,6 +26,8 @@ use vitrine_files::yielding::yield_now;
 
 /// How long the nodes may take to connect, unless they are loading or syncing.
 const SETTLE_US: u64 = 30 * SECOND_US;
+/// The same for pods, whose start scripts may form a cluster after they are ready.
+const SETTLE_PODS_US: u64 = 120 * SECOND_US;
 /// How long the probes write before a failure. An AOF has the first of these writes on disk by then.
 const WARM_UP_US: u64 = 3 * SECOND_US;
 
@@ -99,6 +104,13 @@ pub async fn settle(lab: &mut Lab) -> Step {
     let ends = lab.world.active_faults().into_iter().filter_map(|fault| fault.until_us);
     let left = ends.map(|until_us| until_us.saturating_sub(lab.now_us())).filter(|&us| us <= TIMEOUT_US_MAX);
     lab.advance(left.max().unwrap_or(0)).await?;
+    let (nodes, until_us) = (Layout::of(&lab.world).nodes, lab.now_us() + START_US_MAX);
+    let is_starting =
+        |world: &World| world.pods_are_starting() || nodes.iter().any(|&it| unready(world, it).is_some());
+    while is_starting(&lab.world) && lab.now_us() < until_us {
+        lab.advance(SECOND_US - lab.now_us() % SECOND_US).await?;
+    }
+    let settle_us = if lab.world.has_pods() && lab.now_us() < until_us { SETTLE_PODS_US } else { SETTLE_US };
     let (began_us, mut incidents) = (lab.now_us(), Incidents::new(&lab.world));
     loop {
         let world = &lab.world;
@@ -122,7 +134,7 @@ pub async fn settle(lab: &mut Lab) -> Step {
         let is_stuck = formation.is_some_and(|it| it.obstacle.is_some());
         let is_busy = (is_changing && !is_stuck) || problems.iter().any(|problem| problem.is_transient);
         let is_busy = is_busy && !incidents.is_hopeless();
-        if lab.now_us() - began_us >= if is_busy { 5 * TIMEOUT_US_MAX + layout.work_us() } else { SETTLE_US }
+        if lab.now_us() - began_us >= if is_busy { 5 * TIMEOUT_US_MAX + layout.work_us() } else { settle_us }
         {
             return Ok(());
         }
@@ -197,6 +209,7 @@ impl Baseline {
         baseline.judge_nodes();
         baseline.judge_writes();
         baseline.judge_data();
+        baseline.judge_pods();
         if let Some(full) = connections::symptom(baseline.world(), baseline.world(), &baseline.layout) {
             connections::blame(&mut baseline.symptoms, full);
         }
@@ -255,6 +268,27 @@ impl Baseline {
                 now_us,
             ));
         }
+    }
+
+    /// Refuses to measure pods that are not ready. What else is wrong mostly follows from that.
+    fn judge_pods(&mut self) {
+        // A Job that keeps failing, such as one that creates a cluster, may be why the servers do not work.
+        let failed = self.world().pods().into_iter().find(|pod| {
+            pod.kind == Kind::Job && (pod.restarts() > 0 || pod.phase == "Failed") && pod.phase != "Succeeded"
+        });
+        if let Some((job, symptom)) =
+            failed.zip(self.symptoms.iter_mut().find(|it| it.cause == Cause::WritesFail))
+        {
+            symptom.why += &format!(" The Job `{}` has failed; see `kubectl logs {}`.", job.owner, job.name);
+        }
+        let pods = self.problems.iter().filter(|problem| problem.aspect == Aspect::Pod);
+        let Some(problem) = pods.min_by_key(|it| self.world().pod_of(it.node).is_none()) else { return };
+        let symptom = Symptom::new(Cause::PodNotReady, format!("{}.", problem.text), self.world().now_us());
+        let symptom = Symptom { proof: vec![problem.proof.clone()], ..symptom };
+        self.symptoms
+            .retain(|it| !matches!(it.cause, Cause::Degraded | Cause::WritesFail | Cause::PodNotReady));
+        self.symptoms.push(symptom);
+        self.obstacle = Some(format!("the pods are not ready after {}", time(START_US_MAX)));
     }
 
     /// Refuses to measure servers that have lost their declared data, because their work would take no time.

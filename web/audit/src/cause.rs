@@ -34,6 +34,7 @@ macro_rules! causes {
 
 causes! {
     MaxClients: Flaw, "maxclients", "configuration", "A node refuses connections";
+    PodNotReady: Flaw, "pod-not-ready", "maintenance", "A pod does not become ready";
     WritesFail: Flaw, "writes-fail", "application", "Writes fail before any failure";
     Degraded: Flaw, "degraded", "one-shard-down", "The setup is already degraded";
     NoReplica: Flaw, "no-replica", "one-shard-down", "A master has no replica";
@@ -68,6 +69,14 @@ causes! {
     RoleReturns: Flaw, "role-returns", "sentinel", "A promoted replica restarts as a replica";
     UnsavedVitalConfig: Flaw, "unsaved-vital-config", "configuration", "A restart changes the configuration of logins, roles or durability";
     UnsavedConfig: Flaw, "unsaved-config", "configuration", "A restart changes the configuration";
+    EphemeralData: Flaw, "ephemeral-data", "empty-master", "A pod's data is not on a persistent volume";
+    StaleAddress: Flaw, "stale-address", "announced-address", "Nodes keep the old IP addresses of pods";
+    NoHandover: Flaw, "no-handover", "maintenance", "A master's pod stops without a handover";
+    EarlyReadiness: Flaw, "early-readiness", "maintenance", "A pod is ready before it has synced";
+    SigtermIgnored: Flaw, "sigterm-ignored", "snapshots", "SIGTERM does not reach the server";
+    NoBudget: Flaw, "no-budget", "maintenance", "A drain evicts too many pods at once";
+    DrainBlocked: Flaw, "drain-blocked", "maintenance", "A disruption budget blocks a drain";
+    PodPending: Flaw, "pod-pending", "maintenance", "A drain leaves a pod without a machine";
     NoPersistence: Flaw, "no-persistence", "empty-master", "A master restarts empty";
     SnapshotsOnly: Flaw, "snapshots-only", "snapshots", "A restart loses all writes since the last snapshot";
     NoFsync: Flaw, "no-fsync", "append-only", "A power loss discards unsynced writes";
@@ -86,6 +95,7 @@ causes! {
     Failover: Inherent, "failover", "failover", "A failover interrupts writes";
     ElectionRetry: Inherent, "election-retry", "failover", "A tied election delays the failover";
     Restart: Inherent, "restart", "maintenance", "A restart interrupts writes";
+    Handover: Inherent, "handover", "maintenance", "A handover interrupts writes";
     Stall: Inherent, "stall", "save-on-replica", "Writes stall briefly";
     AsyncReplication: Inherent, "async-replication", "lost-in-failover", "A failover loses the last writes";
     MinorityWindow: Inherent, "minority-window", "wrong-side", "An isolated master accepts writes for a while";

@@ -181,7 +181,9 @@ impl Coordinator {
         let ((grid, fix), id) = (self.attempt.as_ref()?, self.tested?.cause.id());
         let (before, after) = (self.grid.report(&self.grid.evidence()), grid.report(&grid.evidence()));
         let gains = gains(&before, before.findings.iter().find(|finding| finding.id == id)?, &after)?;
-        grid.is_conclusive().then(|| Fix {
+        let old_gaps = self.grid.script_gaps();
+        let has_new_gap = grid.script_gaps().iter().any(|gap| !old_gaps.contains(gap));
+        (grid.is_conclusive() && !has_new_gap).then(|| Fix {
             gains,
             costs: [costs(&before, &after), fix.costs.clone()].concat(),
             ..fix.clone()
@@ -217,8 +219,11 @@ impl Coordinator {
         }
         report.verdict = match () {
             () if !self.is_finished() => Verdict::Running,
+            () if !self.grid.plan.accepts_gaps && !self.grid.script_gaps().is_empty() => Verdict::Incomplete,
             () if report.findings.iter().any(|finding| finding.level != Level::Inherent) => Verdict::Failed,
-            () if self.is_stopped || !self.grid.is_conclusive() => Verdict::Incomplete,
+            () if self.is_stopped || !self.grid.is_conclusive() || !report.gaps.is_empty() => {
+                Verdict::Incomplete
+            }
             () => Verdict::Passed,
         };
         if self.is_stopped {

@@ -41,6 +41,7 @@ impl Evidence<'_> {
             symptom: symptom.clone(),
             script: run.map(|run| run.script.clone()).unwrap_or_default(),
             start_us: run.map_or(0, |run| run.start_us),
+            addresses: run.and_then(|run| run.addresses),
         }
     }
 }
@@ -136,7 +137,7 @@ impl Grid {
             id: evidence.cause.id().into(),
             level: evidence.cause.level(),
             title: evidence.cause.title().into(),
-            cause: evidence.first.0.why.clone(),
+            cause: self.plan.secrets.hide(&evidence.first.0.why),
             effect: self.effect(evidence),
             cells,
             scenario: String::new(),
@@ -184,6 +185,12 @@ impl Grid {
     pub fn report(&self, evidence: &[Evidence]) -> Report {
         let errors: BTreeSet<&String> = self.runs.values().filter_map(|run| run.as_ref().err()).collect();
         let errors = errors.into_iter().map(|why| format!("A run could not finish: {why}."));
+        let gaps = self.script_gaps();
+        let accepted = gaps
+            .clone()
+            .into_iter()
+            .filter(|_| self.plan.accepts_gaps)
+            .map(|gap| format!("Accepted gap: {gap}"));
         Report {
             setup: self.plan.setup.clone(),
             version: self.plan.version.clone(),
@@ -191,9 +198,20 @@ impl Grid {
             cells: (0..self.plan.cases.len()).map(|at| self.cell(at, evidence)).collect(),
             findings: evidence.iter().map(|it| self.finding(it)).collect(),
             not_tried: errors.chain(self.plan.not_tried.iter().cloned()).collect(),
-            remarks: self.plan.remarks.clone(),
+            remarks: self.plan.remarks.iter().cloned().chain(accepted).collect(),
+            gaps: if self.plan.accepts_gaps {
+                Vec::new()
+            } else {
+                [self.plan.manifest_gaps.clone(), gaps].concat()
+            },
             ..Report::default()
         }
+    }
+
+    /// Returns what the pods did in the baseline or in any run that is not simulated.
+    pub fn script_gaps(&self) -> Vec<String> {
+        let all = self.plan.script_gaps.iter().chain(self.runs.values().flatten().flat_map(|run| &run.gaps));
+        all.map(|gap| self.plan.secrets.hide(gap)).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// Returns whether every run has measured its failure.
@@ -212,6 +230,13 @@ pub fn headline(report: &Report) -> String {
     let findings = |level| report.findings.iter().filter(|finding| finding.level == level).count() as u64;
     match report.verdict {
         Verdict::Running => format!("Tried {tried} of {all} failures."),
+        Verdict::Incomplete if !report.gaps.is_empty() => match findings(Level::Flaw) {
+            0 => "Incomplete. No flaw was found, but some of what the pods do is not simulated.".into(),
+            n => format!(
+                "Incomplete. Some of what the pods do is not simulated, which may explain the {}.",
+                count(n, "flaw", "flaws")
+            ),
+        },
         Verdict::Incomplete => {
             format!("Incomplete: {tried} of {all} failures were measured, and showed no flaw.")
         }

@@ -30,6 +30,8 @@ pub enum Aspect {
     Link,
     Role,
     Monitoring,
+    /// Its pod is missing or not ready.
+    Pod,
 }
 
 /// Something that keeps a node from doing its job.
@@ -51,7 +53,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    fn new(node: u32, aspect: Aspect, text: String, proof: String) -> Problem {
+    pub fn new(node: u32, aspect: Aspect, text: String, proof: String) -> Problem {
         let cause = Cause::NoRecovery;
         Problem { node, about: node, aspect, cause, text, proof, is_transient: false, is_about_peer: false }
     }

@@ -4,10 +4,13 @@
 use crate::cause::Cause;
 use crate::layout::config_of;
 use crate::measurement::Symptom;
+use crate::pods::container_of;
+use crate::pods::watch::{GRACE_OVER, Watch, fatal_probe};
 use crate::redact::redacted;
 use std::collections::BTreeMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::memory::{MemoryEvent, MemoryEventKind};
+use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_core::sim::{Life, World};
@@ -20,6 +23,8 @@ pub const FULL_SYNC: &str = "Full resync from master";
 const UNHEALTHY: &str = "unhealthy, sending SIGTERM";
 const STOP_TIMEOUT: &str = "stop timeout is over";
 const FAILED_CHECK: &str = "health check failed";
+/// The longest usual time between two runs of a probe.
+const PROBE_US: u64 = 30 * crate::SECOND_US;
 /// A replica that begins this many full syncs after a failure has ended will not finish one.
 const SYNCS_MAX: u32 = 4;
 
@@ -33,6 +38,8 @@ struct Seen {
     overflows: u64,
     full_syncs: u32,
     was_paused: bool,
+    /// Its process was running at the last look.
+    was_running: bool,
     /// The progress of its save or load: how long that takes in all, if it is known.
     task: Option<(SizeTask, Option<u64>)>,
     failed_check: String,
@@ -41,7 +48,7 @@ struct Seen {
 /// The incidents of a run.
 #[derive(Clone, Default)]
 pub struct Incidents {
-    /// By node; empty if no node has a machine.
+    /// By node; empty without machines and pods.
     nodes: Vec<Seen>,
     scale: Scale,
     /// The first symptom of each cause, with how often the cause has shown on its node.
@@ -50,6 +57,7 @@ pub struct Incidents {
     pub first_full_sync: Option<(u32, u64)>,
     /// The first node that was blocked in a lookup, and the name.
     pub lookup: Option<(u32, String)>,
+    pub pods: Watch,
 }
 
 /// Returns a condition for `expect` that a node has logged something.
@@ -73,7 +81,8 @@ impl Incidents {
     /// Starts to watch a world. What has happened before does not count.
     pub fn new(world: &World) -> Incidents {
         let all = 0..world.setup().nodes.len() as u32;
-        let has_machine = all.clone().any(|node| scale::machine(world, node) != Default::default());
+        let has_machine =
+            world.has_pods() || all.clone().any(|node| scale::machine(world, node) != Default::default());
         let seen = |node: u32| Seen {
             line: world.log_after(world.name_of_host(node), 0).last().map_or(0, |line| line.number),
             memory_us: world.memory_view(world.name_of_host(node)).and_then(|it| it.last).map(|it| it.at_us),
@@ -89,6 +98,9 @@ impl Incidents {
         for node in 0..self.nodes.len() as u32 {
             self.read_log(world, node);
             self.read_views(world, node);
+        }
+        if world.has_pods() {
+            self.pods.observe(world);
         }
         if self.lookup.is_none() {
             let mut all = 0..world.setup().nodes.len() as u32;
@@ -116,11 +128,15 @@ impl Incidents {
         for line in world.log_after(world.name_of_host(node), self.nodes[node as usize].line) {
             let seen = &mut self.nodes[node as usize];
             seen.line = line.number;
-            if line.text.contains(FAILED_CHECK) {
+            self.pods.read(world, node, line.at_us, &line.text);
+            if let Some(output) = fatal_probe(&line.text).filter(|_| seen.was_running) {
+                seen.failed_check = output.to_owned();
+                self.judge_unhealthy(world, node);
+            } else if line.text.contains(FAILED_CHECK) {
                 seen.failed_check = line.text.split_once("): ").map_or("", |it| it.1).to_owned();
             } else if line.text.contains(UNHEALTHY) {
                 self.judge_unhealthy(world, node);
-            } else if line.text.contains(STOP_TIMEOUT) {
+            } else if line.text.contains(STOP_TIMEOUT) || line.text.contains(GRACE_OVER) {
                 self.judge_stop_timeout(world, node);
             } else if line.text.starts_with(FULL_SYNC) && self.scale.bytes > 0 {
                 seen.full_syncs += 1;
@@ -135,7 +151,13 @@ impl Incidents {
         let view = world.size_view(name);
         let progress = view.as_ref().and_then(|view| view.progress);
         seen.task = progress.map(|it| (it.task, it.left_us().map(|left_us| left_us + it.elapsed_us)));
-        seen.was_paused = world.node_entry(node).is_some_and(|entry| entry.process == Life::Paused);
+        let life = world.node_entry(node).map(|entry| entry.process);
+        // A probe that began during a pause can fail just after it.
+        let is_probed =
+            |line: &LogLine| line.at_us + PROBE_US > world.now_us() && line.text.contains("probe of");
+        let is_suspect = seen.was_paused && world.is_pod(node) && world.log_after(name, 0).any(is_probed);
+        (seen.was_paused, seen.was_running) =
+            (life == Some(Life::Paused) || is_suspect, life == Some(Life::Running));
         let count = view.and_then(|view| view.overflow).map_or(0, |overflow| overflow.count);
         let has_overflowed = std::mem::replace(&mut seen.overflows, count) < count;
         let event = world.memory_view(name).and_then(|view| view.last);
@@ -153,18 +175,28 @@ impl Incidents {
         if seen.was_paused || seen.failed_check.contains("MISCONF") {
             return;
         }
+        let (check, supervisor, line) = match world.is_pod(node) {
+            true => ("liveness or startup probe", "the kubelet", "probe of container"),
+            false => ("health check", "its supervisor", UNHEALTHY),
+        };
         let why = match seen.task {
             Some((SizeTask::Load, total_us)) => format!(
-                "{name} needs {} to load its data. Its health check fails meanwhile, so its supervisor restarts \
+                "{name} needs {} to load its data. Its {check} fails meanwhile, so {supervisor} restarts \
                  it before it has finished.",
                 time(total_us.unwrap_or(self.scale.estimate.load_us))
             ),
+            _ if world.is_pod(node) => {
+                format!(
+                    "The kubelet restarts {name}, because its {check} fails: “{}”.",
+                    redacted(&seen.failed_check)
+                )
+            }
             _ => format!(
                 "{name}'s supervisor restarts it, because its health check fails: “{}”.",
                 redacted(&seen.failed_check)
             ),
         };
-        self.add_logged(world, node, Cause::LivenessKill, why, UNHEALTHY);
+        self.add_logged(world, node, Cause::LivenessKill, why, line);
     }
 
     fn judge_stop_timeout(&mut self, world: &World, node: u32) {
@@ -176,13 +208,21 @@ impl Incidents {
         {
             return;
         }
+        let (supervisor, timeout_us, line) = match container_of(world, node) {
+            Some((workload, _)) => ("the kubelet", workload.template.grace_us, GRACE_OVER),
+            None => (
+                "its supervisor",
+                scale::machine(world, node).supervisor.map_or(0, |it| it.stop_timeout_us),
+                STOP_TIMEOUT,
+            ),
+        };
         let why = format!(
-            "{name} needs {} to save at shutdown, and its supervisor kills it after {}. It restarts from its \
+            "{name} needs {} to save at shutdown, and {supervisor} kills it after {}. It restarts from its \
              previous snapshot.",
             time(total_us.unwrap_or(self.scale.estimate.save_us)),
-            time(scale::machine(world, node).supervisor.map_or(0, |it| it.stop_timeout_us))
+            time(timeout_us)
         );
-        self.add_logged(world, node, Cause::StopTimeout, why, STOP_TIMEOUT);
+        self.add_logged(world, node, Cause::StopTimeout, why, line);
     }
 
     /// Reports full syncs that fail again and again for another reason than those above.

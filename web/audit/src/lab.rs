@@ -55,9 +55,9 @@ impl Lab {
 
     /// Kills a node so that it stays down until it is started. A supervisor leaves a timed fault alone.
     pub fn keep_down(&mut self, node: u32) -> Step {
+        let is_supervised = self.world.is_pod(node) || restarts_after_kill(&self.world, node);
         let kill = Fault::Kill { node: self.name(node) };
-        self.act(if restarts_after_kill(&self.world, node) { kill.lasting(DOWN_US) } else { kill.now() })
-            .map(drop)
+        self.act(if is_supervised { kill.lasting(DOWN_US) } else { kill.now() }).map(drop)
     }
 
     /// Runs a command on a node, and waits for its reply.

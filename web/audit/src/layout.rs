@@ -49,6 +49,8 @@ pub struct Layout {
     /// The longest `min-replicas-max-lag` that is in effect.
     pub lag_us: u64,
     pub scale: Scale,
+    /// How long one pod may take from its deletion until its successor is ready; 0 without pods.
+    pub pod_us: u64,
 }
 
 /// Returns the configuration of a running server or Sentinel.
@@ -126,6 +128,7 @@ impl Layout {
         }
         let ips = world.node_entries().into_iter().map(|entry| entry.ip).collect();
         let mut layout = Layout { nodes, ips, shards, scale: Scale::of(world), ..Layout::default() };
+        layout.pod_us = crate::pods::replacement_us(world);
         for config in world.nodes().flatten().map(|node| node.config()) {
             if config.cluster_enabled {
                 let timeout_us = us_of_ms(config.cluster_node_timeout);

@@ -26,6 +26,7 @@ mod names;
 #[cfg(not(target_family = "wasm"))]
 mod parallel;
 mod plan;
+mod pods;
 mod probe;
 mod promotion;
 mod remedy;
@@ -81,11 +82,21 @@ pub struct Options {
     pub max_outage_us: Option<u64>,
     /// The most acknowledged writes that one failure may lose.
     pub max_lost: Option<u64>,
+    /// What the pods do that is not simulated does not prevent a pass.
+    #[serde(skip)]
+    pub accepts_gaps: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { seeds: 3, pairs: false, fixes: true, max_outage_us: None, max_lost: None }
+        Options {
+            seeds: 3,
+            pairs: false,
+            fixes: true,
+            max_outage_us: None,
+            max_lost: None,
+            accepts_gaps: false,
+        }
     }
 }
 

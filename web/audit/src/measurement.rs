@@ -3,6 +3,7 @@
 use crate::Outcome;
 use crate::cause::Cause;
 use vitrine_core::sim::Action;
+use vitrine_core::sim::kubernetes::Addresses;
 
 /// Actions with their virtual times, in microseconds.
 pub type Script = Vec<(u64, Action)>;
@@ -54,7 +55,7 @@ pub struct Symptom {
     pub node: Option<u32>,
     /// The virtual time at which `proof` holds.
     pub at_us: u64,
-    /// Conditions for `expect`.
+    /// Conditions for `expect`. One about an error has a kubectl command in the line before it.
     pub proof: Vec<String>,
 }
 
@@ -73,4 +74,8 @@ pub struct Measurement {
     pub script: Script,
     /// When the probes started.
     pub start_us: u64,
+    /// What the pods have done that is not simulated.
+    pub gaps: Vec<String>,
+    /// Which addresses new pods got, if the run has chosen that.
+    pub addresses: Option<Addresses>,
 }

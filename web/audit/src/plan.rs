@@ -13,6 +13,7 @@ use vitrine_core::sim::machine::{Machine, RestartPolicy};
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::workload::Pace;
 use vitrine_files::numbers::{bytes, count, names, time};
+use vitrine_files::outgoing::Secrets;
 use vitrine_files::scale;
 
 /// The end of the name of a target that is a promoted replica.
@@ -60,6 +61,12 @@ pub struct Plan {
     pub caveat: &'static str,
     pub not_tried: Vec<String>,
     pub remarks: Vec<String>,
+    /// What the manifest lacks. It prevents a pass.
+    pub manifest_gaps: Vec<String>,
+    /// What the pods did in the baseline that is not simulated. Any finding may be due to it.
+    pub script_gaps: Vec<String>,
+    pub accepts_gaps: bool,
+    pub secrets: Secrets,
 }
 
 fn role_of(world: &World, layout: &Layout, node: u32) -> String {
@@ -86,6 +93,10 @@ impl Plan {
                 kind: TargetKind::Node,
                 detail: role_of(world, layout, node),
             };
+            if world.is_pod(node) {
+                plan.add_container(world, layout, target, node);
+                continue;
+            }
             let failures =
                 [F::Kill, F::PowerLoss, F::QuickRestart, F::Pause, F::Isolation, F::FullDisk, F::LostDisk];
             plan.add(target, &[node], &failures);
@@ -93,7 +104,7 @@ impl Plan {
         for &node in &layout.nodes {
             let nodes: Vec<u32> =
                 layout.nodes.iter().copied().filter(|&it| layout.share_host(it, node)).collect();
-            if nodes.len() > 1 && nodes[0] == node {
+            if nodes.len() > 1 && nodes[0] == node && !world.is_pod(node) {
                 let name = format!("host {}", layout.ips[node as usize]);
                 plan.add(
                     Target { name, kind: TargetKind::Host, detail: list(&nodes) },
@@ -103,16 +114,26 @@ impl Plan {
             }
         }
         for zone in world.zones().into_iter().filter(|zone| !zone.is_machine) {
+            let is_machine = world.pod_machines().iter().any(|machine| machine.name == zone.name);
             let target = Target {
-                name: format!("zone {}", zone.name),
+                name: format!("{} {}", if is_machine { "machine" } else { "zone" }, zone.name),
                 kind: TargetKind::Zone,
                 detail: list(&zone.nodes),
             };
-            plan.add(target, &zone.nodes, &[F::PowerLoss, F::Isolation]);
+            plan.add(
+                target,
+                &zone.nodes,
+                &[F::PowerLoss, F::Isolation, F::Drain][..2 + usize::from(is_machine)],
+            );
         }
         let all = Target { name: "all nodes".into(), kind: TargetKind::All, detail: String::new() };
-        let failures = [F::PowerLoss, F::RollingRestart, F::FullRestart];
-        plan.add(all, &layout.nodes, if layout.nodes.len() > 1 { &failures } else { &failures[2..] });
+        let failures: &[Failure] = match (world.has_pods(), layout.nodes.len() > 1) {
+            (true, true) => &[F::PowerLoss, F::RollingUpdate, F::RecreateAll],
+            (true, false) => &[F::RollingUpdate],
+            (false, true) => &[F::PowerLoss, F::RollingRestart, F::FullRestart],
+            (false, false) => &[F::FullRestart],
+        };
+        plan.add(all, &layout.nodes, failures);
         for (at, &a) in layout.nodes.iter().enumerate().filter(|_| options.pairs) {
             for &b in &layout.nodes[at + 1..] {
                 plan.add_pair(world, layout, a, b);
@@ -175,18 +196,25 @@ impl Plan {
         for replica in differing_replicas(baseline) {
             let name = format!("{}{AS_MASTER}", world.name_of_host(replica));
             let first = self.cases.len();
-            let failures = [Failure::Kill, Failure::PowerLoss, Failure::QuickRestart, Failure::Isolation];
+            let restart = if world.is_pod(replica) { Failure::PodDeletion } else { Failure::QuickRestart };
+            let failures = [Failure::Kill, Failure::PowerLoss, restart, Failure::Isolation];
             self.add(
                 Target { name, kind: TargetKind::Node, detail: "promoted replica".into() },
                 &[replica],
                 &failures,
             );
             self.cases[first..].iter_mut().for_each(|case| case.is_promoted = true);
+            self.widen_to_pod(world, first);
         }
         layout.shards.iter().for_each(|shard| self.add_shard_cases(world, shard));
         // The loss of a Sentinel does harm only if the master fails meanwhile.
         for shard in layout.shards.iter().filter(|_| !options.pairs) {
-            shard.sentinels.iter().for_each(|&sentinel| self.add_pair(world, layout, shard.master, sentinel));
+            // A sidecar fails together with its master in the master's own row.
+            let others = shard
+                .sentinels
+                .iter()
+                .filter(|&&it| !world.is_pod(it) || !layout.share_host(it, shard.master));
+            others.for_each(|&sentinel| self.add_pair(world, layout, shard.master, sentinel));
         }
         layout.shards.iter().for_each(|shard| self.add_shared_sentinels(world, shard));
         // The rows are in the order of their kinds.
@@ -199,7 +227,7 @@ impl Plan {
         self.cases.sort_by_key(|case| case.target);
     }
 
-    fn add(&mut self, target: Target, nodes: &[u32], failures: &[Failure]) {
+    pub fn add(&mut self, target: Target, nodes: &[u32], failures: &[Failure]) {
         let at = self.targets.len();
         self.cases
             .extend(failures.iter().map(|&failure| Case::new(at, target.kind, failure, nodes.to_vec())));
@@ -227,8 +255,14 @@ impl Plan {
         for (at, case) in plan.cases.iter_mut().enumerate() {
             case.nodes.retain(|&node| world.trouble_of(node).is_none());
             case.is_skipped = case.nodes.is_empty() || plan.obstacle.is_some();
+            // The loss of a machine with one pod is the loss of that pod.
+            let is_one_pod = |&first: &u32| {
+                world.is_pod(first) && case.nodes.iter().all(|&it| layout.share_host(it, first))
+            };
+            let is_like_node = case.kind == TargetKind::Zone && case.nodes.first().is_some_and(is_one_pod);
+            let kind = if is_like_node { TargetKind::Node } else { case.kind };
             let first = *first_of
-                .entry((case.kind, case.failure, case.is_promoted, signature(layout, &classes, &case.nodes)))
+                .entry((kind, case.failure, case.is_promoted, signature(layout, &classes, &case.nodes)))
                 .or_insert(at);
             case.same_as = Some(first).filter(|&first| first != at && !case.is_skipped);
             if case.failure == Failure::RollingRestart {
@@ -248,6 +282,13 @@ impl Plan {
         };
         plan.list_omissions(baseline, options);
         plan.describe_method(baseline, options);
+        plan.describe_pods(world, layout);
+        plan.manifest_gaps = world.manifest().map(|it| it.gaps.clone()).unwrap_or_default();
+        plan.script_gaps = world.pod_gaps().skip(plan.manifest_gaps.len()).cloned().collect();
+        let mut lines = world.first_setup().nodes.iter().flat_map(|node| node.conf.lines());
+        plan.accepts_gaps = options.accepts_gaps
+            || lines.any(|line| line.trim_start_matches("#|").trim() == vitrine_files::gaps::ACCEPT);
+        plan.secrets = Secrets::of(world);
         plan
     }
 
@@ -290,7 +331,7 @@ impl Plan {
                 "Running out of memory, which takes a declared size and a limit on each host.",
             ),
             (
-                layout.scale.bytes > 0 && lacks(|it| it.supervisor.is_some()),
+                layout.scale.bytes > 0 && !world.has_pods() && lacks(|it| it.supervisor.is_some()),
                 "A stop timeout where no supervisor is declared. Those servers got all the time that they needed.",
             ),
             (

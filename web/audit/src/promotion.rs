@@ -2,9 +2,9 @@
 
 use crate::SECOND_US;
 use crate::baseline::{Baseline, Dataset};
-use crate::health::problems;
 use crate::lab::Step;
 use crate::layout::config_of;
+use crate::pods::health::problems;
 use crate::symmetry::running_settings;
 use vitrine_core::sim::{Action, Fault};
 
@@ -21,14 +21,17 @@ pub fn differing_replicas(baseline: &Baseline) -> Vec<u32> {
         };
         let of_master = running_settings(baseline, shard.master);
         let replicas = shard.replicas.iter().copied().filter(|&node| may_be_promoted(node));
-        let returns = |node: u32| baseline.world().returns_as_replica(node);
+        // A start script decides a pod's role under Sentinel, and may assume that the first pod is the master.
+        let first = replicas.clone().next().filter(|_| shard.slot.is_none());
+        let is_scripted = |node: u32| first == Some(node) && baseline.world().is_pod(node);
+        let returns = |node: u32| is_scripted(node) || baseline.world().returns_as_replica(node);
         found.extend(replicas.filter(|&node| returns(node) || running_settings(baseline, node) != of_master));
     }
     found.retain(|&node| baseline.problems.iter().all(|problem| problem.node != node));
     found
 }
 
-/// Returns a baseline in which a replica has replaced its master. Its siblings are paused meanwhile, so that it
+/// Returns a baseline in which a replica has replaced its master. Its siblings are paused or down meanwhile, so that it
 /// is the only candidate.
 pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
     let (mut session, mut layout) = (baseline.session.clone(), baseline.layout.clone());
@@ -38,7 +41,11 @@ pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
     let siblings: Vec<String> = shard.replicas.iter().map(|&node| session.lab.name(node)).collect();
     shard.replicas.push(std::mem::replace(&mut shard.master, replica));
     for node in siblings.iter().cloned() {
-        session.lab.act(Fault::Pause { node })?;
+        // The kubelet would restart a paused container.
+        match session.lab.world.node_index(&node).filter(|&it| session.lab.world.is_pod(it)) {
+            Some(pod) => session.lab.keep_down(pod)?,
+            None => drop(session.lab.act(Fault::Pause { node })?),
+        }
     }
     session.advance(if siblings.is_empty() { 0 } else { 2 * SECOND_US }).await?;
     session.lab.keep_down(baseline.layout.shards[at].master)?;
@@ -54,11 +61,14 @@ pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
         // A liveness check may have restarted it.
         if session.lab.world.can(&Action::Resume { node: node.clone() }).is_ok() {
             session.lab.act(Action::Resume { node })?;
+        } else if session.lab.world.has_pods() {
+            session.lab.act(Action::Start { node })?;
         }
     }
     session.lab.act(Action::Start { node: old })?;
     session.probes[at].master = replica;
-    let until_us = session.lab.now_us() + layout.patience_us() + layout.work_us() + 30 * SECOND_US;
+    let until_us =
+        session.lab.now_us() + layout.patience_us() + layout.work_us() + layout.pod_us + 30 * SECOND_US;
     let mut left = Vec::new();
     for second in 0.. {
         session.advance(SECOND_US).await?;

@@ -25,7 +25,7 @@ pub struct Report {
     pub cells: Vec<Cell>,
     /// Merged by cause, worst first.
     pub findings: Vec<Finding>,
-    /// What the files or the output behind the world lacked. The caller adds it: an audit sees only the world.
+    /// What the files or the output behind the world lacked. The audit lists only the gaps of pods, and the caller adds the others.
     pub gaps: Vec<String>,
     /// What the audit did not try, and why.
     pub not_tried: Vec<String>,
@@ -85,7 +85,7 @@ pub enum TargetKind {
     Shard,
     /// The nodes that share an IP address.
     Host,
-    /// The nodes of a zone.
+    /// The nodes of a zone, or the pods of a machine.
     Zone,
     /// All nodes.
     All,
@@ -121,11 +121,19 @@ pub enum Failure {
     ShortBreak,
     /// A master that is known by name fails while every DNS lookup hangs.
     DnsHang,
+    /// `kubectl delete pod` for the pod of a master.
+    PodDeletion,
+    /// `kubectl drain` for a machine, and then `kubectl uncordon`.
+    Drain,
+    /// `kubectl rollout restart` for one workload after the other.
+    RollingUpdate,
+    /// All pods are deleted at once, and return with other IP addresses.
+    RecreateAll,
 }
 
 impl Failure {
     /// Every failure, with its name in reports and incidents.
-    pub const NAMES: [(Failure, &str); 12] = [
+    pub const NAMES: [(Failure, &str); 16] = [
         (Failure::Kill, "kill"),
         (Failure::PowerLoss, "power-loss"),
         (Failure::QuickRestart, "quick-restart"),
@@ -138,7 +146,16 @@ impl Failure {
         (Failure::Save, "save"),
         (Failure::ShortBreak, "short-break"),
         (Failure::DnsHang, "dns-hang"),
+        (Failure::PodDeletion, "pod-deletion"),
+        (Failure::Drain, "drain"),
+        (Failure::RollingUpdate, "rolling-update"),
+        (Failure::RecreateAll, "recreate-all"),
     ];
+
+    /// Returns whether an operator causes it with kubectl.
+    pub(crate) fn is_planned(self) -> bool {
+        matches!(self, Failure::PodDeletion | Failure::Drain | Failure::RollingUpdate | Failure::RecreateAll)
+    }
 
     /// Returns its name in reports and incidents.
     pub fn name(self) -> &'static str {
@@ -151,7 +168,9 @@ impl Failure {
             Failure::Save => "a server that has a declared size, and save points or an AOF",
             Failure::ShortBreak => "a replica of a master that has a declared size and write rate",
             Failure::DnsHang => "Sentinels, with host names in their configuration or in the servers'",
-            Failure::RollingRestart => "at least two nodes",
+            Failure::RollingRestart => "at least two nodes that are not pods",
+            Failure::QuickRestart | Failure::FullRestart => "a node that is not a pod",
+            _ if self.is_planned() => "pods",
             _ => "a node",
         }
     }
@@ -176,6 +195,10 @@ impl Failure {
             Failure::Save => "Save",
             Failure::ShortBreak => "Short break",
             Failure::DnsHang => "DNS hang",
+            Failure::PodDeletion => "Pod deletion",
+            Failure::Drain => "Drain",
+            Failure::RollingUpdate => "Rolling update",
+            Failure::RecreateAll => "Recreation",
         }
     }
 }
@@ -274,12 +297,15 @@ pub struct Fix {
 }
 
 /// The changed lines of one file, or of the same file on several nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diff {
-    /// "redis.conf of A1 and A2", or "layout".
+    /// "redis.conf of A1 and A2", "layout" or "manifest".
     pub file: String,
     /// The lines to remove.
     pub removed: Vec<String>,
     /// The lines to add.
     pub added: Vec<String>,
+    /// The same change as a unified diff. Only a manifest has one.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub patch: String,
 }

@@ -6,6 +6,7 @@ use crate::measurement::{Script, Symptom};
 use crate::probe::workload_name;
 use crate::redact::hide_invalid_lines;
 use std::collections::BTreeMap;
+use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When, parse_line};
 
 use vitrine_core::sim::{Action, Fault, Scenario, Shape};
@@ -23,6 +24,8 @@ pub struct Witness {
     pub script: Script,
     /// When the probes of its run started; 0 if it needed no run.
     pub start_us: u64,
+    /// Which addresses new pods got, if its run has chosen that.
+    pub addresses: Option<Addresses>,
 }
 
 /// The scenario that leads to a baseline.
@@ -69,8 +72,12 @@ impl Prologue {
 
     /// Returns the scenario of a witness, without the workloads in `omitted`.
     fn scenario(&self, witness: &Witness, omitted: &[String]) -> Scenario {
-        let Witness { symptom, script, start_us } = witness;
+        let Witness { symptom, script, start_us, addresses } = witness;
         let mut scenario = Scenario { title: symptom.cause.title().into(), ..self.scenario.clone() };
+        let manifest = addresses.and_then(|_| scenario.setup.manifest());
+        if let Some(setup) = manifest.and_then(|it| scenario.setup.with_manifest(&it.0, *addresses).ok()) {
+            scenario.setup = setup;
+        }
         for (at_us, action) in script.iter().filter(|(at_us, _)| *at_us < symptom.at_us) {
             let mut action = action.clone();
             match &mut action {
@@ -94,8 +101,11 @@ impl Prologue {
             scenario.steps.insert(first, TimedCommand { when: When::Next, what });
         }
         let end = Command::Time(TimeCommand::RunUntil { us: symptom.at_us, event: None });
-        let expects =
-            symptom.proof.iter().filter_map(|proof| parse_line(&format!("expect {proof} within 20s")).ok());
+        let line = |line: &str| match line.starts_with("kubectl ") {
+            true => parse_line(line).ok(),
+            false => parse_line(&format!("expect {line} within 20s")).ok(),
+        };
+        let expects = symptom.proof.iter().flat_map(|proof| proof.lines()).filter_map(line);
         scenario
             .steps
             .extend([end].into_iter().chain(expects).map(|what| TimedCommand { when: When::Next, what }));

@@ -45,7 +45,7 @@ impl Survey {
             let name = world.name_of_host(problem.node);
             let symptom = match problem.aspect {
                 Aspect::Process if problem.is_transient => format!("{name} is loading"),
-                Aspect::Process => format!("{name} is not running"),
+                Aspect::Process | Aspect::Pod => format!("{name} is not running"),
                 Aspect::Cluster => format!("{name} does not report a healthy cluster"),
                 Aspect::Link => format!("{name} is not in sync with a master"),
                 Aspect::Role => format!("{name} has the wrong role"),

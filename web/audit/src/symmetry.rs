@@ -7,6 +7,7 @@
 use crate::baseline::Baseline;
 use crate::cause::Cause;
 use crate::layout::{Layout, config_of};
+use crate::pods;
 use std::collections::{BTreeMap, BTreeSet};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Action, Scope, World};
@@ -58,6 +59,7 @@ fn tampered(world: &World) -> BTreeSet<String> {
 /// Returns a directive without the node's own names and addresses.
 fn neutral(baseline: &Baseline, entry: &NodeEntry, node: u32, name: &str, value: &str) -> String {
     let (world, settings) = (baseline.world(), &baseline.settings[node as usize]);
+    let anonymous = pods::without_identity(world, node, value);
     if name == "replicaof" || name == "slaveof" {
         let master =
             value.split_once(' ').and_then(|(host, port)| world.node_of_address(host, port.parse().ok()?));
@@ -67,6 +69,9 @@ fn neutral(baseline: &Baseline, entry: &NodeEntry, node: u32, name: &str, value:
     } else if OWN.contains(&name) && settings.iter().any(|it| it.0 == name && it.1 == value.trim_matches('"'))
     {
         return name.to_owned();
+    } else if world.is_pod(node) && (name.contains("announce-ip") || value.starts_with("announce-ip")) {
+        // The pods of a workload run the same script, which may announce a Service of their own.
+        return format!("{name} {}", value.is_empty());
     } else if name == "bind"
         || name == "cluster-port"
         || name.contains("announce")
@@ -76,7 +81,7 @@ fn neutral(baseline: &Baseline, entry: &NodeEntry, node: u32, name: &str, value:
         let own = [&entry.ip, &entry.name, &ports[0], &ports[1]];
         let word =
             |word: &str| own.iter().position(|it| *it == word).map_or(word.to_owned(), |at| format!("${at}"));
-        return format!("{name} {}", value.split(' ').map(word).collect::<Vec<_>>().join(" "));
+        return format!("{name} {}", anonymous.split(' ').map(word).collect::<Vec<_>>().join(" "));
     }
     format!("{name} {value}")
 }
@@ -106,6 +111,13 @@ fn fingerprint(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
     // The installed version differs from the running one between an upgrade and the next restart.
     let installed = Version::marked_in(&world.conf_on_disk(node));
     lines.push(format!("{:?} {installed:?}", world.version_of(&entry.name)));
+    // Start scripts single out the first pod, and the kubelet treats each container as its template says.
+    let is_first = world.pod_of(node).map(|pod| pod.name.ends_with("-0"));
+    lines.extend(
+        world
+            .workload_of(node)
+            .map(|(workload, container)| format!("{} {container} {is_first:?}", workload.name)),
+    );
     lines.extend(world.startup_marks(node).into_iter().map(str::to_owned));
     for view in world.sentinel_view(node).map(|view| view.masters).unwrap_or_default() {
         let numbers = (view.quorum, view.down_after_ms, view.replicas.len(), view.sentinels.len());

@@ -35,6 +35,10 @@ fn fenced(language: &str, text: &str) -> String {
 fn diff_lines(fix: &Fix) -> Vec<String> {
     let mut lines = Vec::new();
     for diff in &fix.diffs {
+        if !diff.patch.is_empty() {
+            lines.extend(diff.patch.lines().map(str::to_owned));
+            continue;
+        }
         lines.push(format!("# {}", diff.file));
         lines.extend(diff.removed.iter().map(|line| format!("- {line}")));
         lines.extend(diff.added.iter().map(|line| format!("+ {line}")));

@@ -3,12 +3,14 @@
 use crate::baseline::Baseline;
 use crate::cause::Cause;
 use crate::diagnose::{self, Blockage};
-use crate::health::{Problem, problems};
+use crate::health::{Aspect, Problem};
 use crate::lab::Step;
-use crate::measurement::Measurement;
+use crate::measurement::{Measurement, Symptom};
 use crate::plan::Case;
+use crate::pods::health::problems;
 use crate::probe::{Session, workload_name};
 use crate::{Failure, Options, SECOND_US, TargetKind};
+use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::{Action, Direction, Fault, Link, Scope, Shape, Unsynced, Workload, World};
 use vitrine_files::scale::{machine, restarts_after_kill};
 
@@ -41,6 +43,8 @@ pub struct Trial<'a> {
     pub exited: Vec<u32>,
     /// What did not recover.
     pub problems: Vec<Problem>,
+    /// What kept a drain from finishing.
+    pub obstacles: Vec<Symptom>,
 }
 
 /// Runs one failure with one seed.
@@ -58,12 +62,16 @@ pub async fn run(baseline: &Baseline, case: &Case, seed: u32, options: &Options)
         split: Vec::new(),
         exited: Vec::new(),
         problems: Vec::new(),
+        obstacles: Vec::new(),
     };
     if case.is_promoted && case.failure == Failure::Kill {
         // This run also reports the idle period, whose scenario must end before the failure.
         let idle_until_us = baseline.symptoms.first().map_or(0, |symptom| symptom.at_us);
         trial.session.advance(idle_until_us.saturating_sub(trial.now_us())).await?;
     }
+    // A reused address can reconnect nodes by luck, so both extremes are tried when all pods change theirs.
+    let addresses = [Some(Addresses::Fresh), Some(Addresses::Reused), None][seed as usize % 3]
+        .filter(|&it| case.kind == TargetKind::All && trial.session.lab.world.choose_pod_addresses(it));
     // Each seed meets the timers of the nodes in another phase.
     trial.session.advance(u64::from(seed) * 370_000).await?;
     match case.failure {
@@ -79,7 +87,7 @@ pub async fn run(baseline: &Baseline, case: &Case, seed: u32, options: &Options)
     let mut measurement = diagnose::judge(&trial, options).await;
     let actions = trial.world().actions().iter().skip(first_action);
     measurement.script = actions.map(|record| (record.at_us, record.action.clone())).collect();
-    Ok(measurement)
+    Ok(Measurement { addresses, ..measurement })
 }
 
 impl Trial<'_> {
@@ -101,7 +109,7 @@ impl Trial<'_> {
         // A promoted replica's files matter only if it returns as the master.
         let is_blip = self.case.is_promoted && self.case.failure == Failure::PowerLoss;
         let is_quick = self.case.failure == Failure::QuickRestart || self.is_supervised_kill();
-        is_quick || self.case.kind == TargetKind::All || is_blip
+        is_quick || self.case.kind == TargetKind::All || is_blip || self.case.failure.is_planned()
     }
 
     /// Returns whether a supervisor starts the killed node before the others can notice.
@@ -109,7 +117,8 @@ impl Trial<'_> {
         let world = self.baseline.world();
         let is_quick = |&node: &u32| {
             let delay_us = machine(world, node).supervisor.map_or(0, |it| it.backoff_us);
-            restarts_after_kill(world, node) && delay_us <= self.baseline.layout.wait_us().max(SECOND_US)
+            let is_soon = delay_us <= self.baseline.layout.wait_us().max(SECOND_US);
+            world.is_pod(node) || restarts_after_kill(world, node) && is_soon
         };
         self.case.failure == Failure::Kill && self.case.nodes.iter().all(is_quick)
     }
@@ -119,7 +128,8 @@ impl Trial<'_> {
         for &node in &self.case.nodes {
             let action = action(self.session.lab.name(node));
             // A supervisor or the OOM killer may have started or stopped the node meanwhile.
-            if machine(self.world(), node) == Default::default() || self.world().can(&action).is_ok() {
+            let is_alone = machine(self.world(), node) == Default::default() && !self.world().is_pod(node);
+            if is_alone || self.world().can(&action).is_ok() {
                 self.session.lab.act(action)?;
             }
         }
@@ -186,6 +196,9 @@ impl Trial<'_> {
             Failure::Save => self.save_in_turn().await,
             Failure::ShortBreak => self.break_links().await,
             Failure::DnsHang => self.hang_resolver().await,
+            Failure::PodDeletion | Failure::Drain | Failure::RollingUpdate | Failure::RecreateAll => {
+                self.replace_pods().await
+            }
             Failure::Pause => {
                 self.act_on_each(|node| Fault::Pause { node }.now())?;
                 self.hold(0).await?;
@@ -355,6 +368,8 @@ impl Trial<'_> {
     async fn recover(&mut self) -> Step<bool> {
         let (layout, mut began_us) = (&self.baseline.layout, self.now_us());
         let (mut healthy_ticks, limit_us) = (0, began_us + layout.deadline_us() + layout.work_us());
+        let (ended_us, limit_us) =
+            (began_us, limit_us + if layout.pod_us > 0 { self.rollout_us() } else { 0 });
         self.session.incidents.end_failure();
         loop {
             self.session.advance(TICK_US).await?;
@@ -375,6 +390,13 @@ impl Trial<'_> {
                 if began_us > limit_us {
                     return Err("a load or a full sync took much longer than its size explains".into());
                 }
+            }
+            if self.problems.iter().any(|problem| problem.aspect == Aspect::Pod) {
+                if self.have_pods_stalled(ended_us) {
+                    return Ok(false);
+                }
+                // The kubelet keeps trying, so nothing is final before the pods are ready.
+                began_us = self.now_us();
             }
             let elapsed_us = self.now_us() - began_us;
             // A rejected password or configuration file does not get better with time.

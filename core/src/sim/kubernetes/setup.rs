@@ -132,6 +132,26 @@ impl Setup {
         setup.check().map(|()| setup)
     }
 
+    /// Returns it with another manifest, and perhaps another choice of addresses. The nodes keep what the setup adds to their configuration.
+    ///
+    /// # Errors
+    /// What is wrong with the manifest.
+    #[doc(hidden)]
+    pub fn with_manifest(&self, manifest: &str, addresses: Option<Addresses>) -> Result<Setup, String> {
+        let mut options = self.manifest().map(|it| it.1).unwrap_or_default();
+        options.addresses = addresses.unwrap_or(options.addresses);
+        let mut nodes = Setup::of_manifest(self.seed, manifest, options)?.nodes;
+        for old in &self.nodes {
+            match nodes.iter_mut().find(|node| node.name == old.name) {
+                Some(node) => node.conf.clone_from(&old.conf),
+                None => nodes.push(old.clone()),
+            }
+        }
+        nodes.iter_mut().for_each(|node| node.conf = without_manifest(&node.conf));
+        nodes[0].conf += &carry(manifest, options);
+        Ok(Setup { nodes, ..self.clone() })
+    }
+
     /// The text of its manifest, if its nodes are pods.
     #[doc(hidden)]
     pub fn manifest(&self) -> Option<(String, Options)> {
@@ -225,6 +245,14 @@ impl World {
         if let Some(first) = setup.nodes.first_mut() {
             first.conf += &carry(&self.manifest_text().unwrap_or_default(), self.cluster().options);
         }
+    }
+
+    /// Decides which addresses pods get from now on, unless the setup has. Returns whether it did. This is no action, so a replay
+    /// needs the same choice in its setup.
+    #[doc(hidden)]
+    pub fn choose_pod_addresses(&mut self, addresses: Addresses) -> bool {
+        let open = self.kubernetes.as_mut().filter(|it| it.options.addresses == Addresses::Mixed);
+        open.map(|cluster| cluster.options.addresses = addresses).is_some()
     }
 
     /// The manifest as it is now. It is the original text until kubectl changes an object.

@@ -3,6 +3,7 @@
 use crate::baseline::{ACL, state_of};
 use crate::cause::Cause;
 use crate::measurement::{Harm, Symptom};
+use crate::pods::without_identity;
 use crate::trial::Trial;
 use std::collections::BTreeSet;
 use vitrine_core::config::{lookup, lookup_in};
@@ -72,10 +73,23 @@ pub async fn drift(trial: &Trial<'_>) -> Drift {
             let in_redis = lookup(name.as_bytes()).or_else(|| lookup(own?.alias?.as_bytes()));
             in_redis.map(|(directive, _)| directive).or(own).is_none_or(|directive| directive.name == name)
         };
+        // A start script may put the pod's new address, or its master's, into a setting.
+        let before = trial.baseline.world();
+        let is_same = |name: &str, now: &str, old: &str| {
+            let follows = |world: &World| world.master_followed_by(node);
+            let is_same_master =
+                || name == "replicaof" && follows(world).is_some() && follows(world) == follows(before);
+            now == old
+                || world.is_pod(node)
+                    && (is_same_master()
+                        || without_identity(world, node, now) == without_identity(before, node, old))
+        };
         let pairs = state_of(world, node).into_iter().zip(&trial.baseline.settings[node as usize]);
         let changed: Vec<(String, String)> = pairs
             .filter(|(now, before)| {
-                now != *before && is_primary(&now.0) && (has_fixed_role || now.0 != "replicaof")
+                !(now.0 == before.0 && is_same(&now.0, &now.1, &before.1))
+                    && is_primary(&now.0)
+                    && (has_fixed_role || now.0 != "replicaof")
             })
             .map(|(now, _)| now)
             .collect();

@@ -232,6 +232,7 @@ fn explain(trial: &Trial, loss: &Loss, shard: usize, changed: &BTreeSet<String>)
             let has_replicas = !trial.baseline.layout.shards[shard].replicas.is_empty();
             let replicas = if has_replicas { ", and its replicas copy that state" } else { "" };
             let restarted = match trial.case.failure == Failure::Kill && trial.is_restart() && has_replicas {
+                true if world.is_pod(node) => " The kubelet restarts it before any failover.",
                 true => " Its supervisor restarts it before any failover.",
                 false => "",
             };

@@ -6,6 +6,7 @@ mod drift;
 mod failover;
 mod loss;
 mod outvoted;
+mod pods;
 mod role;
 mod scale;
 
@@ -16,7 +17,7 @@ use crate::health::{Aspect, is_about_auth};
 use crate::layout::Shard;
 use crate::measurement::{Harm, Measurement, Symptom};
 use crate::trial::Trial;
-use crate::{Failure, Level, Options, SECOND_US, connections};
+use crate::{Failure, Level, Options, SECOND_US, TargetKind, connections};
 use drift::{Drift, LOGINS, ROLES};
 use vitrine_core::sim::scenario::show_name;
 use vitrine_files::numbers::{count, names, time};
@@ -60,17 +61,21 @@ pub async fn judge(trial: &Trial<'_>, options: &Options) -> Measurement {
     let incidents = scale::symptoms(trial);
     scale::blame(trial, &incidents, &mut recovery);
     role::blame(trial, &mut recovery);
+    pods::blame(trial, &mut recovery);
     // A setting whose loss stops the writes is vital, whichever it is.
     let unsaved = drift.symptoms.first().map(|it| Symptom { cause: Cause::UnsavedVitalConfig, ..it.clone() });
     let mut outages = outages(trial, recovery.first().or(unsaved.as_ref()));
     scale::blame(trial, &incidents, &mut outages);
     role::blame(trial, &mut outages);
+    pods::blame(trial, &mut outages);
     let mut losses = loss::losses(trial, &drift.directives, recovery.first());
     scale::blame(trial, &incidents, &mut losses);
+    pods::blame(trial, &mut losses);
     let lost = losses.iter().map(|symptom| symptom.harm.lost).sum();
     let limits = [outage_limit(trial, &outages, options), loss_limit(&losses, lost, options)];
     let failed_read = access::failed_read(trial).filter(|_| !drift.has_any(&LOGINS));
     let mut symptoms = [outages, losses, recovery, drift.symptoms, incidents].concat();
+    symptoms.extend(pods::symptoms(trial, &symptoms));
     let others = [failed_read, access::lost_user(trial), outvoted::symptom(trial), disk_aftermath(trial)];
     symptoms.extend(others.into_iter().chain(limits).flatten());
     if trial.case.is_promoted && trial.case.failure == Failure::Kill {
@@ -80,7 +85,9 @@ pub async fn judge(trial: &Trial<'_>, options: &Options) -> Measurement {
         connections::blame(&mut symptoms, full);
     }
     let harm = symptoms.iter().fold(Harm { lost, ..Harm::default() }, |all, symptom| all.worst(symptom.harm));
-    Measurement { harm, symptoms, script: Vec::new(), start_us: trial.baseline.start_us }
+    let known = trial.world().manifest().map_or(0, |manifest| manifest.gaps.len());
+    let gaps = trial.world().pod_gaps().skip(known).cloned().collect();
+    Measurement { harm, symptoms, start_us: trial.baseline.start_us, gaps, ..Measurement::default() }
 }
 
 /// Reports the nodes that did not recover.
@@ -156,7 +163,11 @@ fn outages(trial: &Trial, trouble: Option<&Symptom>) -> Vec<Symptom> {
             ..Symptom::new(
                 cause,
                 why,
-                if trial.case.failure == Failure::RollingRestart { now_us } else { gap.to_us + SECOND_US },
+                if trial.case.failure == Failure::RollingRestart || trial.case.failure.is_planned() {
+                    now_us
+                } else {
+                    gap.to_us + SECOND_US
+                },
             )
         });
     }
@@ -174,6 +185,9 @@ fn closed_outage(trial: &Trial, shard: usize, outage_us: u64, error: Option<&str
     let timeout = timeout_of(trial, hit.unwrap_or(&layout.shards[shard]));
     let shortage = blockage::too_few_replicas(trial, shard, layout.shards[shard].master);
     let retry_us = if trial.was_election_repeated { layout.retry_us.min(RETRY_US_MAX) } else { 0 };
+    // A StatefulSet may start its pods one after the other.
+    let pods = if trial.case.kind == TargetKind::All { trial.world().pods().len() as u64 } else { 1 };
+    let start_us = if trial.is_restart() { pods * layout.pod_us } else { 0 };
     let by_size = scale::long_outage(trial, shard, outage_us);
     let by_break = scale::blocked_by_break(trial, master, outage_us).filter(|_| error == Some("NOREPLICAS"));
     match error {
@@ -192,7 +206,7 @@ fn closed_outage(trial: &Trial, shard: usize, outage_us: u64, error: Option<&str
                 format!("Writes to {master} failed with `{error}`, although it was running."),
             )
         }
-        _ if outage_us > layout.patience_us() + DETECTION_US_MAX + retry_us => {
+        _ if outage_us > layout.patience_us() + DETECTION_US_MAX + retry_us + start_us => {
             let reason = match trial.was_election_repeated {
                 true if layout.shards[shard].slot.is_some() => {
                     "a failed election is repeated only after four times `cluster-node-timeout`".to_owned()

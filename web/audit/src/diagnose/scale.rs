@@ -81,7 +81,8 @@ pub fn long_outage(trial: &Trial, shard: usize, outage_us: u64) -> Option<(Cause
     let (name, estimate) = (world.name_of_host(shard.master), layout.scale.estimate);
     let (load, sync) = (time(estimate.load_us), time(estimate.sync_us));
     let can_fail_over = !shard.replicas.is_empty() && (shard.slot.is_some() || !shard.sentinels.is_empty());
-    let is_supervised = trial.case.failure == Failure::Kill && restarts_after_kill(world, shard.master);
+    let is_supervised = trial.case.failure == Failure::Kill
+        && (world.is_pod(shard.master) || restarts_after_kill(world, shard.master));
     let needs_replica = config_of(world, shard.master).is_some_and(|it| it.min_replicas_to_write > 0);
     let waits_for_sync = needs_replica && trial.session.incidents.first_full_sync.is_some();
     Some(match () {

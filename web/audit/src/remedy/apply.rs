@@ -1,6 +1,6 @@
 //! Applies a remedy to a running copy of the world, as an operator would, and describes it as a diff.
 
-use super::{Edit, Remedy};
+use super::{Edit, Remedy, manifest};
 use crate::lab::{Lab, Step};
 use crate::layout::{is_loopback, is_sentinel};
 use crate::names::{lines_with_names, with_address};
@@ -215,6 +215,7 @@ async fn edit_node(lab: &mut Lab, edit: Edit) -> Step<(Option<u32>, Lines)> {
             lab.act(Action::set_machine(&name, &change))?;
             (None, (Vec::new(), vec![format!("{} {name} {change}", change.part().verb())]))
         }
+        Edit::Manifest(_) => return Err("the world has no manifest".into()),
         Edit::UseAddresses { node } => (Some(node), use_addresses(lab, node).await?),
         Edit::Move { node, zone } => {
             let (name, old) = (lab.name(node), lab.world.zone_of(node).unwrap_or_default().to_owned());
@@ -242,6 +243,7 @@ fn unmeasured_cost(edit: &Edit) -> Option<String> {
         Edit::Set { directive: "client-output-buffer-limit" | "repl-backlog-size", .. } => {
             "the buffer can take that much memory".into()
         }
+        Edit::Manifest(change) => change.cost()?.into(),
         Edit::UseAddresses { .. } => "the nodes need fixed addresses".into(),
         Edit::RemoveLine { .. } => {
             "a removed setting no longer applies, so correct the line if you need it, above all a password"
@@ -256,6 +258,14 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy) -> Step<Fix> {
     let title = remedy.title();
     let mut costs: Vec<String> = remedy.edits.iter().filter_map(unmeasured_cost).collect();
     costs.dedup();
+    if lab.world.has_pods() {
+        return Ok(Fix {
+            title,
+            diffs: vec![manifest::apply(lab, &remedy.edits)?],
+            gains: Vec::new(),
+            costs,
+        });
+    }
     let mut files: Vec<(Option<u32>, Lines)> = Vec::new();
     for edit in remedy.edits {
         let (node, lines) = apply_edit(lab, edit).await?;
@@ -279,7 +289,7 @@ pub async fn apply(lab: &mut Lab, remedy: Remedy) -> Step<Fix> {
             Some(_) => format!("redis.conf of {}", names(&nodes)),
             None => "layout".into(),
         };
-        diffs.push(Diff { file, removed: lines.0, added: lines.1 });
+        diffs.push(Diff { file, removed: lines.0, added: lines.1, patch: String::new() });
     }
     diffs.retain(|diff| !(diff.removed.is_empty() && diff.added.is_empty()));
     Ok(Fix { title, diffs, gains: Vec::new(), costs })

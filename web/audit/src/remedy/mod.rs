@@ -3,6 +3,7 @@
 mod advisor;
 mod apply;
 mod commands;
+mod manifest;
 mod scale;
 
 pub use apply::apply;
@@ -60,6 +61,8 @@ enum Edit {
         master: u32,
         like: Option<u32>,
     },
+    /// A change that only a manifest has.
+    Manifest(manifest::Change),
 }
 
 /// A candidate fix.
@@ -148,6 +151,15 @@ pub fn candidates(world: &World, layout: &Layout, cause: Cause, options: &Option
         }
         _ => it.for_scale(cause),
     };
+    if world.has_pods() {
+        let own = manifest::candidates(&it, cause);
+        // The others of these causes change a supervisor, or enable the append-only file at runtime.
+        let is_replaced = matches!(
+            cause,
+            Cause::NoPersistence | Cause::SnapshotsOnly | Cause::LivenessKill | Cause::StopTimeout
+        );
+        all = if is_replaced { own } else { [own, all].concat() };
+    }
     all.retain(|remedy| !remedy.edits.is_empty());
     // Once Sentinels can fail over, a split brain becomes possible, and that would be a new flaw.
     let enables_failover = matches!(

@@ -4,6 +4,7 @@ mod causes;
 mod control;
 mod corpus;
 mod fixes;
+mod pods;
 mod worlds;
 
 use std::path::PathBuf;

@@ -6,7 +6,7 @@ use crate::files::Host;
 use crate::request::Request;
 use crate::setup::Setup;
 use crate::task::{Progress, Running, Task, Work, name_of};
-use vitrine_audit::{Audit, Cell, Level, Outcome, Report};
+use vitrine_audit::{Audit, Cell, Level, Options, Outcome, Report};
 
 pub fn task(request: &Request, host: &dyn Host) -> Task {
     let (remarks, work) = match Setup::open(host, &request.operands, request) {
@@ -16,7 +16,7 @@ pub fn task(request: &Request, host: &dyn Host) -> Task {
                 setup.remarks.clone(),
                 Work::Audit {
                     setup,
-                    options: request.audit.clone(),
+                    options: Options { accepts_gaps: request.allow_missing, ..request.audit.clone() },
                     writes_incidents: request.incidents.is_some(),
                 },
             ),
@@ -68,7 +68,7 @@ impl Running for Serial {
 #[cfg(not(target_family = "wasm"))]
 pub fn in_parallel(
     setup: &Setup,
-    options: vitrine_audit::Options,
+    options: Options,
     threads: usize,
     on_progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, String> {

@@ -15,8 +15,12 @@ pub struct Assumed {
 impl Assumed {
     /// Adds the assumptions to a report.
     pub fn qualify(&self, mut report: Report) -> Report {
-        report.gaps.clone_from(&self.gaps.open);
-        report.remarks.extend(self.gaps.remarks().chain(self.notes.iter().cloned()));
+        // The audit has added the gaps of pods, some of which the import knows too.
+        report.gaps.retain(|gap| !self.gaps.open.contains(gap));
+        report.gaps.splice(0..0, self.gaps.open.iter().cloned());
+        let remarks = self.gaps.remarks().chain(self.notes.iter().cloned());
+        let remarks: Vec<String> = remarks.filter(|remark| !report.remarks.contains(remark)).collect();
+        report.remarks.extend(remarks);
         match self.gaps.doubt(report.verdict == Verdict::Failed) {
             Some(doubt) if report.verdict != Verdict::Incomplete => {
                 let headline = format!("Incomplete. {}", doubt.text());

@@ -100,7 +100,21 @@ fn fix(fix: &Fix) -> Html {
     }
 }
 
+/// Shows a unified diff without its two header lines.
+fn patch(diff: &Diff) -> Html {
+    let line = |line: &str| match line.split_at_checked(1).unwrap_or_default() {
+        ("+", rest) => html! { <ins>{ rest }</ins> },
+        ("-", rest) => html! { <del>{ rest }</del> },
+        ("@", _) => html! { <div class="dim">{ line }</div> },
+        _ => html! { <div>{ " " }{ line }</div> },
+    };
+    html! { <pre class="audit__patch" tabindex="0">{ for diff.patch.lines().skip(2).map(line) }</pre> }
+}
+
 fn diff(diff: &Diff) -> Html {
+    if !diff.patch.is_empty() {
+        return patch(diff);
+    }
     html! {
         <pre class="words"><span class="dim">{ &diff.file }</span>
             { for diff.removed.iter().map(|line| html! { <del>{ line }</del> }) }

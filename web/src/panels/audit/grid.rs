@@ -3,7 +3,7 @@
 use super::findings;
 use super::layout::{Row, Table, brief, is_flawed, seconds, tables};
 use crate::widgets::markup::icon;
-use vitrine_audit::{Cell, Outcome, Report, TargetKind};
+use vitrine_audit::{Cell, Failure, Outcome, Report, TargetKind};
 use yew::prelude::*;
 
 pub fn view(report: &Report) -> Html {
@@ -15,6 +15,7 @@ fn table(report: &Report, table: &Table) -> Html {
         TargetKind::Node => "Node",
         TargetKind::Shard => "Shard",
         TargetKind::Host => "Host",
+        TargetKind::Zone if table.columns.contains(&Failure::Drain) => "Machine",
         TargetKind::Zone => "Zone",
         TargetKind::All => "Whole setup",
         TargetKind::Pair => "Pair",

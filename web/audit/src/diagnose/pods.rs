@@ -1,0 +1,238 @@
+//! Explains what Kubernetes and the manifest have done in a run.
+
+use super::STALL_US_MAX;
+use crate::cause::Cause;
+use crate::layout::is_sentinel;
+use crate::measurement::{Harm, Symptom};
+use crate::pods::health::stale_address;
+use crate::pods::watch::{DELETED, Deletion, SIGTERM_IGNORED};
+use crate::pods::{can_fail_over, container_of, data_volume, event_proof, nodes_beside};
+use crate::redact::redacted;
+use crate::trial::Trial;
+use crate::{Failure, Level, SECOND_US};
+use vitrine_core::sim::World;
+use vitrine_files::numbers::{names, time};
+use vitrine_kubernetes::manifest::Source;
+
+/// A cause, its sentence, and a condition for `expect`.
+type Reason = (Cause, String, Option<String>);
+
+fn deletions<'a>(trial: &'a Trial) -> impl Iterator<Item = &'a Deletion> {
+    trial.session.incidents.pods.deletions.iter().filter(|it| it.at_us >= trial.baseline.world().now_us())
+}
+
+fn is_loss(harm: Harm) -> bool {
+    harm.lost > 0 || harm.is_data_lost
+}
+
+/// Replaces the cause of the symptoms that the pods explain better.
+pub fn blame(trial: &Trial, symptoms: &mut [Symptom]) {
+    use Cause as C;
+    for symptom in symptoms.iter_mut().filter(|_| trial.world().has_pods()) {
+        let (harm, shard) = (symptom.harm, symptom.shard);
+        let reason = match symptom.cause {
+            C::NoRecovery | C::PodNotReady | C::UnexplainedOutage if harm.needs_operator => {
+                lost_identity(trial)
+                    .or_else(|| {
+                        let why =
+                            stale_address(trial.baseline.world(), trial.world(), &trial.baseline.layout)?;
+                        Some((C::StaleAddress, why, None))
+                    })
+                    .or_else(|| demotion(trial))
+            }
+            C::StalePromotion if is_loss(harm) => {
+                early_readiness(trial).or_else(|| lost_volume(trial, shard))
+            }
+            C::NoPersistence | C::OtherFiles | C::UnexplainedLoss if is_loss(harm) => {
+                lost_volume(trial, shard)
+            }
+            C::SnapshotsOnly => lost_volume(trial, shard).or_else(|| ignored_sigterm(trial)),
+            C::MinReplicas | C::UnexplainedOutage => early_readiness(trial).or_else(|| no_budget(trial)),
+            C::Failover | C::SlowDetection if trial.case.failure == Failure::FullDisk => {
+                let why = "A master refuses writes until its failing probe makes the kubelet stop it, and a replica takes over.";
+                Some((C::FullDisk, why.into(), None))
+            }
+            C::Restart | C::LongOutage => demotion(trial).or_else(|| planned_outage(trial, symptom)),
+            _ => None,
+        };
+        if let Some((cause, why, proof)) = reason {
+            (symptom.cause, symptom.why) = (cause, why);
+            symptom.proof.extend(proof);
+        }
+    }
+}
+
+/// Returns what has contributed to the harm of a run, without being its direct cause.
+pub fn symptoms(trial: &Trial, known: &[Symptom]) -> Vec<Symptom> {
+    let is_noticed = |it: &&Symptom| is_loss(it.harm) || it.harm.outage_us > STALL_US_MAX;
+    let flaws = known.iter().filter(is_noticed).filter(|it| it.cause.level() == Level::Flaw);
+    let worst = flaws.clone().max_by_key(|it| it.harm);
+    // Without any preStop hook, a synced replica would not have helped.
+    let has_hook =
+        |it: &Deletion| container_of(trial.world(), it.node).is_some_and(|it| it.1.pre_stop.is_some());
+    let needs_replica = |it: &&Symptom| it.cause != Cause::NoHandover || deletions(trial).any(has_hook);
+    let unsynced = flaws.filter(needs_replica).max_by_key(|it| it.harm);
+    let outage = known.iter().filter(|it| !it.harm.is_open).max_by_key(|it| it.harm.outage_us);
+    // Clients that lose the master for the whole grace period would have had it back sooner.
+    let ignored = deletions(trial).filter(|it| it.ignored_sigterm).map(|it| grace_us(trial, it.node)).min();
+    let outlasts =
+        outage.filter(|it| ignored.is_some_and(|grace_us| it.harm.outage_us + SECOND_US >= grace_us));
+    let found = [
+        unsynced.zip(early_readiness(trial)),
+        worst.zip(no_budget(trial)),
+        outlasts.zip(ignored_sigterm(trial)),
+    ];
+    let new = found.into_iter().flatten().filter(|(_, reason)| known.iter().all(|it| it.cause != reason.0));
+    let symptom = |(effect, (cause, why, proof)): (&Symptom, Reason)| {
+        let proof = proof.into_iter().chain(effect.proof.iter().cloned()).collect();
+        Symptom { cause, why, proof, ..effect.clone() }
+    };
+    new.map(symptom).chain(trial.obstacles.iter().cloned()).collect()
+}
+
+fn grace_us(trial: &Trial, node: u32) -> u64 {
+    container_of(trial.baseline.world(), node).map_or(0, |it| it.0.template.grace_us)
+}
+
+/// Returns a clause on where a server has its files, if the run has deleted them there.
+fn deleted_files(trial: &Trial, node: u32) -> Option<String> {
+    let (before, world) = (trial.baseline.world(), trial.world());
+    let (old, new, (folder, volume)) = (before.pod_of(node)?, world.pod_of(node), data_volume(before, node)?);
+    let is_new_pod = new.as_ref().is_none_or(|new| new.uid != old.uid);
+    let starts = |world: &World| world.node_entry(node).map(|entry| entry.starts);
+    let has_rebooted = trial.hits(node) && trial.case.failure == Failure::PowerLoss;
+    let place = match volume {
+        _ if trial.case.failure == Failure::LostDisk => return None,
+        None if starts(world) != starts(before) => "on no volume, so it is deleted with the container".into(),
+        Some((name, Source::EmptyDir | Source::Memory)) if is_new_pod => {
+            format!("on the `emptyDir` volume `{name}`, which is deleted with the pod")
+        }
+        Some((name, Source::Memory)) if has_rebooted => format!("on the volume `{name}`, which is in memory"),
+        Some((name, Source::HostPath)) if new.as_ref().is_some_and(|new| new.machine != old.machine) => {
+            format!("on the `hostPath` volume `{name}`, which stays on the old machine")
+        }
+        _ => return None,
+    };
+    Some(format!("`{folder}` of {} is {place}", world.name_of_host(node)))
+}
+
+fn lost_volume(trial: &Trial, shard: Option<usize>) -> Option<Reason> {
+    let mut shards = (0..).zip(&trial.baseline.layout.shards).filter(|it| shard.is_none_or(|at| at == it.0));
+    let (shard, place) = shards.find_map(|(_, it)| Some((it, deleted_files(trial, it.master)?)))?;
+    let replicas = if shard.replicas.is_empty() { "" } else { ", and its replicas copy that state" };
+    Some((Cause::EphemeralData, format!("{place}. The master returns empty{replicas}."), None))
+}
+
+/// Reports a cluster node that has lost its nodes.conf.
+fn lost_identity(trial: &Trial) -> Option<Reason> {
+    let id = |world: &World, node| Some(world.node_at(node)?.cluster()?.myself().name.to_string());
+    let is_new = |&&node: &&u32| {
+        id(trial.world(), node).is_some_and(|it| Some(it) != id(trial.baseline.world(), node))
+    };
+    let place =
+        trial.baseline.layout.nodes.iter().filter(is_new).find_map(|&node| deleted_files(trial, node))?;
+    let why =
+        format!("{place}. Without its nodes.conf, the node returns with a new ID, outside the cluster.");
+    Some((Cause::EphemeralData, why, None))
+}
+
+/// Reports a master that its start script has made a replica.
+fn demotion(trial: &Trial) -> Option<Reason> {
+    let node = *trial.session.incidents.pods.demoted.first().filter(|_| trial.case.is_promoted)?;
+    let why = format!(
+        "After its promotion, {} restarts as a replica although no other server is a master. Let its start script \
+         ask the Sentinels for the master.",
+        trial.world().name_of_host(node)
+    );
+    Some((Cause::RoleReturns, why, None))
+}
+
+fn early_readiness(trial: &Trial) -> Option<Reason> {
+    let (world, layout) = (trial.world(), &trial.baseline.layout);
+    let (deleted, early) = deletions(trial).find_map(|deletion| {
+        let shard = layout.shard_of(deletion.node)?;
+        Some((deletion.node, *deletion.unsynced.iter().find(|&&it| layout.shard_of(it) == Some(shard))?))
+    })?;
+    let reason = match container_of(world, early)?.1.probes[2] {
+        Some(_) => "its readiness probe does not check replication",
+        None => "it has no readiness probe",
+    };
+    let why = format!(
+        "{} counts as ready before it has synced, because {reason}. Kubernetes therefore stops {} too early.",
+        world.name_of_host(early),
+        world.name_of_host(deleted)
+    );
+    Some((Cause::EarlyReadiness, why, Some(event_proof(world, deleted, DELETED))))
+}
+
+fn ignored_sigterm(trial: &Trial) -> Option<Reason> {
+    let node = deletions(trial).find(|it| it.ignored_sigterm && was_master(it))?.node;
+    let why = format!(
+        "{} runs below a shell that does not pass SIGTERM on. It is killed after the grace period of {}, without a \
+         final save.",
+        trial.world().name_of_host(node),
+        time(grace_us(trial, node))
+    );
+    Some((Cause::SigtermIgnored, why, Some(event_proof(trial.world(), node, SIGTERM_IGNORED))))
+}
+
+/// Reports a drain that has evicted a master together with all its replicas, or half of the voters.
+fn no_budget(trial: &Trial) -> Option<Reason> {
+    let (world, layout) = (trial.baseline.world(), &trial.baseline.layout);
+    let first_us = deletions(trial).next().filter(|_| trial.case.failure == Failure::Drain)?.at_us;
+    let at_once = |nodes: Vec<u32>| -> Vec<u32> {
+        let pod = |node: u32| world.pod_of(node).map(|pod| pod.uid);
+        let is_evicted =
+            |&node: &u32| deletions(trial).any(|it| it.at_us == first_us && pod(it.node) == pod(node));
+        nodes.into_iter().filter(is_evicted).collect()
+    };
+    let masters = layout.shards.iter().filter(|it| it.slot.is_some()).map(|it| it.master).collect();
+    let groups = layout.shards.iter().flat_map(|it| [it.members().collect(), it.sentinels.clone()]);
+    let together = groups.chain([masters]).find_map(|group: Vec<u32>| {
+        let size = group.len();
+        Some(at_once(group)).filter(|evicted| evicted.len() > 1 && 2 * evicted.len() >= size)
+    })?;
+    let why = format!(
+        "No PodDisruptionBudget keeps the drain from evicting {} at the same time.",
+        names(&together.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>())
+    );
+    Some((Cause::NoBudget, why, Some(event_proof(world, together[1], DELETED))))
+}
+
+fn was_master(deletion: &Deletion) -> bool {
+    deletion.masters.as_ref().is_some_and(|[before, _]| before.contains(&deletion.node))
+}
+
+/// Explains the outage when a master's pod is replaced while a replica could take over.
+fn planned_outage(trial: &Trial, outage: &Symptom) -> Option<Reason> {
+    let (world, layout) = (trial.world(), &trial.baseline.layout);
+    if !trial.case.failure.is_planned() || trial.case.failure == Failure::RecreateAll {
+        return None;
+    }
+    let is_replaced = |deletion: &Deletion| {
+        let mut after = deletion.masters.iter().flat_map(|it| &it[1]).filter(|&&node| node != deletion.node);
+        after.any(|&node| layout.shard_of(node) == layout.shard_of(deletion.node))
+    };
+    let mut relevant = deletions(trial).filter(|it| can_fail_over(layout, it.node)).peekable();
+    relevant.peek()?;
+    let Some(deletion) = relevant.find(|it| was_master(it) && !is_replaced(it)) else {
+        let why =
+            "Clients wait or reconnect while a replica takes over from a master whose pod is being deleted.";
+        return (outage.cause == Cause::Restart).then(|| (Cause::Handover, why.into(), None));
+    };
+    let lacks_hook = |&node: &u32| {
+        is_sentinel(world, node) && container_of(world, node).is_some_and(|it| it.1.pre_stop.is_none())
+    };
+    let reason = match (&container_of(world, deletion.node)?.1.pre_stop, &deletion.hook_failure) {
+        (None, _) => "no preStop hook hands over to a replica".to_owned(),
+        (_, Some(event)) => format!("its preStop hook fails: “{}”", redacted(event)),
+        _ if nodes_beside(world, deletion.node).iter().any(lacks_hook) => {
+            "its preStop hook completes no failover, and the Sentinel in its pod has no hook that keeps it running".into()
+        }
+        _ => "its preStop hook ends before a replica has taken over".to_owned(),
+    };
+    let why =
+        format!("{} is still the master when it stops, because {reason}.", world.name_of_host(deletion.node));
+    let proof = Some(event_proof(world, deletion.node, DELETED));
+    (outage.harm.outage_us > STALL_US_MAX).then_some((Cause::NoHandover, why, proof))
+}

@@ -1,0 +1,80 @@
+//! What the audit needs to know about pods (docs/AUDIT.md#on-kubernetes).
+
+mod failures;
+pub mod health;
+mod plan;
+pub mod watch;
+
+use crate::SECOND_US;
+use crate::layout::Layout;
+use vitrine_core::config::text::split_args;
+use vitrine_core::sim::World;
+use vitrine_core::sim::scenario::show_name;
+use vitrine_kubernetes::manifest::{Container, Source, Workload};
+
+/// How long the pods may take to become ready before any failure.
+pub const START_US_MAX: u64 = 600 * SECOND_US;
+/// The time to schedule a pod and to run its init containers and start scripts.
+const SCRIPTS_US: u64 = 30 * SECOND_US;
+
+/// Returns the workload and the container of a node.
+pub fn container_of(world: &World, node: u32) -> Option<(&Workload, &Container)> {
+    let (workload, name) = world.workload_of(node)?;
+    Some((workload, workload.template.containers.iter().find(|it| it.name == name)?))
+}
+
+/// Returns the nodes in a node's pod, servers first.
+pub fn nodes_beside(world: &World, node: u32) -> Vec<u32> {
+    let containers = world.pod_of(node).map(|pod| pod.containers).unwrap_or_default();
+    let mut nodes: Vec<u32> = containers.iter().filter_map(|it| it.node).collect();
+    nodes.sort_unstable();
+    if nodes.is_empty() { vec![node] } else { nodes }
+}
+
+/// Returns how long the slowest pod may take from its deletion until its successor is ready; 0 without pods.
+pub fn replacement_us(world: &World) -> u64 {
+    let of_container = |container: &Container| -> u64 {
+        let [startup, _, readiness] = &container.probes;
+        let probes = [startup, readiness].into_iter().flatten();
+        probes
+            .map(|it| it.delay_us + it.period_us.saturating_mul(it.successes.into()).min(START_US_MAX))
+            .sum()
+    };
+    let of_workload = |workload: &Workload| {
+        let probes_us: u64 = workload.template.containers.iter().map(of_container).max().unwrap_or(0);
+        (workload.template.grace_us + SCRIPTS_US + probes_us + workload.min_ready_us).min(2 * START_US_MAX)
+    };
+    world.manifest().iter().flat_map(|it| &it.workloads).map(of_workload).max().unwrap_or(0)
+}
+
+/// Returns the folder of a server's data files, and the volume that holds it, if any.
+pub fn data_volume(world: &World, node: u32) -> Option<(String, Option<(&str, &Source)>)> {
+    let (workload, container) = container_of(world, node)?;
+    let mut lines =
+        world.setup().nodes[node as usize].conf.lines().rev().filter_map(|it| split_args(it.as_bytes()));
+    let words = lines.find(|words| words.len() == 2 && words[0].eq_ignore_ascii_case(b"dir"))?;
+    let folder = String::from_utf8_lossy(&words[1]).into_owned();
+    let mounts =
+        container.mounts.iter().filter(|it| format!("{folder}/").starts_with(&format!("{}/", it.path)));
+    let volume = mounts.max_by_key(|it| it.path.len()).and_then(|it| workload.template.volume(&it.volume));
+    Some((folder, volume.map(|it| (it.name.as_str(), &it.source))))
+}
+
+/// Returns a value without the name and the address of a node's pod, which differ between equivalent pods.
+pub fn without_identity(world: &World, node: u32, value: &str) -> String {
+    match world.pod_of(node).filter(|_| value.contains(['.', '-'])) {
+        Some(pod) => value.replace(pod.ip.as_deref().unwrap_or(&pod.name), "$ip").replace(&pod.name, "$pod"),
+        None => value.to_owned(),
+    }
+}
+
+/// Returns whether a replica can replace the master of a server's shard.
+pub fn can_fail_over(layout: &Layout, node: u32) -> bool {
+    let shard = layout.shard_of(node).map(|at| &layout.shards[at]);
+    shard.is_some_and(|it| !it.replicas.is_empty() && (it.slot.is_some() || !it.sentinels.is_empty()))
+}
+
+/// Returns a condition for `expect` that Kubernetes has logged something about a node.
+pub fn event_proof(world: &World, node: u32, text: &str) -> String {
+    format!("log {} \"kubernetes: *{text}*\"", show_name(world.name_of_host(node)))
+}

@@ -1,0 +1,62 @@
+//! The rows and cells of a world with pods.
+
+use super::nodes_beside;
+use crate::layout::Layout;
+use crate::plan::Plan;
+use crate::{Failure as F, Target};
+use vitrine_core::sim::World;
+use vitrine_files::numbers::{count, names};
+use vitrine_kubernetes::manifest::Update;
+
+impl Plan {
+    /// Adds the row of a container. Power, network and volumes belong to the pod, so they are in its first row.
+    pub fn add_container(&mut self, world: &World, layout: &Layout, target: Target, node: u32) {
+        let (pod, first) = (nodes_beside(world, node), self.cases.len());
+        let mut failures = vec![F::Kill, F::Pause];
+        if pod[0] == node {
+            failures.extend([F::PowerLoss, F::Isolation, F::FullDisk, F::LostDisk]);
+            failures.extend(layout.is_master(node).then_some(F::PodDeletion));
+        }
+        failures.sort();
+        self.add(target, &[node], &failures);
+        self.widen_to_pod(world, first);
+    }
+
+    /// Makes the cases from `first` on hit all containers of their node's pod, unless they are about one process.
+    pub fn widen_to_pod(&mut self, world: &World, first: usize) {
+        for case in &mut self.cases[first..] {
+            if !matches!(case.failure, F::Kill | F::Pause | F::FullDisk) {
+                let node = case.nodes[0];
+                case.nodes.extend(nodes_beside(world, node).into_iter().filter(|&it| it != node));
+            }
+        }
+    }
+
+    /// Adds what limits the results on Kubernetes.
+    pub fn describe_pods(&mut self, world: &World, layout: &Layout) {
+        let Some(manifest) = world.manifest().filter(|_| self.obstacle.is_none()) else { return };
+        self.remarks.push(format!(
+            "The pods ran on {}. A recreated pod got another IP address: a new one, or one that another pod had.",
+            count(world.pod_machines().len() as u64, "machine", "machines")
+        ));
+        self.remarks.extend(world.pod_assumptions().cloned());
+        let workloads = || manifest.workloads.iter().filter(|it| it.has_nodes());
+        let free = workloads().filter(|it| it.template.avoids.is_empty() && layout.nodes.len() > 1);
+        let free: Vec<String> = free.map(|it| format!("`{}`", it.name)).collect();
+        self.not_tried.extend((!free.is_empty()).then(|| {
+            format!(
+                "Other placements. The pods were spread evenly, but no required anti-affinity keeps those of {} apart.",
+                names(&free)
+            )
+        }));
+        let partial = workloads().filter(|it| matches!(it.update, Update::Rolling { partition: 1.., .. }));
+        self.not_tried.extend(
+            partial.map(|it| format!("An update of the pods of `{}` below its `partition`.", it.name)),
+        );
+        self.not_tried.push(
+            "An outage of the cluster's DNS, slow image pulls and volume attachments, and the eviction of pods from a \
+             machine that stays down."
+                .into(),
+        );
+    }
+}

@@ -1,0 +1,106 @@
+//! Records how pods end during a run. Their successors have replaced that evidence by the time the run is judged.
+
+use vitrine_core::sim::World;
+use vitrine_core::sim::kubernetes::LOG_PREFIX;
+
+/// Parts of the kubelet's events.
+pub const DELETED: &str = "The pod is being deleted";
+pub const SIGTERM_IGNORED: &str = "does not pass SIGTERM on";
+pub const GRACE_OVER: &str = "The grace period is over";
+
+/// The deletion of a pod.
+#[derive(Clone, Default)]
+pub struct Deletion {
+    /// The pod's first node.
+    pub node: u32,
+    pub at_us: u64,
+    /// The servers that counted as ready at that time, but had not loaded or synced since their start.
+    pub unsynced: Vec<u32>,
+    /// What the kubelet said about a preStop hook that failed.
+    pub hook_failure: Option<String>,
+    pub ignored_sigterm: bool,
+    /// The masters at the last look before its process ended, and those at the first look afterwards.
+    pub masters: Option<[Vec<u32>; 2]>,
+}
+
+#[derive(Clone, Default)]
+struct Seen {
+    starts: u32,
+    has_synced: bool,
+}
+
+/// The deletions of a run.
+#[derive(Clone, Default)]
+pub struct Watch {
+    pub deletions: Vec<Deletion>,
+    /// When a pod was last deleted, scheduled or ready.
+    pub progress_us: u64,
+    /// The masters that restarted as replicas although no other server had been promoted.
+    pub demoted: Vec<u32>,
+    nodes: Vec<Seen>,
+    masters: Vec<u32>,
+    /// The masters at the last look at which none was missing.
+    last_masters: Vec<u32>,
+}
+
+/// Returns the output of a liveness or startup probe whose failure makes the kubelet stop the container.
+pub fn fatal_probe(line: &str) -> Option<&str> {
+    let event =
+        line.strip_prefix(LOG_PREFIX).filter(|it| it.starts_with("Liveness") || it.starts_with("Startup"))?;
+    let (counts, output) = event.split_once(" failed (")?.1.split_once("):")?;
+    counts.split_once(" of ").filter(|(count, limit)| count == limit).map(|_| output.trim())
+}
+
+impl Watch {
+    /// Takes in a new line of a node's log.
+    pub fn read(&mut self, world: &World, node: u32, at_us: u64, line: &str) {
+        let Some(event) = line.strip_prefix(LOG_PREFIX) else { return };
+        if [DELETED, "Successfully assigned", "The pod is ready"].iter().any(|start| event.starts_with(start))
+        {
+            self.progress_us = at_us;
+        }
+        if event == DELETED {
+            let is_early = |&other: &u32| {
+                let is_ready = || world.pod_of(other).is_some_and(|pod| pod.is_ready && !pod.is_terminating);
+                !self.nodes[other as usize].has_synced && !is_synced(world, other) && is_ready()
+            };
+            let unsynced = (0..self.nodes.len() as u32).filter(is_early).collect();
+            self.deletions.push(Deletion { node, at_us, unsynced, ..Deletion::default() });
+        } else if let Some(open) =
+            self.deletions.iter_mut().rfind(|it| it.node == node && it.masters.is_none())
+        {
+            open.ignored_sigterm |= event.contains(SIGTERM_IGNORED);
+            if event.contains("preStop") && !event.ends_with("has finished") {
+                open.hook_failure = Some(event.to_owned());
+            }
+        }
+    }
+
+    /// Looks at every node, after their new log lines have been read.
+    pub fn observe(&mut self, world: &World) {
+        self.nodes.resize(world.setup().nodes.len(), Seen::default());
+        let is_master = |&node: &u32| world.node_at(node).is_some_and(|server| !server.is_replica());
+        let masters: Vec<u32> = (0..self.nodes.len() as u32).filter(is_master).collect();
+        for (node, seen) in (0..).zip(&mut self.nodes) {
+            let starts = world.node_entry(node).map_or(0, |entry| entry.starts);
+            let has_restarted = std::mem::replace(&mut seen.starts, starts) != starts;
+            let has_ended = has_restarted || world.trouble_of(node).is_some();
+            seen.has_synced = seen.has_synced && !has_ended || is_synced(world, node);
+            for open in self.deletions.iter_mut().filter(|it| has_ended && it.node == node) {
+                open.masters.get_or_insert_with(|| [self.masters.clone(), masters.clone()]);
+            }
+            let is_replica = world.node_at(node).is_some_and(|it| it.is_replica() && it.cluster().is_none());
+            if has_restarted && is_replica && masters.is_empty() && self.last_masters == [node] {
+                self.demoted.push(node);
+            }
+        }
+        if !masters.is_empty() {
+            self.last_masters.clone_from(&masters);
+        }
+        self.masters = masters;
+    }
+}
+
+fn is_synced(world: &World, node: u32) -> bool {
+    world.node_at(node).is_some_and(|it| !it.loading() && (!it.is_replica() || it.replication().link_up()))
+}

@@ -1,0 +1,222 @@
+//! The remedies that only a manifest has.
+
+use super::{Draft, field, list};
+use crate::SECOND_US;
+use crate::cause::Cause;
+use crate::pods::{container_of, data_volume};
+use crate::remedy::advisor::Advisor;
+use crate::remedy::{Edit, Remedy};
+use serde_json::json;
+use vitrine_kubernetes::manifest::fields::{items, kind, name};
+use vitrine_kubernetes::manifest::{Kind, Source, Value};
+
+const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
+const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
+
+/// A change to all workloads that it fits.
+#[derive(Clone, Copy, Debug)]
+pub enum Change {
+    HandOver,
+    Claim,
+    SyncProbe,
+    MinReady,
+    Exec,
+    AnyReplyProbe,
+    MeetPeers,
+    AnnounceIp,
+    RequireSpread,
+    PreferSpread,
+    Budget,
+    Grace,
+}
+
+impl Change {
+    fn step(self) -> &'static str {
+        match self {
+            Change::HandOver => "hand over to a replica in a preStop hook",
+            Change::Claim => "keep the data on a PersistentVolumeClaim",
+            Change::SyncProbe => "let the readiness probe wait for the replica's sync",
+            Change::MinReady => "give each new pod time to sync with `minReadySeconds`",
+            Change::Exec => "start the server with `exec`",
+            Change::AnyReplyProbe => "let the liveness and startup probes accept any reply, such as LOADING",
+            Change::MeetPeers => "meet the other nodes at their current addresses after each start",
+            Change::AnnounceIp => "announce the pod's IP address",
+            Change::RequireSpread => "require a machine for each pod with anti-affinity",
+            Change::PreferSpread => "make the anti-affinity a preference",
+            Change::Budget => "allow one eviction at a time with a PodDisruptionBudget",
+            Change::Grace => "give the servers time to save with `terminationGracePeriodSeconds`",
+        }
+    }
+
+    /// Returns its cost that no run measures.
+    pub fn cost(self) -> Option<&'static str> {
+        Some(match self {
+            Change::Claim => {
+                "a volume whose size and class you must choose, and which a StatefulSet gets only if you recreate it"
+            }
+            Change::RequireSpread => "you need a machine for each pod, and a spare one for a drain",
+            Change::PreferSpread => "pods may share a machine, and stay there after the drain",
+            Change::HandOver | Change::MinReady | Change::SyncProbe | Change::Budget => {
+                "rollouts or drains take longer"
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// Returns the candidates for a cause that only a manifest has, smallest first.
+pub fn candidates(it: &Advisor, cause: Cause) -> Vec<Remedy> {
+    use Change as C;
+    let of = |changes: &[Change]| {
+        let remedies = changes.iter().map(|&change| Remedy::new(change.step(), [Edit::Manifest(change)]));
+        remedies.fold(Remedy::default(), Remedy::and)
+    };
+    let aof = || it.set("enable the append-only file", "appendonly", "yes", |it| !it.appendonly);
+    let lacks_probe = |node: u32| container_of(it.world, node).is_some_and(|it| it.1.probes[2].is_none());
+    match cause {
+        // Without a readiness probe, a rollout leaves the hook no synced replica.
+        Cause::NoHandover if it.layout.shards.iter().flat_map(|shard| shard.members()).any(lacks_probe) => {
+            vec![of(&[C::HandOver, C::SyncProbe]), of(&[C::HandOver, C::MinReady]), of(&[C::HandOver])]
+        }
+        Cause::NoHandover => vec![of(&[C::HandOver]), of(&[C::HandOver, C::MinReady])],
+        Cause::EphemeralData => vec![of(&[C::Claim]).and(aof()), of(&[C::Claim, C::MeetPeers]).and(aof())],
+        Cause::NoPersistence | Cause::SnapshotsOnly => vec![aof(), aof().and(of(&[C::Claim]))],
+        Cause::EarlyReadiness => vec![of(&[C::SyncProbe]), of(&[C::MinReady])],
+        Cause::SigtermIgnored => vec![of(&[C::Exec])],
+        Cause::LivenessKill => vec![of(&[C::AnyReplyProbe])],
+        Cause::StaleAddress => vec![of(&[C::MeetPeers]), of(&[C::AnnounceIp])],
+        Cause::SharedFate | Cause::VotersTogether => vec![of(&[C::RequireSpread])],
+        Cause::PodPending => vec![of(&[C::PreferSpread])],
+        Cause::NoBudget => vec![of(&[C::Budget]), of(&[C::RequireSpread])],
+        Cause::DrainBlocked => vec![of(&[C::Budget]), of(&[C::Budget, C::HandOver])],
+        Cause::StopTimeout => vec![of(&[C::Grace])],
+        _ => Vec::new(),
+    }
+}
+
+impl Draft<'_> {
+    /// Applies a change. Returns `None` if it changes nothing.
+    pub(super) fn change(&mut self, change: Change) -> Option<()> {
+        let (before, estimate) = (self.objects.clone(), self.layout.scale.estimate);
+        let nodes = match change {
+            Change::RequireSpread | Change::PreferSpread | Change::Budget | Change::AnyReplyProbe => {
+                self.one_per_container(self.layout.nodes.clone())
+            }
+            _ => self.servers(),
+        };
+        for node in nodes {
+            let seconds =
+                |us: u64, old_us: u64| Value::from((2 * us + 30 * SECOND_US).max(old_us) / SECOND_US);
+            let workload = self.workload(node)?;
+            match change {
+                Change::HandOver => self.hand_over(node)?,
+                Change::Claim => self.claim(node)?,
+                Change::SyncProbe => self.probe_sync(node)?,
+                Change::MinReady => {
+                    *field(self.owner(node)?, "spec.minReadySeconds") =
+                        seconds(estimate.sync_us, workload.min_ready_us);
+                }
+                Change::Exec => self.add_exec(node),
+                Change::AnyReplyProbe => self.accept_any_reply(node)?,
+                Change::MeetPeers => self.meet_peers(node)?,
+                Change::AnnounceIp => self.announce_ip(node)?,
+                Change::RequireSpread => self.require_spread(node)?,
+                Change::PreferSpread => self.prefer_spread(node)?,
+                Change::Budget => self.allow_one_eviction(node)?,
+                Change::Grace => {
+                    *field(self.pod_spec(node)?, "terminationGracePeriodSeconds") =
+                        seconds(estimate.save_us, workload.template.grace_us);
+                }
+            }
+        }
+        (self.objects != before).then_some(())
+    }
+
+    fn claim(&mut self, node: u32) -> Option<()> {
+        let (workload, (folder, volume)) = (self.workload(node)?, data_volume(self.world, node)?);
+        let is_shared = workload.kind != Kind::StatefulSet && workload.replicas > 1;
+        let volume = match volume {
+            Some((_, Source::Claim(_) | Source::ClaimTemplate)) => return Some(()),
+            // The replicas in a Deployment cannot have a claim each, and get their data from the master.
+            _ if is_shared => return Some(()),
+            Some((name, _)) => name,
+            None => {
+                let name =
+                    ["data", "redis-data"].into_iter().find(|it| workload.template.volume(it).is_none())?;
+                list(self.container(node)?, "volumeMounts").push(json!({"name": name, "mountPath": folder}));
+                name
+            }
+        };
+        let size = format!("{}Gi", (3 * self.layout.scale.bytes).div_ceil(1 << 30).max(1));
+        let spec = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}});
+        let pod = self.pod_spec(node)?;
+        list(pod, "volumes").retain(|it| it["name"] != volume);
+        if workload.kind == Kind::StatefulSet {
+            pod.as_object_mut()?.retain(|key, value| key != "volumes" || !items(value).is_empty());
+            list(self.owner(node)?, "spec.volumeClaimTemplates")
+                .push(json!({"metadata": {"name": volume}, "spec": spec}));
+            return Some(());
+        }
+        let claim = format!("{}-{volume}", workload.name);
+        list(pod, "volumes").push(json!({"name": volume, "persistentVolumeClaim": {"claimName": claim}}));
+        if let Some(owner) = self.owner(node).filter(|it| kind(it) == "Deployment") {
+            // A surge would run two servers on the same files.
+            *field(owner, "spec.strategy") = json!({"type": "Recreate"});
+        }
+        let metadata = json!({"name": claim});
+        self.add_object(
+            node,
+            json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}),
+        )
+    }
+
+    /// Returns a selector for the pods of a node's workload, or for those of all servers if it has a server.
+    fn selector(&mut self, node: u32) -> Option<Value> {
+        let mut labels = self.owner(node)?["spec"]["selector"]["matchLabels"].as_object()?.clone();
+        let servers: Vec<_> = self.servers().into_iter().filter_map(|it| self.workload(it)).collect();
+        if servers.iter().any(|it| Some(&it.name) == self.workload(node).map(|own| &own.name)) {
+            labels.retain(|key, value| {
+                servers.iter().all(|it| it.template.labels.get(key).is_some_and(|own| value == own))
+            });
+        }
+        (!labels.is_empty()).then(|| json!({"matchLabels": labels}))
+    }
+
+    fn require_spread(&mut self, node: u32) -> Option<()> {
+        let term = json!({"labelSelector": self.selector(node)?, "topologyKey": "kubernetes.io/hostname"});
+        let terms = list(field(self.pod_spec(node)?, "affinity.podAntiAffinity"), REQUIRED);
+        terms.extend(terms.is_empty().then_some(term));
+        Some(())
+    }
+
+    fn prefer_spread(&mut self, node: u32) -> Option<()> {
+        let Some(rules) = self.pod_spec(node)?.pointer_mut("/affinity/podAntiAffinity") else {
+            return Some(());
+        };
+        let required = rules.as_object_mut()?.remove(REQUIRED).unwrap_or_default();
+        for term in items(&required) {
+            list(rules, PREFERRED).push(json!({"weight": 100, "podAffinityTerm": term}));
+        }
+        Some(())
+    }
+
+    fn allow_one_eviction(&mut self, node: u32) -> Option<()> {
+        let (workload, selector) = (self.workload(node)?, self.selector(node));
+        let budgets = &self.world.manifest()?.budgets;
+        let own = budgets.iter().find(|budget| budget.selector.matches(&workload.template.labels));
+        let is_own = |it: &Value| match own {
+            Some(own) => name(it) == own.name,
+            None => Some(&it["spec"]["selector"]) == selector.as_ref(),
+        };
+        if let Some(budget) =
+            self.objects.iter_mut().rfind(|it| kind(it) == "PodDisruptionBudget" && is_own(it))
+        {
+            field(budget, "spec").as_object_mut()?.remove("minAvailable");
+            *field(budget, "spec.maxUnavailable") = 1.into();
+            return Some(());
+        }
+        let (metadata, spec) =
+            (json!({"name": workload.name}), json!({"maxUnavailable": 1, "selector": selector?}));
+        self.add_object(node, json!({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": spec}))
+    }
+}

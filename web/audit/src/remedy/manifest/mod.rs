@@ -1,0 +1,181 @@
+//! Applies a remedy to a manifest, and starts a new world from the result.
+
+mod changes;
+mod diff;
+mod directives;
+mod hooks;
+mod text;
+
+pub use changes::{Change, candidates};
+
+use super::Edit;
+use crate::Diff;
+use crate::lab::{Lab, Step};
+use crate::layout::Layout;
+use crate::pods::container_of;
+use serde_json::json;
+use std::collections::BTreeMap;
+use vitrine_core::sim::form::Formation;
+use vitrine_core::sim::{Action, World};
+use vitrine_files::outgoing::Secrets;
+use vitrine_kubernetes::manifest::fields::{kind, name};
+use vitrine_kubernetes::manifest::{Value, Workload, read_objects};
+
+const INEXPRESSIBLE: &str = "the manifest cannot express this change";
+
+/// The objects of a world's manifest, while they are edited.
+struct Draft<'a> {
+    world: &'a World,
+    layout: Layout,
+    objects: Vec<Value>,
+}
+
+/// Returns a field of an object, and makes the value an object first. Indexing would panic on any other type.
+fn field<'a>(value: &'a mut Value, path: &str) -> &'a mut Value {
+    path.split('.').fold(value, |value, key| {
+        if !value.is_object() {
+            *value = json!({});
+        }
+        &mut value[key]
+    })
+}
+
+fn list<'a>(value: &'a mut Value, path: &str) -> &'a mut Vec<Value> {
+    let value = field(value, path);
+    if !value.is_array() {
+        *value = json!([]);
+    }
+    value.as_array_mut().expect("it has just become an array")
+}
+
+impl<'a> Draft<'a> {
+    /// Returns one of these nodes for each container of the manifest.
+    fn one_per_container(&self, nodes: impl IntoIterator<Item = u32>) -> Vec<u32> {
+        let keyed = nodes.into_iter().filter_map(|it| Some((self.world.workload_of(it)?, it)));
+        let mut first = BTreeMap::new();
+        keyed.for_each(|((workload, container), node)| {
+            _ = first.entry((&workload.name, container)).or_insert(node)
+        });
+        first.into_values().collect()
+    }
+
+    fn servers(&self) -> Vec<u32> {
+        self.one_per_container(self.layout.shards.iter().flat_map(|shard| shard.members()))
+    }
+
+    fn workload(&self, node: u32) -> Option<&'a Workload> {
+        Some(self.world.workload_of(node)?.0)
+    }
+
+    /// Returns the object that creates a node's pod.
+    fn owner(&mut self, node: u32) -> Option<&mut Value> {
+        let wanted = &self.workload(node)?.name;
+        let has_pods = |it: &Value| kind(it) == "Pod" || it["spec"]["template"].is_object();
+        self.objects.iter_mut().rfind(|it| name(it) == wanted && has_pods(it))
+    }
+
+    fn pod_spec(&mut self, node: u32) -> Option<&mut Value> {
+        let owner = self.owner(node)?;
+        let path = if kind(owner) == "Pod" { "spec" } else { "spec.template.spec" };
+        Some(field(owner, path))
+    }
+
+    fn container(&mut self, node: u32) -> Option<&mut Value> {
+        let wanted = &container_of(self.world, node)?.1.name;
+        list(self.pod_spec(node)?, "containers").iter_mut().find(|it| it["name"] == *wanted)
+    }
+
+    /// Adds an object in the namespace of a node's workload.
+    fn add_object(&mut self, node: u32, mut object: Value) -> Option<()> {
+        let namespace = self.owner(node)?["metadata"]["namespace"].clone();
+        if !namespace.is_null() {
+            object["metadata"]["namespace"] = namespace;
+        }
+        self.objects.push(object);
+        Some(())
+    }
+
+    fn apply(&mut self, edit: &Edit) -> Option<()> {
+        match *edit {
+            Edit::Set { node, directive, ref value } => self.set_directive(node, directive, value),
+            Edit::SentinelSet { node, option, ref value, .. } => {
+                self.set_sentinel_option(node, option, value)
+            }
+            Edit::RemoveLine { node, number } => {
+                let conf = self.world.conf_on_disk(node);
+                let invalid = conf.lines().nth(number.checked_sub(1)? as usize)?.trim();
+                self.edit_lines(node, &|_, line| (line.trim() == invalid).then(Vec::new));
+                Some(())
+            }
+            Edit::Machine { node, ref change } => {
+                let mut world = self.world.clone();
+                world.act(Action::set_machine(world.name_of_host(node), change)).ok()?;
+                let bytes = vitrine_files::scale::machine(&world, node).host?.limit_bytes?;
+                container_of(self.world, node)?.1.memory_limit_bytes.filter(|&old| old < bytes)?;
+                *field(self.container(node)?, "resources.limits.memory") =
+                    format!("{}Mi", bytes.div_ceil(1 << 20)).into();
+                Some(())
+            }
+            Edit::Manifest(change) => self.change(change),
+            // `scale` has handled these.
+            Edit::AddReplica { .. } | Edit::AddSentinel { .. } => Some(()),
+            Edit::Rewrite { .. } | Edit::Move { .. } | Edit::UseAddresses { .. } => None,
+        }
+    }
+
+    /// Raises `replicas` for the added nodes. A pod with a sidecar adds a replica and a Sentinel at once.
+    fn scale(&mut self, edits: &[Edit]) -> Option<()> {
+        let mut added: BTreeMap<u32, u32> = BTreeMap::new();
+        for edit in edits {
+            let model = match *edit {
+                // A new pod would not join a cluster, and needs a model outside one.
+                Edit::AddReplica { master } => {
+                    let shard = &self.layout.shards[self.layout.shard_of(master)?];
+                    *shard.replicas.first().filter(|_| shard.slot.is_none())?
+                }
+                Edit::AddSentinel { like, .. } => like?,
+                _ => continue,
+            };
+            *added.entry(model).or_default() += 1;
+        }
+        let mut added: Vec<(u32, u32)> = added.into_iter().collect();
+        added.sort_by_key(|it| it.1);
+        for (model, count) in added {
+            let replicas = self.workload(model)?.replicas + count;
+            *field(self.owner(model)?, "spec.replicas") = replicas.into();
+        }
+        Some(())
+    }
+}
+
+/// Returns a new world like `world`, with another manifest.
+fn world_with(world: &World, layout: &Layout, manifest: &str) -> Step<World> {
+    let mut setup = world.setup_now().with_manifest(manifest, None)?;
+    let creates = |action: &Action| matches!(action, Action::TypeLine { line, .. } if line.contains("--cluster create"));
+    if setup.formation.is_none() && world.actions().iter().any(|record| creates(&record.action)) {
+        let names = |shard: &crate::layout::Shard| {
+            shard.members().map(|it| world.name_of_host(it).to_owned()).collect()
+        };
+        setup.formation = Some(Formation::even(layout.shards.iter().map(names).collect()));
+    }
+    let mut world = World::new(setup)?.unobserved();
+    world.check(None);
+    Ok(world)
+}
+
+/// Replaces the lab with one whose manifest has these edits. Returns the diff.
+pub fn apply(lab: &mut Lab, edits: &[Edit]) -> Step<Diff> {
+    let world = &lab.world;
+    let before = world.manifest_text().ok_or(INEXPRESSIBLE)?;
+    let objects = read_objects(&before)?;
+    let mut draft = Draft { world, layout: Layout::of(world), objects: objects.clone() };
+    draft.scale(edits).ok_or(INEXPRESSIBLE)?;
+    edits.iter().try_for_each(|edit| draft.apply(edit)).ok_or(INEXPRESSIBLE)?;
+    if draft.objects == objects {
+        return Err(INEXPRESSIBLE.into());
+    }
+    let (before, after) = text::rewritten(before, &objects, &draft.objects);
+    let diff = diff::of(&before, &after, &Secrets::of(world));
+    *lab = Lab::new(world_with(world, &draft.layout, &after)?);
+    Ok(diff)
+}
