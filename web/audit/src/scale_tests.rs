@@ -64,7 +64,7 @@ fn check(lines: &[&str], failure: Failure, cause: Cause, evidence: &str, change:
     assert_eq!(flaws(&found).first(), Some(&cause), "{:?}", found.symptoms);
     let symptom = found.symptoms.iter().find(|it| it.cause == cause).unwrap().clone();
     assert!(symptom.why.contains(evidence), "{}", symptom.why);
-    let witness = Witness { symptom, script: found.script, start_us: found.start_us };
+    let witness = Witness { symptom, script: found.script, start_us: found.start_us, addresses: None };
     let Output::Scenario(_, text) = run(runner, Job::Scenario(witness)) else { panic!("no scenario") };
     assert!(text.contains("expect ") && !text.contains("hunter2"), "{text}");
     let candidate = Candidate { cause, number: 0 };
