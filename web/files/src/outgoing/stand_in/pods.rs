@@ -41,7 +41,10 @@ pub(super) struct Needles {
 
 fn is_whole_word(text: &str, place: &Range<usize>) -> bool {
     let is_letter = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    !text[..place.start].ends_with(is_letter) && !text[place.end..].starts_with(is_letter)
+    // A reply is quoted with its line ends as `\n`.
+    let before = &text[..place.start];
+    (!before.ends_with(is_letter) || ["\\n", "\\r", "\\t"].iter().any(|escape| before.ends_with(escape)))
+        && !text[place.end..].starts_with(is_letter)
 }
 
 impl Needles {
@@ -93,10 +96,14 @@ fn content_of_data(is_secret: bool, key: &str, value: &str) -> Content {
         || value.starts_with("#!/")
         || first.split_once(' ').is_some_and(|(word, _)| is_directive(word))
         || first.starts_with("redis://");
+    // In any other file of a Secret, nothing tells where the secrets are.
+    let is_for_redis = first.split_once(' ').is_some_and(|(word, _)| {
+        is_directive(word) || ["user", "sentinel", "include", "rename-command"].contains(&word)
+    }) || ["redis", "valkey"].iter().any(|word| value.contains(word));
     let is_setting = SETTING_KEYS.iter().any(|end| key.to_ascii_lowercase().ends_with(end))
         || ["", "yes", "no", "true", "false"].contains(&value.trim());
     match () {
-        _ if is_file || is_setting => Content::Free,
+        _ if is_file && (!is_secret || is_for_redis) || is_setting => Content::Free,
         _ if is_secret || is_secret_name(key) && may_be_password(value) => Content::Secret,
         _ => Content::Free,
     }
@@ -123,6 +130,9 @@ fn walk(value: &mut Value, content: Content, visit: &mut dyn FnMut(&str, Content
                 let content = match key.as_str() {
                     "value" if is_secret_name(&name) && may_be_password(&text(value)) => Content::Secret,
                     "value" | "command" | "args" | "annotations" => Content::Free,
+                    _ if content == Content::Free && is_secret_name(key) && may_be_password(&text(value)) => {
+                        Content::Secret
+                    }
                     _ => content,
                 };
                 // A checksum of a Secret can be searched for its password.
