@@ -342,6 +342,33 @@ fn a_header_is_printed_as_it_was_written() {
 }
 
 #[test]
+fn what_would_stop_a_real_pod_is_a_gap() {
+    let image = |more: &str| ("image: redis:7.2", format!("image: redis:7.2\n          {more}"));
+    let argument = |more: &str| ("--appendonly yes", more.to_owned());
+    for ((old, new), gap) in [
+        (("replicas: 2", "selector: {matchLabels: {app: other}}".to_owned()), "selector"),
+        (image("env: [{name: PORT, value: 1}]"), "needs quotes"),
+        (image("securityContext: {runAsNonRoot: true}"), "runAsUser"),
+        (argument("--dir /data/redis"), "`/data/redis`"),
+        (argument("--logfile /var/log/redis/log"), "`/var/log/redis`"),
+        (argument("--bind 127.0.0.1"), "loopback"),
+    ] {
+        let world = plays(&(header(&[(old, &new)]) + "run for 3s\n"));
+        assert!(world.pod_gaps().any(|it| it.contains(gap)), "{new}");
+    }
+    let (old, new) = image("securityContext: {readOnlyRootFilesystem: true}");
+    let world = plays(&(header(&[(old, &new), ("exec ", "touch /tmp/x; exec ")]) + "run for 3s\n"));
+    assert!(world.pod_gaps().any(|it| it.contains("read-only")));
+}
+
+#[test]
+fn a_wrong_target_port_refuses_clients() {
+    let wrong = ("{port: 7000, targetPort: redis}", "{port: 6379, targetPort: 6380}");
+    let world = pods(&[wrong], &format!("{START}workload app rate 20\nrun for 3s\n"));
+    assert_eq!(world.workload_stats("app").unwrap().run.ok, 0);
+}
+
+#[test]
 fn what_is_not_simulated_is_a_gap_or_is_refused() {
     let world = plays(&(header(&[("exec redis-server", "tune-redis; exec redis-server")]) + START));
     assert!(world.pod_gaps().any(|gap| gap.contains("tune-redis")));

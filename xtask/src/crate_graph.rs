@@ -14,7 +14,7 @@ const RULES: [Rule; 13] = [
     ("core/kubernetes", &["node", "shell"], BROWSER),
     ("core", &["node", "kubernetes"], BROWSER),
     ("web/files", &["node", "shell", "kubernetes", "core"], BROWSER),
-    ("web/audit", &["core", "files"], BROWSER),
+    ("web/audit", &["kubernetes", "core", "files"], BROWSER),
     ("web/protocol", &["core", "files", "audit"], BROWSER),
     ("web/oncall", &["core", "files", "audit", "protocol"], BROWSER),
     ("web/session", &["core", "files", "audit", "protocol", "oncall"], BROWSER),

@@ -1,7 +1,7 @@
 //! What a manifest has, or lacks, that the simulation cannot follow.
 
 use super::fields::{items, kind, text};
-use super::{Handler, Manifest, Role, Source, Template, Value, Workload};
+use super::{Container, Handler, Manifest, Mount, Role, Selector, Source, Template, Value, Workload};
 use crate::image::{Family, Image};
 use std::collections::BTreeMap;
 
@@ -25,6 +25,7 @@ fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
         ("podAffinity", !items(affinity).is_empty()),
         ("nodeName", kind(object) != "Pod" && !text(&pod["nodeName"]).is_empty()),
         ("ordinals.start", own["ordinals"]["start"].as_u64().is_some_and(|start| start > 0)),
+        ("nodeSelector: kubernetes.io/hostname", !pod["nodeSelector"]["kubernetes.io/hostname"].is_null()),
         ("paused", own["paused"] == true),
         ("initContainers[].restartPolicy", items(&pod["initContainers"]).iter().any(is_sidecar)),
         ("lifecycle.stopSignal", containers().any(|it| !it["lifecycle"]["stopSignal"].is_null())),
@@ -37,9 +38,67 @@ fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
     fields.into_iter().filter(|field| field.1).map(|field| field.0)
 }
 
+/// Returns what would keep a real cluster from accepting a workload, or from starting its containers.
+fn mistakes(object: &Value, template: &Template) -> impl Iterator<Item = &'static str> {
+    let own = &object["spec"];
+    let pod = if kind(object) == "Pod" { own } else { &own["template"]["spec"] };
+    let containers = || items(&pod["containers"]).iter().chain(items(&pod["initContainers"]));
+    let is_no_text = |entry: &Value| entry["value"].is_number() || entry["value"].is_boolean();
+    let runs_as_root = |container: &Value| {
+        let setting = |key: &str| {
+            [container, pod].into_iter().map(|it| &it["securityContext"][key]).find(|it| !it.is_null())
+        };
+        Image::of(&text(&container["image"])).family() == Family::Official
+            && setting("runAsNonRoot").is_some_and(|it| *it == true)
+            && setting("runAsUser").is_none()
+    };
+    let lacks_mode = |container: &Container| {
+        let is_program = |mount: &&Mount| {
+            container
+                .command
+                .first()
+                .is_some_and(|it| format!("{it}/").starts_with(&format!("{}/", mount.path)))
+        };
+        let volume = container.mounts.iter().find(is_program).map(|mount| &mount.volume);
+        let volume =
+            items(&pod["volumes"]).iter().find(|it| it["name"].as_str() == volume.map(String::as_str));
+        volume.is_some_and(|it| {
+            it["configMap"].is_object()
+                && !["\"defaultMode\"", "\"mode\""].iter().any(|key| it.to_string().contains(key))
+        })
+    };
+    let mistakes = [
+        ("has an `apiVersion` that was removed in 1.16", text(&object["apiVersion"]).contains("beta")),
+        (
+            "has a selector that does not match its template",
+            !Selector::of(&own["selector"]).matches(&template.labels),
+        ),
+        (
+            "needs `restartPolicy: Always`",
+            !["Job", "Pod"].contains(&kind(object)) && template.restart_policy != "Always",
+        ),
+        (
+            "has a value in `env` that needs quotes",
+            containers().any(|it| items(&it["env"]).iter().any(is_no_text)),
+        ),
+        (
+            "has `runAsNonRoot` without `runAsUser`, for an image that runs as root",
+            containers().any(runs_as_root),
+        ),
+        (
+            "runs a script from a ConfigMap without `defaultMode`",
+            template.init_containers.iter().chain(&template.containers).any(lacks_mode),
+        ),
+    ];
+    mistakes.into_iter().filter(|mistake| mistake.1).map(|mistake| mistake.0)
+}
+
 impl Manifest {
     pub(super) fn note_gaps(&mut self, what: &str, object: &Value, template: &Template) {
-        let mut gaps = Vec::new();
+        let mut gaps = Vec::from_iter(
+            mistakes(object, template)
+                .map(|it| format!("The {what} {it}, so its real pods would not start.")),
+        );
         gaps.extend(
             ignored_fields(object).map(|field| format!("The {what} has `{field}`, which is not simulated.")),
         );

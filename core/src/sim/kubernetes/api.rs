@@ -118,9 +118,16 @@ impl Api for Server<'_> {
     }
 
     fn label_pod(&mut self, pod: &str, key: &str, value: Option<&str>) {
-        let Some(pod) = self.0.cluster().slot_of_pod(pod).and_then(|slot| self.0.pod_mut(slot)) else {
-            return;
-        };
+        let Some(slot) = self.0.cluster().slot_of_pod(pod) else { return };
+        let is_selector =
+            |pod: &super::Pod| pod.template.labels.get(key).is_some_and(|old| Some(old.as_str()) != value);
+        if self.0.pod(slot).is_some_and(is_selector) {
+            self.0.pod_gap(
+                slot,
+                "A pod has lost a label of its template. Its controller may give it up, and create another.",
+            );
+        }
+        let Some(pod) = self.0.pod_mut(slot) else { return };
         match value {
             Some(value) => pod.labels.insert(key.to_owned(), value.to_owned()),
             None => pod.labels.remove(key),

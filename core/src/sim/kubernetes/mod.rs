@@ -1,6 +1,6 @@
 //! Kubernetes: the controllers, the scheduler, the kubelet and the Services of a manifest (docs/KUBERNETES.md).
 //!
-//! Each container with a server or a Sentinel is a node. A [`Slot`] is the place of one pod in its workload: it keeps its nodes when the
+//! Each container with a server or a Sentinel is a node. A slot is the place of one pod in its workload: it keeps its nodes when the
 //! pod is replaced. A machine is a zone.
 //!
 //! There is one timer. The rest of the world only leaves notes here and sets that timer, so nothing in this module is re-entered.

@@ -44,13 +44,16 @@ impl World {
     /// Whether clients reach a pod. They use a Service with an address if it has one, or else a headless one, or else its own address.
     fn is_served(&self, pod: &Pod, port: u16) -> bool {
         let leads_there = |service: &&Service| {
-            let has_port = service.ports.iter().any(|it| pod.template.port(&it.target) == Some(port));
-            service.selects(&pod.labels) && (service.is_headless || has_port)
+            // A wrong `targetPort`, or a label that was changed, must not make the Service count as absent.
+            let has_port =
+                service.ports.iter().any(|it| it.port == port || pod.template.port(&it.target) == Some(port));
+            (service.selects(&pod.labels) || service.selects(&pod.template.labels))
+                && (service.is_headless || has_port)
         };
         let services = || self.cluster().manifest.services.iter().filter(leads_there);
         let is_behind = |service: &Service| {
             let mut backends = service.ports.iter().flat_map(|port| self.backends(service, &port.target));
-            backends.any(|backend| Some(backend.0) == pod.ip)
+            backends.any(|backend| backend.1 == port && Some(backend.0) == pod.ip)
         };
         match services().any(|service| !service.is_headless) {
             true => services().filter(|service| !service.is_headless).any(is_behind),

@@ -55,16 +55,16 @@ pub struct Options {
 /// Returns the comment that carries a manifest.
 pub fn carry(manifest: &str, options: Options) -> String {
     let (machines, addresses) = (options.machines.unwrap_or(0), options.addresses.word().unwrap_or("mixed"));
-    let lines = manifest.trim_start_matches('\u{feff}').lines().flat_map(|line| [LINE_MARK, line, "\n"]);
+    let lines = manifest.split_inclusive('\n').flat_map(|line| [LINE_MARK, line]);
     format!("{MARK} {machines} {addresses}\n") + &lines.collect::<String>()
 }
 
 /// Returns the manifest that a configuration carries.
 pub(crate) fn carried_by(conf: &str) -> Option<(String, Options)> {
-    let mut lines = conf.lines().skip_while(|line| !line.starts_with(MARK));
+    let mut lines = conf.split_inclusive('\n').skip_while(|line| !line.starts_with(MARK));
     let mut words = lines.next()?[MARK.len()..].split_whitespace();
     let machines = words.next()?.parse().ok().filter(|count| *count > 0);
-    let text = lines.map_while(|line| line.strip_prefix(LINE_MARK)).flat_map(|line| [line, "\n"]).collect();
+    let text = lines.map_while(|line| line.strip_prefix(LINE_MARK)).collect();
     Some((text, Options { machines, addresses: Addresses::of_word(words.next()) }))
 }
 
@@ -127,7 +127,8 @@ impl Setup {
         let first = nodes.first_mut().ok_or(
             "the manifest has no pod that runs Redis or Valkey; add its StatefulSet or Deployment, with `replicas` above 0",
         )?;
-        first.conf += &carry(manifest, options);
+        let lines = manifest.trim_start_matches('\u{feff}').lines().flat_map(|line| [line, "\n"]);
+        first.conf += &carry(&lines.collect::<String>(), options);
         let setup = Setup { nodes, formation: None, ..Setup::six_nodes(seed) };
         setup.check().map(|()| setup)
     }

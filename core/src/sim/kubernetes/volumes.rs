@@ -259,6 +259,13 @@ impl World {
     }
 
     pub(super) fn write_at(&mut self, place: Option<Place>, path: &str, bytes: &[u8]) {
+        let is_virtual = ["/proc", "/dev"].iter().any(|folder| inside(path, folder).is_some());
+        if let Some(place) = place.filter(|&place| !is_virtual && !self.is_writable(place, path)) {
+            self.pod_gap(
+                place.0,
+                "A script writes outside of its volumes, although its root file system is read-only.",
+            );
+        }
         if let Some((location, true)) = self.locate(place, path) {
             self.write_location(place.map(|it| it.0), &location, bytes);
         }
