@@ -297,7 +297,7 @@ pub struct Fix {
 }
 
 /// The changed lines of one file, or of the same file on several nodes.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 pub struct Diff {
     /// "redis.conf of A1 and A2", "layout" or "manifest".
     pub file: String,
@@ -306,6 +306,23 @@ pub struct Diff {
     /// The lines to add.
     pub added: Vec<String>,
     /// The same change as a unified diff. Only a manifest has one.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default)]
     pub patch: String,
+}
+
+/// JSON leaves an empty `patch` out, as released reports do. The worker's binary messages cannot skip a field.
+impl Serialize for Diff {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        use serde::ser::SerializeStruct;
+        let Diff { file, removed, added, patch } = self;
+        let has_patch = !(patch.is_empty() && serializer.is_human_readable());
+        let mut out = serializer.serialize_struct("Diff", 3 + usize::from(has_patch))?;
+        out.serialize_field("file", file)?;
+        out.serialize_field("removed", removed)?;
+        out.serialize_field("added", added)?;
+        if has_patch {
+            out.serialize_field("patch", patch)?;
+        }
+        out.end()
+    }
 }

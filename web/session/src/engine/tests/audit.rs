@@ -147,3 +147,10 @@ fn a_finding_plays_from_shortly_before_its_failure_whatever_the_user_did_earlier
     assert!(engine.is_playing() && fault.at_us > 20_000_000, "{outline:?}");
     assert_eq!(engine.now_us() + LEAD_US, fault.at_us);
 }
+
+#[test]
+fn a_diff_without_a_patch_reaches_the_page() {
+    use vitrine_protocol::wire::{from_bytes, to_bytes};
+    let diff = vitrine_audit::Diff::default();
+    assert_eq!(from_bytes(&to_bytes(&diff).unwrap()), Ok(diff));
+}
