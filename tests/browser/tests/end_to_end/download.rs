@@ -10,7 +10,7 @@ use vitrine_browser_tests::browser::{Bench, Kind, Options, copy_all, dist, page_
 const FIRST_VISIT_MAX: u64 = 3_300_000;
 /// The budget of each program's main file and of any one part, by the beginning of the file's name.
 const BUDGETS: [(&str, u64); 3] =
-    [("vitrine-engine_bg-", 2_100_000), ("vitrine-page_bg-", 1_150_000), ("part-", 850_000)];
+    [("vitrine-engine_bg-", 2_100_000), ("vitrine-page_bg-", 1_150_000), ("part-", 800_000)];
 
 /// Returns the name and the gzipped size of each file of the page.
 fn gzipped(folder: &Path) -> Vec<(String, u64)> {
