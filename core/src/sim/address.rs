@@ -10,7 +10,7 @@ impl World {
     /// Removed nodes are left out, so look its nodes up by name: their positions are not their numbers.
     pub fn setup_now(&self) -> Setup {
         let mut setup = self.setup().clone();
-        setup.nodes.iter_mut().zip(&self.procs).for_each(|(node, process)| node.ip.clone_from(&process.ip));
+        setup.nodes.iter_mut().zip(&*self.procs).for_each(|(node, process)| node.ip.clone_from(&process.ip));
         let removed: Vec<&str> = self.procs.iter().filter(|p| p.removed).map(|p| p.name.as_str()).collect();
         setup.keep_nodes(|name| !removed.contains(&name));
         if self.has_pods() {
@@ -21,7 +21,7 @@ impl World {
 
     /// Whether a node has another address than in the setup.
     pub fn has_new_addresses(&self) -> bool {
-        self.setup().nodes.iter().zip(&self.procs).any(|(node, process)| node.ip != process.ip)
+        self.setup().nodes.iter().zip(&*self.procs).any(|(node, process)| node.ip != process.ip)
     }
 
     /// Whether nodes were added or removed since the beginning.
@@ -79,7 +79,7 @@ impl World {
 
     /// Tells terminals that a node has another address or port.
     pub(crate) fn move_terminals(&mut self, old: &(String, u16), new: &(String, u16)) {
-        for client in &mut self.clients {
+        for client in &mut *self.clients {
             if let Kind::Terminal(terminal) = &mut client.kind {
                 terminal.node_moved(old, new);
             }

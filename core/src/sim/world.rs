@@ -40,6 +40,7 @@ use crate::sim::view::{Tape, TapeKind};
 use crate::sim::watch::Watch;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::mem::{ManuallyDrop, take};
 use std::rc::Rc;
 
 /// How many bytes of a file's own image [`World::restore`] takes for one node.
@@ -106,14 +107,13 @@ pub struct Progress {
 }
 
 /// The world. A clone is a checkpoint: it shares file pages and values with the original until one of them changes.
-#[derive(Clone)]
 pub struct World {
     pub(crate) setup: Rc<Setup>,
     pub(crate) origin: Rc<Origin>,
     pub(crate) s: Sched,
     pub(crate) net: Net,
-    pub(crate) procs: Vec<Process>,
-    pub(crate) clients: Vec<Client>,
+    pub(crate) procs: ManuallyDrop<Vec<Process>>,
+    pub(crate) clients: ManuallyDrop<Vec<Client>>,
     pub(crate) apps: Apps,
     pub(crate) actions: Chunks<ActionRecord>,
     /// The memory that they take, in bytes.
@@ -125,15 +125,61 @@ pub struct World {
     pub(crate) log_lines: u64,
     pub(crate) faults: Faults,
     pub(crate) former: Option<u32>,
-    pub(crate) watch: Watch,
+    pub(crate) watch: ManuallyDrop<Watch>,
     /// `None` until a node has a declared size.
     pub(crate) sizes: Option<Box<Sizes>>,
     /// `None` unless the setup has a manifest.
-    pub(crate) kubernetes: Option<Box<Cluster>>,
+    pub(crate) kubernetes: ManuallyDrop<Option<Box<Cluster>>>,
     restored: bool,
     pub(crate) recording_history: bool,
     recording_changes: bool,
     changes: Vec<DurableChange>,
+}
+
+// Derived `Clone` and automatic drop code are compiled again in every crate that uses them, at that crate's optimization level. For a world
+// they cover the whole engine, so both are functions of this crate.
+impl Clone for World {
+    #[inline(never)]
+    fn clone(&self) -> World {
+        World {
+            setup: self.setup.clone(),
+            origin: self.origin.clone(),
+            s: self.s.clone(),
+            net: self.net.clone(),
+            procs: self.procs.clone(),
+            clients: self.clients.clone(),
+            apps: self.apps.clone(),
+            actions: self.actions.clone(),
+            actions_len: self.actions_len,
+            tape: self.tape.clone(),
+            recording: self.recording.clone(),
+            events: self.events,
+            next_pid: self.next_pid,
+            log_lines: self.log_lines,
+            faults: self.faults.clone(),
+            former: self.former,
+            watch: self.watch.clone(),
+            sizes: self.sizes.clone(),
+            kubernetes: self.kubernetes.clone(),
+            restored: self.restored,
+            recording_history: self.recording_history,
+            recording_changes: self.recording_changes,
+            changes: self.changes.clone(),
+        }
+    }
+}
+
+impl Drop for World {
+    /// Drops every field that is `ManuallyDrop`.
+    #[inline(never)]
+    fn drop(&mut self) {
+        drop((
+            take(&mut *self.procs),
+            take(&mut *self.clients),
+            take(&mut *self.watch),
+            take(&mut *self.kubernetes),
+        ));
+    }
 }
 
 impl World {
@@ -180,8 +226,8 @@ impl World {
         let mut world = World {
             s: Sched::new(setup.seed),
             net: Net::new(setup.net.clone()),
-            procs: Vec::with_capacity(setup.nodes.len()),
-            clients: Vec::new(),
+            procs: ManuallyDrop::new(Vec::with_capacity(setup.nodes.len())),
+            clients: ManuallyDrop::default(),
             apps: Apps::default(),
             actions: Chunks::default(),
             actions_len: 0,
@@ -192,9 +238,9 @@ impl World {
             log_lines: 0,
             faults: Faults::default(),
             former: None,
-            watch: Watch::default(),
+            watch: ManuallyDrop::default(),
             sizes: None,
-            kubernetes: None,
+            kubernetes: ManuallyDrop::default(),
             restored: false,
             recording_history: false,
             recording_changes: false,
@@ -687,7 +733,7 @@ impl World {
     pub fn record_durable_changes(&mut self, on: bool) {
         self.recording_changes = on;
         self.changes.clear();
-        for process in &mut self.procs {
+        for process in &mut *self.procs {
             process.disk.record_changes(on);
         }
     }

@@ -258,7 +258,7 @@ impl World {
     /// Returns true if all pods are ready and up to date, and all Jobs have succeeded. Also true without pods.
     #[doc(hidden)]
     pub fn pods_are_settled(&self) -> bool {
-        let Some(cluster) = &self.kubernetes else { return true };
+        let Some(cluster) = &*self.kubernetes else { return true };
         cluster.manifest.workloads.iter().zip(self.pod_workloads()).all(|(workload, status)| {
             let updated = match workload.update {
                 Update::Rolling { partition, .. } => status.wanted.saturating_sub(partition),

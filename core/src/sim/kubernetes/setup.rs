@@ -102,7 +102,7 @@ impl World {
             .iter()
             .filter(|it| it.template.avoids.iter().any(|own| own.matches(&it.template.labels)));
         let needed = apart.map(|workload| workload.replicas as usize + 1).max().unwrap_or(0).max(3);
-        self.kubernetes = Some(Box::new(Cluster {
+        *self.kubernetes = Some(Box::new(Cluster {
             manifest: manifest.clone(),
             text: Some(text.into()),
             options,

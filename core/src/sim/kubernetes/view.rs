@@ -139,7 +139,7 @@ impl World {
 
     /// The simulated workloads, in the order of the manifest.
     pub fn pod_workloads(&self) -> Vec<WorkloadStatus> {
-        let Some(cluster) = &self.kubernetes else { return Vec::new() };
+        let Some(cluster) = &*self.kubernetes else { return Vec::new() };
         let status = |workload: &Workload| {
             let count = |is_counted: &dyn Fn(&Pod) -> bool| {
                 cluster

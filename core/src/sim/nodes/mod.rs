@@ -64,7 +64,7 @@ impl World {
 
     /// The processes of the nodes that were not removed, with their numbers.
     pub(crate) fn present(&self) -> impl Iterator<Item = (u32, &Process)> {
-        (0..).zip(&self.procs).filter(|(_, process)| !process.removed)
+        (0..).zip(&*self.procs).filter(|(_, process)| !process.removed)
     }
 
     /// What a new node would be made of.
@@ -278,7 +278,7 @@ impl World {
     }
 
     fn tell_terminals(&mut self, address: &(String, u16), is_there: bool) {
-        for client in &mut self.clients {
+        for client in &mut *self.clients {
             if let Kind::Terminal(terminal) = &mut client.kind {
                 terminal.node_is_there(address, is_there);
             }

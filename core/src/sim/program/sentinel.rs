@@ -77,7 +77,7 @@ impl SentinelHost for Names {
 impl World {
     /// A host has got another address, or a DNS fault has begun or ended.
     pub(crate) fn tell_sentinels_the_names(&mut self) {
-        for (host, process) in (0..).zip(&mut self.procs) {
+        for (host, process) in (0..).zip(&mut *self.procs) {
             if let Some(Running::Sentinel(node)) = &mut process.program
                 && let Some(sentinel) = own(node).sentinel_now()
             {

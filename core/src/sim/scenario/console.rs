@@ -83,7 +83,7 @@ impl Console {
     /// Goes on with the terminals that a world has at another instant, or in another run. They are as they were then: logged in, in a
     /// database, in a transaction. Of several terminals for one node, the one used so far is kept, or else the newest is taken.
     pub fn resume(&mut self, world: &World) {
-        let numbers = (0..).zip(&world.clients).filter(|(_, client)| client.is_terminal());
+        let numbers = (0..).zip(&*world.clients).filter(|(_, client)| client.is_terminal());
         let owners = world.actions().iter().filter_map(|record| match &record.action {
             Action::OpenTerminal { target: Target::Node(name) } => Some(Whom::Node(name.clone())),
             Action::OpenTerminal { target: Target::Cluster } => Some(Whom::Cluster),

@@ -67,7 +67,7 @@ impl World {
 
     /// The client that moves slots, with its number. The first move makes it.
     fn mover(&self) -> Option<(u32, &Mover)> {
-        (0..).zip(&self.clients).find_map(|(number, client)| match &client.kind {
+        (0..).zip(&*self.clients).find_map(|(number, client)| match &client.kind {
             Kind::Mover(mover) => Some((number, &**mover)),
             _ => None,
         })

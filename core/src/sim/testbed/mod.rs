@@ -121,7 +121,7 @@ impl Testbed {
             #[cfg(feature = "redis")]
             injector: None,
         };
-        for process in &testbed.world.procs {
+        for process in &*testbed.world.procs {
             if let Life::Refused { reason } = &process.life {
                 return Err(format!("{} does not start: {reason}", process.name));
             }

@@ -325,7 +325,7 @@ impl Ports {
     /// Opens and closes ports as their servers run or not, and passes on what the servers have sent. The ports come first: a client that
     /// sees its connection end must not find the port still open.
     fn hand_on(&mut self, testbed: &mut Testbed) {
-        for (port, process) in self.ports.iter_mut().zip(&testbed.world.procs) {
+        for (port, process) in self.ports.iter_mut().zip(&*testbed.world.procs) {
             if !process.life.has_process() {
                 port.listener = None;
             } else if port.listener.is_none() {

@@ -130,7 +130,7 @@ impl World {
     /// Deflates what append-only files have got since the last checkpoint.
     pub(super) fn deflate_files(&self) {
         let mut left = DEFLATED_BLOCKS_MAX;
-        for process in &self.procs {
+        for process in &*self.procs {
             left -= process.disk.deflate(left);
         }
     }

@@ -58,7 +58,7 @@ impl World {
     pub fn answers(&self, node: u32) -> Histogram {
         let mut sum = Histogram::default();
         let Some(process) = self.procs.get(node as usize) else { return sum };
-        for client in &self.clients {
+        for client in &*self.clients {
             let Kind::Load(load) = &client.kind else { continue };
             let hosts = [Some(&process.ip), process.is_pod.then_some(&process.name)].into_iter().flatten();
             for number in hosts.filter_map(|host| load.directory.known(host, process.port)) {

@@ -274,7 +274,7 @@ impl World {
     /// Begins or ceases to keep the operations of all workloads with their outcomes. Never changes the run.
     pub fn record_history(&mut self, on: bool) {
         self.recording_history = on;
-        for client in &mut self.clients {
+        for client in &mut *self.clients {
             if let Kind::Load(load) = &mut client.kind {
                 Rc::make_mut(load).record_history(on);
             }
@@ -284,7 +284,7 @@ impl World {
     /// The operations that have ended since the last call, if [`World::record_history`] asked for them.
     pub fn take_history(&mut self) -> History {
         let mut history = History::default();
-        for client in &mut self.clients {
+        for client in &mut *self.clients {
             if let Kind::Load(load) = &mut client.kind {
                 let (operations, lost) = Rc::make_mut(load).take_history();
                 history.operations.extend(operations);

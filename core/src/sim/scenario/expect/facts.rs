@@ -54,7 +54,7 @@ pub(crate) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> 
     };
     let named = named_masters::serving(&world.procs);
     let present =
-        (0..).zip(&world.procs).filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
+        (0..).zip(&*world.procs).filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
     let claims = present.filter_map(|(_, process)| claim(process));
     let latest = claims.reduce(|best, other| if other.0 > best.0 { other } else { best });
     latest
@@ -251,7 +251,7 @@ pub(super) fn whole(world: &World) -> Found {
 
 /// Whether all nodes went off together, by a loss of power.
 pub(super) fn blackout(world: &World) -> Found {
-    for process in &world.procs {
+    for process in &*world.procs {
         found(process.life == Life::PowerLost, || format!("{} has power", process.name))?;
     }
     let instants =
