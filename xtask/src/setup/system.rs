@@ -206,7 +206,7 @@ pub fn apt_update() {
     }
 }
 
-fn is_installed(package: &str) -> bool {
+pub fn is_installed(package: &str) -> bool {
     let mut query = process::command("dpkg-query");
     query.args(["--show", "--showformat=${db:Status-Status}", package]);
     process::output_of(query).is_some_and(|status| status == "installed")

@@ -11,7 +11,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-const PACKAGES: [&str; 3] = ["wine", "wine64", "gcc-mingw-w64-x86-64-win32"];
+/// The preloader reserves the fixed addresses of Windows. Without it, Linux sometimes puts a new process's heap there, and the process fails to
+/// start with "Internal error" (1359).
+const PACKAGES: [&str; 4] = ["wine", "wine64", "wine64-preloader", "gcc-mingw-w64-x86-64-win32"];
 const MINGW: &str = "x86_64-w64-mingw32-gcc";
 
 /// A prefix in which Rust's programs run.
@@ -63,13 +65,11 @@ pub fn ensure() -> Result<Wine> {
     if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
         bail!("Wine is used only on Linux for x86-64");
     }
-    if ["wine", MINGW].into_iter().any(|program| process::find_on_path(program).is_none()) {
-        if !system::is("debian") {
-            bail!(
-                "Wine and MinGW are missing. Manual fix: install the packages that have `wine` and `{MINGW}`"
-            );
-        }
+    let is_missing = ["wine", MINGW].into_iter().any(|program| process::find_on_path(program).is_none());
+    if system::is("debian") && (is_missing || system::is_installed("wine64")) {
         system::apt_install(&PACKAGES, "Wine with MinGW")?;
+    } else if is_missing {
+        bail!("Wine and MinGW are missing. Manual fix: install the packages that have `wine` and `{MINGW}`");
     }
     let mut wine = process::command("wine");
     wine.arg("--version");
