@@ -172,9 +172,16 @@ async fn the_stage_shows_no_packet_of_another_instant() {
     let begin = page.js("vitrine.time().then(t => t.nowUs)").await.as_u64().expect("an instant");
     page.line("crash A1").await;
     page.js("vitrine.run({ forUs: 4e6 })").await;
-    page.js("vitrine.run()").await;
-    page.until("the news of FAIL is drawn", "document.querySelector('.msg--fail') && true || null").await;
-    page.line(&format!("goto {}us", begin + 1000)).await;
+    // The packet is drawn for half a second, which polling can miss. So the page itself goes back as soon as it appears.
+    let go_back_at_fail = format!(
+        "new Promise(seen => {{
+            const look = () => document.querySelector('.msg--fail') && seen();
+            new MutationObserver(look).observe(document.body, {{ subtree: true, childList: true, attributeFilter: ['class'] }});
+            vitrine.run();
+        }}).then(() => vitrine.line('goto {}us'))",
+        begin + 1000
+    );
+    page.js(&go_back_at_fail).await;
     page.until("the past", "document.querySelector('.tape--back') && true || null").await;
     let votes = "document.querySelectorAll('.msg--fail, .msg--auth-request, .msg--auth-ack').length";
     assert_eq!(page.js(votes).await, 0, "nothing has failed yet");
