@@ -1,9 +1,7 @@
 //! Redis's own tools against the native host: redis-cli in its ways of talking, redis-benchmark, and how the program
 //! starts, refuses to start, and ends.
 
-use crate::support::{
-    Client, Folder, Kind, PATIENCE, Server, contents, fill, redis_cli, text, tool, wait_for,
-};
+use crate::support::{Client, Folder, Kind, PATIENCE, Server, fill, redis_cli, text, tool, wait_for};
 use std::fs::{self, File};
 use std::process::Command;
 use vitrine_launch::redis;
@@ -101,7 +99,8 @@ fn walks_pipes_and_snapshots() {
     let mut their_client = theirs.client();
     crate::support::assert_same("the snapshot that redis-cli fetched", &mut client, &mut their_client);
     crate::support::assert_same_digest("the snapshot that redis-cli fetched", &mut client, &mut their_client);
-    assert!(contents(&mut their_client).len() > 20_000);
+    assert_eq!(their_client.run("SELECT 0"), "OK");
+    assert!(text(&their_client.args(&[b"DBSIZE"])).parse::<u32>().unwrap() > 20_000);
     wait_for("redis-cli is no replica any more", 5, || client.info("connected_slaves") == "0");
 
     // Only the functions: an RDB without keys.
