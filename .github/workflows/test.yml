@@ -19,8 +19,6 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 env:
-  # A panic names its file and line without debug information, which is slow to link and fills the cache.
-  CARGO_PROFILE_DEV_DEBUG: 0
   LANG: C.UTF-8
   # The Go and Java examples get their clients from the Go module proxy and Maven Central.
   VITRINE_CURRENT_CLIENTS: 1
@@ -31,7 +29,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        layers: [lint oldest, native, wasm, examples, systems wine]
+        layers: [lint oldest, native, wasm smoke, examples, systems wine]
     runs-on: ubuntu-24.04
     container: &debian
       # xtask installs Firefox, WebKit and Wine only on Debian, and Debian 12 has redis-server 7.0.15.

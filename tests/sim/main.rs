@@ -23,7 +23,7 @@ mod membership_sweep;
 mod migrate;
 mod nodes;
 mod peek;
-#[cfg(feature = "planted")]
+#[cfg(not(target_arch = "wasm32"))]
 mod planted;
 mod program;
 mod redis_rs;

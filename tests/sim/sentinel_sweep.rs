@@ -71,7 +71,7 @@ fn a_replica_is_not_compared_with_a_master_that_failed_to_sync() {
     assert!(world.log_after("master", 0).any(|line| line.text.starts_with("Can't handle RDB format")));
 }
 
-#[cfg(feature = "planted")]
+#[cfg(not(target_arch = "wasm32"))]
 mod planted {
     #[cfg(target_arch = "wasm32")]
     use wasm_bindgen_test::wasm_bindgen_test as test;

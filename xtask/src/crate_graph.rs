@@ -41,7 +41,8 @@ fn dependencies(manifest: &str) -> Vec<&str> {
 
 fn forbidden(manifest: &str, (_, allowed, libraries): Rule) -> Vec<&str> {
     let is_forbidden = |name: &&str| match name.strip_prefix("vitrine-") {
-        Some(member) => !allowed.contains(&member),
+        // Every program enables the shared features.
+        Some(member) => member != "features" && !allowed.contains(&member),
         None => libraries.iter().any(|library| name.starts_with(library)),
     };
     dependencies(manifest).into_iter().filter(is_forbidden).collect()

@@ -4,14 +4,15 @@
 //! the repository, types `cargo xtask serve` or `cargo xtask test`, and what is missing is installed on the way, once,
 //! by version, into a cache folder. It has few dependencies, because it is compiled before anything else happens.
 //!
-//! - [`progress`] prints steps with their elapsed seconds and the table at the end;
+//! - [`progress`] prints steps with their elapsed seconds;
 //! - [`process`] runs other programs: with a log, a heartbeat, a time limit, and a clean environment;
 //! - [`os`] has what differs between Windows and the other systems;
 //! - [`paths`] knows where the repository, the build folders and the cache of tools are;
 //! - [`setup`] installs what is missing and hands back the [`setup::Tools`] that other commands run with;
-//! - [`page`] builds and serves the page, [`test`] checks everything, [`bench`] measures.
+//! - [`page`] builds and serves the page, [`test`] checks everything, [`budgets`] limits what is compiled, [`bench`] measures.
 
 mod bench;
+mod budgets;
 #[cfg(test)]
 mod crate_graph;
 mod os;
@@ -40,7 +41,7 @@ cargo xtask <command>
   wheel [OPTION …]      the Python wheel, in target/wheels: vitrine-servers and a pytest plugin; options go to `maturin build`
   test quick            format, clippy and the unit tests; needs nothing but Rust
   test [--all | --rest | layer …] [--reuse]
-                        the layers lint, native, wasm, page and browser. --all adds, and --rest runs only:
+                        the layers native, wasm and smoke. --all adds, and --rest runs only: lint, page, browser,
                         examples, git, firefox, webkit, oldest, systems, wine. --reuse skips what passed on the same files
                         For CI: --strict fails if a step is not run; --prebuilt tests what `package` built earlier
   format                run rustfmt on every source file

@@ -145,6 +145,24 @@ impl Step<'_> {
         if let Some(log) = progress::diverted_to() {
             command.stdout(log.try_clone()?).stderr(log);
         }
+        os::restore_blocking_output();
+        self.to_success(command)
+    }
+
+    /// Runs with the program's standard error on the screen, and returns its standard output.
+    pub fn for_output(&self, mut command: Command) -> Result<String> {
+        let path = paths::log_file(self.name)?;
+        command.stdout(File::create(&path).with_context(|| format!("cannot write {}", path.display()))?);
+        if let Some(log) = progress::diverted_to() {
+            command.stderr(log);
+        }
+        os::restore_blocking_output();
+        self.to_success(command)?;
+        Ok(std::fs::read_to_string(path)?)
+    }
+
+    /// Runs a command whose output has its destination already, and fails unless it succeeds.
+    pub fn to_success(&self, command: Command) -> Result<()> {
         let shown = show(&command);
         let status = self.silently(command)?;
         if status.is_some_and(|status| status.success()) {

@@ -6,7 +6,7 @@
 use crate::os;
 use std::cell::RefCell;
 use std::fs::File;
-use std::io::{IsTerminal, Write};
+use std::io::{ErrorKind, IsTerminal, Write};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
@@ -37,7 +37,25 @@ pub fn diverted_to() -> Option<File> {
 pub fn say(line: &str) {
     if diverted_to().is_none_or(|mut log| writeln!(log, "{line}").is_err()) {
         clear_heartbeat();
-        eprintln!("{line}");
+        print_line(line);
+    }
+}
+
+fn print_line(line: &str) {
+    write_patiently(&mut std::io::stderr().lock(), format!("{line}\n").as_bytes());
+}
+
+/// Writes all bytes, and waits while a pipe is full. Node.js makes a pipe non-blocking for every process that shares it, and `eprintln!` would
+/// then panic. Other errors are ignored: nobody is reading.
+fn write_patiently(to: &mut impl Write, mut bytes: &[u8]) {
+    while !bytes.is_empty() {
+        match to.write(bytes) {
+            Ok(written @ 1..) => bytes = &bytes[written..],
+            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted) => {
+                std::thread::sleep(Duration::from_millis(5));
+            }
+            _ => return,
+        }
     }
 }
 
@@ -65,7 +83,7 @@ pub fn heartbeat(name: &str, step: Duration, last_line: &str) {
         let _ = write!(stderr, "{}{line}", os::clear_line());
         let _ = stderr.flush();
     } else {
-        eprintln!("{line}");
+        print_line(&line);
     }
 }
 
@@ -76,75 +94,24 @@ fn clear_heartbeat() {
     }
 }
 
-/// How a step of `cargo xtask test` ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    Passed,
-    /// It passed in an earlier run with the same inputs.
-    Reused(String),
-    Failed(String),
-    Skipped(String),
-}
-
-/// The table at the end of `cargo xtask test`.
-#[derive(Default)]
-pub struct Summary {
-    rows: Vec<(String, Outcome, Duration)>,
-}
-
-impl Summary {
-    pub fn push(&mut self, name: &str, outcome: Outcome, took: Duration) {
-        self.rows.push((name.to_owned(), outcome, took));
-    }
-
-    pub fn append(&mut self, other: Summary) {
-        self.rows.extend(other.rows);
-    }
-
-    /// Whether the step of this name was run and passed.
-    pub fn passed(&self, name: &str) -> bool {
-        self.rows.iter().any(|(row, outcome, _)| row == name && *outcome == Outcome::Passed)
-    }
-
-    pub fn failures(&self) -> usize {
-        self.rows.iter().filter(|(_, outcome, _)| matches!(outcome, Outcome::Failed(_))).count()
-    }
-
-    pub fn has_skipped(&self) -> bool {
-        self.rows.iter().any(|(_, outcome, _)| matches!(outcome, Outcome::Skipped(_)))
-    }
-
-    pub fn print(&self) {
-        say("");
-        let width = self.rows.iter().map(|(name, ..)| name.chars().count()).max().unwrap_or(0);
-        for (name, outcome, took) in &self.rows {
-            let (word, why) = match outcome {
-                Outcome::Passed => ("passed", ""),
-                Outcome::Reused(why) => ("reused", why.as_str()),
-                Outcome::Failed(why) => ("FAILED", why.as_str()),
-                Outcome::Skipped(why) => ("not run", why.as_str()),
-            };
-            let row = format!("  {name:width$}  {word:7}  {:7.1} s  {why}", took.as_secs_f64());
-            say(row.trim_end());
-        }
-        say(&format!("  {:width$}  {:7}  {:7.1} s", "total", "", elapsed().as_secs_f64()));
-    }
-}
-
-#[cfg(test)]
+#[cfg(all(test, unix))]
 mod tests {
     use super::*;
+    use std::io::Read;
+    use std::os::unix::net::UnixStream;
 
     #[test]
-    fn a_summary_counts_what_failed_and_knows_what_passed() {
-        let mut summary = Summary::default();
-        summary.push("page", Outcome::Passed, Duration::ZERO);
-        summary.push("native", Outcome::Failed("exit status 101".into()), Duration::ZERO);
-        assert!(!summary.has_skipped());
-        summary.push("browser", Outcome::Skipped("the page was not built".into()), Duration::ZERO);
-        assert!(summary.has_skipped());
-        assert_eq!(summary.failures(), 1);
-        assert!(summary.passed("page"));
-        assert!(!summary.passed("native") && !summary.passed("browser") && !summary.passed("wasm"));
+    fn a_long_log_arrives_whole_through_a_full_non_blocking_pipe() {
+        let (mut writer, mut reader) = UnixStream::pair().unwrap();
+        writer.set_nonblocking(true).unwrap();
+        let mut sent = 0;
+        while let Ok(written) = writer.write(&[b'-'; 4096]) {
+            sent += written;
+        }
+        let writing = std::thread::spawn(move || write_patiently(&mut writer, &vec![b'x'; 2_000_000]));
+        let mut received = Vec::new();
+        reader.read_to_end(&mut received).unwrap();
+        writing.join().unwrap();
+        assert_eq!(received.len(), sent + 2_000_000);
     }
 }

@@ -120,7 +120,7 @@ fn cargo_with_prebuilt_program(folder: &Path) -> PathBuf {
         "package_id": String::from_utf8(id).unwrap().trim(),
         "manifest_path": env!("CARGO_MANIFEST_PATH"),
         "target": { "kind": ["bin"], "crate_types": ["bin"], "name": "vitrine-servers", "src_path": "src/main.rs" },
-        "profile": { "opt_level": "1", "debug_assertions": true, "overflow_checks": true, "test": false },
+        "profile": { "opt_level": "0", "debug_assertions": true, "overflow_checks": true, "test": false },
         "features": [],
         "filenames": [program],
         "executable": program,

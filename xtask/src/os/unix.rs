@@ -2,7 +2,9 @@
 
 use std::fs::Metadata;
 use std::io::{self, IsTerminal};
+use std::os::fd::AsFd;
 use std::os::unix::fs::PermissionsExt;
+use std::os::unix::net::UnixStream;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -46,6 +48,15 @@ pub fn tar() -> Option<PathBuf> {
 pub fn prepare(command: &mut Command) {
     if !io::stdin().is_terminal() {
         command.process_group(0);
+    }
+}
+
+/// Makes standard output and standard error blocking again. Node.js can leave a pipe non-blocking, and the next program to fill it would fail.
+pub fn restore_blocking_output() {
+    for output in [io::stdout().as_fd(), io::stderr().as_fd()] {
+        // The standard library has this call only for sockets, but it works on any descriptor.
+        let _ =
+            output.try_clone_to_owned().and_then(|output| UnixStream::from(output).set_nonblocking(false));
     }
 }
 

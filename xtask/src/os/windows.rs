@@ -46,6 +46,9 @@ pub fn tar() -> Option<PathBuf> {
 /// [`end_descendants`] needs no preparation.
 pub fn prepare(_: &mut Command) {}
 
+/// Output is always blocking here.
+pub fn restore_blocking_output() {}
+
 /// Ends what a child has started.
 pub fn end_descendants(child: &Child) {
     let mut taskkill = Command::new("taskkill");

@@ -8,7 +8,7 @@
 
 mod dev;
 mod files;
-mod quick;
+pub mod quick;
 mod styles;
 mod watch;
 
@@ -65,7 +65,7 @@ pub fn serve_command(args: &[&str]) -> Result<()> {
         return dev::serve(listener);
     }
     drop(listener);
-    let stage = match quick::build() {
+    let stage = match quick::build(&paths::dist_dir()) {
         Ok(()) => PageBuild::Quick,
         Err(why) => {
             progress::note(&format!(

@@ -1,4 +1,5 @@
-//! The quick page: `cargo xtask serve` shows it until Trunk has built the optimised one, and `serve --dev` shows only this one.
+//! The quick page: `cargo xtask serve` shows it until Trunk has built the optimised one, `serve --dev` shows only this one, and
+//! `cargo xtask test` runs its smoke tests on it.
 //!
 //! It needs wasm-bindgen and Node.js, but not Trunk. Only the engine and the simulator are optimised. The layout follows Trunk's inputs:
 //! `data-trunk` in static/index.html marks the files and the place of the programs, and `pattern_script` in Trunk.toml is the tag that starts
@@ -15,13 +16,13 @@ use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 /// The packages of the two programs.
-const PACKAGES: [&str; 2] = ["vitrine-web", "vitrine-worker"];
+pub const PACKAGES: [&str; 2] = ["vitrine-web", "vitrine-worker"];
 /// The name of the page's program.
 const PAGE: &str = "vitrine-page";
 /// The name of the worker's program.
 const ENGINE: &str = "vitrine-engine";
 /// The profile in Cargo.toml.
-const PROFILE: &str = "quick";
+pub const PROFILE: &str = "quick";
 
 /// A part of the page that can be rebuilt alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,21 +43,27 @@ impl Part {
     pub const ALL: [Part; 5] = [Part::Programs, Part::Static, Part::Code, Part::Site, Part::Search];
 }
 
-/// Builds the page into dist/, which Trunk replaces later.
-pub fn build() -> Result<()> {
+/// Builds the page into `folder`.
+pub fn build(folder: &Path) -> Result<()> {
     let (tools, compiled) = setup::ensure_for_quick_page(compile)?;
     compiled?;
     let files = Builder::new(&tools, paths::target_dir().join("quick-page")).build(&Part::ALL.into())?;
     // `serve` detects this page by the modification time of index.html.
-    let _ = std::fs::remove_file(paths::dist_dir().join(INDEX));
-    files::sync(&paths::dist_dir(), &files).map(drop)
+    let _ = std::fs::remove_file(folder.join(INDEX));
+    files::sync(folder, &files).map(drop)
+}
+
+/// Returns the options of cargo that select both programs. They get the features of the tests, so that `wasm-pack test` uses the same build.
+pub fn selection() -> Vec<&'static str> {
+    let packages = PACKAGES.into_iter().flat_map(|package| ["--package", package]);
+    packages.chain(["--features", "vitrine-features/tests"]).collect()
 }
 
 /// Compiles both programs. Cargo prints its progress and the compiler's errors.
 pub fn compile(tools: &Tools) -> Result<()> {
     let mut cargo = tools.wasm_command("cargo");
     cargo.args(["build", "--target", "wasm32-unknown-unknown", "--profile", PROFILE, "--bins"]);
-    cargo.args(PACKAGES.iter().flat_map(|package| ["--package", package]));
+    cargo.args(selection());
     let by_hand = "See cargo's output above.";
     Step { name: "compile the page", limit: Duration::from_secs(30 * 60), by_hand }.openly(cargo)
 }
@@ -137,8 +144,9 @@ impl Program {
         let linked_at = Some(linked_at.with_context(|| format!("cannot read {}", wasm.display()))?);
         if linked_at != self.linked_at {
             let mut bindgen = tools.wasm_command("wasm-bindgen");
-            // Demangling the names of unoptimised generic code takes longer than the rest of a rebuild. A panic names its file and line anyway.
-            bindgen.arg(wasm).args(["--target", "web", "--no-typescript", "--no-demangle", "--out-dir"]);
+            // The names of unoptimized generic code are larger than the code, and slow to demangle. A panic names its file and line anyway.
+            bindgen.arg(wasm).args(["--no-demangle", "--remove-name-section"]);
+            bindgen.args(["--target", "web", "--no-typescript", "--out-dir"]);
             self.files = output_of(&format!("wasm-bindgen {name}"), bindgen, &scratch.join(name))?;
             self.linked_at = linked_at;
         }

@@ -30,7 +30,10 @@ impl CrossRust {
         cargo.args([subcommand, "--locked"]).current_dir(paths::root());
         cargo.env("CARGO", self.bin.join("cargo")).env("RUSTC", self.bin.join("rustc"));
         cargo.env("CARGO_TARGET_DIR", paths::target_dir().join("cross"));
-        cargo.env("CARGO_PROFILE_DEV_DEBUG", "0").env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
+        // Few tests run with this compiler, so optimizing takes longer than it saves.
+        for package in ["vitrine-node", "vitrine-core"] {
+            cargo.arg("--config").arg(format!("profile.dev.package.{package}.opt-level=0"));
+        }
         cargo
     }
 }

@@ -202,7 +202,7 @@ pub fn ensure_for_quick_page<T: Send>(compile: impl FnOnce(&Tools) -> T + Send) 
     tools.wasm_toolchain = wasm_target::ensure()?;
     let (folder, compiled) = std::thread::scope(|scope| {
         let compiled = scope.spawn(|| compile(&tools));
-        let folder = packages::ensure(&tools).and_then(|()| pinned::ensure_cargo_tool(&pinned::WASM_BINDGEN));
+        let folder = packages::ensure(&tools).and_then(|()| pinned::ensure_bindings_generator());
         (folder, compiled.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     });
     tools.path.push(folder?);
@@ -218,7 +218,12 @@ pub fn ensure(needs: Needs) -> Result<Tools> {
     }
     if needs.page || needs.wasm_tests {
         tools.wasm_toolchain = wasm_target::ensure()?;
-        tools.path.push(pinned::ensure_cargo_tool(&pinned::WASM_BINDGEN)?);
+        // Only the tests need wasm-bindgen's test runner.
+        tools.path.push(if needs.wasm_tests {
+            pinned::ensure_cargo_tool(&pinned::WASM_BINDGEN)?
+        } else {
+            pinned::ensure_bindings_generator()?
+        });
         if needs.page {
             wasm_target::fetch_crates(tools.wasm_toolchain.as_deref())?;
             tools.path.push(pinned::ensure_cargo_tool(&pinned::TRUNK)?);

@@ -153,34 +153,53 @@ pub static AXE: NpmScript = NpmScript { package: "axe-core", version: "4.14.1", 
 /// The folder that holds the tool's program, installing it if it is missing.
 pub fn ensure_cargo_tool(tool: &CargoTool) -> Result<PathBuf> {
     let CargoTool { krate, version, program, .. } = *tool;
+    if let Some(bin) = find_or_download(tool)? {
+        return Ok(bin);
+    }
+    let dir = paths::tool_dir(krate, version)?;
+    if !tool.on_conda_forge || !fetch_from_conda_forge(krate, version, program, &[], &dir) {
+        compile(tool, &[krate, "--version", version], tool.options, &dir)?;
+    }
+    progress::note(&format!("{krate} {version}: installed in {}", dir.display()));
+    Ok(dir.join("bin"))
+}
+
+/// The folder with a `wasm-bindgen` that can build the page. Unless the whole tool is there or can be downloaded, it is xtask/bindgen.
+pub fn ensure_bindings_generator() -> Result<PathBuf> {
+    let dir = paths::tool_dir("vitrine-bindgen", WASM_BINDGEN.version)?;
+    if process::program_in(&dir.join("bin"), WASM_BINDGEN.program).is_none() {
+        if let Some(whole) = find_or_download(&WASM_BINDGEN)? {
+            return Ok(whole);
+        }
+        let source = paths::root().join("xtask/bindgen");
+        compile(&WASM_BINDGEN, &["--path", &source.to_string_lossy()], &[], &dir)?;
+    }
+    Ok(dir.join("bin"))
+}
+
+/// The folder that holds the tool's program, if it is installed already or its makers' build can be downloaded.
+fn find_or_download(tool: &CargoTool) -> Result<Option<PathBuf>> {
+    let CargoTool { krate, version, program, .. } = *tool;
     let dir = paths::tool_dir(krate, version)?;
     let bin = dir.join("bin");
     if process::program_in(&bin, program).is_some() {
         progress::note(&format!("{krate} {version}: in the cache folder"));
-        return Ok(bin);
+        return Ok(Some(bin));
     }
     if let Some(found) = on_path_in_version(program, version) {
         progress::note(&format!("{krate} {version}: on PATH"));
-        return Ok(found);
+        return Ok(Some(found));
     }
-    if let Some(released) = download::for_this_machine(tool.released) {
-        progress::note(&format!("{krate} {version}: fetching the prebuilt binary …"));
-        let runs = |folder: &Path| {
-            process::program_in(folder, program).is_some_and(|path| has_version(&path, version))
-        };
-        match download::install(released, &bin, runs) {
-            Ok(()) => {
-                progress::note(&format!("{krate} {version}: installed in {}", dir.display()));
-                return Ok(bin);
-            }
-            Err(why) => progress::note(&format!("  {why:#}")),
-        }
-    }
-    if !tool.on_conda_forge || !fetch_from_conda_forge(krate, version, program, &[], &dir) {
-        compile(tool, &dir)?;
+    let Some(released) = download::for_this_machine(tool.released) else { return Ok(None) };
+    progress::note(&format!("{krate} {version}: fetching the prebuilt binary …"));
+    let runs =
+        |folder: &Path| process::program_in(folder, program).is_some_and(|path| has_version(&path, version));
+    if let Err(why) = download::install(released, &bin, runs) {
+        progress::note(&format!("  {why:#}"));
+        return Ok(None);
     }
     progress::note(&format!("{krate} {version}: installed in {}", dir.display()));
-    Ok(bin)
+    Ok(Some(bin))
 }
 
 /// Makes `dir` an environment of conda with a package that has `program`; `false` where that cannot be. `more` is for micromamba.
@@ -214,8 +233,9 @@ pub fn fetch_from_conda_forge(
     false
 }
 
-fn compile(tool: &CargoTool, dir: &Path) -> Result<()> {
-    let CargoTool { krate, version, optimised, options, .. } = *tool;
+/// Runs `cargo install` with the arguments that name the `source`.
+fn compile(tool: &CargoTool, source: &[&str], options: &[&str], dir: &Path) -> Result<()> {
+    let CargoTool { krate, version, optimised, .. } = *tool;
     progress::note(&format!(
         "{krate} {version}: compiling from crates.io (one to three minutes on two cores) …"
     ));
@@ -225,14 +245,14 @@ fn compile(tool: &CargoTool, dir: &Path) -> Result<()> {
     let mut cargo = process::command("cargo");
     // Not in the repository: its settings are not for these crates.
     cargo.current_dir(&cache);
-    cargo.args(["install", "--locked", krate, "--version", version, "--force", "--root"]).arg(dir);
+    cargo.args(["install", "--locked"]).args(source).args(["--force", "--root"]).arg(dir);
     cargo.arg("--target-dir").arg(build_folder(&cache));
     cargo.args(options).arg("--debug");
-    for setting in ["DEBUG", "DEBUG_ASSERTIONS", "OVERFLOW_CHECKS"] {
+    for setting in ["DEBUG", "DEBUG_ASSERTIONS", "OVERFLOW_CHECKS", "INCREMENTAL"] {
         cargo.env(format!("CARGO_PROFILE_DEV_{setting}"), "false");
     }
     for krate in optimised {
-        cargo.arg("--config").arg(format!("profile.dev.package.{krate}.opt-level=1"));
+        cargo.arg("--config").arg(format!("profile.dev.package.{krate}.opt-level='z'"));
     }
     for key in ["RUSTFLAGS", "CARGO_BUILD_TARGET", "CARGO_TARGET_DIR", "CARGO_BUILD_TARGET_DIR"] {
         cargo.env_remove(key);

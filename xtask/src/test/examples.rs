@@ -1,21 +1,21 @@
 //! The layer `examples`: the documented examples in Python, Rust, Go and Java, and the checks of the Python package.
 
+use super::end_to_end::{self, EXAMPLES};
 use super::inputs::Inputs;
-use super::layers::{EXAMPLES, end_to_end_tests, run_step};
+use super::layers::run_step;
 use super::steps::Steps;
 use crate::setup::languages::{self, Variables};
 use crate::{paths, process, wheel};
-use anyhow::{Result, ensure};
-
-const BY_HAND: &str = "`cargo xtask test examples` runs these steps alone.";
+use anyhow::Result;
 
 impl Steps<'_> {
     pub fn examples(&mut self) {
         self.step("ruff and mypy", |_| lint_python());
-        self.reusable("the Python and Rust examples", Inputs::EndToEnd, |tools| {
-            let mut cargo = end_to_end_tests(tools);
-            cargo.args(["--", EXAMPLES]).env("VITRINE_MATURIN", languages::python_tool("maturin")?);
-            run_step("cargo test", 40, BY_HAND, cargo)
+        self.tests("the Python and Rust examples", Some(Inputs::EndToEnd), |tools| {
+            let (mut jobs, maturin) =
+                (end_to_end::jobs(tools, &[EXAMPLES])?, languages::python_tool("maturin")?);
+            jobs.iter_mut().for_each(|job| _ = job.command.env("VITRINE_MATURIN", &maturin));
+            Ok(jobs)
         });
         self.example("the Go example", "go", languages::go());
         if languages::uses_current_clients() {
@@ -34,21 +34,10 @@ impl Steps<'_> {
             Err(why) => return self.skip(name, &format!("{why:#}")),
         };
         let test = format!("{EXAMPLES}{test}_");
-        self.reusable(name, Inputs::EndToEnd, |tools| {
-            let cargo = || {
-                let mut cargo = end_to_end_tests(tools);
-                cargo.args(["--", "--ignored", &test]).envs(variables.iter().cloned());
-                cargo
-            };
-            run_step("cargo test", 20, BY_HAND, cargo())?;
-            // A filter that matches nothing also succeeds.
-            let mut list = cargo();
-            list.arg("--list");
-            ensure!(
-                process::output_of(list).is_some_and(|tests| tests.contains(&test)),
-                "no test matches {test}"
-            );
-            Ok(())
+        self.tests(name, Some(Inputs::EndToEnd), |tools| {
+            let mut jobs = end_to_end::jobs(tools, &["--ignored", &test])?;
+            jobs.iter_mut().for_each(|job| _ = job.command.envs(variables.iter().cloned()));
+            Ok(jobs)
         });
     }
 }

@@ -1,5 +1,6 @@
 //! Telling test programs where the browsers are, and running a single test of tests/sim in Chromium.
 
+use crate::page::quick;
 use crate::paths;
 use crate::process::Step;
 use crate::setup::{self, Needs, Tools};
@@ -70,9 +71,7 @@ impl InBrowser {
         let tools = setup::ensure(Needs { wasm_tests: true, browser: true, ..Needs::default() })?;
         let mut cargo = tools.wasm_command("cargo");
         cargo.args(["test", "--target", "wasm32-unknown-unknown", "--test", "sim"]);
-        if self.release {
-            cargo.args(["--profile", "dist"]);
-        }
+        cargo.args(["--profile", if self.release { "dist" } else { quick::PROFILE }]);
         cargo.args(["--", "--include-ignored", "--nocapture", self.test]);
         cargo.env("CARGO_TARGET_WASM32_UNKNOWN_UNKNOWN_RUNNER", "wasm-bindgen-test-runner");
         if let Some(driver) = &tools.chromedriver {

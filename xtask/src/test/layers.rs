@@ -1,12 +1,17 @@
-//! The steps of each layer.
+//! The steps of each layer, except the [end-to-end tests](super::end_to_end) and the [examples](super::examples).
 
-use super::in_browser::{webdriver_json, with_browser};
+use super::in_browser::webdriver_json;
 use super::inputs::Inputs;
+use super::pool::Job;
+use super::programs::{self, Program};
 use super::steps::Steps;
+use crate::budgets::code_size;
+use crate::page::quick;
 use crate::process::{self, Step};
 use crate::setup::{Tools, cross_rust, oldest_rust, wine};
 use crate::{other_systems, package, page, paths, progress};
 use anyhow::Result;
+use std::cmp::Reverse;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
@@ -19,18 +24,8 @@ const OLDER_THAN_LINT: &[&str] = &[
     "web/code/src/runner/{frame,page,sessions,supervisor,words,worker}.ts",
     "web/package/src/{errors,node,options,servers,vitrine-engine*}.{ts,js}",
 ];
-/// The end-to-end tests, apart from the native ones because they need the page.
-const END_TO_END: &str = "end_to_end";
-
 /// The tests that need redis-server 7.0.15 are in modules of this name; see [`vitrine_launch::redis`].
-const LIVE: &str = "live::";
-/// The modules of the end-to-end tests that need these browsers; `in_every_browser!` makes them.
-const IN_FIREFOX: &str = "::firefox::";
-const IN_WEBKIT: &str = "::webkit::";
-/// The prefix of the end-to-end tests that run a documented example in another language than JavaScript.
-pub(super) const EXAMPLES: &str = "the_example_in_";
-/// The end-to-end test in which npm clones the repository and compiles xtask.
-const FROM_GIT: &str = "package::it_installs_from_git";
+pub(super) const LIVE: &str = "live::";
 
 /// Modules among the crates' own tests that play whole lessons and runbooks, or need Node.js. The layer `native` runs them, `unit` does not.
 const WHOLE_RUNS: [&str; 6] = [
@@ -102,19 +97,9 @@ impl Steps<'_> {
         };
         self.step(&name, |_| {
             let mut cargo = process::command(bin.join("cargo"));
-            cargo.args([
-                "check",
-                "--locked",
-                "--workspace",
-                "--all-targets",
-                "--features",
-                "vitrine/planted",
-            ]);
+            cargo.args(["check", "--locked", "--workspace", "--all-targets"]);
             cargo.current_dir(paths::root()).env("RUSTC", bin.join("rustc"));
-            // Nothing of it runs, so build scripts need not optimise the C code that they compile.
-            cargo
-                .env("CARGO_TARGET_DIR", paths::target_dir().join("oldest"))
-                .env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
+            cargo.env("CARGO_TARGET_DIR", paths::target_dir().join("oldest"));
             let hint = "Change the code, or raise `rust-version` in Cargo.toml and the README.";
             run_step("cargo check", 30, hint, cargo)
         });
@@ -150,33 +135,28 @@ impl Steps<'_> {
 
     /// The unit tests of all crates, which need nothing but Rust.
     pub fn unit(&mut self) {
-        self.step("unit tests", |_| {
-            let mut cargo = native_tests();
-            // The other programs have no unit tests, and would need their libraries compiled a second time.
-            cargo.args(["--lib", "--bin", "xtask", "--bin", "vitrine-split", "--", "--quiet"]);
-            cargo.args(WHOLE_RUNS.iter().chain(&NEED_NODE).chain(&[LIVE]).flat_map(|name| ["--skip", name]));
-            run_step("cargo test", 30, "`cargo xtask test unit` runs this step alone.", cargo)
+        self.tests("unit tests", None, |tools| {
+            let skipped = WHOLE_RUNS.iter().chain(&NEED_NODE).chain(&[LIVE]);
+            let args = Vec::from_iter(skipped.flat_map(|name| ["--skip", name]));
+            Ok(programs::unit_tests()?.iter().map(|program| program.job(tools, &args)).collect())
         });
     }
 
     pub fn native(&mut self) {
-        const BY_HAND: &str = "`cargo xtask test native` runs these steps alone.";
-        self.reusable("native tests", Inputs::All, |tools| {
-            let mut cargo = native_tests();
-            tools.with_node(&mut cargo);
-            run_step("cargo test", 60, BY_HAND, cargo)
-        });
-        let name = "tests beside a real redis-server";
-        match &self.tools.redis {
-            Some(Err(why)) => self.left_out(native_tests(), LIVE, name, why),
-            _ => self.reusable(name, Inputs::All, |tools| {
-                let mut cargo = native_tests();
-                with_redis(&mut cargo, tools);
-                with_spare_threads(&mut cargo, 2);
-                cargo.args(["--tests", "--", "--ignored", LIVE]);
-                run_step("cargo test", 60, BY_HAND, cargo)
-            }),
+        let mut compiled = Vec::new();
+        self.step("compile the native tests", |_| programs::all().map(|all| compiled = all));
+        if self.summary.passed("compile the native tests") {
+            self.step("code size of the native programs", |_| code_size::check_native(&compiled));
+            compiled.retain(|program| program.is_test && program.name != programs::END_TO_END);
+            // The largest programs have the longest tests, which must not start last.
+            compiled
+                .sort_by_cached_key(|program| Reverse(program.path.metadata().map_or(0, |file| file.len())));
+            self.rust_tests(&compiled);
         }
+    }
+
+    /// The steps of the layer `native` that need Node.js and no cargo.
+    pub fn scripts(&mut self) {
         self.code();
         self.step("lint of the npm package and the runner", |tools| {
             let ignored = OLDER_THAN_LINT.iter().map(|path| format!("--ignore-pattern={path}"));
@@ -185,6 +165,26 @@ impl Steps<'_> {
         });
         self.typescript("search", "`node web/search/query.mjs QUERY` shows a query's results.");
         self.typescript("site", "`node --test tests/site/site.test.mjs` runs this step alone.");
+    }
+
+    fn rust_tests(&mut self, programs: &[Program]) {
+        let jobs =
+            |tools: &Tools, args: &[&str]| Vec::from_iter(programs.iter().map(|it| it.job(tools, args)));
+        self.tests("native tests", Some(Inputs::All), |tools| Ok(jobs(tools, &[])));
+        self.reusable("documentation tests", Inputs::All, |_| {
+            let mut cargo = native_cargo("test");
+            // With the root package, the libraries have the features that they were compiled with.
+            cargo.args(["--no-fail-fast", "--doc", "--package", "vitrine"]);
+            cargo.args(programs.iter().flat_map(|it| &it.with_doctests).flat_map(|id| ["--package", id]));
+            run_step("cargo test --doc", 30, "`cargo test --workspace --doc` runs this step alone.", cargo)
+        });
+        let (name, live) = ("tests beside a real redis-server", ["--ignored", LIVE]);
+        match &self.tools.redis {
+            Some(Err(why)) => self.left_out(jobs(self.tools, &live), name, why),
+            _ => self.tests(name, Some(Inputs::All), |tools| {
+                Ok(jobs(tools, &live).into_iter().map(|job| job.with_spare_threads(2)).collect())
+            }),
+        }
     }
 
     /// Type-checks web/NAME, lints it and tests/NAME, and runs those tests. Never reused: these tests depend on the text of all lessons and documents.
@@ -223,11 +223,15 @@ impl Steps<'_> {
         }
     }
 
-    /// Names the tests that were left out: those of `cargo` that have `module` in their names.
-    fn left_out(&mut self, mut cargo: Command, module: &str, what: &str, why: &str) {
-        cargo.args(["--", "--list", module]);
-        let said = process::output_of(cargo).unwrap_or_default();
-        let tests: Vec<&str> = said.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+    /// Lists the tests of these jobs as not run.
+    pub(super) fn left_out(&mut self, jobs: Vec<Job>, what: &str, why: &str) {
+        let list = |mut job: Job| {
+            job.command.arg("--list");
+            process::output_of(job.command).unwrap_or_default()
+        };
+        let lists = Vec::from_iter(jobs.into_iter().map(list));
+        let lines = lists.iter().flat_map(|list| list.lines());
+        let tests = Vec::from_iter(lines.filter_map(|line| line.strip_suffix(": test")));
         self.skip(&format!("{} {what}", tests.len()), why);
         for test in tests {
             progress::say(&format!("           not run: {test}"));
@@ -241,7 +245,8 @@ impl Steps<'_> {
             if let Some(driver) = &tools.chromedriver {
                 wasm_pack.arg("--chromedriver").arg(driver);
             }
-            wasm_pack.arg(".").env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", webdriver_json(tools)?);
+            wasm_pack.args([".", "--profile", quick::PROFILE]);
+            wasm_pack.env("WASM_BINDGEN_TEST_WEBDRIVER_JSON", webdriver_json(tools)?);
             if std::env::var_os("WASM_BINDGEN_TEST_TIMEOUT").is_none() {
                 // Seconds for all of them; the default of 20 is for unit tests.
                 wasm_pack.env("WASM_BINDGEN_TEST_TIMEOUT", "1800");
@@ -253,6 +258,7 @@ impl Steps<'_> {
     pub fn page(&mut self) {
         self.step("page", |tools| page::build(tools, true));
         if self.summary.passed("page") {
+            self.step("code size of the page", |_| code_size::check_page());
             self.step("npm package", |tools| {
                 package::put_together(tools, package::Compression::Fast)?;
                 package::pack(tools)
@@ -263,68 +269,6 @@ impl Steps<'_> {
     pub fn prebuilt_page(&mut self) {
         self.step("page", |_| package::check_built(&paths::root()));
     }
-
-    pub fn chromium(&mut self) {
-        let elsewhere = [IN_FIREFOX, IN_WEBKIT, EXAMPLES, FROM_GIT].map(|name| ["--skip", name]);
-        self.end_to_end("Chromium", elsewhere.as_flattened());
-    }
-
-    /// Never reused: it tests the last commit, which can differ from the files.
-    pub fn git(&mut self) {
-        let name = "installation from git";
-        if !self.summary.passed("page") {
-            return self.skip(name, "the page was not built");
-        }
-        self.step(name, |tools| {
-            let mut cargo = end_to_end_tests(tools);
-            cargo.args(["--", FROM_GIT]);
-            run_step("cargo test", 30, "`cargo xtask test git` runs this step alone.", cargo)
-        });
-    }
-
-    pub fn firefox(&mut self) {
-        self.other_browser("Firefox", IN_FIREFOX, self.tools.geckodriver.is_some());
-    }
-
-    pub fn webkit(&mut self) {
-        self.other_browser("WebKit", IN_WEBKIT, self.tools.webkit_driver.is_some());
-    }
-
-    fn other_browser(&mut self, browser: &str, module: &str, is_installed: bool) {
-        if is_installed {
-            return self.end_to_end(browser, &[module]);
-        }
-        let (name, why) = (format!("end-to-end tests in {browser}"), format!("{browser} is not installed"));
-        self.left_out(end_to_end_tests(self.tools), module, &name, &why);
-    }
-
-    fn end_to_end(&mut self, browser: &str, filter: &[&str]) {
-        let name = format!("end-to-end tests in {browser}");
-        if !self.summary.passed("page") {
-            return self.skip(&name, "the page was not built");
-        }
-        self.reusable(&name, Inputs::EndToEnd, |tools| {
-            let mut cargo = end_to_end_tests(tools);
-            // Without it, the reason for a failure is printed only after the last test.
-            cargo.args(["--", "--nocapture"]).args(filter);
-            if !matches!(tools.redis, Some(Ok(_))) {
-                cargo.args(["--skip", LIVE]);
-            }
-            run_step("end-to-end tests", 60, "What it printed says why.", cargo)
-        });
-    }
-
-    /// Names the end-to-end tests that were left out for lack of redis-server.
-    pub fn end_to_end_without_redis(&mut self) {
-        if let Some(Err(why)) = &self.tools.redis {
-            self.left_out(
-                end_to_end_tests(self.tools),
-                LIVE,
-                "end-to-end tests beside a real redis-server",
-                why,
-            );
-        }
-    }
 }
 
 /// `cargo xtask format`.
@@ -334,25 +278,9 @@ pub fn format() -> Result<()> {
     run_step("rustfmt", 5, "What it printed says why.", cargo)
 }
 
-pub(super) fn end_to_end_tests(tools: &Tools) -> Command {
-    let mut cargo = native_tests();
-    cargo.args(["--test", END_TO_END]);
-    with_browser(&mut cargo, tools);
-    with_redis(&mut cargo, tools);
-    with_spare_threads(&mut cargo, 1);
-    cargo
-}
-
 fn with_redis(command: &mut Command, tools: &Tools) {
     if let Some(Ok(folder)) = &tools.redis {
         command.env(vitrine_launch::redis::FOLDER, folder);
-    }
-}
-
-/// Runs more tests at once than there are cores, for tests that mostly wait for a timer or another program.
-fn with_spare_threads(cargo: &mut Command, spare: usize) {
-    if let (None, Ok(cores)) = (std::env::var_os("RUST_TEST_THREADS"), std::thread::available_parallelism()) {
-        cargo.env("RUST_TEST_THREADS", (cores.get() + spare).to_string());
     }
 }
 
@@ -383,12 +311,4 @@ fn share_checks_with_clippy(cargo: &mut Command) {
         cargo.env("RUSTC_WORKSPACE_WRAPPER", driver);
         cargo.env("CLIPPY_ARGS", "-D__CLIPPY_HACKERY__warnings__CLIPPY_HACKERY__");
     }
-}
-
-/// The tests of all crates that build natively, but for those that need the page. With the feature `planted` the engine can be given bugs on
-/// purpose, and has none unless a test asks for one; the suites in the browser run without it.
-fn native_tests() -> Command {
-    let mut cargo = native_cargo("test");
-    cargo.args(["--workspace", "--no-fail-fast", "--features", "vitrine/planted"]);
-    cargo
 }

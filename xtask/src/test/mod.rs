@@ -2,30 +2,35 @@
 //!
 //! A step that fails does not stop the next ones, unless they need its product, so one run reports every failure.
 
+mod end_to_end;
 mod examples;
 mod in_browser;
 mod inputs;
 mod layers;
+mod pool;
+pub mod programs;
 mod reuse;
 mod steps;
+mod summary;
 #[cfg(test)]
 mod workflow;
 
 pub use in_browser::{InBrowser, with_browser};
 
-use crate::progress::Summary;
 use crate::setup::{self, Needs, cross_rust, wine};
 use anyhow::{Result, bail};
 use reuse::Passed;
 use std::collections::BTreeSet;
 use steps::Steps;
+use summary::Summary;
 
 /// `quick`: needs nothing but Rust.
 const QUICK: [&str; 2] = ["lint", "unit"];
 /// Without arguments.
-const USUAL: [&str; 5] = ["lint", "native", "wasm", "page", "browser"];
-/// `--rest`: what `--all` adds. These install other browsers, other compilers and Wine.
-const REST: [&str; 7] = ["examples", "git", "firefox", "webkit", "oldest", "systems", "wine"];
+const USUAL: [&str; 3] = ["native", "wasm", "smoke"];
+/// `--rest`: what `--all` adds.
+const REST: [&str; 10] =
+    ["lint", "page", "browser", "examples", "git", "firefox", "webkit", "oldest", "systems", "wine"];
 
 /// What the command line asks for.
 #[derive(Debug, PartialEq, Eq)]
@@ -81,10 +86,10 @@ impl<'a> Plan<'a> {
     fn needs(&self) -> Needs {
         Needs {
             page: self.has_any(&["page"]),
-            node: self.has_any(&["page", "native", "examples"]),
+            node: self.has_any(&["page", "native", "smoke", "examples"]),
             wasm_tests: self.has_any(&["wasm"]),
             // One test in Firefox continues what Chromium saved.
-            browser: self.has_any(&["wasm", "browser", "git", "firefox", "webkit"]),
+            browser: self.has_any(&["wasm", "smoke", "browser", "git", "firefox", "webkit"]),
             other_browsers: self.has_any(&["firefox", "webkit"]),
             python: self.has_any(&["examples"]),
             redis: self.has_any(&["native", "browser", "firefox"]),
@@ -127,10 +132,11 @@ pub fn run(args: &[&str]) -> Result<()> {
     };
     let second = |steps: &mut Steps<'_>| {
         let page = if plan.prebuilt { Steps::prebuilt_page } else { Steps::page };
-        plan.run(steps, &[("page", page), ("wasm", Steps::wasm), ("wine", Steps::wine)]);
+        plan.run(steps, &[("smoke", Steps::quick_page), ("wasm", Steps::wasm), ("native", Steps::scripts)]);
+        plan.run(steps, &[("page", page), ("wine", Steps::wine)]);
     };
     let has_first = plan.has_any(&["lint", "unit", "native", "examples", "oldest", "systems"]);
-    if has_first && plan.has_any(&["page", "wasm", "wine"]) {
+    if has_first && plan.has_any(&["smoke", "wasm", "native", "page", "wine"]) {
         steps.side_by_side(first, second)?;
     } else {
         first(&mut steps);
@@ -140,6 +146,7 @@ pub fn run(args: &[&str]) -> Result<()> {
     plan.run(
         &mut steps,
         &[
+            ("smoke", Steps::smoke),
             ("browser", Steps::chromium),
             ("git", Steps::git),
             ("firefox", Steps::firefox),
@@ -197,6 +204,10 @@ mod tests {
 
     #[test]
     fn only_the_rest_needs_other_browsers_and_compilers() {
+        assert!(
+            !plan(&[]).needs().page,
+            "the README's command compiles neither Trunk nor the optimized page"
+        );
         assert!(!plan(&[]).has_any(&["oldest", "systems", "wine"]) && !plan(&[]).needs().other_browsers);
         assert_eq!(plan(&["quick"]).needs(), Needs { lint: true, ..Needs::default() });
     }

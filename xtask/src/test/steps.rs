@@ -1,9 +1,11 @@
 //! Running steps, one after another or in two lanes, and recording how each ended.
 
 use super::inputs::Inputs;
+use super::pool::{self, Job};
 use super::reuse::Passed;
+use super::summary::{Outcome, Summary};
 use crate::paths;
-use crate::progress::{self, Outcome, Summary};
+use crate::progress;
 use crate::setup::Tools;
 use anyhow::{Context, Result};
 use std::fs::File;
@@ -54,6 +56,22 @@ impl Steps<'_> {
         if self.summary.passed(name) {
             passed.record(name, inputs);
         }
+    }
+
+    /// Runs test programs as one step, and notes each test's time. With `inputs` the step is reusable.
+    pub fn tests(
+        &mut self,
+        name: &str,
+        inputs: Option<Inputs>,
+        jobs: impl FnOnce(&Tools) -> Result<Vec<Job>>,
+    ) {
+        let mut results = Vec::new();
+        let step = |tools: &Tools| pool::run(name, jobs(tools)?, &mut results);
+        match inputs {
+            Some(inputs) => self.reusable(name, inputs, step),
+            None => self.step(name, step),
+        }
+        self.summary.tests.extend(results);
     }
 
     pub fn step(&mut self, name: &str, step: impl FnOnce(&Tools) -> Result<()>) {

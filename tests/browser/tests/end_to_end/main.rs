@@ -39,6 +39,7 @@ mod scenes;
 mod search;
 mod site;
 mod small_stage;
+mod smoke;
 mod stage;
 mod start;
 mod storage;

@@ -1,0 +1,101 @@
+//! The layers that drive a page in a browser: `smoke` on the quick page, the others on the optimized one.
+
+use super::in_browser::with_browser;
+use super::inputs::Inputs;
+use super::layers::LIVE;
+use super::pool::Job;
+use super::programs;
+use super::steps::Steps;
+use crate::page::quick;
+use crate::paths;
+use crate::setup::Tools;
+use anyhow::Result;
+use std::path::PathBuf;
+
+/// The module of the smoke tests.
+const SMOKE: &str = "smoke::";
+/// The modules of the tests that need these browsers; `in_every_browser!` makes them.
+const IN_FIREFOX: &str = "::firefox::";
+const IN_WEBKIT: &str = "::webkit::";
+/// The prefix of the tests that run a documented example in another language than JavaScript.
+pub(super) const EXAMPLES: &str = "the_example_in_";
+/// The test in which npm clones the repository and compiles xtask.
+const FROM_GIT: &str = "package::it_installs_from_git";
+
+impl Steps<'_> {
+    pub fn quick_page(&mut self) {
+        self.step("quick page", |_| quick::build(&quick_page()));
+    }
+
+    pub fn smoke(&mut self) {
+        let name = "smoke tests in Chromium";
+        if !self.summary.passed("quick page") {
+            return self.skip(name, "the quick page was not built");
+        }
+        self.tests(name, Some(Inputs::EndToEnd), |tools| {
+            let mut jobs = jobs(tools, &[SMOKE])?;
+            jobs.iter_mut().for_each(|job| _ = job.command.env("VITRINE_DIST", quick_page()));
+            Ok(jobs)
+        });
+    }
+
+    pub fn chromium(&mut self) {
+        let elsewhere = [IN_FIREFOX, IN_WEBKIT, EXAMPLES, FROM_GIT].map(|name| ["--skip", name]);
+        self.on_page("end-to-end tests in Chromium", Some(Inputs::EndToEnd), elsewhere.as_flattened());
+    }
+
+    /// Never reused: it tests the last commit, which can differ from the files.
+    pub fn git(&mut self) {
+        self.on_page("installation from git", None, &[FROM_GIT]);
+    }
+
+    pub fn firefox(&mut self) {
+        self.other_browser("Firefox", IN_FIREFOX, self.tools.geckodriver.is_some());
+    }
+
+    pub fn webkit(&mut self) {
+        self.other_browser("WebKit", IN_WEBKIT, self.tools.webkit_driver.is_some());
+    }
+
+    /// Names the end-to-end tests that were left out for lack of redis-server.
+    pub fn end_to_end_without_redis(&mut self) {
+        if let Some(Err(why)) = &self.tools.redis {
+            let jobs = jobs(self.tools, &[LIVE]).unwrap_or_default();
+            self.left_out(jobs, "end-to-end tests beside a real redis-server", why);
+        }
+    }
+
+    fn other_browser(&mut self, browser: &str, module: &str, is_installed: bool) {
+        let name = format!("end-to-end tests in {browser}");
+        if is_installed {
+            return self.on_page(&name, Some(Inputs::EndToEnd), &[module]);
+        }
+        let jobs = jobs(self.tools, &[module]).unwrap_or_default();
+        self.left_out(jobs, &name, &format!("{browser} is not installed"));
+    }
+
+    fn on_page(&mut self, name: &str, inputs: Option<Inputs>, filter: &[&str]) {
+        if !self.summary.passed("page") {
+            return self.skip(name, "the page was not built");
+        }
+        let live: &[&str] = if matches!(self.tools.redis, Some(Ok(_))) { &[] } else { &["--skip", LIVE] };
+        self.tests(name, inputs, |tools| jobs(tools, &[filter, live].concat()));
+    }
+}
+
+/// Not dist/, where `cargo xtask serve` or the layer `page` may be at work.
+fn quick_page() -> PathBuf {
+    paths::target_dir().join("smoke-page")
+}
+
+/// Compiles the end-to-end tests, and returns jobs that run them with these arguments.
+pub(super) fn jobs(tools: &Tools, args: &[&str]) -> Result<Vec<Job>> {
+    let job = |program: &programs::Program| {
+        let mut job = program.job(tools, args).with_spare_threads(1);
+        with_browser(&mut job.command, tools);
+        // Without it, the log has the reason for a failure only after the last test.
+        job.command.arg("--nocapture");
+        job
+    };
+    Ok(programs::end_to_end()?.iter().map(job).collect())
+}
