@@ -171,7 +171,7 @@ impl World {
 
     /// Gives the ledger what a node has noted before its last output; with `all`, up to now.
     fn watch_notes(&mut self, index: u32, node: &mut Node, all: bool) {
-        let Watch { ledger: Some(ledger), calls, .. } = &mut *self.watch else { return };
+        let Some(ledger) = &mut self.watch.ledger else { return };
         while let Some(note) = node.poll_note(all) {
             let origin = match &note {
                 Note::Changed(change) => Some((ConnId(change.conn), change.request)),
@@ -186,7 +186,7 @@ impl World {
             if let (Some(write), Some((id, request))) = (ledger.take_newest(), origin)
                 && let Some(conn) = end.map(|(conn, _)| conn).or_else(|| self.net.lookup_ended(index, id))
             {
-                calls.carried_out(conn, request, write);
+                self.watch.calls.carried_out(conn, request, write);
             }
         }
     }
@@ -221,11 +221,11 @@ impl World {
         }
         if let Some((reference, side)) = self.net.lookup(index, conn)
             && self.net.client_at(reference, 1 - side).is_some()
-            && let Watch { ledger: Some(ledger), calls, .. } = &mut *self.watch
+            && let Some(ledger) = &mut self.watch.ledger
         {
             ledger.at(now.0, now.1);
             ledger.sent(reference, len);
-            calls.answers(ledger, index, reference);
+            self.watch.calls.answers(ledger, index, reference);
         }
     }
 

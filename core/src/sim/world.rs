@@ -125,7 +125,7 @@ pub struct World {
     pub(crate) log_lines: u64,
     pub(crate) faults: Faults,
     pub(crate) former: Option<u32>,
-    pub(crate) watch: ManuallyDrop<Watch>,
+    pub(crate) watch: Watch,
     /// `None` until a node has a declared size.
     pub(crate) sizes: Option<Box<Sizes>>,
     /// `None` unless the setup has a manifest.
@@ -170,15 +170,10 @@ impl Clone for World {
 }
 
 impl Drop for World {
-    /// Drops every field that is `ManuallyDrop`.
+    /// Drops every field that is `ManuallyDrop`. The defaults that stay behind are never dropped, so they must not allocate.
     #[inline(never)]
     fn drop(&mut self) {
-        drop((
-            take(&mut *self.procs),
-            take(&mut *self.clients),
-            take(&mut *self.watch),
-            take(&mut *self.kubernetes),
-        ));
+        drop((take(&mut *self.procs), take(&mut *self.clients), take(&mut *self.kubernetes)));
     }
 }
 
@@ -238,7 +233,7 @@ impl World {
             log_lines: 0,
             faults: Faults::default(),
             former: None,
-            watch: ManuallyDrop::default(),
+            watch: Watch::default(),
             sizes: None,
             kubernetes: ManuallyDrop::default(),
             restored: false,
@@ -893,5 +888,19 @@ impl World {
         self.deliver_mail();
         self.let_recorder_look();
         Ok(made)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_is_freed_with_the_last_world_that_shares_it() {
+        let world = World::new(Setup::six_nodes(1)).unwrap();
+        let (node, checkpoint) = (Rc::downgrade(world.procs[0].shared_node().unwrap()), world.clone());
+        assert_eq!(node.strong_count(), 2);
+        drop((world, checkpoint));
+        assert_eq!(node.strong_count(), 0);
     }
 }

@@ -7,6 +7,9 @@ use crate::page::quick;
 use crate::{paths, process};
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Native builds are checked for one system, so that the result is the same on every machine.
+const LINUX: &str = "--target x86_64-unknown-linux-gnu";
+
 /// Each package of a build, as `name version (features)`, with its direct dependencies.
 type Graph = BTreeMap<String, BTreeSet<String>>;
 
@@ -86,7 +89,8 @@ fn together_and_alone(options: &str, packages: &[&str]) -> Vec<String> {
 
 #[test]
 fn the_native_programs_share_one_build() {
-    assert_shared(&together_and_alone("-e no-dev", &["vitrine-server", "vitrine-servers", "vitrine-cli"]));
+    let programs = ["vitrine-server", "vitrine-servers", "vitrine-cli"];
+    assert_shared(&together_and_alone(&format!("-e no-dev {LINUX}"), &programs));
 }
 
 #[test]
@@ -106,7 +110,16 @@ fn the_tests_of_each_package_share_one_build() {
     let packages =
         "shell kubernetes core server servers files audit protocol oncall session cli web browser-tests";
     let alone = packages.split(' ').map(|package| format!("-p vitrine-{package}"));
-    assert_shared(&Vec::from_iter(["--workspace", "-p vitrine"].map(String::from).into_iter().chain(alone)));
+    let selections = ["--workspace", "-p vitrine"].map(String::from).into_iter().chain(alone);
+    assert_shared(&Vec::from_iter(selections.map(|selection| format!("{LINUX} {selection}"))));
+}
+
+#[test]
+fn the_unit_tests_of_the_simulator_share_the_engine_on_other_systems() {
+    for target in ["aarch64-apple-darwin", "x86_64-pc-windows-msvc"] {
+        let selections = ["--workspace", "-p vitrine-core --features kubernetes"];
+        assert_shared(&selections.map(|selection| format!("--target {target} {selection}")));
+    }
 }
 
 #[test]

@@ -185,7 +185,7 @@ fn server_of(url: &str) -> &str {
 }
 
 /// In hexadecimal digits.
-fn sha256_of(bytes: &[u8]) -> String {
+pub fn sha256_of(bytes: &[u8]) -> String {
     Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 

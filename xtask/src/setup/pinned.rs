@@ -166,13 +166,14 @@ pub fn ensure_cargo_tool(tool: &CargoTool) -> Result<PathBuf> {
 
 /// The folder with a `wasm-bindgen` that can build the page. Unless the whole tool is there or can be downloaded, it is xtask/bindgen.
 pub fn ensure_bindings_generator() -> Result<PathBuf> {
-    let dir = paths::tool_dir("vitrine-bindgen", WASM_BINDGEN.version)?;
+    let source = concat!(include_str!("../../bindgen/Cargo.toml"), include_str!("../../bindgen/src/main.rs"));
+    let dir = paths::tool_dir("vitrine-bindgen", &download::sha256_of(source.as_bytes())[..16])?;
     if process::program_in(&dir.join("bin"), WASM_BINDGEN.program).is_none() {
         if let Some(whole) = find_or_download(&WASM_BINDGEN)? {
             return Ok(whole);
         }
-        let source = paths::root().join("xtask/bindgen");
-        compile(&WASM_BINDGEN, &["--path", &source.to_string_lossy()], &[], &dir)?;
+        let package = paths::root().join("xtask/bindgen");
+        compile(&WASM_BINDGEN, &["--path", &package.to_string_lossy()], &[], &dir)?;
     }
     Ok(dir.join("bin"))
 }
@@ -339,5 +340,7 @@ mod tests {
         let manifest = std::fs::read_to_string(paths::root().join("Cargo.toml")).unwrap();
         let pin = format!("wasm-bindgen = \"={}\"", WASM_BINDGEN.version);
         assert!(manifest.contains(&pin), "Cargo.toml must say {pin}, as xtask/src/setup/pinned.rs does");
+        let pin = format!("wasm-bindgen-cli-support = \"={}\"", WASM_BINDGEN.version);
+        assert!(include_str!("../../bindgen/Cargo.toml").contains(&pin), "xtask/bindgen must say {pin}");
     }
 }

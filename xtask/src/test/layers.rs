@@ -47,19 +47,13 @@ impl Steps<'_> {
     pub fn lint(&mut self) {
         self.format_and_clippy();
         self.step("default features", |_| {
-            let mut cargo = native_cargo("clippy");
-            cargo.args([
-                "--package",
-                "vitrine-core",
-                "--lib",
-                "--example",
-                "inference",
-                "--",
-                "-D",
-                "warnings",
-            ]);
-            let hint = "This is what a user's test compiles. See core/src/sim/no_kubernetes.rs.";
-            run_step("clippy of vitrine-core alone", 30, hint, cargo)
+            // Separately, because an example gets the features of the dev-dependencies.
+            [&["--lib"][..], &["--example", "inference"]].into_iter().try_for_each(|target| {
+                let mut cargo = native_cargo("clippy");
+                cargo.args(["--package", "vitrine-core"]).args(target).args(["--", "-D", "warnings"]);
+                let hint = "This is what a user's test compiles. See core/src/sim/no_kubernetes.rs.";
+                run_step("clippy of vitrine-core alone", 30, hint, cargo)
+            })
         });
         self.step("docs", |_| {
             let mut cargo = native_cargo("doc");
@@ -143,9 +137,11 @@ impl Steps<'_> {
     }
 
     pub fn native(&mut self) {
-        let mut compiled = Vec::new();
-        self.step("compile the native tests", |_| programs::all().map(|all| compiled = all));
-        if self.summary.passed("compile the native tests") {
+        let mut build = None;
+        self.step("compile the native tests", |_| programs::all().map(|all| build = Some(all)));
+        if let Some(build) = build {
+            self.step("each library is compiled once", |_| build.check_compiled_once());
+            let mut compiled = build.into_programs();
             self.step("code size of the native programs", |_| code_size::check_native(&compiled));
             compiled.retain(|program| program.is_test && program.name != programs::END_TO_END);
             // The largest programs have the longest tests, which must not start last.

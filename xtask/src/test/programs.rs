@@ -44,14 +44,14 @@ impl Program {
 }
 
 /// Compiles all tests, and the programs that they start.
-pub fn all() -> Result<Vec<Program>> {
+pub fn all() -> Result<Build> {
     let mut build = Build::default();
     // The example is only type-checked.
     build.other_crates(&["--tests", "--test", END_TO_END, "--example", "released_api"])?;
     // This adds the integration tests of the optimized crates.
     build.cargo(&["--workspace", "--test", "*"])?;
     build.optimized_crates()?;
-    build.finish()
+    Ok(build)
 }
 
 /// Compiles the tests inside the crates.
@@ -60,19 +60,19 @@ pub fn unit_tests() -> Result<Vec<Program>> {
     // The other programs have no unit tests, and would need their libraries compiled too.
     build.other_crates(&["--lib", "--bin", "xtask", "--bin", "vitrine-split"])?;
     build.optimized_crates()?;
-    build.finish()
+    Ok(build.into_programs())
 }
 
 /// Compiles the end-to-end tests.
 pub fn end_to_end() -> Result<Vec<Program>> {
     let mut build = Build::default();
     build.other_crates(&["--test", END_TO_END])?;
-    Ok(build.finish()?.into_iter().filter(|program| program.is_test).collect())
+    Ok(build.into_programs().into_iter().filter(|program| program.is_test).collect())
 }
 
 /// What some cargo commands have compiled, or found up to date.
 #[derive(Default)]
-struct Build {
+pub struct Build {
     programs: BTreeMap<PathBuf, Program>,
     /// The files of each of our libraries, by its name.
     libraries: BTreeMap<String, BTreeSet<String>>,
@@ -129,15 +129,19 @@ impl Build {
         Some(())
     }
 
-    /// Returns the programs. Fails if a library was compiled twice.
-    fn finish(self) -> Result<Vec<Program>> {
+    pub fn into_programs(self) -> Vec<Program> {
+        self.programs.into_values().collect()
+    }
+
+    /// Fails if one of our libraries was compiled twice.
+    pub fn check_compiled_once(&self) -> Result<()> {
         let twice =
             Vec::from_iter(self.libraries.iter().filter(|(_, files)| files.len() > 1).map(|(name, _)| name));
         ensure!(
             twice.is_empty(),
             "{twice:?} compiled more than once. See \"Build time\" in docs/DEVELOPING.md"
         );
-        Ok(self.programs.into_values().collect())
+        Ok(())
     }
 }
 
@@ -153,7 +157,7 @@ mod tests {
         for fields in libraries.iter().map(library).chain([test.into(), test.into()]) {
             build.note(&format!(r#"{{"reason":"compiler-artifact",{fields}}}"#)).unwrap();
         }
-        build.finish()
+        build.check_compiled_once().map(|()| build.into_programs())
     }
 
     #[test]

@@ -217,9 +217,8 @@ impl World {
 
     /// Takes in signs of a client at once.
     pub(crate) fn take_signs(&mut self, client: u32, signs: impl IntoIterator<Item = Sign>) {
-        let watch = &mut *self.watch;
-        let Some(ledger) = watch.ledger.as_deref() else { return };
-        let Calls { clients, flights } = &mut watch.calls;
+        let Some(ledger) = self.watch.ledger.as_deref() else { return };
+        let Calls { clients, flights } = &mut self.watch.calls;
         let now_us = self.s.now_us;
         let (log, wire) = Rc::make_mut(
             clients.entry(client).or_insert_with(|| Rc::new((Log::new(now_us), Wire::default()))),
