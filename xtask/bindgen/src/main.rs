@@ -14,7 +14,7 @@ fn main() -> Result<()> {
     while let Some(arg) = args.next()? {
         match arg {
             Long("version") => {
-                println!("wasm-bindgen {}", wasm_bindgen_shared::version());
+                println!("wasm-bindgen {}", env!("CARGO_PKG_VERSION"));
                 return Ok(());
             }
             Long("target") => ensure!(args.value()? == "web", "only `--target web` is supported"),

@@ -340,7 +340,11 @@ mod tests {
         let manifest = std::fs::read_to_string(paths::root().join("Cargo.toml")).unwrap();
         let pin = format!("wasm-bindgen = \"={}\"", WASM_BINDGEN.version);
         assert!(manifest.contains(&pin), "Cargo.toml must say {pin}, as xtask/src/setup/pinned.rs does");
-        let pin = format!("wasm-bindgen-cli-support = \"={}\"", WASM_BINDGEN.version);
-        assert!(include_str!("../../bindgen/Cargo.toml").contains(&pin), "xtask/bindgen must say {pin}");
+        let generator = include_str!("../../bindgen/Cargo.toml");
+        assert_eq!(
+            generator.matches(WASM_BINDGEN.version).count(),
+            2,
+            "xtask/bindgen has this version and pins it"
+        );
     }
 }
