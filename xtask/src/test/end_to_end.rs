@@ -10,6 +10,7 @@ use crate::page::quick;
 use crate::paths;
 use crate::setup::Tools;
 use anyhow::Result;
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 /// The module of the smoke tests.
@@ -24,18 +25,16 @@ const FROM_GIT: &str = "package::it_installs_from_git";
 
 impl Steps<'_> {
     pub fn quick_page(&mut self) {
-        self.step("quick page", |_| quick::build(&quick_page()));
+        self.has_quick_page = self.produce("quick page", |_| quick::build(&quick_page())).is_some();
     }
 
     pub fn smoke(&mut self) {
         let name = "smoke tests in Chromium";
-        if !self.summary.passed("quick page") {
+        if !self.has_quick_page {
             return self.skip(name, "the quick page was not built");
         }
         self.tests(name, Some(Inputs::EndToEnd), |tools| {
-            let mut jobs = jobs(tools, &[SMOKE])?;
-            jobs.iter_mut().for_each(|job| _ = job.command.env("VITRINE_DIST", quick_page()));
-            Ok(jobs)
+            jobs(tools, &[SMOKE], &[("VITRINE_DIST", quick_page().into())])
         });
     }
 
@@ -60,7 +59,7 @@ impl Steps<'_> {
     /// Names the end-to-end tests that were left out for lack of redis-server.
     pub fn end_to_end_without_redis(&mut self) {
         if let Some(Err(why)) = &self.tools.redis {
-            let jobs = jobs(self.tools, &[LIVE]).unwrap_or_default();
+            let jobs = jobs(self.tools, &[LIVE], &[]).unwrap_or_default();
             self.left_out(jobs, "end-to-end tests beside a real redis-server", why);
         }
     }
@@ -70,16 +69,16 @@ impl Steps<'_> {
         if is_installed {
             return self.on_page(&name, Some(Inputs::EndToEnd), &[module]);
         }
-        let jobs = jobs(self.tools, &[module]).unwrap_or_default();
+        let jobs = jobs(self.tools, &[module], &[]).unwrap_or_default();
         self.left_out(jobs, &name, &format!("{browser} is not installed"));
     }
 
     fn on_page(&mut self, name: &str, inputs: Option<Inputs>, filter: &[&str]) {
-        if !self.summary.passed("page") {
+        if !self.has_page {
             return self.skip(name, "the page was not built");
         }
         let live: &[&str] = if matches!(self.tools.redis, Some(Ok(_))) { &[] } else { &["--skip", LIVE] };
-        self.tests(name, inputs, |tools| jobs(tools, &[filter, live].concat()));
+        self.tests(name, inputs, |tools| jobs(tools, &[filter, live].concat(), &[]));
     }
 }
 
@@ -88,11 +87,12 @@ fn quick_page() -> PathBuf {
     paths::target_dir().join("smoke-page")
 }
 
-/// Compiles the end-to-end tests, and returns jobs that run them with these arguments.
-pub(super) fn jobs(tools: &Tools, args: &[&str]) -> Result<Vec<Job>> {
+/// Compiles the end-to-end tests, and returns jobs that run them with these arguments and environment variables.
+pub(super) fn jobs(tools: &Tools, args: &[&str], variables: &[(&str, OsString)]) -> Result<Vec<Job>> {
     let job = |program: &programs::Program| {
         let mut job = program.job(tools, args).with_spare_threads(1);
         with_browser(&mut job.command, tools);
+        job.command.envs(variables.iter().cloned());
         // Without it, the log has the reason for a failure only after the last test.
         job.command.arg("--nocapture");
         job

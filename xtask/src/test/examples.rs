@@ -12,10 +12,11 @@ impl Steps<'_> {
     pub fn examples(&mut self) {
         self.step("ruff and mypy", |_| lint_python());
         self.tests("the Python and Rust examples", Some(Inputs::EndToEnd), |tools| {
-            let (mut jobs, maturin) =
-                (end_to_end::jobs(tools, &[EXAMPLES])?, languages::python_tool("maturin")?);
-            jobs.iter_mut().for_each(|job| _ = job.command.env("VITRINE_MATURIN", &maturin));
-            Ok(jobs)
+            end_to_end::jobs(
+                tools,
+                &[EXAMPLES],
+                &[("VITRINE_MATURIN", languages::python_tool("maturin")?.into())],
+            )
         });
         self.example("the Go example", "go", languages::go());
         if languages::uses_current_clients() {
@@ -35,9 +36,7 @@ impl Steps<'_> {
         };
         let test = format!("{EXAMPLES}{test}_");
         self.tests(name, Some(Inputs::EndToEnd), |tools| {
-            let mut jobs = end_to_end::jobs(tools, &["--ignored", &test])?;
-            jobs.iter_mut().for_each(|job| _ = job.command.envs(variables.iter().cloned()));
-            Ok(jobs)
+            end_to_end::jobs(tools, &["--ignored", &test], &variables)
         });
     }
 }

@@ -137,9 +137,7 @@ impl Steps<'_> {
     }
 
     pub fn native(&mut self) {
-        let mut build = None;
-        self.step("compile the native tests", |_| programs::all().map(|all| build = Some(all)));
-        if let Some(build) = build {
+        if let Some(build) = self.produce("compile the native tests", |_| programs::all()) {
             self.step("each library is compiled once", |_| build.check_compiled_once());
             let mut compiled = build.into_programs();
             self.step("code size of the native programs", |_| code_size::check_native(&compiled));
@@ -252,8 +250,8 @@ impl Steps<'_> {
     }
 
     pub fn page(&mut self) {
-        self.step("page", |tools| page::build(tools, true));
-        if self.summary.passed("page") {
+        self.has_page = self.produce("page", |tools| page::build(tools, true)).is_some();
+        if self.has_page {
             self.step("code size of the page", |_| code_size::check_page());
             self.step("npm package", |tools| {
                 package::put_together(tools, package::Compression::Fast)?;
@@ -263,7 +261,7 @@ impl Steps<'_> {
     }
 
     pub fn prebuilt_page(&mut self) {
-        self.step("page", |_| package::check_built(&paths::root()));
+        self.has_page = self.produce("page", |_| package::check_built(&paths::root())).is_some();
     }
 }
 

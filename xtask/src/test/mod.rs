@@ -119,7 +119,13 @@ pub fn run(args: &[&str]) -> Result<()> {
         let _ = setup::languages::java();
     }
     let passed = plan.reuse.then(|| Passed::open(&tools)).flatten();
-    let mut steps = Steps { summary: Summary::default(), tools: &tools, passed: passed.as_ref() };
+    let mut steps = Steps {
+        summary: Summary::default(),
+        tools: &tools,
+        passed: passed.as_ref(),
+        has_quick_page: false,
+        has_page: false,
+    };
 
     // Compiling one large crate often keeps only one core busy, so layers with different build folders run at the same time.
     let first = |steps: &mut Steps<'_>| {

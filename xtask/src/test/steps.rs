@@ -17,6 +17,10 @@ pub struct Steps<'a> {
     pub tools: &'a Tools,
     /// Earlier results, if they may be reused.
     pub passed: Option<&'a Passed>,
+    /// Whether this run has built the quick page.
+    pub has_quick_page: bool,
+    /// Whether this run has built the optimized page, or found a prebuilt one.
+    pub has_page: bool,
 }
 
 impl Steps<'_> {
@@ -40,6 +44,8 @@ impl Steps<'_> {
         });
         progress::say(&String::from_utf8_lossy(&std::fs::read(&path)?));
         self.summary.append(beside.summary);
+        self.has_quick_page |= beside.has_quick_page;
+        self.has_page |= beside.has_page;
         Ok(())
     }
 
@@ -52,8 +58,7 @@ impl Steps<'_> {
             progress::note(&format!("==> {name}: reused, {why}"));
             return self.summary.push(name, Outcome::Reused(why), Duration::ZERO);
         }
-        self.step(name, step);
-        if self.summary.passed(name) {
+        if self.produce(name, step).is_some() {
             passed.record(name, inputs);
         }
     }
@@ -75,11 +80,17 @@ impl Steps<'_> {
     }
 
     pub fn step(&mut self, name: &str, step: impl FnOnce(&Tools) -> Result<()>) {
+        self.produce(name, step);
+    }
+
+    /// Runs a step that later ones need. Returns its result if it passed.
+    pub fn produce<T>(&mut self, name: &str, step: impl FnOnce(&Tools) -> Result<T>) -> Option<T> {
         progress::say("");
         progress::note(&format!("==> {name}"));
         let start = Instant::now();
-        let outcome = match step(self.tools) {
-            Ok(()) => Outcome::Passed,
+        let result = step(self.tools);
+        let outcome = match &result {
+            Ok(_) => Outcome::Passed,
             Err(error) => {
                 progress::note(&format!("{name} FAILED: {error:#}"));
                 Outcome::Failed(in_short(&format!("{error:#}")))
@@ -90,6 +101,7 @@ impl Steps<'_> {
             progress::note(&format!("{name}: passed in {:.1} s", took.as_secs_f64()));
         }
         self.summary.push(name, outcome, took);
+        result.ok()
     }
 
     pub fn skip(&mut self, name: &str, why: &str) {
@@ -109,6 +121,16 @@ fn in_short(error: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_step_that_passed_has_a_product() {
+        progress::divert_to(File::create(paths::log_file("step samples").unwrap()).unwrap());
+        let (summary, tools) = (Summary::default(), &Tools::default());
+        let mut steps = Steps { summary, tools, passed: None, has_quick_page: false, has_page: false };
+        assert_eq!(steps.produce("good", |_| Ok(7)), Some(7));
+        assert_eq!(steps.produce("bad", |_| anyhow::bail!("on purpose")), None::<u8>);
+        assert_eq!(steps.summary.failures(), 1);
+    }
 
     #[test]
     fn the_summary_says_how_a_program_ended() {

@@ -35,11 +35,6 @@ impl Summary {
         self.tests.extend(other.tests);
     }
 
-    /// Whether the step of this name was run and passed.
-    pub fn passed(&self, name: &str) -> bool {
-        self.rows.iter().any(|(row, outcome, _)| row == name && *outcome == Outcome::Passed)
-    }
-
     pub fn failures(&self) -> usize {
         self.rows.iter().filter(|(_, outcome, _)| matches!(outcome, Outcome::Failed(_))).count()
     }
@@ -93,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_summary_counts_what_failed_and_knows_what_passed() {
+    fn a_summary_counts_what_failed_and_knows_what_was_skipped() {
         let mut summary = Summary::default();
         summary.push("page", Outcome::Passed, Duration::ZERO);
         summary.push("native", Outcome::Failed("exit status 101".into()), Duration::ZERO);
@@ -101,7 +96,5 @@ mod tests {
         summary.push("browser", Outcome::Skipped("the page was not built".into()), Duration::ZERO);
         assert!(summary.has_skipped());
         assert_eq!(summary.failures(), 1);
-        assert!(summary.passed("page"));
-        assert!(!summary.passed("native") && !summary.passed("browser") && !summary.passed("wasm"));
     }
 }
