@@ -31,7 +31,8 @@ thread_local! {
 fn program() -> &'static Path {
     static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
     PROGRAM.get_or_init(|| {
-        let folder = std::env::current_exe().unwrap().with_file_name("code-runner");
+        // Test programs run at the same time, so none may overwrite the bundle of another.
+        let folder = std::env::current_exe().unwrap().with_extension("runner");
         let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("../code/build.mjs");
         let built = Command::new("node").arg(build).arg(&folder).arg("--node").status().expect(BY_HAND);
         assert!(built.success(), "{BY_HAND}");
