@@ -20,6 +20,15 @@ impl World {
     /// # Errors
     /// There is no such node, its process does not run, it waits for its disk, or a command would have to wait for something.
     pub fn peek<A: AsRef<[u8]>>(&self, name: &str, lines: &[Vec<A>]) -> Result<Vec<Value>, String> {
+        let mut bytes = Vec::new();
+        for line in lines {
+            encode_command(&mut bytes, line);
+        }
+        self.peek_encoded(name, bytes, lines.len())
+    }
+
+    /// Not generic, so that the code that clones and drops a node is not compiled in each caller's crate.
+    fn peek_encoded(&self, name: &str, bytes: Vec<u8>, count: usize) -> Result<Vec<Value>, String> {
         let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
         let process = &self.procs[index];
         if process.kind != crate::sim::ProgramKind::Sentinel {
@@ -36,15 +45,11 @@ impl World {
         let now = process.clock.now(self.now_us());
         let peer = format!("{}:0", process.ip);
         let local = format!("{}:{}", process.ip, process.port);
-        let mut bytes = Vec::new();
-        for line in lines {
-            encode_command(&mut bytes, line);
-        }
         node.handle(now, Input::Accepted { conn: CONN, listener: Listener::Client, peer, local });
         node.trust_client(CONN);
         node.handle(now, Input::Received { conn: CONN, bytes });
         let mut decoder = Decoder::new();
-        let mut values = Vec::with_capacity(lines.len());
+        let mut values = Vec::with_capacity(count);
         for _ in 0..TURNS_MAX {
             let mut answers = Vec::new();
             while let Some(output) = node.poll_output(now) {
@@ -59,7 +64,7 @@ impl World {
             while let Some(value) = decoder.next().map_err(|e| format!("{name} sent no reply: {e:?}"))? {
                 values.push(value);
             }
-            if values.len() >= lines.len() {
+            if values.len() >= count {
                 return Ok(values);
             }
             if answers.is_empty() {

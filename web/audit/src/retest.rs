@@ -6,6 +6,7 @@ use crate::layout::Layout;
 use crate::plan::Plan;
 use crate::runner::{Job, Output, Runner};
 use crate::{Failure, Finding, Level, Options};
+use std::pin::Pin;
 use vitrine_core::sim::World;
 
 pub use crate::remedy::Remedy;
@@ -35,7 +36,16 @@ pub struct Retest {
 ///
 /// # Errors
 /// Why one of the failures could not be measured.
-pub async fn flaws(world: &World, failures: &[Failure], limits: &Options) -> Result<Retest, String> {
+pub fn flaws<'a>(
+    world: &'a World,
+    failures: &'a [Failure],
+    limits: &'a Options,
+) -> Pin<Box<dyn Future<Output = Result<Retest, String>> + 'a>> {
+    // The body of an `async fn` is compiled in each crate that awaits it, and this one contains the whole audit.
+    Box::pin(retest(world, failures, limits))
+}
+
+async fn retest(world: &World, failures: &[Failure], limits: &Options) -> Result<Retest, String> {
     let mut runner = Runner::new(world, Options { seeds: 1, fixes: false, ..limits.clone() })?;
     let mut grid = Grid::new(runner.plan().await?);
     if let Some(obstacle) = grid.plan.obstacle.take() {
