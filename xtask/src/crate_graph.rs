@@ -7,7 +7,8 @@ const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
 /// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
 type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
 
-const RULES: [Rule; 13] = [
+const RULES: [Rule; 14] = [
+    ("core/collections", &[], BROWSER),
     ("core/node", &[], BROWSER),
     ("core/server", &["node"], BROWSER),
     ("core/shell", &[], BROWSER),
@@ -41,8 +42,9 @@ fn dependencies(manifest: &str) -> Vec<&str> {
 
 fn forbidden(manifest: &str, (_, allowed, libraries): Rule) -> Vec<&str> {
     let is_forbidden = |name: &&str| match name.strip_prefix("vitrine-") {
-        // Every program enables the shared features.
-        Some(member) => member != "features" && !allowed.contains(&member),
+        // These two are below all others.
+        Some("features" | "collections") => false,
+        Some(member) => !allowed.contains(&member),
         None => libraries.iter().any(|library| name.starts_with(library)),
     };
     dependencies(manifest).into_iter().filter(is_forbidden).collect()

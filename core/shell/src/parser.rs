@@ -5,8 +5,8 @@ use super::syntax::{
     is_name_char, literal,
 };
 use super::word::End;
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// How deep commands and words can be nested.
 pub const DEPTH_MAX: u32 = 40;
@@ -47,7 +47,7 @@ pub struct Parser<'a> {
     depth: u32,
     /// Whether the rest of a line was left out because it is nested too deep. The ends of its blocks are missing then.
     was_too_deep: bool,
-    starts: BTreeSet<u32>,
+    starts: OrdSet<u32>,
     /// Where the last command began, in bytes.
     command_at: usize,
     /// The first mistake that was passed over.
@@ -55,7 +55,7 @@ pub struct Parser<'a> {
 }
 
 /// Reads a script, which may stand `within` a line of another one. Also gives the lines in which commands begin.
-pub fn parse(text: &str, dialect: Dialect, within: Option<u32>) -> (List, BTreeSet<u32>) {
+pub fn parse(text: &str, dialect: Dialect, within: Option<u32>) -> (List, OrdSet<u32>) {
     let mut parser = Parser::new(text, dialect, within, 0);
     let list = parser.list(&[]);
     (parser.tolerated.into_iter().chain(list).collect(), parser.starts)
@@ -95,7 +95,7 @@ impl<'a> Parser<'a> {
             after_documents: None,
             depth,
             was_too_deep: false,
-            starts: BTreeSet::new(),
+            starts: OrdSet::new(),
             command_at: 0,
             tolerated: None,
         }

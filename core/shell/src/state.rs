@@ -2,8 +2,8 @@
 
 use super::streams::{InputKind, Streams};
 use super::syntax::Command;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// The script of a `trap`.
 #[derive(Clone)]
@@ -32,17 +32,17 @@ pub struct Settings {
 #[derive(Clone)]
 pub struct Scope<P> {
     /// A plain variable is an array of one. One that is known to have no value is an empty array.
-    pub variables: BTreeMap<String, Rc<Vec<String>>>,
-    pub(super) exported: BTreeSet<String>,
+    pub variables: OrdMap<String, Rc<Vec<String>>>,
+    pub(super) exported: OrdSet<String>,
     /// The names of `declare -i`.
-    pub(super) integers: BTreeSet<String>,
+    pub(super) integers: OrdSet<String>,
     /// The names of `readonly`.
-    pub(super) constants: BTreeSet<String>,
+    pub(super) constants: OrdSet<String>,
     /// The keys of each associative array, in the order of its values.
-    pub(super) keys: BTreeMap<String, Rc<Vec<String>>>,
+    pub(super) keys: OrdMap<String, Rc<Vec<String>>>,
     /// The variables that the parent shell has and did not export.
-    pub withheld: BTreeSet<String>,
-    pub functions: BTreeMap<String, Rc<Command>>,
+    pub withheld: OrdSet<String>,
+    pub functions: OrdMap<String, Rc<Command>>,
     /// `$1`, `$2` …
     pub arguments: Vec<String>,
     /// `set -e`.
@@ -89,15 +89,15 @@ impl<P: Clone> Scope<P> {
     /// A shell without variables.
     pub fn new() -> Scope<P> {
         Scope {
-            variables: BTreeMap::new(),
-            exported: BTreeSet::new(),
-            integers: BTreeSet::new(),
-            functions: BTreeMap::new(),
+            variables: OrdMap::new(),
+            exported: OrdSet::new(),
+            integers: OrdSet::new(),
+            functions: OrdMap::new(),
             arguments: Vec::new(),
             exits_on_error: false,
-            constants: BTreeSet::new(),
-            keys: BTreeMap::new(),
-            withheld: BTreeSet::new(),
+            constants: OrdSet::new(),
+            keys: OrdMap::new(),
+            withheld: OrdSet::new(),
             settings: Settings::default(),
             exit_trap: None,
             error_trap: None,

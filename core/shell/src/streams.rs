@@ -1,7 +1,7 @@
 //! Where the output of a command goes, and what its input is.
 
 use super::{Run, State, UNKNOWN, within_limit};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Where a file descriptor writes to.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -16,7 +16,7 @@ pub enum Sink {
 }
 
 /// The file descriptors that are open for writing.
-pub type Sinks = BTreeMap<u16, Sink>;
+pub type Sinks = OrdMap<u16, Sink>;
 
 /// What takes captured output.
 #[derive(PartialEq, Eq)]
@@ -68,13 +68,13 @@ pub struct Input {
 pub struct Streams {
     pub(super) sinks: Sinks,
     /// What is left to read at the file descriptors from 3 on; `None` is the keyboard, or not known.
-    pub(super) sources: BTreeMap<u16, Option<String>>,
+    pub(super) sources: OrdMap<u16, Option<String>>,
     captures: Vec<Capture>,
     last_id: u32,
     /// The pipe into a command whose result does not depend on the order of its lines.
     pub(super) unordered: Option<Sink>,
     /// Files whose content is not tracked, such as the log of `exec > FILE`.
-    pub untracked: BTreeSet<String>,
+    pub untracked: OrdSet<String>,
     /// Standard error that the host has not shown yet.
     pub(super) errors: String,
 }

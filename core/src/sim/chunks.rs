@@ -6,6 +6,7 @@
 
 use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// How many elements a chunk has.
 const CHUNK_LEN: usize = 64;
@@ -134,7 +135,7 @@ impl<T> Chunks<T> {
     /// The elements that this queue keeps in memory and `other` does not share with it.
     pub fn unshared<'a>(&'a self, other: &'a Chunks<T>) -> impl Iterator<Item = &'a T> {
         // Chunks are only added at the end, so what both have is found at the same distance from its last common chunk.
-        let shared: std::collections::BTreeSet<*const Vec<T>> = other.chunks.iter().map(Rc::as_ptr).collect();
+        let shared: OrdSet<*const Vec<T>> = other.chunks.iter().map(Rc::as_ptr).collect();
         self.chunks.iter().filter(move |chunk| !shared.contains(&Rc::as_ptr(chunk))).flat_map(|c| c.iter())
     }
 }

@@ -18,6 +18,7 @@ use crate::version::Version;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// The files that nodes begin with, by node and path.
 type Images = BTreeMap<String, BTreeMap<String, Vec<u8>>>;
@@ -53,7 +54,7 @@ impl Formed {
     pub fn new(setup: &Setup, formation: &Formation, images: &Images) -> Result<Formed, String> {
         let mut stranger = None;
         let mut rng = Rng::new(setup.seed);
-        let hosts: BTreeMap<&str, usize> =
+        let hosts: OrdMap<&str, usize> =
             setup.nodes.iter().enumerate().map(|(host, node)| (node.name.as_str(), host)).collect();
         let mut members: Vec<Member> = Vec::new();
         let mut places = vec![None; setup.nodes.len()];

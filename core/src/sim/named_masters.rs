@@ -9,7 +9,7 @@ use crate::sim::process::Process;
 use crate::sim::program::Running;
 use crate::sim::setup::is_shared;
 use crate::sim::world::World;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// What one running Sentinel believes of one master's name.
 pub(crate) struct Belief {
@@ -49,7 +49,7 @@ pub(crate) fn beliefs(procs: &[Process]) -> Vec<Belief> {
 
 /// For each name, the first belief of the highest config epoch.
 pub(crate) fn latest(beliefs: &[Belief]) -> impl Iterator<Item = &Belief> {
-    let mut latest = BTreeMap::new();
+    let mut latest = OrdMap::new();
     for belief in beliefs {
         let best: &mut &Belief = latest.entry(&belief.view.name).or_insert(belief);
         if belief.view.config_epoch > best.view.config_epoch {
@@ -61,11 +61,11 @@ pub(crate) fn latest(beliefs: &[Belief]) -> impl Iterator<Item = &Belief> {
 
 /// The servers that Sentinels watch, each with the master that serves its keys. A group is left out while the server that they name is no
 /// running master.
-pub(crate) fn serving(procs: &[Process]) -> BTreeMap<u32, u32> {
+pub(crate) fn serving(procs: &[Process]) -> OrdMap<u32, u32> {
     let serves = |&master: &u32| {
         procs[master as usize].node().is_some_and(|node| !node.is_replica() && !node.loading())
     };
-    let mut serving = BTreeMap::new();
+    let mut serving = OrdMap::new();
     for belief in latest(&beliefs(procs)) {
         let Some(master) = belief.master.filter(serves) else { continue };
         serving.insert(master, master);

@@ -17,8 +17,9 @@ use crate::sim::supervisor::Supervision;
 use crate::sim::trace::Life;
 use crate::version::Version;
 use serde::Serialize;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many bytes of input are kept for a process that is at work before its kernel keeps what comes further.
 pub const PENDING_LEN_MAX: usize = 16 << 20;
@@ -82,7 +83,7 @@ pub(crate) struct Process {
     /// Connections that are not read from until `pending` is empty, because that holds enough.
     pub unread: Vec<ConnId>,
     /// Connections that the process itself does not want to read from.
-    pub unwanted: BTreeMap<ConnId, ()>,
+    pub unwanted: OrdMap<ConnId, ()>,
     /// How many times slower its processor is than [`Setup::cpu`](crate::sim::setup::Setup::cpu) says; 0 and 1 change nothing.
     pub cpu_slow_factor: u32,
     /// Its processor is at work on a turn until then.

@@ -7,6 +7,7 @@ use crate::sim::form::Formation;
 use crate::sim::net::NetSetup;
 use crate::sim::program::ProgramKind;
 use serde::{Deserialize, Serialize};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many nodes a world can have.
 pub const NODES_MAX: usize = 4096;
@@ -144,14 +145,14 @@ impl Setup {
 
     /// The first node whose address another one has too, and must not.
     pub(crate) fn address_clash(&self) -> Option<&NodeSetup> {
-        let mut by_ip: std::collections::BTreeMap<&str, Vec<&NodeSetup>> = Default::default();
+        let mut by_ip: OrdMap<&str, Vec<&NodeSetup>> = Default::default();
         self.nodes.iter().for_each(|node| by_ip.entry(&node.ip).or_default().push(node));
         by_ip.into_iter().filter(|(_, nodes)| nodes.len() > 1).find_map(|(ip, nodes)| {
             if !self.may_share(ip) {
                 return Some(nodes[1]);
             }
             // A node that will not start has no port. Its log says what is wrong with its redis.conf.
-            let mut ports = std::collections::BTreeSet::new();
+            let mut ports = OrdSet::new();
             nodes.into_iter().find(|node| node.port().is_some_and(|port| !ports.insert(port)))
         })
     }
@@ -164,7 +165,7 @@ impl Setup {
         if self.nodes.is_empty() || self.nodes.len() > NODES_MAX {
             return Err(format!("a simulation must have 1 to {NODES_MAX} nodes, not {}", self.nodes.len()));
         }
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = OrdSet::new();
         for node in &self.nodes {
             if node.name.is_empty() || node.name.len() > NAME_LEN_MAX {
                 return Err(format!("a node's name must have 1 to {NAME_LEN_MAX} bytes"));
@@ -179,7 +180,7 @@ impl Setup {
         if let Some(node) = self.address_clash() {
             return Err(format!("{}: another node has the same name or address", node.name));
         }
-        let mut free: std::collections::BTreeMap<&str, ProgramKind> =
+        let mut free: OrdMap<&str, ProgramKind> =
             self.nodes.iter().map(|node| (node.name.as_str(), node.program())).collect();
         for member in self.formation.iter().flat_map(|f| &f.shards).flat_map(|s| &s.nodes) {
             let Some(program) = free.remove(member.as_str()) else {

@@ -16,7 +16,8 @@ use crate::sim::program::Running;
 use crate::sim::queue::Ev;
 use crate::sim::trace::{Life, Tag, TraceKind};
 use crate::sim::world::World;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use vitrine_collections::OrdMap;
 
 /// How many bytes a process reads from one connection in one turn (`PROTO_IOBUF_LEN`, server.h 7.0.15).
 const READ_LEN_MAX: usize = 16 << 10;
@@ -165,8 +166,7 @@ impl World {
             return;
         }
         // One pass of the event loop reads so much from each connection; only a lot of input needs the account.
-        let mut read: Option<BTreeMap<ConnId, usize>> =
-            (process.pending_len > READ_LEN_MAX).then(BTreeMap::new);
+        let mut read: Option<OrdMap<ConnId, usize>> = (process.pending_len > READ_LEN_MAX).then(OrdMap::new);
         process.pending_len = 0;
         let mut still: VecDeque<(Input, u64)> = VecDeque::new();
         let mut stalled = process.stalled();

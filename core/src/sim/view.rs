@@ -12,7 +12,7 @@ use crate::sim::tcp::InFlight;
 use crate::sim::trace::{Channel, Life};
 use crate::sim::world::World;
 use serde::Serialize;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// How many changes the tape keeps.
 pub const TAPE_LEN_MAX: usize = 10_000;
@@ -286,7 +286,7 @@ impl World {
                 connected: c.link.up,
             }
         };
-        let mut links: BTreeMap<(u32, u32), (u32, u32)> = BTreeMap::new();
+        let mut links: OrdMap<(u32, u32), (u32, u32)> = OrdMap::new();
         for (channel, from, to) in self.net.connections() {
             let counts = links.entry((from.min(to), from.max(to))).or_default();
             match channel {

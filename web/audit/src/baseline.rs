@@ -12,8 +12,8 @@ use crate::pods::health::{explain, problems, unready};
 use crate::probe::{Probe, Session};
 use crate::{connections, idle};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::node::Node;
 use vitrine_core::persist::aof::AofState;
 use vitrine_core::sim::app::AppState;
@@ -85,7 +85,7 @@ pub struct Baseline {
     /// Writes that were lost before this time are not due to a run's failure.
     pub lost_before_us: u64,
     /// The baselines in which a replica has replaced its master, by replica.
-    pub promoted: RefCell<BTreeMap<u32, Step<Rc<Baseline>>>>,
+    pub promoted: RefCell<OrdMap<u32, Step<Rc<Baseline>>>>,
 }
 
 /// Stops the user's workloads and code, whose writes would blur the measurements. Returns their names.
@@ -237,7 +237,7 @@ impl Baseline {
         let now_us = self.world().now_us();
         // A finding quotes the first symptom, and a node that is down explains those of the others.
         self.problems
-            .sort_by_key(|problem| (problem.aspect != Aspect::Process, problem.aspect == Aspect::Cluster));
+            .order_by_key(|problem| (problem.aspect != Aspect::Process, problem.aspect == Aspect::Cluster));
         for problem in &self.problems {
             let (world, node) = (&self.session.lab.world, problem.node);
             // Under a supervisor, a server that runs out of memory in every load is loading most of the time.

@@ -9,8 +9,9 @@ use crate::grid::{Grid, headline};
 use crate::plan::Plan;
 use crate::runner::{Candidate, Job, Output};
 use crate::{Failure, Fix, Level, Options, Progress, Report, Verdict};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
+use vitrine_collections::OrdMap;
 
 /// The number of findings, worst first, for which fixes are tested.
 const FIXED_FINDINGS_MAX: usize = 6;
@@ -38,14 +39,14 @@ pub struct Coordinator {
     unfinished: usize,
     grid: Grid,
     grid_progress: Progress,
-    scenarios: BTreeMap<Cause, String>,
+    scenarios: OrdMap<Cause, String>,
     /// The next candidate for each finding that still needs a fix.
     candidates: VecDeque<Candidate>,
     /// The candidate that is being tested, and its runs.
     tested: Option<Candidate>,
     attempt: Option<(Grid, Fix)>,
     fix_jobs_done: u32,
-    fixes: BTreeMap<Cause, Fix>,
+    fixes: OrdMap<Cause, Fix>,
 }
 
 fn runs(grid: &Grid, fix: Option<Candidate>, seeds: Range<u32>) -> Vec<Job> {
@@ -73,12 +74,12 @@ impl Coordinator {
             unfinished: 1,
             grid: Grid::new(outline),
             grid_progress: Progress { done: 0, total, testing_fixes: false },
-            scenarios: BTreeMap::new(),
+            scenarios: OrdMap::new(),
             candidates: VecDeque::new(),
             tested: None,
             attempt: None,
             fix_jobs_done: 0,
-            fixes: BTreeMap::new(),
+            fixes: OrdMap::new(),
         }
     }
 

@@ -7,7 +7,7 @@ use crate::plan::Plan;
 use crate::scenario::Witness;
 use crate::{Cell, Failure, Finding, Level, Outcome, Report, Verdict};
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_files::numbers::{count, names, time};
 
 /// The effect of a finding that the baseline shows.
@@ -20,14 +20,14 @@ const WITNESSES_MAX: usize = 5;
 pub struct Grid {
     pub plan: Plan,
     /// By case and seed.
-    runs: BTreeMap<(usize, u32), Step<Measurement>>,
+    runs: OrdMap<(usize, u32), Step<Measurement>>,
 }
 
 /// Everything that showed one cause.
 pub struct Evidence<'a> {
     pub cause: Cause,
     /// The damage in each cell.
-    cells: BTreeMap<usize, Harm>,
+    cells: OrdMap<usize, Harm>,
     /// Its symptoms, each with its run unless the baseline showed it. The best example is the first.
     examples: Vec<(&'a Symptom, Option<&'a Measurement>)>,
 }
@@ -40,7 +40,7 @@ impl Evidence<'_> {
     /// Returns the best examples, each from another run. A replay has other passwords and data, and so other timing
     /// and addresses, which one example may have depended on.
     pub fn witnesses(&self) -> Vec<Witness> {
-        let mut seen = BTreeSet::new();
+        let mut seen = OrdSet::new();
         let examples = self.examples.iter().filter(|it| seen.insert(it.1.map(std::ptr::from_ref)));
         examples.take(WITNESSES_MAX).map(|&(symptom, run)| Witness::of(symptom, run)).collect()
     }
@@ -48,7 +48,7 @@ impl Evidence<'_> {
 
 impl Grid {
     pub fn new(plan: Plan) -> Grid {
-        Grid { plan, runs: BTreeMap::new() }
+        Grid { plan, runs: OrdMap::new() }
     }
 
     /// Returns the cases that have to run.
@@ -74,8 +74,8 @@ impl Grid {
 
     /// Returns the evidence for each cause, worst first.
     pub fn evidence(&self) -> Vec<Evidence<'_>> {
-        let mut all: BTreeMap<Cause, Evidence> = BTreeMap::new();
-        let new = |cause| Evidence { cause, cells: BTreeMap::new(), examples: Vec::new() };
+        let mut all: OrdMap<Cause, Evidence> = OrdMap::new();
+        let new = |cause| Evidence { cause, cells: OrdMap::new(), examples: Vec::new() };
         for symptom in &self.plan.symptoms {
             all.entry(symptom.cause).or_insert(new(symptom.cause)).examples.push((symptom, None));
         }
@@ -92,9 +92,9 @@ impl Grid {
         let mut all: Vec<Evidence> = all.into_values().collect();
         for evidence in &mut all {
             // The baseline comes first. Then a symptom that clients notice, and that appears soon.
-            evidence.examples.sort_by_key(|(it, run)| run.map(|_| (it.harm == Harm::default(), it.at_us)));
+            evidence.examples.order_by_key(|(it, run)| run.map(|_| (it.harm == Harm::default(), it.at_us)));
         }
-        all.sort_by_key(|it| {
+        all.order_by_key(|it| {
             let is_flaw = it.cause.level() == Level::Flaw;
             (it.cause.level(), it.examples[0].1.is_some(), Reverse(is_flaw.then(|| it.harm().outcome())))
         });
@@ -131,7 +131,7 @@ impl Grid {
 
     pub fn finding(&self, evidence: &Evidence) -> Finding {
         let mut cells: Vec<u32> = evidence.cells.keys().map(|&cell| cell as u32).collect();
-        cells.sort_by_key(|&cell| Reverse(evidence.cells[&(cell as usize)]));
+        cells.order_by_key(|&cell| Reverse(evidence.cells[&(cell as usize)]));
         Finding {
             id: evidence.cause.id().into(),
             level: evidence.cause.level(),
@@ -148,7 +148,7 @@ impl Grid {
     /// Returns a sentence such as "After kill and pause (A1), writes fail for up to 8.1 s." Each failure is
     /// listed with its own worst effect.
     fn effect(&self, evidence: &Evidence) -> String {
-        let mut groups: BTreeMap<_, (Harm, BTreeSet<Failure>, BTreeSet<usize>)> = BTreeMap::new();
+        let mut groups: OrdMap<_, (Harm, OrdSet<Failure>, OrdSet<usize>)> = OrdMap::new();
         for (&cell, &harm) in &evidence.cells {
             // What an OOM kill costs is attributed to other causes, such as a restart without an AOF.
             let runs = self.runs_of(cell).flatten().filter(|_| evidence.cause == Cause::OomKill);
@@ -182,7 +182,7 @@ impl Grid {
 
     /// Returns the report without scenarios, fixes, verdict and progress.
     pub fn report(&self, evidence: &[Evidence]) -> Report {
-        let errors: BTreeSet<&String> = self.runs.values().filter_map(|run| run.as_ref().err()).collect();
+        let errors: OrdSet<&String> = self.runs.values().filter_map(|run| run.as_ref().err()).collect();
         let errors = errors.into_iter().map(|why| format!("A run could not finish: {why}."));
         let gaps = self.script_gaps();
         let accepted = gaps
@@ -210,7 +210,7 @@ impl Grid {
     /// Returns what the pods did in the baseline or in any run that is not simulated.
     pub fn script_gaps(&self) -> Vec<String> {
         let all = self.plan.script_gaps.iter().chain(self.runs.values().flatten().flat_map(|run| &run.gaps));
-        all.map(|gap| self.plan.secrets.hide(gap)).collect::<BTreeSet<_>>().into_iter().collect()
+        all.map(|gap| self.plan.secrets.hide(gap)).collect::<OrdSet<_>>().into_iter().collect()
     }
 
     /// Returns whether every run has measured its failure.

@@ -7,7 +7,7 @@ use crate::measurement::Symptom;
 use crate::pods::container_of;
 use crate::pods::watch::{GRACE_OVER, Watch, fatal_probe};
 use crate::redact::redacted;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::memory::{MemoryEvent, MemoryEventKind};
 use vitrine_core::sim::process::LogLine;
@@ -52,7 +52,7 @@ pub struct Incidents {
     nodes: Vec<Seen>,
     scale: Scale,
     /// The first symptom of each cause, with how often the cause has shown on its node.
-    found: BTreeMap<Cause, (Symptom, u32)>,
+    found: OrdMap<Cause, (Symptom, u32)>,
     /// The first replica that began a full sync, and when that was seen.
     pub first_full_sync: Option<(u32, u64)>,
     /// The first node that was blocked in a lookup, and the name.

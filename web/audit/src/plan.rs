@@ -7,7 +7,7 @@ use crate::promotion::differing_replicas;
 use crate::shard_failures::save_command;
 use crate::symmetry::{classes, signature};
 use crate::{Failure, Options, Target, TargetKind};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{Machine, RestartPolicy};
 use vitrine_core::sim::versions::phrase;
@@ -219,12 +219,12 @@ impl Plan {
         layout.shards.iter().for_each(|shard| self.add_shared_sentinels(world, shard));
         // The rows are in the order of their kinds.
         let mut order: Vec<usize> = (0..self.targets.len()).collect();
-        order.sort_by_key(|&at| self.targets[at].kind);
+        order.order_by_key(|&at| self.targets[at].kind);
         self.targets = order.iter().map(|&at| self.targets[at].clone()).collect();
         for case in &mut self.cases {
             case.target = order.iter().position(|&at| at == case.target).unwrap_or_default();
         }
-        self.cases.sort_by_key(|case| case.target);
+        self.cases.order_by_key(|case| case.target);
     }
 
     pub fn add(&mut self, target: Target, nodes: &[u32], failures: &[Failure]) {
@@ -235,7 +235,7 @@ impl Plan {
     }
 
     /// Returns the failures that have a case in a world, whether or not they can be measured now.
-    pub fn failures_of(world: &World) -> BTreeSet<Failure> {
+    pub fn failures_of(world: &World) -> OrdSet<Failure> {
         let layout = Layout::of(world);
         let mut plan = Plan::outline(world, &layout, &Options::default());
         layout.shards.iter().for_each(|shard| plan.add_shard_cases(world, shard));
@@ -251,7 +251,7 @@ impl Plan {
             plan.add_role_cases(baseline, options);
         }
         let classes = classes(baseline).await;
-        let mut first_of = BTreeMap::new();
+        let mut first_of = OrdMap::new();
         for (at, case) in plan.cases.iter_mut().enumerate() {
             case.nodes.retain(|&node| world.trouble_of(node).is_none());
             case.is_skipped = case.nodes.is_empty() || plan.obstacle.is_some();
@@ -266,8 +266,8 @@ impl Plan {
                 .or_insert(at);
             case.same_as = Some(first).filter(|&first| first != at && !case.is_skipped);
             if case.failure == Failure::RollingRestart {
-                case.nodes.sort_by_key(|&node| (layout.is_master(node), is_sentinel(world, node)));
-                let mut seen = BTreeSet::new();
+                case.nodes.order_by_key(|&node| (layout.is_master(node), is_sentinel(world, node)));
+                let mut seen = OrdSet::new();
                 case.nodes.retain(|&node| {
                     seen.insert(classes[node as usize]) || layout.nodes.len() <= ROLLING_NODES_MAX
                 });

@@ -5,7 +5,7 @@ use crate::lab::{EVENTS_PER_POLL, Lab};
 use crate::measurement::{Measurement, Symptom};
 use crate::probe::workload_name;
 use crate::redact::hide_invalid_lines;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When, parse_line};
 
@@ -35,7 +35,7 @@ impl Witness {
 pub struct Prologue {
     scenario: Scenario,
     /// The replacement for each password of the probes.
-    passwords: BTreeMap<String, String>,
+    passwords: OrdMap<String, String>,
     /// `None` if the baseline has no secrets, because it is a replay itself.
     replacements: Option<Replacements>,
 }
@@ -57,7 +57,7 @@ impl Prologue {
     /// Returns `None` if the world's files cannot be replaced by generated data.
     pub fn of(world: &World) -> Option<Prologue> {
         let mut stand_in = StandIn::new(world);
-        let (mut scenario, mut passwords) = (stand_in.beginning().ok()?, BTreeMap::new());
+        let (mut scenario, mut passwords) = (stand_in.beginning().ok()?, OrdMap::new());
 
         for record in world.actions() {
             let Some(action) = stand_in.action(&record.action, record.at_us).ok()? else { continue };
@@ -85,7 +85,7 @@ impl Prologue {
         let baseline = Baseline::measure(lab).await.ok().filter(|it| it.obstacle.is_none())?;
         let actions = baseline.world().actions().iter().skip(first_action);
         scenario.steps.extend(actions.map(|record| step(record.at_us, record.action.clone())));
-        Some((Prologue { scenario, passwords: BTreeMap::new(), replacements: None }, baseline))
+        Some((Prologue { scenario, passwords: OrdMap::new(), replacements: None }, baseline))
     }
 
     fn with_addresses(&self, addresses: Option<Addresses>) -> Scenario {

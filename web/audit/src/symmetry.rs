@@ -8,7 +8,7 @@ use crate::baseline::Baseline;
 use crate::cause::Cause;
 use crate::layout::{Layout, config_of};
 use crate::pods;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Action, Scope, World};
 use vitrine_core::version::Version;
@@ -29,7 +29,7 @@ const OWN: [&str; 9] = [
 
 /// Numbers equal values alike.
 fn numbered<T: Ord>(values: Vec<T>) -> Vec<usize> {
-    let mut numbers = BTreeMap::new();
+    let mut numbers = OrdMap::new();
     let number = |value| {
         let next = numbers.len();
         *numbers.entry(value).or_insert(next)
@@ -44,7 +44,7 @@ fn sorted<T: Ord>(values: impl Iterator<Item = T>) -> Vec<T> {
 }
 
 /// Returns the names of the nodes whose disks may hold damage that no setting shows.
-fn tampered(world: &World) -> BTreeSet<String> {
+fn tampered(world: &World) -> OrdSet<String> {
     let node_of = |action: &Action| match action {
         Action::FlipBits { node, .. } | Action::Upload { node, .. } | Action::DeleteFile { node, .. } => {
             Some(node.clone())
@@ -172,7 +172,7 @@ pub async fn classes(baseline: &Baseline) -> Vec<usize> {
 
 /// Describes a set of nodes by their classes, grouped by shard. Sets with equal signatures are equivalent.
 pub fn signature(layout: &Layout, classes: &[usize], nodes: &[u32]) -> Vec<Vec<usize>> {
-    let mut by_shard: BTreeMap<Option<usize>, Vec<usize>> = BTreeMap::new();
+    let mut by_shard: OrdMap<Option<usize>, Vec<usize>> = OrdMap::new();
     for &node in nodes {
         by_shard.entry(layout.shard_of(node)).or_default().push(classes[node as usize]);
     }

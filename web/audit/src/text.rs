@@ -1,8 +1,8 @@
 //! A report as terminal text and as Markdown.
 
 use crate::{Cell, Failure, Finding, Fix, Level, Outcome, Report};
-use std::collections::BTreeSet;
 use std::fmt;
+use vitrine_collections::OrdSet;
 use vitrine_files::numbers::{NBSP, thousands, time};
 
 /// The headings of the findings.
@@ -67,7 +67,7 @@ impl Report {
 
     /// Returns the grid as rows of text, headings first.
     fn table(&self) -> Vec<Vec<String>> {
-        let failures: BTreeSet<Failure> = self.cells.iter().map(|cell| cell.failure).collect();
+        let failures: OrdSet<Failure> = self.cells.iter().map(|cell| cell.failure).collect();
         let headings = failures.iter().map(|failure| failure.label().to_owned());
         let mut rows = vec![["Target".to_owned()].into_iter().chain(headings).collect::<Vec<_>>()];
         for target in &self.targets {

@@ -11,7 +11,7 @@ use crate::pods::handover::{Overlap, Pings};
 use crate::pods::health::problems;
 use crate::probe::{Session, workload_name};
 use crate::{Failure, Level, Options, SECOND_US, TargetKind};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::{Action, Direction, Fault, Link, Scope, Shape, Unsynced, Workload, World};
 use vitrine_files::scale::{machine, restarts_after_kill};
@@ -67,7 +67,7 @@ pub async fn run(baseline: &Baseline, case: &Case, seed: u32, options: &Options)
     let Some(pings) = Pings::of(baseline, &overlap).await? else { return Ok(worst) };
     let severity = |run: &Measurement| {
         let flaws = run.symptoms.iter().map(|it| it.cause).filter(|it| it.level() != Level::Inherent);
-        (run.gaps.len(), flaws.collect::<BTreeSet<_>>().len(), run.harm)
+        (run.gaps.len(), flaws.collect::<OrdSet<_>>().len(), run.harm)
     };
     for _ in 0..AIMS_MAX {
         let Some(aimed_us) = pings.aim(&overlap, delay_us) else { break };

@@ -1,8 +1,8 @@
 //! Collects the files that a command line names, as if they had been dropped on the page.
 
-use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 use vitrine_files::gaps::Gaps;
 use vitrine_files::incoming::{Brought, Found, ReadAt};
 use vitrine_files::outgoing::Secrets;
@@ -65,7 +65,7 @@ pub(crate) struct Remarks {
 pub(crate) struct Collected {
     pub files: Vec<Brought>,
     /// The files that the command line names directly.
-    pub named: BTreeSet<String>,
+    pub named: OrdSet<String>,
     pub remarks: Remarks,
     entries: usize,
 }
@@ -174,7 +174,7 @@ impl Collected {
             all.add(host, entry, operand, &name, 0)?;
         }
         // A file that is named twice is still one server.
-        let mut seen = BTreeSet::new();
+        let mut seen = OrdSet::new();
         all.files.retain(|file| seen.insert(file.path().to_owned()));
         Ok(all)
     }

@@ -3,6 +3,7 @@
 //! Gaps are comments in a node's configuration, so stored clusters, scenarios and links keep them. They are read
 //! from the setup as well as from the disks, so replacing a file does not remove them.
 
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::accepts_gaps;
 use vitrine_core::sim::setup::{CONF_PATH, Setup};
@@ -162,7 +163,7 @@ impl Gaps {
     pub(crate) fn write(&self, conf: &mut String) {
         let mut listed: Vec<(bool, &String)> =
             self.open.iter().map(|gap| (self.rejected.contains(gap), gap)).collect();
-        listed.sort_by_key(|(is_rejected, _)| !is_rejected);
+        listed.order_by_key(|(is_rejected, _)| !is_rejected);
         let line = |(is_rejected, gap): (bool, &String)| {
             // A file name may have a line break, which would end the comment.
             let text = gap.chars().take(TEXT_LEN_MAX).map(|c| if c.is_control() { ' ' } else { c });

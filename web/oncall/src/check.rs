@@ -6,6 +6,8 @@ use crate::incident::{Lines, commands};
 use crate::judge::{Reference, Verdict, follow, judge, recover};
 use crate::moves::Operator;
 use crate::shift::Shift;
+use crate::task::Task;
+use std::rc::Rc;
 use vitrine_audit::retest::inapplicable;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_files::login::logins_of;
@@ -130,6 +132,11 @@ impl Trials {
         }
         Ok(())
     }
+}
+
+/// Returns [`problems`] as a task.
+pub fn problems_task(text: Rc<str>, seed: u64) -> Task<'static, Vec<String>> {
+    Task::new(async move { problems(&text, seed).await })
 }
 
 /// Returns the problems of the variant with this seed. If there are none, its solutions pass, and its wrong

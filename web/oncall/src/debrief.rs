@@ -9,6 +9,7 @@ use crate::run::Run;
 use crate::screen::log_line;
 use crate::shift::Shift;
 use serde::{Deserialize, Serialize};
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::Scenario;
 use vitrine_core::sim::scenario::{Command, Condition, comment, expand, parse_line};
 use vitrine_core::store::glob::matches;
@@ -148,7 +149,7 @@ fn events(run: &Run) -> Vec<Event> {
     }
     events.push(event(run.alert_us, Source::Alert, "You are paged"));
     // An outage is known only to the second, and must not appear before its trigger.
-    events.sort_by_key(|event| (event.at_us / SECOND_US, event.source == Source::Application, event.at_us));
+    events.order_by_key(|event| (event.at_us / SECOND_US, event.source == Source::Application, event.at_us));
     events
 }
 

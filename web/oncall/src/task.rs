@@ -1,4 +1,6 @@
 //! Drives a future that yields only to keep its caller responsive.
+//!
+//! Other crates get tasks instead of futures, because the body of an `async fn` is compiled in each crate that awaits it.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};

@@ -9,8 +9,8 @@
 //! a million.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_core::cluster::CantFailover;
 use vitrine_core::cluster::view::{ClusterView, ElectionView};
 use vitrine_core::event::Opinion;
@@ -44,7 +44,7 @@ pub struct Gatherer {
     /// What each node was when its last process ended.
     last: Vec<Option<Rc<Node>>>,
     /// Node indices by cluster node ID.
-    ids: Rc<BTreeMap<String, NodeIndex>>,
+    ids: Rc<OrdMap<String, NodeIndex>>,
 }
 
 impl Gatherer {
@@ -53,7 +53,7 @@ impl Gatherer {
         let plan = setup.formation.iter().flat_map(|formation| formation.shards.iter().zip(0u16..));
         let named =
             plan.flat_map(|(shard, number)| shard.nodes.iter().map(move |name| (name.as_str(), number)));
-        let named: BTreeMap<&str, u16> = named.collect();
+        let named: OrdMap<&str, u16> = named.collect();
         let planned = setup.formation.as_ref().map_or(0, |formation| formation.shards.len() as u16);
         // A node outside the planned shards starts in a shard of its own.
         let mut alone = planned..;
@@ -316,7 +316,7 @@ impl Gatherer {
             };
             Some((self.by_id(&n.name)?, belief))
         });
-        let mut known: BTreeMap<NodeIndex, Belief> = seen.collect();
+        let mut known: OrdMap<NodeIndex, Belief> = seen.collect();
         if !crowd(nodes) {
             for i in 0..nodes as NodeIndex {
                 known.entry(i).or_insert(Belief::Unknown);
@@ -418,7 +418,7 @@ fn hold(world: &World, node: u32, status: &NodeStatus) -> Option<Hold> {
 /// Returns masters outside a cluster that accept writes to the same data: one has replicated the other in
 /// this run, or they share a replication ID. Unrelated servers do not count.
 fn rival_masters(world: &World, nodes: &[Node]) -> Vec<NodeIndex> {
-    let mut by_origin: BTreeMap<String, Vec<NodeIndex>> = BTreeMap::new();
+    let mut by_origin: OrdMap<String, Vec<NodeIndex>> = OrdMap::new();
     for ((index, shown), node) in (0..).zip(nodes).zip(world.nodes()) {
         let Some(node) = node.filter(|node| !node.config().cluster_enabled && node.is_writable_master())
         else {
@@ -498,7 +498,7 @@ fn percent(done: u64, of: u64) -> Option<u8> {
 /// first.
 fn groups(world: &World) -> Vec<Vec<NodeIndex>> {
     let entries = &world.setup().nodes;
-    let places: BTreeMap<&str, NodeIndex> =
+    let places: OrdMap<&str, NodeIndex> =
         entries.iter().enumerate().map(|(i, n)| (n.name.as_str(), i as NodeIndex)).collect();
     let mut groups: Vec<Vec<NodeIndex>> = (world.groups().iter())
         .map(|g| g.iter().filter_map(|name| places.get(name.as_str()).copied()).collect::<Vec<_>>())

@@ -5,7 +5,7 @@
 use crate::device;
 use crate::engine::Engine;
 use crate::memory::Memory;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::{Action, World};
 use vitrine_files::gaps::Gaps;
 use vitrine_files::incoming::{
@@ -133,7 +133,7 @@ impl FileImport {
         if self.state.usable.data.is_none() {
             return;
         }
-        let mut keys = BTreeMap::new();
+        let mut keys = OrdMap::new();
         for claim in self.claims.iter().filter(|claim| claim.accepted) {
             let in_range: u64 = self.report.slots.range(claim.start..=claim.end).map(|(_, keys)| keys).sum();
             *keys.entry(claim.node).or_insert(0) += in_range;
@@ -322,7 +322,7 @@ fn world_of(ready: Ready, from: &str, remarks: Vec<String>, wall_us: u64) -> Res
 }
 
 fn files_seen(incoming: &Incoming, offers: &[Offer]) -> Vec<FileSeen> {
-    let unusable: BTreeSet<&str> = incoming.unusable().map(|(file, _)| file.path()).collect();
+    let unusable: OrdSet<&str> = incoming.unusable().map(|(file, _)| file.path()).collect();
     // If some files are usable, unrecognized ones need no explanation.
     let is_unknown = |found: &Found| matches!(found.kind, Kind::Unusable(Problem::Unknown));
     let is_read = |found: &Found| {
@@ -338,7 +338,7 @@ fn files_seen(incoming: &Incoming, offers: &[Offer]) -> Vec<FileSeen> {
     // List unusable files first, so that truncating the list does not hide them.
     let listed = incoming.found.iter().filter(|found| !(folds && is_other(found)));
     let mut files: Vec<FileSeen> = listed.map(seen).collect();
-    files.sort_by_key(|file| file.usable);
+    files.order_by_key(|file| file.usable);
     let more = files.len().saturating_sub(FILES_SHOWN_MAX);
     files.truncate(FILES_SHOWN_MAX);
     if more > 0 {

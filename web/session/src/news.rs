@@ -3,7 +3,7 @@
 //! These are all timeline marks, plus a few events without a mark. Something that all nodes detect one after
 //! another counts once.
 
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::trace::Life;
@@ -30,7 +30,7 @@ pub struct News {
     latest: Option<Item>,
     before: Option<Item>,
     /// The nodes that some node suspects.
-    suspected: BTreeSet<u32>,
+    suspected: OrdSet<u32>,
     /// Whether the cluster was last reported as down.
     down: bool,
     /// The node that last received slots. A move of a thousand slots counts once.

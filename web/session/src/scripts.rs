@@ -2,7 +2,8 @@
 //! dedicated connection, on which commands run in sequence. A command without a node goes to the cluster and
 //! follows MOVED and ASK, like a cluster client.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use vitrine_collections::OrdMap;
 use vitrine_core::resp::{Value, encode_command};
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::testbed::redirection;
@@ -65,7 +66,7 @@ struct Script {
 /// All connections of scripts.
 #[derive(Default)]
 pub struct Scripts {
-    by_target: BTreeMap<Option<String>, Script>,
+    by_target: OrdMap<Option<String>, Script>,
     seek_count: u32,
 }
 

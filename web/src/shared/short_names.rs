@@ -1,6 +1,6 @@
 //! Names of nodes where there is little room. Those from a compose file begin alike, so cutting off their ends would make them all the same.
 
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_protocol::model::Cluster;
 
 /// Makes a short name of the part of a name that is its own, and of its place in the list.
@@ -27,7 +27,7 @@ pub fn distinct(names: &[&str], room: usize) -> Vec<String> {
             initials(rest).chars().take(room).collect()
         }];
     let differ = |all: &Vec<String>| {
-        all.iter().filter(|name| !name.is_empty()).collect::<BTreeSet<_>>().len() == all.len()
+        all.iter().filter(|name| !name.is_empty()).collect::<OrdSet<_>>().len() == all.len()
     };
     ways.into_iter().map(by).find(differ).unwrap_or_else(|| by(&|_, at| format!("#{}", at + 1)))
 }
@@ -95,7 +95,7 @@ mod tests {
         fn any_names_fit_and_differ(names in proptest::collection::btree_set("(redis)?[aä1_-]{1,7}", 1..9), room in 3..6usize) {
             let short = distinct(&names.iter().map(String::as_str).collect::<Vec<_>>(), room);
             assert!(short.iter().all(|name| (1..=room).contains(&name.chars().count())), "{short:?}");
-            assert_eq!(short.iter().collect::<BTreeSet<_>>().len(), names.len(), "{short:?}");
+            assert_eq!(short.iter().collect::<OrdSet<_>>().len(), names.len(), "{short:?}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::state::tape::TapeState;
 use crate::state::world::WorldState;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_protocol::ToEngine;
 use vitrine_protocol::questions::AnyQuestion;
 use vitrine_protocol::questions::ledger::Class;
@@ -87,7 +87,7 @@ impl Page {
     }
 
     /// Everything that panels draw from, by name.
-    fn panels(&self) -> BTreeMap<String, String> {
+    fn panels(&self) -> OrdMap<String, String> {
         let answer = |question: AnyQuestion| {
             (
                 format!("{question:?}"),
@@ -95,13 +95,13 @@ impl Page {
                     .map_or_else(|why| why, |bytes| bytes.escape_ascii().to_string()),
             )
         };
-        let mut all: BTreeMap<_, _> = questions(self.engine.now_us()).into_iter().map(answer).collect();
+        let mut all: OrdMap<_, _> = questions(self.engine.now_us()).into_iter().map(answer).collect();
         all.insert("the stage".into(), format!("{:?}", *self.world.cluster));
         all.insert("the tape".into(), format!("{:?}", *self.tape.recorded));
         all
     }
 
-    fn shows(&self, live: &BTreeMap<String, String>, how: &str) {
+    fn shows(&self, live: &OrdMap<String, String>, how: &str) {
         let here = self.panels();
         let other: Vec<_> = live.keys().filter(|&name| here.get(name) != live.get(name)).collect();
         if let Some(&first) = other.first() {
@@ -177,7 +177,7 @@ fn questions(at_us: u64) -> Vec<AnyQuestion> {
 }
 
 /// Goes through a run live, and then to each instant again: backwards, forwards, and from another run.
-fn travel_through(page: &mut Page) -> Vec<(u64, BTreeMap<String, String>)> {
+fn travel_through(page: &mut Page) -> Vec<(u64, OrdMap<String, String>)> {
     let live = INSTANTS_US.map(|at_us| {
         page.run(at_us, 130_000);
         (at_us, page.panels())
@@ -270,6 +270,6 @@ fn a_cluster_from_the_browsers_storage_looks_the_same_every_way() {
 #[test]
 fn every_question_of_every_panel_is_compared() {
     let name = |question: &AnyQuestion| format!("{question:?}").split('(').next().unwrap().to_owned();
-    let asked: BTreeSet<String> = questions(0).iter().map(name).collect();
+    let asked: OrdSet<String> = questions(0).iter().map(name).collect();
     assert_eq!(asked, AnyQuestion::NAMES.iter().map(ToString::to_string).collect());
 }

@@ -2,7 +2,7 @@
 
 use crate::browser::worker_handle::{WorkerEvent, WorkerHandle};
 use crate::state::act::Done;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::{Answer, ToWorker};
 use web_sys::File;
 
@@ -18,7 +18,7 @@ pub struct Connection {
     early: Vec<(ToWorker, Vec<File>)>,
     last_id: u32,
     /// Who waits for an answer, by the question's id.
-    waiting: BTreeMap<u32, Done>,
+    waiting: OrdMap<u32, Done>,
     pings: u32,
     pings_missed: u32,
     /// Whether the worker has not answered for a while.

@@ -2,7 +2,7 @@
 
 use super::tools::Tool;
 use crate::browser::{address, preferences};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// The preference with the IDs of the open panels.
 const OPEN: &str = "panels";
@@ -14,7 +14,7 @@ pub struct FreeLayout {
     /// Whether all panels are shown side by side.
     pub all: bool,
     /// What the default layout has open. The code is not here: [`super::tools::Tools`] has it in every layout.
-    open: BTreeSet<Tool>,
+    open: OrdSet<Tool>,
 }
 
 impl FreeLayout {
@@ -28,7 +28,7 @@ impl FreeLayout {
     }
 
     fn parse(layout: &str, open: &str) -> FreeLayout {
-        let mut parsed = FreeLayout { all: layout == "all", open: BTreeSet::new() };
+        let mut parsed = FreeLayout { all: layout == "all", open: OrdSet::new() };
         for (tool, ..) in Tool::PANELS {
             if tool != Tool::Code && open.split(' ').any(|id| id == tool.id()) {
                 parsed.set_open(tool, true);

@@ -3,7 +3,7 @@
 use crate::browser::preferences;
 use crate::state::view_options::Panel;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::Command;
 use vitrine_protocol::lesson::next::Next;
@@ -61,14 +61,14 @@ impl Tool {
     }
 
     /// The tools that a lesson has spoken of, or needs, by now.
-    pub fn of_lesson(lesson: &Lesson, state: &LessonState) -> BTreeSet<Tool> {
+    pub fn of_lesson(lesson: &Lesson, state: &LessonState) -> OrdSet<Tool> {
         let at = state.step as usize;
         let needs_time = |task: &Task| match task {
             Task::Check(check) => check.takes_time(),
             Task::Line(line) => matches!(line.command, Command::Time(_)),
             Task::Question(_) => false,
         };
-        let mut tools = BTreeSet::new();
+        let mut tools = OrdSet::new();
         for (number, step) in lesson.steps.iter().enumerate().take(at + 1) {
             tools.extend(step.panels(number < at || state.done).into_iter().map(Tool::from));
             tools.extend(step.tasks.iter().any(needs_time).then_some(Tool::Clock));
@@ -107,8 +107,8 @@ impl From<PanelName> for Tool {
 /// Which tools have a tab or a button, and which are open.
 #[derive(Default)]
 pub struct Tools {
-    known: BTreeSet<Tool>,
-    open: BTreeSet<Tool>,
+    known: OrdSet<Tool>,
+    open: OrdSet<Tool>,
     /// Whether the dock was open in this lesson. The terminal opens by itself only before that.
     dock_was_open: bool,
     /// Whether this lesson or shared run has a tab for the code.

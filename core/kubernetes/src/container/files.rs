@@ -4,8 +4,8 @@ use super::process::Process;
 use super::programs::is_among;
 use super::{Effect, File};
 use crate::path::{file_name, is_within, join, parent};
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 use vitrine_shell::{Host, Run, matches_glob, within_limit};
 
 /// The kubelet stores only files, so a hidden one keeps an empty folder.
@@ -66,7 +66,7 @@ impl Process {
     }
 
     /// The names in the folder at an absolute path.
-    pub fn entries(&self, folder: &str) -> BTreeSet<String> {
+    pub fn entries(&self, folder: &str) -> OrdSet<String> {
         self.doubt_content(folder);
         let mounts = self.files().mounts.iter().map(|mount| &mount.0).filter(|path| is_within(path, folder));
         let rests =

@@ -23,8 +23,8 @@ mod text_programs;
 pub use job::Job;
 
 use crate::path::is_within;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_node::resp::Value;
 
 /// What all processes of a container have in common.
@@ -82,7 +82,7 @@ pub enum File {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Files {
     /// By path.
-    pub files: BTreeMap<String, File>,
+    pub files: OrdMap<String, File>,
     /// The mount points, each with whether it is read-only. A mount hides what the image has there.
     pub mounts: Vec<(String, bool)>,
     /// The paths in mounts at and below which real files may exist that are missing here, as in a `csi` volume.

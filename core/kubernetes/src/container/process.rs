@@ -3,10 +3,10 @@
 use super::{Answer, Effect, Environment, Files, Input, Request, Server, Task};
 use crate::image::Image;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use std::task::Poll;
+use vitrine_collections::OrdSet;
 use vitrine_shell::syntax::Statement;
 use vitrine_shell::{Flow, Halt, Host, Run, Scope, State};
 
@@ -83,7 +83,7 @@ pub struct Process {
     pub line: u32,
     pub load: Load,
     /// The gaps and assumptions so far.
-    reported: RefCell<BTreeSet<String>>,
+    reported: RefCell<OrdSet<String>>,
     /// The background processes that `wait` has not collected.
     pub children: Vec<u32>,
     /// Whether a job that it forked may run on, although `wait` must not wait for it.

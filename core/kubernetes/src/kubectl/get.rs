@@ -9,6 +9,7 @@ use crate::manifest::fields::labels;
 use crate::manifest::{Value, write_objects};
 use serde::Serialize;
 use serde_json::json;
+use vitrine_collections::OrderBy;
 
 pub fn get(cx: &mut Cx) -> Outcome {
     let mut selection = cx.existing(&cx.args.words)?;
@@ -55,7 +56,7 @@ fn sort(objects: &mut Vec<Object>, path: &Path) -> Outcome {
         let key = path.find(&object.json)?.first().map(|it| (it.as_i64(), jsonpath::printed(it)));
         keyed.push((key, object));
     }
-    keyed.sort_by(|a, b| a.0.cmp(&b.0));
+    keyed.order_by(|a, b| a.0.cmp(&b.0));
     objects.extend(keyed.into_iter().map(|it| it.1));
     Ok(())
 }

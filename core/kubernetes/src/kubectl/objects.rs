@@ -9,6 +9,7 @@ use crate::manifest::{Kind, Labels, Manifest, Value};
 use crate::status::{PodStatus, WorkloadStatus};
 use base64::Engine;
 use serde_json::json;
+use vitrine_collections::OrderBy;
 
 #[derive(Clone, Debug)]
 pub struct Object {
@@ -270,7 +271,7 @@ pub fn list(cx: &Cx, of: Type, wanted: Option<&str>) -> Vec<Object> {
         }
     }
     if of != Type::Event {
-        all.sort_by(|a, b| a.name.cmp(&b.name));
+        all.order_by(|a, b| a.name.cmp(&b.name));
     }
     all
 }

@@ -7,6 +7,7 @@ use crate::manifest::fields::{kind, name, text};
 use crate::manifest::{Kind, Manifest, Source, Value};
 use crate::status::{ContainerStatus, PodStatus};
 use serde_json::json;
+use vitrine_collections::OrderBy;
 
 /// The object that a pod was created from.
 fn owner_of<'a>(manifest: &'a Manifest, pod: &PodStatus) -> &'a Value {
@@ -88,7 +89,7 @@ pub fn pod_json(api: &dyn Api, pod: &PodStatus) -> Value {
         let mut all: Vec<_> = list.iter().map(|it| container_status(api, pod, it, is_init)).collect();
         // The kubelet sorts them, which surprises those who index them.
         if !is_init {
-            all.sort_by_key(|it| text(&it["name"]));
+            all.order_by_key(|it| text(&it["name"]));
         }
         Some(all).filter(|all| !all.is_empty() && pod.machine.is_some())
     };

@@ -3,6 +3,7 @@
 use super::args::Args;
 use super::commands::Verb;
 use super::{HINT, Outcome, error, time};
+use vitrine_collections::OrdSet;
 
 const OLDER: &str = "Older versions of kubectl accepted this.";
 /// The commands, the flags that they no longer have, and the remedy.
@@ -97,7 +98,7 @@ fn is_name(text: &str) -> bool {
 
 fn in_labels(pairs: &[String]) -> Option<String> {
     let is_value = |it: &str| it.len() <= 63 && is_name(it) && it.trim_matches(['-', '_', '.']) == it;
-    let removed: std::collections::BTreeSet<_> = pairs.iter().filter_map(|it| it.strip_suffix('-')).collect();
+    let removed: OrdSet<_> = pairs.iter().filter_map(|it| it.strip_suffix('-')).collect();
     pairs.iter().find_map(|pair| match pair.split_once('=')? {
         (_, value) if !is_value(value) => Some(format!(
             "invalid label value: \"{pair}\": a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"

@@ -3,7 +3,7 @@
 use super::fields::{amount, items, kind, name, text};
 use super::{Container, Handler, Manifest, Mount, Role, Source, Template, Value, Workload, schema, tags};
 use crate::image::{Family, Image};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Returns the fields of a workload that change how its pods behave, and are not simulated.
 fn ignored_fields(object: &Value) -> impl Iterator<Item = &'static str> {
@@ -161,13 +161,13 @@ impl Manifest {
 
     /// Notes what concerns several objects.
     pub(super) fn note_shared_gaps(&mut self, objects: &[Value]) {
-        let claims: BTreeSet<&str> =
+        let claims: OrdSet<&str> =
             objects.iter().filter(|it| kind(it) == "PersistentVolumeClaim").map(name).collect();
         let volumes = self
             .workloads
             .iter()
             .flat_map(|it| it.template.volumes.iter().filter_map(|own| it.template.volume(&own.name)));
-        let needed: BTreeSet<&str> = volumes.filter_map(|it| it.claim.as_deref()).collect();
+        let needed: OrdSet<&str> = volumes.filter_map(|it| it.claim.as_deref()).collect();
         self.gaps.extend(needed.difference(&claims).map(|it| {
             format!("A pod needs the PersistentVolumeClaim `{it}`, which is missing. Add it to the manifest.")
         }));
@@ -179,7 +179,7 @@ impl Manifest {
                 ));
             }
         }
-        let mut users: BTreeMap<&str, u32> = BTreeMap::new();
+        let mut users: OrdMap<&str, u32> = OrdMap::new();
         for workload in &self.workloads {
             for volume in &workload.template.volumes {
                 if let Source::Claim(claim) = &volume.source {

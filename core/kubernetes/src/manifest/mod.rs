@@ -22,11 +22,12 @@ pub use variables::{MISSING_SECRET, data_of, expand};
 pub use yaml::{MANIFEST_LEN_MAX, YAML_VALUES_MAX, read_objects, read_yaml, write_objects, yaml_options};
 
 use crate::SECOND_US;
+use std::collections::BTreeMap;
 
 use fields::{amount, items, kind, name, number, text};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// The maximum number of pods.
 pub const PODS_MAX: u32 = 200;
@@ -166,7 +167,7 @@ pub struct Manifest {
     /// What is left out or simplified, and rarely matters.
     pub assumptions: Vec<String>,
     /// The keys of ConfigMaps and Secrets, by kind and name.
-    data: BTreeMap<(String, String), Labels>,
+    data: OrdMap<(String, String), Labels>,
 }
 
 fn is_name(name: &str) -> bool {
@@ -265,7 +266,7 @@ impl Manifest {
     /// What is wrong, without a capital letter or a full stop.
     pub fn of(objects: Vec<Value>) -> Result<Manifest, String> {
         let key = |it: &Value| (kind(it).to_owned(), text(&it["metadata"]["namespace"]), name(it).to_owned());
-        let mut keys = std::collections::BTreeSet::new();
+        let mut keys = OrdSet::new();
         let mut objects: Vec<Value> = objects.into_iter().rev().filter(|it| keys.insert(key(it))).collect();
         objects.reverse();
         let mut manifest = Manifest::default();
@@ -274,8 +275,7 @@ impl Manifest {
             !it["spec"]["template"].is_null()
                 && ["redis", "valkey"].iter().any(|word| it["spec"].to_string().contains(word))
         };
-        let used: std::collections::BTreeSet<String> =
-            objects.iter().filter(has_redis).map(namespace).collect();
+        let used: OrdSet<String> = objects.iter().filter(has_redis).map(namespace).collect();
         let applies = |it: &&Value| {
             used.is_empty()
                 || used.iter().any(|used| used.is_empty() || ["", used].contains(&&*namespace(it)))

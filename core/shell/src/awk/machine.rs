@@ -10,8 +10,8 @@ use crate::matcher::{Matcher, Syntax};
 use crate::posix::Tool;
 use crate::work::Work;
 use crate::{Run, shortened, within_limit};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many regular expressions that were made from strings stay compiled.
 const COMPILED_MAX: usize = 16;
@@ -26,7 +26,7 @@ pub enum Location {
 pub struct Machine<'a> {
     pub program: &'a Program,
     pub variables: Vec<Value>,
-    pub arrays: Vec<BTreeMap<Rc<str>, Value>>,
+    pub arrays: Vec<OrdMap<Rc<str>, Value>>,
     pub record: Value,
     pub fields: Vec<Value>,
     /// The rest of the present file.
@@ -79,7 +79,7 @@ impl<'a> Machine<'a> {
         Machine {
             program,
             variables,
-            arrays: vec![BTreeMap::new(); program.names.len()],
+            arrays: vec![OrdMap::new(); program.names.len()],
             record: Value::Unset,
             fields: Vec::new(),
             input: "",

@@ -5,6 +5,7 @@ use crate::Run;
 use crate::options::Options;
 use crate::work::Work;
 use std::cmp::Ordering;
+use vitrine_collections::OrderBy;
 
 /// How many `-k` a command can have.
 const KEYS_MAX: usize = 8;
@@ -176,7 +177,7 @@ pub fn sort(options: &Options<'_>, lines: &[&str], work: &Work) -> Run<String> {
         orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
     };
     let (is_stable, is_reversed) = (options.has("s u"), options.has("r"));
-    all.sort_by(|(a, a_line), (b, b_line)| match compare(a, b) {
+    all.order_by(|(a, a_line), (b, b_line)| match compare(a, b) {
         Ordering::Equal if !is_stable && is_reversed => b_line.cmp(a_line),
         Ordering::Equal if !is_stable => a_line.cmp(b_line),
         order => order,

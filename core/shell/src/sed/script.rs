@@ -5,7 +5,7 @@ use crate::escapes::sed_escape;
 use crate::matcher::{Matcher, Syntax};
 use crate::posix::{Tool, set};
 use crate::work::Work;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 const BLANKS: [char; 2] = [' ', '\t'];
 
@@ -41,7 +41,7 @@ pub enum Action {
     /// `{`, with the index of the command after its `}`.
     Block(usize),
     Substitute(Substitution),
-    Transliterate(BTreeMap<char, char>),
+    Transliterate(OrdMap<char, char>),
 }
 
 pub struct Command {
@@ -201,10 +201,10 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn transliteration(&mut self) -> Option<BTreeMap<char, char>> {
+    fn transliteration(&mut self) -> Option<OrdMap<char, char>> {
         let delimiter = self.next()?;
         let (from, to) = (self.characters(delimiter)?, self.characters(delimiter)?);
-        let mut map = BTreeMap::new();
+        let mut map = OrdMap::new();
         let is_unique = from.iter().zip(&to).all(|(from, to)| map.insert(*from, *to).is_none());
         (is_unique && from.len() == to.len()).then_some(map)
     }
@@ -214,7 +214,7 @@ impl<'a> Reader<'a> {
 pub fn parse(script: &str, is_extended: bool, work: &Work) -> Option<Vec<Command>> {
     let mut reader = Reader { rest: script, is_extended, work };
     let (mut commands, mut open) = (Vec::<Command>::new(), Vec::<usize>::new());
-    let (mut labels, mut jumps) = (BTreeMap::new(), Vec::new());
+    let (mut labels, mut jumps) = (OrdMap::new(), Vec::new());
     loop {
         reader.take_while(|c| "; \t\n".contains(c));
         if reader.rest.is_empty() {

@@ -5,8 +5,9 @@ use super::{App, TURN_LEN, next_key};
 use crate::sim::chunks::Chunks;
 use crate::sim::world::{Progress, World};
 use std::cell::RefCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How much memory the answers of all apps may take, in all runs of a world together, in bytes.
 const ANSWERS_LEN_MAX: usize = 256 << 20;
@@ -53,11 +54,11 @@ pub(super) struct Input {
 /// What all states of a world share. Nothing in it changes once it is there, so it needs no checkpoint.
 #[derive(Default)]
 struct Known {
-    answers: BTreeMap<u64, Rc<str>>,
+    answers: OrdMap<u64, Rc<str>>,
     /// The memory that they take, in bytes.
     answers_len: usize,
     /// By the first key of their app.
-    recordings: BTreeMap<u64, Rc<[Recorded]>>,
+    recordings: OrdMap<u64, Rc<[Recorded]>>,
 }
 
 /// What a world has for all its apps.

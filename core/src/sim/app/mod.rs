@@ -28,8 +28,8 @@ use crate::sim::setup::NAME_LEN_MAX;
 use crate::sim::trace::TraceHash;
 use crate::sim::world::World;
 use recording::Recorded;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// The longest code, in bytes.
 pub const CODE_LEN_MAX: usize = 256 << 10;
@@ -109,7 +109,7 @@ pub(crate) struct App {
     state: AppState,
     /// Whether it became [`AppState::Silent`]. Its state no longer tells once it is stopped.
     was_silent: bool,
-    sockets: BTreeMap<u32, Socket>,
+    sockets: OrdMap<u32, Socket>,
     /// The hash of the code and of all inputs so far.
     key: u64,
     inputs: Chunks<Rc<str>>,
@@ -221,7 +221,7 @@ impl World {
             started_us: self.s.now_us,
             state: AppState::Running,
             was_silent: false,
-            sockets: BTreeMap::new(),
+            sockets: OrdMap::new(),
             key,
             inputs: Chunks::default(),
             answers: Chunks::default(),

@@ -7,9 +7,9 @@ use super::call::{Attempt, Outcome};
 use super::{Calls, Desk};
 use crate::sim::ledger::{Ledger, Missed, WriteRef};
 use crate::sim::queue::ConnRef;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many writes, and how many reads, are watched at once.
 const FLIGHTS_MAX: usize = 20_000;
@@ -41,8 +41,8 @@ struct Suspect {
 #[derive(Clone, Default)]
 pub(super) struct Flights {
     /// By the place of their last command.
-    writes: Rc<BTreeMap<Place, Flight>>,
-    reads: Rc<BTreeMap<Place, Suspect>>,
+    writes: Rc<OrdMap<Place, Flight>>,
+    reads: Rc<OrdMap<Place, Suspect>>,
     /// With so many writes, the next sweep is due.
     sweep_at: usize,
 }
@@ -73,7 +73,7 @@ impl Desk<'_> {
     fn watch(&mut self, place: Place, flight: Flight) {
         let writes = Rc::make_mut(&mut self.flights.writes);
         if writes.len() >= self.flights.sweep_at.max(SWEEP_FROM) {
-            let ended: BTreeSet<ConnRef> = self.net.ended.iter().map(|ended| ended.2).collect();
+            let ended: OrdSet<ConnRef> = self.net.ended.iter().map(|ended| ended.2).collect();
             writes.retain(|(conn, _), _| self.net.host_at(*conn, 0).is_some() || ended.contains(conn));
             self.flights.sweep_at = 2 * writes.len();
         }

@@ -6,8 +6,8 @@ use super::report::Tally;
 use crate::sim::chunks::Chunks;
 use crate::sim::ledger::{Missed, WriteRef};
 use smallvec::SmallVec;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many of a client's latest calls are kept.
 pub const CALLS_MAX: usize = 5_000;
@@ -34,9 +34,9 @@ pub(super) struct Log {
     /// The numbers follow one another, and end before `next`.
     calls: Chunks<Rc<Call>>,
     next: u64,
-    older: Rc<BTreeMap<u64, Rc<Call>>>,
+    older: Rc<OrdMap<u64, Rc<Call>>>,
     /// The numbers of the calls that have not ended, by the client's name for them.
-    open: BTreeMap<u64, u64>,
+    open: OrdMap<u64, u64>,
     /// All but what the ledger decides.
     pub tally: Tally,
     /// How many calls it was not told of.
@@ -46,9 +46,9 @@ pub(super) struct Log {
     /// The calls that were carried out more than once, or that repeat one which failed.
     pub repeated: Chunks<u64>,
     /// The writes that have failed and were not made again, by their line and likeness.
-    failed: BTreeMap<(u32, u64), u64>,
+    failed: OrdMap<(u32, u64), u64>,
     /// The node that answered last: for a slot, and for writes or reads.
-    served_by: BTreeMap<(Option<u16>, bool), u32>,
+    served_by: OrdMap<(Option<u16>, bool), u32>,
 }
 
 impl Log {
@@ -58,13 +58,13 @@ impl Log {
             calls: Chunks::default(),
             next: 1,
             older: Rc::default(),
-            open: BTreeMap::new(),
+            open: OrdMap::new(),
             tally: Tally::default(),
             skipped: 0,
             writes: Chunks::default(),
             repeated: Chunks::default(),
-            failed: BTreeMap::new(),
-            served_by: BTreeMap::new(),
+            failed: OrdMap::new(),
+            served_by: OrdMap::new(),
         }
     }
 

@@ -37,9 +37,9 @@ use crate::sim::queue::ConnRef;
 use crate::sim::world::World;
 use flights::Flights;
 use log::Log;
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use wire::Wire;
 
 /// What a client tells about its calls and connections.
@@ -125,7 +125,7 @@ impl Sign {
 /// The calls of all clients. Checkpoints share them, client by client.
 #[derive(Clone, Default)]
 pub(crate) struct Calls {
-    clients: BTreeMap<u32, Rc<(Log, Wire)>>,
+    clients: OrdMap<u32, Rc<(Log, Wire)>>,
     flights: Flights,
 }
 

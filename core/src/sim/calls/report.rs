@@ -7,7 +7,7 @@ use crate::sim::client::Kind;
 use crate::sim::ledger::{Cause, Risk, Status, Verdicts, WriteRef};
 use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// A call that is held up for so long counts as slow, in microseconds.
 const LONG_US: u64 = 500_000;
@@ -82,8 +82,8 @@ pub struct Report<'a> {
     client: u32,
     verdicts: Verdicts<'a>,
     /// The numbers of calls.
-    lost: BTreeSet<u64>,
-    twice: BTreeSet<u64>,
+    lost: OrdSet<u64>,
+    twice: OrdSet<u64>,
 }
 
 impl World {
@@ -109,7 +109,7 @@ impl World {
     pub fn calls(&self, client: u32) -> Option<Report<'_>> {
         let (log, wire) = &**self.watch.calls.clients.get(&client)?;
         let verdicts = self.verdicts()?;
-        let mut lost = BTreeSet::new();
+        let mut lost = OrdSet::new();
         for (first_us, last_us) in verdicts.times_of_losses() {
             let first = log.writes.partition_point(|(write, ..)| write.at_us < first_us);
             let writes = log.writes.iter_from(first).take_while(|(write, ..)| write.at_us <= last_us);

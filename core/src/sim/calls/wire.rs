@@ -13,7 +13,8 @@ use crate::resp::{Decoder, Value, split_requests};
 use crate::sim::chunks::Chunks;
 use crate::sim::queue::ConnRef;
 use crate::store::num::parse_i64;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many attempts to connect are kept.
 const DIALS_MAX: usize = 1_000;
@@ -80,11 +81,11 @@ struct Socket {
 
 #[derive(Clone, Default)]
 pub(super) struct Wire {
-    sockets: BTreeMap<ConnRef, Socket>,
+    sockets: OrdMap<ConnRef, Socket>,
     /// The calls that are on no connection, by their likeness.
-    idle: BTreeSet<(u64, Claim, u64)>,
+    idle: OrdSet<(u64, Claim, u64)>,
     /// The calls that the library has said it sends now, by their likeness and in that order. They come before the idle ones.
-    named: BTreeMap<u64, VecDeque<u64>>,
+    named: OrdMap<u64, VecDeque<u64>>,
     /// Those that have ended, in that order.
     dials: Chunks<Dial>,
 }
@@ -225,9 +226,9 @@ impl Wire {
         socket.unsent.drain(..lens.iter().sum::<usize>());
         commands.retain(|args| !args.is_empty());
         let likenesses: Vec<u64> = commands.iter().map(|args| likeness(args)).collect();
-        let mut counts = BTreeMap::<u64, usize>::new();
+        let mut counts = OrdMap::<u64, usize>::new();
         likenesses.iter().for_each(|&likeness| *counts.entry(likeness).or_default() += 1);
-        let mut calls: BTreeMap<u64, VecDeque<u64>> =
+        let mut calls: OrdMap<u64, VecDeque<u64>> =
             counts.into_iter().map(|(likeness, count)| (likeness, self.claim(likeness, count))).collect();
         for (args, likeness) in commands.iter().zip(likenesses) {
             let call = calls.get_mut(&likeness).and_then(VecDeque::pop_front);

@@ -11,7 +11,7 @@
 //! refused is not to be passed in.
 
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 /// What an operation did.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -58,7 +58,7 @@ struct Life {
 
 /// Checks one key that is only set to values of their own, and read. Falls back to [`any`] with `steps_max` if it is not so.
 pub fn registers(ops: &[Op], steps_max: u64) -> Verdict {
-    let mut writes: BTreeMap<Option<u64>, &Op> = BTreeMap::new();
+    let mut writes: OrdMap<Option<u64>, &Op> = OrdMap::new();
     for op in ops {
         let unique = match op.did {
             Did::Set(value) => writes.insert(Some(value), op).is_none(),
@@ -69,7 +69,7 @@ pub fn registers(ops: &[Op], steps_max: u64) -> Verdict {
             return any(ops, steps_max);
         }
     }
-    let mut lives: BTreeMap<Option<u64>, Life> = BTreeMap::new();
+    let mut lives: OrdMap<Option<u64>, Life> = OrdMap::new();
     // Before everything the key was not there.
     lives.insert(None, Life { value: None, first_end: 0, last_begin: 0 });
     for op in ops {
@@ -100,7 +100,7 @@ pub fn registers(ops: &[Op], steps_max: u64) -> Verdict {
     let name = |value: Option<u64>| value.map_or("nothing".to_string(), |value| value.to_string());
     let (mut spans, points): (Vec<Life>, Vec<Life>) =
         lives.into_values().partition(|life| life.first_end < life.last_begin);
-    spans.sort_by_key(|life| (life.first_end, life.last_begin));
+    spans.order_by_key(|life| (life.first_end, life.last_begin));
     for pair in spans.windows(2) {
         let (a, b) = (pair[0], pair[1]);
         if b.first_end < a.last_begin {
@@ -169,7 +169,7 @@ pub fn any(ops: &[Op], steps_max: u64) -> Verdict {
     }
     let mut left = ops.iter().filter(|op| op.complete_us.is_some()).count();
     let mut taken = vec![0u64; ops.len().div_ceil(64)];
-    let mut tried: BTreeSet<(Vec<u64>, Option<u64>)> = BTreeSet::new();
+    let mut tried: OrdSet<(Vec<u64>, Option<u64>)> = OrdSet::new();
     let mut stack: Vec<(usize, Option<u64>)> = Vec::new();
     let (mut value, mut at, mut steps) = (None, next[0], 0);
     let mut furthest = None;
@@ -247,7 +247,7 @@ impl Staleness {
 /// Counts the stale ones among the reads of one key that is only set to values of their own, and read.
 pub fn staleness(ops: &[Op]) -> Staleness {
     let mut writes: Vec<(u64, u64)> = Vec::new();
-    let mut ends: BTreeMap<u64, u64> = BTreeMap::new();
+    let mut ends: OrdMap<u64, u64> = OrdMap::new();
     for op in ops {
         if let Did::Set(value) = op.did {
             let end = op.complete_us.unwrap_or(u64::MAX);

@@ -58,8 +58,8 @@ use crate::sim::program::ProgramKind;
 use crate::sim::trace::{BusKind, has_light_header};
 use crate::store::digest::dataset_digest;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many violations are kept.
 pub const VIOLATIONS_MAX: usize = 100;
@@ -156,7 +156,7 @@ struct Seen {
     digest_at_us: u64,
     reload_at_us: u64,
     /// How much of each file a successful fsync has covered.
-    synced: BTreeMap<u32, u64>,
+    synced: OrdMap<u32, u64>,
 }
 
 /// A node and the slots that it claims, as ranges.
@@ -171,11 +171,11 @@ pub struct Checker {
     /// How often rules were broken, kept or not.
     count: u64,
     /// Who claimed which slots under which config epoch.
-    claims: BTreeMap<u64, Vec<Claim>>,
+    claims: OrdMap<u64, Vec<Claim>>,
     /// Votes by epoch and candidate: who sent them.
-    votes: BTreeMap<(u64, u32), Vec<u32>>,
+    votes: OrdMap<(u64, u32), Vec<u32>>,
     /// Replies that must wait for an fsync: by node and connection, the file and how much of it.
-    due: BTreeMap<(u32, u64), (u32, u64)>,
+    due: OrdMap<(u32, u64), (u32, u64)>,
     liveness: liveness::Watchdog,
     sentinels: sentinels::Sentinels,
     now: (u64, u64),

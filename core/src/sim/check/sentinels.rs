@@ -10,7 +10,7 @@ use crate::resp::{Decoder, Value};
 use crate::sentinel::Sentinel;
 use crate::sentinel::view::{MasterView, Place};
 use crate::sim::trace::vote_of;
-use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many elections are remembered.
 const BALLOTS_MAX: usize = 1024;
@@ -57,20 +57,20 @@ struct Life {
     is_seen_whole: bool,
     current_epoch: u64,
     /// The epoch of its last `+try-failover`, by name.
-    tried: BTreeMap<String, u64>,
-    conns: BTreeMap<ConnId, (Place, Decoder)>,
-    heard: BTreeMap<Place, Heard>,
+    tried: OrdMap<String, u64>,
+    conns: OrdMap<ConnId, (Place, Decoder)>,
+    heard: OrdMap<Place, Heard>,
     /// Since when it finds a server down, by name and place.
-    down: BTreeMap<(String, Place), i64>,
+    down: OrdMap<(String, Place), i64>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Seen {
     life: Life,
     /// The epoch of its last vote, by name.
-    voted: BTreeMap<String, u64>,
+    voted: OrdMap<String, u64>,
     /// The same when its file was last made durable.
-    saved: BTreeMap<String, u64>,
+    saved: OrdMap<String, u64>,
     /// A disk operation has failed since. Sentinel goes on after that, and lets its vote out (`sentinelFlushConfig`, sentinel.c 7.0.15).
     could_not_save: bool,
     /// Somebody else has changed its disk since.
@@ -79,8 +79,8 @@ struct Seen {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sentinels {
-    each: BTreeMap<u32, Seen>,
-    ballots: BTreeMap<(u64, String), Ballot>,
+    each: OrdMap<u32, Seen>,
+    ballots: OrdMap<(u64, String), Ballot>,
 }
 
 impl Sentinels {
@@ -230,7 +230,7 @@ impl Sentinels {
         let voters = |epoch: u64| {
             let votes =
                 self.ballots.get(&(epoch, view.name.clone())).into_iter().flat_map(|ballot| &ballot.votes);
-            votes.filter(|vote| vote.1 == id).map(|vote| vote.0).collect::<std::collections::BTreeSet<u32>>()
+            votes.filter(|vote| vote.1 == id).map(|vote| vote.0).collect::<OrdSet<u32>>()
         };
         let votes = voters(counted_in).iter().filter(|&&voter| voter != index).count()
             + usize::from(voters(epoch).contains(&index));

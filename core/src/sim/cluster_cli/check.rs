@@ -6,8 +6,8 @@ use super::options::atoi;
 use super::run::{Cx, Failure, Go, Next, State, Stop, text_of};
 use super::{fix, host_of};
 use crate::resp::Value;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// redis-cli's pauses while nodes join, in microseconds.
 const JOIN_PAUSE_US: u64 = 1_000_000;
@@ -193,7 +193,7 @@ pub(super) fn check(cx: &mut Cx<'_>, state: &mut State) -> Go {
         found(cx, state, "[ERR] Nodes don't agree about configuration!");
     }
     cx.say(">>> Check for open slots...\n");
-    let mut open: BTreeSet<u16> = BTreeSet::new();
+    let mut open: OrdSet<u16> = OrdSet::new();
     for node in nodes.iter() {
         for (list, what) in [(&node.migrating, "migrating"), (&node.importing, "importing")] {
             if list.is_empty() {
@@ -298,7 +298,7 @@ fn joined(cx: &mut Cx<'_>, state: &mut State) -> Go {
         return Ok(Next::Go(joined));
     }
     state.counter = 0;
-    let mut cut: BTreeMap<String, Vec<Addr>> = BTreeMap::new();
+    let mut cut: OrdMap<String, Vec<Addr>> = OrdMap::new();
     for node in state.nodes.iter() {
         let text = cx.digest(&node.at, "CLUSTER NODES", unlinked)?.unwrap_or_default();
         text.lines().for_each(|to| cut.entry(to.to_string()).or_default().push(node.at.clone()));

@@ -7,6 +7,7 @@ use super::run::{Cx, Failure, Go, Move, Next, State, Stop, text_of};
 use crate::resp::Value;
 use crate::store::float::of_decimal;
 use std::rc::Rc;
+use vitrine_collections::OrderBy;
 
 /// How a slot moves (`CLUSTER_MANAGER_OPT_…`).
 #[derive(Clone, Copy)]
@@ -272,7 +273,7 @@ fn different(cx: &mut Cx<'_>, state: &State, way: Move, keys: &[Value]) -> Resul
 fn table(state: &State, sources: &[usize], target: usize, count: i64) -> Vec<Move> {
     let mut sorted = sources.to_vec();
     let slots_of = |i: usize| state.nodes[i].slots_count;
-    sorted.sort_by_key(|&i| -slots_of(i));
+    sorted.order_by_key(|&i| -slots_of(i));
     let total: i64 = sources.iter().map(|&i| slots_of(i)).sum();
     let mut moves: Vec<Move> = Vec::new();
     for (n, &source) in sorted.iter().enumerate() {
@@ -472,7 +473,7 @@ fn balance(cx: &mut Cx<'_>, state: &mut State) -> Go {
             break;
         }
     }
-    order.sort_by_key(|&i| state.nodes[i].balance);
+    order.order_by_key(|&i| state.nodes[i].balance);
     cx.say(format!(
         ">>> Rebalancing across {} nodes. Total weight = {:.2}\n",
         order.len(),

@@ -32,8 +32,9 @@ use crate::sim::content::{Content, PAGE_LEN};
 use crate::sim::size::BallastLanes;
 use lanes::Lanes;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// The disks of a world.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -144,7 +145,7 @@ struct Inode {
     cache: Content,
     durable: Content,
     /// Dirty pages with the range of bytes that was written, in the page.
-    dirty: BTreeMap<u32, (u16, u16)>,
+    dirty: OrdMap<u32, (u16, u16)>,
     /// The least length since the last sync, if it was cut.
     cut_to: Option<u64>,
     /// The name that it has on the device.
@@ -248,18 +249,18 @@ pub(crate) struct Completion {
 pub(crate) struct Disk {
     setup: DiskSetup,
     pub trouble: DiskTrouble,
-    inodes: BTreeMap<u32, Inode>,
+    inodes: OrdMap<u32, Inode>,
     next_inode: u32,
-    names: BTreeMap<Rc<str>, u32>,
-    durable_names: BTreeMap<Rc<str>, u32>,
-    folders: BTreeSet<Rc<str>>,
+    names: OrdMap<Rc<str>, u32>,
+    durable_names: OrdMap<Rc<str>, u32>,
+    folders: OrdSet<Rc<str>>,
     journal: VecDeque<NameOp>,
     lanes: Lanes,
     names_free_us: u64,
     /// Whether ballast counts: the simulation has a declared size.
     weighs: bool,
     ballast_lanes: BallastLanes,
-    ops: BTreeMap<u32, Op>,
+    ops: OrdMap<u32, Op>,
     next_op: u32,
     /// Operations that are done but for the stall of the disk, in order.
     held: Vec<u32>,
@@ -356,17 +357,17 @@ impl Disk {
         Disk {
             setup,
             trouble: DiskTrouble::default(),
-            inodes: BTreeMap::new(),
+            inodes: OrdMap::new(),
             next_inode: 0,
-            names: BTreeMap::new(),
-            durable_names: BTreeMap::new(),
+            names: OrdMap::new(),
+            durable_names: OrdMap::new(),
             folders,
             journal: VecDeque::new(),
             lanes: Lanes::default(),
             names_free_us: 0,
             weighs: false,
             ballast_lanes: BallastLanes::default(),
-            ops: BTreeMap::new(),
+            ops: OrdMap::new(),
             next_op: 0,
             held: Vec::new(),
             read_only_paths: Vec::new(),

@@ -283,7 +283,7 @@ fn three_dirty_pages(seed: u64, fill: u8) -> Host {
 
 #[test]
 fn a_torn_write_keeps_any_sectors_and_nothing_smaller() {
-    let (mut torn, mut seen) = (0, BTreeSet::new());
+    let (mut torn, mut seen) = (0, OrdSet::new());
     for seed in 0..200 {
         let mut host = three_dirty_pages(seed, 7);
         host.disk.record_changes(true);

@@ -14,8 +14,8 @@ use crate::sim::trace::{Life, Tag, TraceKind};
 use crate::sim::view::TapeKind;
 use crate::sim::world::World;
 use serde::Serialize;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// A supervisor kills a process that has not ended so long after SIGTERM (systemd's `DefaultTimeoutStopSec`), in microseconds.
 const STOP_TIMEOUT_US: u64 = 90_000_000;
@@ -528,7 +528,7 @@ impl World {
     /// The groups that all partitions together make, by host name; empty without one. Those that no wall stands between are together. Hosts that no partition names are left
     /// out, and so are partitions that let one way through.
     pub fn groups(&self) -> Vec<Vec<String>> {
-        let mut sides: BTreeMap<Vec<usize>, Vec<String>> = Default::default();
+        let mut sides: OrdMap<Vec<usize>, Vec<String>> = Default::default();
         let both_ways =
             |f: &&Active| f.fault.parts().is_some_and(|shape| !matches!(shape, Shape::OneWay { .. }));
         let walls: Vec<&Active> = self.faults.iter().filter(both_ways).collect();

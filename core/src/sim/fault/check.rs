@@ -10,6 +10,7 @@ use crate::sim::scenario::{Names, show_name};
 use crate::sim::trace::Life;
 use crate::sim::world::World;
 use crate::sim::zones::check_zone_name;
+use vitrine_collections::OrdSet;
 
 /// How many faults can be active at once.
 pub const FAULTS_MAX: usize = 1000;
@@ -68,7 +69,7 @@ impl World {
     pub(crate) fn power_losses(&self, nodes: &[String], for_us: Option<u64>) -> Vec<Action> {
         let all =
             self.procs.iter().filter(|p| nodes.is_empty() && p.life != Life::PowerLost).map(|p| &p.name);
-        let names: std::collections::BTreeSet<&String> = nodes.iter().chain(all).collect();
+        let names: OrdSet<&String> = nodes.iter().chain(all).collect();
         let loss = |node: &String| Fault::PowerLoss { node: node.clone(), unsynced: Default::default() };
         names.into_iter().map(|node| Action::Fault { fault: loss(node), for_us }).collect()
     }

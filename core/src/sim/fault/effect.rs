@@ -8,7 +8,7 @@ use crate::sim::disk::DiskTrouble;
 use crate::sim::fault::{ANY_HOST, Fault, Link, Shape};
 use crate::sim::net::rules;
 use crate::sim::world::World;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// Takes a process away; it is given the node's number.
 type Ending<'a> = Box<dyn Fn(&mut World, u32) + 'a>;
@@ -134,7 +134,7 @@ impl ClockTrouble {
 
 /// What a fault does by itself.
 impl Fault {
-    pub(crate) fn aspects(&self) -> BTreeSet<Aspect> {
+    pub(crate) fn aspects(&self) -> OrdSet<Aspect> {
         self.effects().iter().map(Effect::aspect).collect()
     }
 

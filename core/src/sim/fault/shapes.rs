@@ -3,6 +3,7 @@
 use crate::sim::scenario::args::Args;
 use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
+use vitrine_collections::OrdSet;
 
 /// How hosts are parted. What is not in a group reaches all: clients and, where not all nodes are named, bridges.
 ///
@@ -122,7 +123,7 @@ impl World {
         if groups.len() > usize::from(u16::MAX) {
             return Err(format!("a partition can have at most {} groups", u16::MAX));
         }
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = OrdSet::new();
         let mut found = Vec::with_capacity(groups.len());
         for group in groups {
             let mut members = Vec::with_capacity(group.len());

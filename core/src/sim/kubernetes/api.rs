@@ -5,6 +5,7 @@ use super::setup::nodes_of;
 use super::{MachineStatus, Manifest, PodEvent, PodStatus, WorkloadStatus};
 use crate::sim::world::World;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 use vitrine_kubernetes::kubectl::Api;
 use vitrine_kubernetes::manifest::Workload;
 use vitrine_kubernetes::status::ServiceStatus;
@@ -49,7 +50,7 @@ impl Api for Server<'_> {
         let used = (0..cluster.slots.len()).filter(|&slot| cluster.slots[slot].generations > 0);
         let names = used.flat_map(|slot| self.0.claims_of(slot)).map(|claim| claim.0);
         let names = names.filter(|name| !cluster.deleted_claims.contains(name));
-        names.collect::<std::collections::BTreeSet<_>>().into_iter().collect()
+        names.collect::<OrdSet<_>>().into_iter().collect()
     }
 
     fn events(&self) -> Vec<PodEvent> {

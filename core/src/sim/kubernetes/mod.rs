@@ -39,9 +39,9 @@ use crate::sim::queue::Ev;
 use crate::sim::trace::Life;
 use crate::sim::world::World;
 use pod::Pod;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use tasks::Task;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_kubernetes::manifest::Template;
 
 /// What the lines of Kubernetes in a node's log begin with.
@@ -75,7 +75,7 @@ struct Slot {
     /// The machine of its last pod.
     machine: Option<usize>,
     /// The files that no disk holds, by location (see [`volumes`]).
-    memory: BTreeMap<String, Rc<[u8]>>,
+    memory: OrdMap<String, Rc<[u8]>>,
 }
 
 /// The state of Kubernetes.
@@ -89,12 +89,12 @@ pub(crate) struct Cluster {
     /// When kubectl last changed an object, in virtual microseconds.
     changed_us: u64,
     /// The machines whose pods have all lost power.
-    powerless: BTreeSet<usize>,
+    powerless: OrdSet<usize>,
     /// Whether each machine is cordoned.
     cordoned: Vec<bool>,
-    tasks: BTreeMap<u32, Task>,
+    tasks: OrdMap<u32, Task>,
     /// The files on the operator's machine.
-    operator_files: BTreeMap<String, Rc<[u8]>>,
+    operator_files: OrdMap<String, Rc<[u8]>>,
     /// The last number that a task or a pod got.
     last_id: u32,
     /// How many addresses have been given out.
@@ -102,9 +102,9 @@ pub(crate) struct Cluster {
     /// The addresses that pods no longer use, each with the slot that had it.
     freed: Vec<(String, usize)>,
     /// The claims that are deleted once no pod uses them.
-    doomed_claims: BTreeSet<String>,
+    doomed_claims: OrdSet<String>,
     /// Those that are gone, until a new pod needs them.
-    deleted_claims: BTreeSet<String>,
+    deleted_claims: OrdSet<String>,
     /// The nodes whose process has ended since the timer last went off, and how.
     ended: Vec<(u32, Life)>,
     /// The nodes that were started by hand, or have got power, since then.

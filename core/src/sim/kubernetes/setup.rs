@@ -10,6 +10,7 @@ use crate::sim::sentinels::CONF_MARK;
 use crate::sim::setup::{NodeSetup, Setup};
 use crate::sim::world::World;
 use std::rc::Rc;
+use vitrine_collections::OrderBy;
 use vitrine_kubernetes::manifest::{Container, Kind, Role, Workload, write_objects};
 
 /// The address with this number.
@@ -25,7 +26,7 @@ pub(super) fn slot_name(kind: Kind, workload: &str, ordinal: u32) -> String {
 pub(super) fn nodes_of(workload: &Workload, ordinal: u32) -> Vec<(&Container, String, String)> {
     let mut containers: Vec<&Container> =
         workload.template.containers.iter().filter(|it| it.is_node()).collect();
-    containers.sort_by_key(|container| container.role != Role::Server);
+    containers.order_by_key(|container| container.role != Role::Server);
     let pod = slot_name(workload.kind, &workload.name, ordinal);
     let mut nodes: Vec<(&Container, String, String)> = Vec::new();
     for container in containers {

@@ -7,6 +7,7 @@ use super::{
 };
 use crate::sim::client::Kind;
 use crate::sim::world::World;
+use vitrine_collections::OrderBy;
 use vitrine_kubernetes::SECOND_US;
 use vitrine_kubernetes::manifest::{Source, Workload};
 
@@ -119,7 +120,7 @@ impl World {
     pub fn pods(&self) -> Vec<PodStatus> {
         let slots = self.kubernetes.iter().flat_map(|cluster| &cluster.slots);
         let mut pods: Vec<_> = slots.filter_map(|slot| Some(status_of(slot, slot.pod.as_ref()?))).collect();
-        pods.sort_by(|a, b| a.name.cmp(&b.name));
+        pods.order_by(|a, b| a.name.cmp(&b.name));
         pods
     }
 

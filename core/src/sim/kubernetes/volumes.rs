@@ -15,8 +15,8 @@ use crate::sim::marks;
 use crate::sim::sentinels::CONF_MARK;
 use crate::sim::setup::CONF_PATH;
 use crate::sim::world::World;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_kubernetes::container::{File, Files};
 use vitrine_kubernetes::manifest::{Mount, Source, Template};
 use vitrine_kubernetes::path::{inside, join};
@@ -100,8 +100,8 @@ impl World {
     }
 
     /// The files on the disks of a pod, by location: the node, the path there, and the length.
-    fn stored_files(&self, slot: usize) -> BTreeMap<String, (u32, String, u64)> {
-        let mut files = BTreeMap::new();
+    fn stored_files(&self, slot: usize) -> OrdMap<String, (u32, String, u64)> {
+        let mut files = OrdMap::new();
         for node in self.slot_nodes(slot) {
             let folder = self.data_folder(node);
             for (path, len) in self.procs[node as usize].disk.lengths() {
@@ -117,7 +117,7 @@ impl World {
         files
     }
 
-    fn memory_of(&mut self, slot: Option<usize>) -> &mut BTreeMap<String, Rc<[u8]>> {
+    fn memory_of(&mut self, slot: Option<usize>) -> &mut OrdMap<String, Rc<[u8]>> {
         let cluster = self.cluster_mut();
         slot.map_or(&mut cluster.operator_files, |slot| &mut cluster.slots[slot].memory)
     }
@@ -211,7 +211,7 @@ impl World {
         let in_memory = |(path, bytes): (&String, &Rc<[u8]>)| {
             (path.clone(), as_file(path, bytes.len() as u64, || Some(bytes.to_vec())))
         };
-        let mut all: BTreeMap<String, File> = self.memory_of(None).iter().map(in_memory).collect();
+        let mut all: OrdMap<String, File> = self.memory_of(None).iter().map(in_memory).collect();
         let Some(place @ (slot, at)) = place else { return Files { files: all, ..Files::default() } };
         self.sync_links(slot);
         all = self.cluster().slots[slot].memory.iter().map(in_memory).collect();
@@ -220,7 +220,7 @@ impl World {
         }
         let (mut files, Some(pod)) = (Files::default(), self.pod(slot)) else { return Files::default() };
         let mut mount =
-            |target: &str, root: &str, source: &BTreeMap<String, File>| {
+            |target: &str, root: &str, source: &OrdMap<String, File>| {
                 files.files.retain(|path, _| inside(path, target).is_none());
                 let target = target.trim_end_matches('/');
                 files.files.extend(source.iter().filter_map(|(path, file)| {
@@ -229,7 +229,7 @@ impl World {
             };
         mount("/", &format!("{CONTAINERS}/{}", pod.container(at).name), &all);
         let mut mounts = self.mounts_of(place);
-        mounts.sort_by_key(|it| it.0.path.len());
+        mounts.order_by_key(|it| it.0.path.len());
         for (it, suffix) in &mounts {
             match (root_of(&pod.template, &it.volume), pod.template.volume(&it.volume).map(|it| &it.source)) {
                 (Some(root), _) => mount(&it.path, &(root + suffix), &all),

@@ -3,8 +3,8 @@
 use super::cause::{Cause, Found};
 use super::holding::{LineId, Pos};
 use super::lines::{Detail, Write};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many losses of the far past are told apart. Older ones are added up by node and kind of cause.
 pub const LOSSES_MAX: usize = 256;
@@ -58,7 +58,7 @@ pub(super) struct Archive {
     /// Oldest first.
     pub gone: Vec<Rc<Gone>>,
     /// The causes of lost writes that a file or a stream may still bring back. What happened then may be forgotten.
-    pub causes: BTreeMap<Pos, Rc<Found>>,
+    pub causes: OrdMap<Pos, Rc<Found>>,
     /// When the last fold was, in virtual microseconds.
     pub folded_us: u64,
     /// Writes before this instant are folded.
@@ -79,7 +79,7 @@ impl Archive {
     /// Adds up the oldest losses, until `losses_max` are left or no two are alike.
     pub fn thin(&mut self, losses_max: usize) {
         let mut surplus = self.gone.len().saturating_sub(losses_max);
-        let mut first_of_kind = BTreeMap::new();
+        let mut first_of_kind = OrdMap::new();
         for gone in std::mem::take(&mut self.gone) {
             let at = *first_of_kind.entry((gone.node, gone.cause.kind)).or_insert(self.gone.len());
             match self.gone.get_mut(at).filter(|_| surplus > 0).map(Rc::make_mut) {

@@ -11,7 +11,7 @@ use crate::sim::process::Process;
 use crate::sim::program::ProgramKind;
 use crate::sim::trace::Life;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// The end of a cause if the loss is not certain.
 const MAY_HAVE_IT: &str = "an uploaded file that the ledger does not track, so the write may still exist";
@@ -138,7 +138,7 @@ impl Ledger {
             return Found::clone(found);
         }
         // A node's earlier lapses were restarts that the write survived.
-        let last_of_each: BTreeMap<u32, Lapse<'_>> =
+        let last_of_each: OrdMap<u32, Lapse<'_>> =
             inquiry.in_memory().map(|lapse| (lapse.happened.node, lapse)).collect();
         let last = last_of_each.into_values().max_by_key(|lapse| (lapse.ended.was_master, lapse.index));
         let master = owner.or_else(|| Some(self.past.successor(last?.happened.node)));

@@ -16,8 +16,9 @@ use crate::sim::setup::CONF_PATH;
 use crate::sim::shared;
 use smallvec::SmallVec;
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many bytes of an RDB file tell whether a node accepts its version.
 const RDB_HEAD_LEN: usize = 32;
@@ -66,9 +67,9 @@ pub(super) struct Files {
     pub never_loaded: bool,
     pub dumps: Dumps,
     /// By the number of the file.
-    marks: BTreeMap<u32, Rc<Marks>>,
+    marks: OrdMap<u32, Rc<Marks>>,
     /// Files that were cut while the device had more of them: what it had, and the marks for that. A loss of power undoes such a cut.
-    uncut: BTreeMap<u32, (Content, Rc<Marks>)>,
+    uncut: OrdMap<u32, (Content, Rc<Marks>)>,
     /// Changes in the buffer of the append-only file, by the position at which they end.
     buffered: VecDeque<(u64, Span)>,
     /// The position after the last of them.
@@ -240,7 +241,7 @@ impl Files {
     }
 
     /// The numbers of the foreign files that a start would read.
-    pub fn foreign(&self, disk: &Disk) -> BTreeSet<u32> {
+    pub fn foreign(&self, disk: &Disk) -> OrdSet<u32> {
         let is_foreign = |number: &u32| self.marks.get(number).is_some_and(|marks| marks.foreign);
         let conf = self.conf(disk, View::Cache);
         let paths = conf.and_then(|conf| data_paths(disk, View::Cache, &conf.config, conf.config.appendonly));

@@ -16,8 +16,8 @@ use super::moves::{Moves, Route};
 use super::survey::Survey;
 use super::{Ledger, Status};
 use crate::sim::process::Process;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Nothing is folded that is younger than this, in virtual microseconds.
 pub const UNFOLDED_US: u64 = 600_000_000;
@@ -46,7 +46,7 @@ fn way(route: &Route) -> Way {
 ///
 /// They are counted as they come. A list of all would take megabytes in one piece, and WebAssembly's memory would grow by that for good.
 #[derive(Default)]
-struct Counts(BTreeMap<(i64, KeyId), Write>);
+struct Counts(OrdMap<(i64, KeyId), Write>);
 
 impl Counts {
     fn add(&mut self, write: Write) {
@@ -72,12 +72,12 @@ impl Counts {
 #[derive(Default)]
 struct Folded {
     /// How many blocks at the front of each line it replaces.
-    blocks: BTreeMap<LineId, usize>,
-    kept: BTreeMap<LineId, Counts>,
+    blocks: OrdMap<LineId, usize>,
+    kept: OrdMap<LineId, Counts>,
     gone: Vec<Gone>,
-    causes: BTreeMap<Pos, Rc<Found>>,
+    causes: OrdMap<Pos, Rc<Found>>,
     /// The lines that retire, each with the anchors of its pieces.
-    retired: BTreeMap<LineId, Vec<Piece>>,
+    retired: OrdMap<LineId, Vec<Piece>>,
 }
 
 /// A fold under way.
@@ -85,14 +85,14 @@ struct Fold<'a> {
     survey: Survey<'a>,
     /// All that is in a dataset, or may get there.
     holdings: Vec<Holding>,
-    borders: BTreeSet<Pos>,
+    borders: OrdSet<Pos>,
     /// The lines whose streams nodes still send or receive.
-    streams: BTreeSet<LineId>,
+    streams: OrdSet<LineId>,
     /// By the line of a piece and the border at its end.
-    holders: BTreeMap<(LineId, Option<Pos>), Holders>,
-    anchors: BTreeMap<Kind, Pos>,
+    holders: OrdMap<(LineId, Option<Pos>), Holders>,
+    anchors: OrdMap<Kind, Pos>,
     /// For the writes of a key that has moved since the anchor of their kind.
-    anchors_of_moved: BTreeMap<(Kind, KeyId, Way), Pos>,
+    anchors_of_moved: OrdMap<(Kind, KeyId, Way), Pos>,
     folded: Folded,
 }
 
@@ -114,9 +114,9 @@ impl<'a> Fold<'a> {
             streams: streams.chain(before).collect(),
             survey,
             holdings,
-            holders: BTreeMap::new(),
-            anchors: BTreeMap::new(),
-            anchors_of_moved: BTreeMap::new(),
+            holders: OrdMap::new(),
+            anchors: OrdMap::new(),
+            anchors_of_moved: OrdMap::new(),
             folded: Folded::default(),
         }
     }
@@ -130,7 +130,7 @@ impl<'a> Fold<'a> {
     /// Takes in the blocks of all lines, up to the first that is too young or waits for a reply.
     fn take_blocks(&mut self, before_us: u64) {
         let ledger = self.survey.ledger;
-        let pending: BTreeSet<Pos> = ledger.pending_places().collect();
+        let pending: OrdSet<Pos> = ledger.pending_places().collect();
         for line in ledger.lines.in_use() {
             let is_due = |block: &&Rc<Block>| {
                 let places = Pos { line, at: block.first }..=Pos { line, at: block.last() };
@@ -196,7 +196,7 @@ impl<'a> Fold<'a> {
     fn retire_lines(&mut self) {
         let ledger = self.survey.ledger;
         let held = self.anchors.iter().rev().filter(|((holders, ..), _)| !holders.is_empty());
-        let anchors: BTreeMap<Holders, Pos> =
+        let anchors: OrdMap<Holders, Pos> =
             held.map(|((holders, ..), &pos)| (holders.clone(), pos)).collect();
         for line in ledger.lines.of_streams() {
             let of_line = &ledger.lines.all[line];

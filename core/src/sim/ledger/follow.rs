@@ -16,8 +16,8 @@ use crate::sim::chunks::Chunks;
 use crate::sim::disk::{Completion, Disk};
 use crate::sim::process::Process;
 use crate::sim::queue::ConnRef;
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// How many snapshots of a master are remembered until a replica has heard of them.
 const SENT_MAX: usize = 1024;
@@ -262,7 +262,7 @@ impl Ledger {
         sent.find(|(at, _)| *at == pos).map(|(_, holding)| holding.clone()).unwrap_or_default()
     }
 
-    fn dropped(&mut self, index: u32, keys: BTreeSet<KeyId>) {
+    fn dropped(&mut self, index: u32, keys: OrdSet<KeyId>) {
         if let Some(values) = &mut self.values {
             values.dropped.extend(&keys);
             values.first_dropped_us.entry(index).or_insert(self.now.0);

@@ -4,8 +4,8 @@ use crate::note::DbKey;
 use crate::sim::shared;
 use crate::sim::trace::TraceHash;
 use crate::store::slot::{SLOTS, key_slot};
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// The number of a line.
 pub(super) type LineId = usize;
@@ -67,7 +67,7 @@ impl KeyId {
 /// Keys that damaged files bring back with other values than were written.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Spoiled {
-    pub keys: BTreeSet<KeyId>,
+    pub keys: OrdSet<KeyId>,
     /// What stands in the files before the damage. Of these keys' changes, only those count.
     pub intact: Holding,
 }
@@ -163,7 +163,7 @@ mod tests {
     fn spans_are_the_set_of_their_places() {
         let mut rng = Rng::new(1);
         for _ in 0..200 {
-            let (mut holding, mut set) = (Holding::default(), BTreeSet::new());
+            let (mut holding, mut set) = (Holding::default(), OrdSet::new());
             for _ in 0..12 {
                 let (before, len) = (holding.clone(), set.len());
                 let (line, after) = (rng.below(3) as usize, rng.below(30) as i64);
@@ -173,7 +173,7 @@ mod tests {
                 assert_eq!((holding.covers(&before), before.covers(&holding)), (true, len == set.len()));
             }
             let places = (0..3).flat_map(|line| (0..40).map(move |at| Pos { line, at }));
-            assert_eq!(places.filter(|&pos| holding.contains(pos)).collect::<BTreeSet<_>>(), set);
+            assert_eq!(places.filter(|&pos| holding.contains(pos)).collect::<OrdSet<_>>(), set);
         }
     }
 }

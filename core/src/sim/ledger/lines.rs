@@ -8,8 +8,8 @@ use super::moves::Moves;
 use crate::sim::shared::own;
 use smallvec::SmallVec;
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Writes in a new block.
 const BLOCK_LEN: usize = 256;
@@ -170,7 +170,7 @@ impl WriteLine {
     }
 
     /// Merges old blocks with no border in or between them. Only blocks of about one size are merged, so each write is copied a few times only.
-    fn merge(&mut self, line: LineId, borders: &BTreeSet<Pos>, moves: &Moves) {
+    fn merge(&mut self, line: LineId, borders: &OrdSet<Pos>, moves: &Moves) {
         let mut merged: Vec<Rc<Block>> = Vec::new();
         for mut block in self.blocks.drain(..self.old) {
             while let Some(before) = merged.pop_if(|before| {
@@ -192,7 +192,7 @@ pub(super) struct Lines {
     pub all: Vec<WriteLine>,
     /// Each node's own line.
     own: Vec<LineId>,
-    by_replid: BTreeMap<Rc<str>, LineId>,
+    by_replid: OrdMap<Rc<str>, LineId>,
     /// How many lines there were at the last fold, and which of these have not retired.
     folded: (usize, Vec<LineId>),
 }
@@ -224,7 +224,7 @@ impl Lines {
     }
 
     /// Lets lines retire, each with the anchors of its pieces.
-    pub fn retire(&mut self, lines: BTreeMap<LineId, Vec<Piece>>) {
+    pub fn retire(&mut self, lines: OrdMap<LineId, Vec<Piece>>) {
         self.by_replid.retain(|_, line| !lines.contains_key(line));
         self.folded = (self.all.len(), self.in_use().filter(|line| !lines.contains_key(line)).collect());
         for (line, pieces) in lines {
@@ -288,7 +288,7 @@ impl Lines {
     }
 
     /// Counts by key what is older than the newest `writes_max` writes. No count spans one of the `borders`.
-    pub fn age(&mut self, writes_max: usize, borders: impl FnOnce() -> BTreeSet<Pos>, moves: &Moves) {
+    pub fn age(&mut self, writes_max: usize, borders: impl FnOnce() -> OrdSet<Pos>, moves: &Moves) {
         let full = |line: &WriteLine| (line.blocks.len() - line.old).saturating_sub(1);
         let in_use: Vec<LineId> = self.in_use().collect();
         let full_blocks: usize = in_use.iter().map(|&line| full(&self.all[line])).sum();
@@ -310,7 +310,7 @@ impl Lines {
     /// Bytes of memory, about, that another state of the run does not share.
     pub fn unshared(&self, other: Option<&Lines>) -> usize {
         let theirs = other.into_iter().flat_map(|other| &other.all).flat_map(|line| &line.blocks);
-        let theirs: BTreeSet<*const Block> = theirs.map(Rc::as_ptr).collect();
+        let theirs: OrdSet<*const Block> = theirs.map(Rc::as_ptr).collect();
         let own = self
             .all
             .iter()

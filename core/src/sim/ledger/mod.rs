@@ -51,15 +51,16 @@ use holding::{Holding, KeyId, LineId, Pos};
 use lines::Lines;
 use moves::Moves;
 use past::Past;
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::hash::BuildHasherDefault;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How often the ledger drops what it no longer needs, in virtual microseconds.
 const TRIM_PERIOD_US: u64 = 1_000_000;
 
 /// The names of a key that MIGRATE has sent, and what its source had.
-type Shipment = (BTreeSet<KeyId>, Holding);
+type Shipment = (OrdSet<KeyId>, Holding);
 
 /// A connection of a client.
 #[derive(Clone, Debug, Default)]
@@ -89,9 +90,9 @@ pub struct Ledger {
     /// Whether [`Ledger::fold`] is to be called after this event.
     pub(crate) is_fold_due: bool,
     /// By the name of the key and the checksum of its payload.
-    shipped: BTreeMap<(Box<[u8]>, u64), Shipment>,
+    shipped: OrdMap<(Box<[u8]>, u64), Shipment>,
     /// Atomic slot migrations, by name.
-    transfers: BTreeMap<String, transfers::Transfer>,
+    transfers: OrdMap<String, transfers::Transfer>,
     /// Looked up three times for each write. Nothing depends on its order.
     replies: HashMap<ConnRef, Replies, BuildHasherDefault<ConnHasher>>,
     /// What each write found and left, if the ledger is to be compared with a search.
@@ -204,7 +205,7 @@ impl Ledger {
             known.files.forget_removed(&process.disk);
         }
         let datasets = self.datasets(procs);
-        let mut floors: BTreeMap<LineId, i64> = BTreeMap::new();
+        let mut floors: OrdMap<LineId, i64> = OrdMap::new();
         for (.., holding) in &datasets {
             for span in holding.spans().iter().filter(|span| holding.reach(span.line) == Some(span.up_to)) {
                 let floor = floors.entry(span.line).or_insert(span.up_to);

@@ -8,8 +8,9 @@ use crate::note::DbKey;
 use crate::sim::trace::TraceHash;
 use crate::store::Db;
 use smallvec::SmallVec;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// A change by which a key arrives in a dataset, or leaves it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,19 +42,19 @@ impl Route {
 #[derive(Clone, Debug, Default)]
 struct OfSlot {
     /// Each hop is for the writes that the dataset beside it has.
-    hops: BTreeMap<KeyId, Vec<(Hop, Holding)>>,
+    hops: OrdMap<KeyId, Vec<(Hop, Holding)>>,
     /// What the old owner had when the slot was handed over, and which keys it still had.
-    handovers: Vec<(Holding, BTreeSet<KeyId>)>,
+    handovers: Vec<(Holding, OrdSet<KeyId>)>,
 }
 
 /// All that has moved. Checkpoints share it, slot by slot.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Moves {
-    slots: Rc<BTreeMap<u16, Rc<OfSlot>>>,
+    slots: Rc<OrdMap<u16, Rc<OfSlot>>>,
     /// The keys that were renamed to a key.
-    former_names: Rc<BTreeMap<DbKey, BTreeSet<DbKey>>>,
+    former_names: Rc<BTreeMap<DbKey, OrdSet<DbKey>>>,
     /// The first and the last place of each line that is a hop.
-    pub stretches: BTreeMap<LineId, (i64, i64)>,
+    pub stretches: OrdMap<LineId, (i64, i64)>,
     /// A hash of all that has moved so far.
     pub stamp: u64,
 }
@@ -72,8 +73,8 @@ impl Moves {
     }
 
     /// Some keys of these databases, and the names that they had and that no other key has now: writes know a key by its name of then.
-    pub fn with_former_names(&self, keys: &[DbKey], dbs: &[Db]) -> BTreeSet<KeyId> {
-        let (mut ids, mut names) = (BTreeSet::new(), Vec::from_iter(keys));
+    pub fn with_former_names(&self, keys: &[DbKey], dbs: &[Db]) -> OrdSet<KeyId> {
+        let (mut ids, mut names) = (OrdSet::new(), Vec::from_iter(keys));
         while let Some(name) = names.pop() {
             if ids.insert(KeyId::of(name)) {
                 let former = self.former_names.get(name).into_iter().flatten();
@@ -100,7 +101,7 @@ impl Moves {
     }
 
     /// A slot has a new owner, while the old one has `from`, and still the keys `left`.
-    pub fn hand_over(&mut self, slot: u16, from: &Holding, left: BTreeSet<KeyId>) {
+    pub fn hand_over(&mut self, slot: u16, from: &Holding, left: OrdSet<KeyId>) {
         let any = KeyId(u64::from(slot) << 48);
         self.edit(any, from, left.len() as i64).handovers.push((from.clone(), left));
     }

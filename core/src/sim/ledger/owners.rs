@@ -4,7 +4,7 @@ use crate::node::Node;
 use crate::sim::process::Process;
 use crate::store::slot::SLOTS;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrderBy};
 
 /// Who serves the keys of a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,8 +35,8 @@ impl Owners {
     pub fn of(procs: &[Process]) -> Owners {
         let mut claims: Vec<_> =
             masters(procs).filter_map(|(index, node)| Some((index, node.cluster()?))).collect();
-        claims.sort_by_key(|&(index, cluster)| (cluster.myself().config_epoch, Reverse(index)));
-        let mut starts = BTreeMap::from([(0, Serving::default()), (SLOTS, Serving::default())]);
+        claims.order_by_key(|&(index, cluster)| (cluster.myself().config_epoch, Reverse(index)));
+        let mut starts = OrdMap::from([(0, Serving::default()), (SLOTS, Serving::default())]);
         let mut assign = |first: u16, last: u16, serving: Serving| {
             let behind = starts.range(..=last + 1).next_back().map(|(_, &serving)| serving);
             starts.insert(last + 1, behind.unwrap_or_default());
@@ -56,7 +56,7 @@ impl Owners {
             }
         }
         let mut owners = Owners { ranges: Vec::new(), sets: Vec::new() };
-        let mut numbers = BTreeMap::new();
+        let mut numbers = OrdMap::new();
         for (first, serving) in starts {
             let set = *numbers.entry((serving, first == SLOTS)).or_insert_with(|| {
                 owners.sets.push(serving);

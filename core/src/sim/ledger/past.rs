@@ -5,8 +5,8 @@ use crate::host::DiskError;
 use crate::sim::chunks::Chunks;
 use crate::sim::disk::Unsynced;
 use crate::sim::trace::Life;
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// How many ends of datasets, promotions and synchronisations are remembered, to name causes.
 pub const ENDS_MAX: usize = 16_384;
@@ -128,7 +128,7 @@ pub(super) struct Past {
     /// Oldest first.
     pub all: Chunks<Happened>,
     /// Writes on two sides of such a place may be lost for different causes.
-    pub borders: Rc<BTreeSet<Pos>>,
+    pub borders: Rc<OrdSet<Pos>>,
 }
 
 impl Past {
@@ -145,7 +145,7 @@ impl Past {
         while self.all.len() > kept && self.all.get(0).is_some_and(|first| first.at_us < before_us) {
             self.all.drop_first();
         }
-        let mut borders: BTreeSet<Pos> = apart.flat_map(|pos| [Pos { at: pos.at - 1, ..pos }, pos]).collect();
+        let mut borders: OrdSet<Pos> = apart.flat_map(|pos| [Pos { at: pos.at - 1, ..pos }, pos]).collect();
         for happened in &self.all {
             if let What::Ended(ended) = &happened.what {
                 borders.extend(ended.from.borders().chain(ended.to.borders()));

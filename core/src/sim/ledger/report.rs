@@ -10,6 +10,7 @@ use crate::sim::world::World;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 /// How many lost writes of one loss are listed one by one.
 const LISTED_MAX: usize = 100;
@@ -200,7 +201,7 @@ impl World {
 
     fn summarize(&self, survey: &Survey<'_>, listed_max: usize) -> Summary {
         let mut summary = Summary { pending: survey.ledger.pending(), ..Summary::default() };
-        let mut losses = BTreeMap::new();
+        let mut losses = OrdMap::new();
         for (line, block) in survey.blocks() {
             for group in survey.groups(line, block).iter() {
                 let verdict = survey.verdict(line, &group.first);
@@ -235,7 +236,7 @@ impl World {
         summary.at_risk = summary.risks.values().sum();
         summary.losses = losses.into_values().collect();
         self.add_archived(survey, &mut summary.losses, listed_max);
-        summary.losses.sort_by_key(|loss| loss.first_us);
+        summary.losses.order_by_key(|loss| loss.first_us);
         summary.lost = summary.losses.iter().map(|loss| loss.count).sum();
         summary
     }
@@ -340,7 +341,7 @@ impl World {
             let writes = blocks.flat_map(|block| listed(block).rev()).filter(|(write, _)| is_wanted(write));
             found.extend(writes.take(entries_max).map(|write| (id, write)));
         }
-        found.sort_by_key(|(_, (write, _))| Reverse(write.at_us));
+        found.order_by_key(|(_, (write, _))| Reverse(write.at_us));
         let entry = |(line, (write, detail))| {
             let verdict = survey.verdict(line, write);
             Entry {
@@ -367,7 +368,7 @@ impl World {
     /// The names of the nodes that have any of the acknowledged writes with this status, in the order of the setup.
     pub fn ledger_holders(&self, status: Status) -> Vec<String> {
         let Some(survey) = self.survey() else { return Vec::new() };
-        let mut nodes = std::collections::BTreeSet::new();
+        let mut nodes = OrdSet::new();
         for (line, block) in survey.blocks() {
             for group in survey.groups(line, block).iter() {
                 let verdict = survey.verdict(line, &group.first);

@@ -19,7 +19,7 @@ use crate::sim::check::reload;
 use crate::store::Db;
 use crate::store::digest::value_digest;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many differences a search lists.
 const DIFFERENCES_MAX: usize = 10;
@@ -36,14 +36,14 @@ struct ValueChange {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Values {
     /// Oldest first.
-    steps: BTreeMap<Option<DbKey>, Vec<ValueChange>>,
-    pub acknowledged: BTreeSet<Pos>,
+    steps: OrdMap<Option<DbKey>, Vec<ValueChange>>,
+    pub acknowledged: OrdSet<Pos>,
     /// Keys that a node has loaded with a value that nobody wrote.
-    pub spoiled: BTreeSet<KeyId>,
+    pub spoiled: OrdSet<KeyId>,
     /// Keys that a master deleted with their slot. Its replicas and its files still have them.
-    pub dropped: BTreeSet<KeyId>,
+    pub dropped: OrdSet<KeyId>,
     /// When the first of them went, in virtual microseconds, by node.
-    pub first_dropped_us: BTreeMap<u32, u64>,
+    pub first_dropped_us: OrdMap<u32, u64>,
 }
 
 impl Values {
@@ -88,10 +88,10 @@ impl World {
         let survey = self.survey()?;
         let values = survey.ledger.values.as_ref()?;
         let datasets = survey.real_datasets();
-        let (mut searched, mut counts) = (Searched::default(), BTreeMap::new());
+        let (mut searched, mut counts) = (Searched::default(), OrdMap::new());
         for (key, steps) in &values.steps {
             let id = key.as_ref().map_or(KeyId::NONE, KeyId::of);
-            let mut chains: BTreeMap<(u32, Holds), Vec<&ValueChange>> = BTreeMap::new();
+            let mut chains: OrdMap<(u32, Holds), Vec<&ValueChange>> = OrdMap::new();
             let owners = survey.real_owners(id);
             for step in steps {
                 let route = survey.ledger.moves.route(step.pos, id);
@@ -133,7 +133,7 @@ impl World {
         }
         let summary = self.ledger_counts()?;
         let risks = summary.risks.iter().map(|(&risk, &count)| (Status::AtRisk(risk), count));
-        let mut said: BTreeMap<Status, u64> =
+        let mut said: OrdMap<Status, u64> =
             risks.chain([(Status::Safe, summary.safe), (Status::Lost, summary.lost)]).collect();
         [&mut said, &mut counts].into_iter().for_each(|counts| counts.retain(|_, count| *count > 0));
         if said != counts {

@@ -15,8 +15,8 @@ use crate::sim::process::Process;
 use crate::sim::trace::TraceHash;
 use smallvec::SmallVec;
 use std::cell::{OnceCell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// All that a verdict depends on.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -44,23 +44,23 @@ pub(super) struct Survey<'a> {
     pub procs: &'a [Process],
     pub datasets: Vec<(u32, Holds, Holding)>,
     /// For each line, the datasets that have a part of it.
-    holders: BTreeMap<LineId, BTreeSet<usize>>,
+    holders: OrdMap<LineId, OrdSet<usize>>,
     /// In order. A piece ends at each.
     borders: Vec<Pos>,
     owners: Owners,
     /// The servers that Sentinels watch, each with the master that they name.
-    named: BTreeMap<u32, u32>,
-    pub spoiled: BTreeSet<KeyId>,
+    named: OrdMap<u32, u32>,
+    pub spoiled: OrdSet<KeyId>,
     /// A hash of what the groups of all blocks depend on.
     stamp: TraceHash,
-    verdicts: RefCell<BTreeMap<Fate, Rc<Verdict>>>,
+    verdicts: RefCell<OrdMap<Fate, Rc<Verdict>>>,
 }
 
 impl<'a> Survey<'a> {
     pub fn new(ledger: &'a Ledger, procs: &'a [Process]) -> Survey<'a> {
         let datasets = ledger.datasets(procs);
         let mut borders: Vec<Pos> = ledger.past.borders.iter().copied().collect();
-        let (mut holders, mut spoiled) = (BTreeMap::<_, BTreeSet<_>>::new(), BTreeSet::<KeyId>::new());
+        let (mut holders, mut spoiled) = (OrdMap::<_, OrdSet<_>>::new(), OrdSet::<KeyId>::new());
         for (number, (.., holding)) in datasets.iter().enumerate() {
             borders.extend(holding.borders());
             spoiled.extend(holding.spoiled.iter().flat_map(|spoiled| &spoiled.keys));
@@ -131,7 +131,7 @@ impl<'a> Survey<'a> {
         if let Some((_, groups)) = block.groups.borrow().as_ref().filter(|(of, _)| *of == stamp) {
             return Rc::clone(groups);
         }
-        let mut groups = BTreeMap::new();
+        let mut groups = OrdMap::new();
         for write in block.writes.iter().filter(|write| write.count > 0) {
             let group = groups.entry(self.fate(&self.route(line, write))).or_insert(Group {
                 first: *write,
@@ -164,7 +164,7 @@ impl<'a> Survey<'a> {
 
     fn judge(&self, route: &Route) -> Verdict {
         let lines = route.hops.iter().map(|hop| hop.pos.line).chain([route.pos.line]);
-        let holders: BTreeSet<usize> =
+        let holders: OrdSet<usize> =
             lines.filter_map(|line| self.holders.get(&line)).flatten().copied().collect();
         let datasets = holders.into_iter().map(|number| &self.datasets[number]);
         let held: Vec<(u32, Holds)> = datasets

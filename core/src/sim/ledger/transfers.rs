@@ -9,8 +9,9 @@ use super::moves::Hop;
 use crate::node::Node;
 use crate::note::{DbKey, Transferred};
 use crate::sim::process::Process;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// A migration whose source has taken its snapshot.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +19,7 @@ pub(super) struct Transfer {
     /// What the source had then.
     snapshot: Holding,
     /// The keys of the snapshot, each with all names that its writes have.
-    names: Rc<BTreeMap<KeyId, BTreeSet<KeyId>>>,
+    names: Rc<BTreeMap<KeyId, OrdSet<KeyId>>>,
     /// The key that arrived last. A large one takes several commands.
     last_key: Option<KeyId>,
     /// The writes since then that have not arrived, each with the number of its last command in the stream.
@@ -82,7 +83,7 @@ impl Ledger {
         else {
             return;
         };
-        let mut left: BTreeMap<u16, BTreeSet<KeyId>> = BTreeMap::new();
+        let mut left: OrdMap<u16, OrdSet<KeyId>> = OrdMap::new();
         for &name in transfer.names.values().flatten() {
             left.entry(name.slot()).or_default().insert(name);
         }

@@ -14,8 +14,8 @@ use crate::sim::check::reload;
 use crate::sim::content::Content;
 use crate::sim::disk::Disk;
 use crate::store::digest::value_digest;
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// The clocks of a trial: no key has expired yet, because expiry loses no write.
 pub(super) const LONG_AGO: Now = Now { mono_us: 0, wall_us: 0 };
@@ -52,7 +52,7 @@ struct Outcome {
     /// Where Redis cut the last file, because it ends within a command.
     cut_at: Option<u64>,
     /// The keys that have other values than were written.
-    spoiled: Rc<BTreeSet<DbKey>>,
+    spoiled: Rc<OrdSet<DbKey>>,
 }
 
 /// A trial, and what it was made with.
@@ -80,7 +80,7 @@ impl Trial {
             let cut_at = parts
                 .last()
                 .and_then(|last| Some(disk.cache_len(last.number)).filter(|&len| len < last.content.len()));
-            let mut spoiled = BTreeSet::new();
+            let mut spoiled = OrdSet::new();
             let damaged: Vec<&Part<'_>> = parts.iter().filter(|part| part.damaged_at().is_some()).collect();
             for part in &damaged {
                 let len = if part.marks.snapshot.is_some() {
@@ -157,7 +157,7 @@ fn files_of(parts: &[Part<'_>]) -> Vec<(u32, Content)> {
     parts.iter().map(|part| (part.number, part.content.clone())).collect()
 }
 
-fn differing_keys(a: &Node, b: &Node) -> BTreeSet<DbKey> {
+fn differing_keys(a: &Node, b: &Node) -> OrdSet<DbKey> {
     let differs =
         |(db, key): &DbKey| value_digest(&a.databases()[*db], key) != value_digest(&b.databases()[*db], key);
     a.all_keys().chain(b.all_keys()).filter(differs).collect()

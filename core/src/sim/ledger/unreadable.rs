@@ -8,8 +8,8 @@ use super::{Holds, Risk, Status};
 use crate::sim::process::Process;
 use crate::sim::trace::Life;
 use crate::sim::world::World;
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Writes that the same node lacks.
 #[derive(Clone, Debug)]
@@ -51,7 +51,7 @@ impl Survey<'_> {
                 let master_of = |node: u32| self.ledger.nodes[node as usize].follows.unwrap_or(node);
                 let masters = verdict.held.iter().map(|&(node, _)| master_of(node));
                 // A promoted replica no longer follows its old master, but it is still of that shard.
-                let masters: BTreeSet<u32> =
+                let masters: OrdSet<u32> =
                     masters.flat_map(|master| [master, self.ledger.past.successor(master)]).collect();
                 let lacks = |(node, process): (u32, &Process)| {
                     let is_up = process.node().is_some_and(|running| !running.loading());
@@ -70,7 +70,7 @@ impl World {
     /// Returns the writes that their master lacks, or that a node lacks which may become their master.
     pub(crate) fn unreadable_writes(&self) -> Vec<Unreadable> {
         let Some(survey) = self.survey() else { return Vec::new() };
-        let mut found: BTreeMap<(u32, bool), (u64, BTreeSet<u32>)> = BTreeMap::new();
+        let mut found: OrdMap<(u32, bool), (u64, OrdSet<u32>)> = OrdMap::new();
         for (line, block) in survey.blocks() {
             for group in survey.groups(line, block).iter() {
                 let verdict = survey.verdict(line, &group.first);

@@ -7,11 +7,11 @@ use crate::rng::Rng;
 use crate::sim::fault::{ANY_HOST, DnsTrouble};
 use crate::sim::terminal::loopback::is_loopback;
 use core::net::IpAddr;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// IP addresses by lowercase host name.
-pub(crate) type Addresses = BTreeMap<String, String>;
+pub(crate) type Addresses = OrdMap<String, String>;
 
 /// One active DNS fault.
 #[derive(Clone, Debug)]
@@ -31,7 +31,7 @@ pub(crate) struct Dns {
     /// The active faults, oldest first.
     pub rules: Vec<DnsRule>,
     /// The lowercase names of removed nodes.
-    pub deleted: Rc<BTreeSet<String>>,
+    pub deleted: Rc<OrdSet<String>>,
     /// The names of a Kubernetes cluster.
     pub records: Option<Rc<Records>>,
     /// The host that asks, if there are such names.

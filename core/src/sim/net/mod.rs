@@ -19,8 +19,9 @@ use crate::sim::size::BallastLanes;
 use crate::sim::tcp::Conn;
 use crate::sim::workload::LoadConn;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// The network of a world.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -121,15 +122,15 @@ pub(crate) struct Net {
     pub setup: NetSetup,
     pub hosts: Vec<Host>,
     /// Hosts by address and by name in lower case.
-    directory: BTreeMap<String, u32>,
+    directory: OrdMap<String, u32>,
     /// What is wrong with paths.
     rules: Vec<Rule>,
     /// What is wrong with lookups.
     pub dns: dns::Dns,
     /// When paths of limited bandwidth have carried what they were given.
-    wire_free_us: BTreeMap<(u32, u32), u64>,
+    wire_free_us: OrdMap<(u32, u32), u64>,
     /// The same for ballast: by the sending node, and the receiving one or `None` for the card.
-    pub ballast_lanes: BTreeMap<(u32, Option<u32>), BallastLanes>,
+    pub ballast_lanes: OrdMap<(u32, Option<u32>), BallastLanes>,
     /// Whether every path is as the setup says and every host has power.
     plain: bool,
     /// Shared with the checkpoints of the world until something happens to one.
@@ -142,7 +143,7 @@ pub(crate) struct Net {
     /// came over them. Only observers read this.
     pub ended: Chunks<(u32, ConnId, ConnRef)>,
     /// The keepalive in seconds that a plain client has chosen, with the connection that it applies to. 0 is never.
-    pub client_keepalives: BTreeMap<u32, (ConnRef, u16)>,
+    pub client_keepalives: OrdMap<u32, (ConnRef, u16)>,
 }
 
 impl Net {
@@ -150,18 +151,18 @@ impl Net {
         Net {
             setup,
             hosts: Vec::new(),
-            directory: BTreeMap::new(),
+            directory: OrdMap::new(),
             rules: Vec::new(),
             dns: dns::Dns::default(),
-            wire_free_us: BTreeMap::new(),
-            ballast_lanes: BTreeMap::new(),
+            wire_free_us: OrdMap::new(),
+            ballast_lanes: OrdMap::new(),
             plain: true,
             conns: Vec::new(),
             generations: Vec::new(),
             free: Vec::new(),
             mail: VecDeque::new(),
             ended: Chunks::default(),
-            client_keepalives: BTreeMap::new(),
+            client_keepalives: OrdMap::new(),
         }
     }
 

@@ -1,6 +1,6 @@
 //! The names and virtual addresses of a Kubernetes cluster: what CoreDNS and kube-proxy know at an instant.
 
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// What the host of a pod's container knows about itself, and how clients reach it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,13 +20,13 @@ pub(crate) type Endpoint = (String, u16);
 pub(crate) struct Records {
     pub namespace: String,
     /// The addresses that DNS returns, by key.
-    pub published: BTreeMap<String, Vec<String>>,
+    pub published: OrdMap<String, Vec<String>>,
     /// The address of the pod that a key means, even while DNS does not return it. Only observers read this.
-    pub meant: BTreeMap<String, String>,
+    pub meant: OrdMap<String, String>,
     /// By host name.
-    pub hosts: BTreeMap<String, PodHost>,
+    pub hosts: OrdMap<String, PodHost>,
     /// The ready pods behind each port of a Service's address.
-    pub proxies: BTreeMap<Endpoint, Vec<Endpoint>>,
+    pub proxies: OrdMap<Endpoint, Vec<Endpoint>>,
 }
 
 impl Records {

@@ -11,6 +11,7 @@ use crate::sim::nodes::renumbered;
 use crate::sim::queue::{Ev, Sched};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many paths a view shows.
 pub const PATHS_MAX: usize = 10_000;
@@ -198,7 +199,7 @@ impl Net {
 
     /// Paths with something wrong but partitions, up to [`PATHS_MAX`].
     pub fn paths(&self) -> Vec<(u32, u32, PathState)> {
-        let mut paths = std::collections::BTreeMap::new();
+        let mut paths = OrdMap::new();
         let count = self.hosts.len() as u32;
         let all = |host: Option<u32>| host.map_or(0..count, |h| h..h + 1);
         for rule in &self.rules {

@@ -5,8 +5,9 @@
 use super::{Executable, Launch, Ports, Program, Running};
 use crate::host::{ConnId, Input, LogLevel, Now, Output};
 use crate::resp::{Decoder, Value};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 pub(super) static EXECUTABLE: Executable = Executable { name: "ping", holds_data: false };
 
@@ -15,7 +16,7 @@ const LOG_PERIOD_US: u64 = 1_000_000;
 /// The state of one process.
 #[derive(Clone, Default)]
 pub(crate) struct Ping {
-    requests: BTreeMap<ConnId, Decoder>,
+    requests: OrdMap<ConnId, Decoder>,
     answered: u64,
     log_at_us: u64,
     outputs: VecDeque<Output>,

@@ -5,7 +5,7 @@ use crate::sim::fault::{Action, Target};
 use crate::sim::timeline::Timeline;
 use crate::sim::trace::Life;
 use crate::sim::world::{Progress, World};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 pub use crate::sim::terminal::Answer;
 
@@ -67,7 +67,7 @@ pub struct Done {
 /// Who types: one terminal for each node, and one for the cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Console {
-    terminals: BTreeMap<Whom, u32>,
+    terminals: OrdMap<Whom, u32>,
     /// The terminals that the last line was typed into.
     last: Vec<(Whom, u32)>,
     /// Its answers in terminals where a repeated line has followed it; `None` if the answer had not arrived by then.

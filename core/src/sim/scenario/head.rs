@@ -19,7 +19,7 @@ use crate::sim::net::NetSetup;
 use crate::sim::sentinels::{CONF_MARK, Monitor, SENTINELS_MAX, default_ip};
 use crate::sim::setup::{NAME_LEN_MAX, NODES_MAX, NodeSetup, Setup, is_shared};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 use Part::{Arg, Opt, Word};
 
@@ -405,8 +405,8 @@ pub(crate) struct Building {
     /// The line that says that the cluster was formed before.
     formed: Option<u32>,
     /// The nodes' names as they are written, and what no further node may have: those in small letters, and addresses.
-    names: BTreeSet<String>,
-    taken: BTreeSet<String>,
+    names: OrdSet<String>,
+    taken: OrdSet<String>,
     /// The first node that has the address of another, and its line. Later lines decide whether it may: they can add Sentinels, or make a cluster.
     sharing: Option<(u32, String)>,
     has_pods: bool,
@@ -427,8 +427,8 @@ impl Default for Building {
             shards: None,
             shard_lines: Vec::new(),
             formed: None,
-            names: BTreeSet::new(),
-            taken: BTreeSet::new(),
+            names: OrdSet::new(),
+            taken: OrdSet::new(),
             sharing: None,
             has_pods: false,
             versions: Choices::default(),
@@ -495,7 +495,7 @@ impl Building {
         if let Some((line, name)) = self.sharing.take().filter(|_| !self.setup.may_share("")) {
             return Err((line, same_as(&name)));
         }
-        let mut members = BTreeSet::new();
+        let mut members = OrdSet::new();
         let shards = self.setup.formation.iter().flat_map(|f| &f.shards);
         for (shard, line) in shards.zip(&self.shard_lines) {
             for member in &shard.nodes {

@@ -8,7 +8,7 @@ use crate::sim::files::FileBody;
 use crate::sim::setup::CONF_PATH;
 use crate::sim::versions::without_marks;
 use crate::version::Version;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 impl Scenario {
     /// The same scenario with all nodes starting on another version.
@@ -34,7 +34,7 @@ impl Scenario {
 
 /// The nodes that are still on their first version in the original scenario. Where a step names that version, it means "as before".
 struct Unchanged {
-    first: BTreeMap<String, Version>,
+    first: OrdMap<String, Version>,
     /// The versions that the original starts with.
     all: Vec<Version>,
     instead: Version,

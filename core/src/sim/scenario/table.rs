@@ -4,6 +4,8 @@ use super::grammar::{Group, Kind, Part, Verb};
 use super::tool::Tool;
 use super::{carried, code, expect, head, kubernetes, machine, nodes, verbs, versions, workload};
 use crate::sim::fault::{DECLARED, dns};
+use std::sync::LazyLock;
+use vitrine_collections::OrdSet;
 
 /// The words that stand for themselves where a list of groups is written.
 const LIST_WORDS: [&str; 4] = ["|", "-", "none", "for"];
@@ -75,22 +77,29 @@ pub(crate) fn tool(key: &str, number: usize) -> Option<&'static Tool> {
 
 /// Whether a word means something in the language, so that a name like it needs quotes.
 pub(crate) fn is_reserved(word: &str) -> bool {
-    let same = |other: &&str| other.eq_ignore_ascii_case(word);
-    // The words of these rows came after a release too, and stand where no name can.
-    let is_older =
-        |row: &Verb| !machine::ROWS.iter().chain(kubernetes::ROWS).any(|newer| newer.name == row.name);
-    LIST_WORDS.iter().any(same)
-        || !is_newer(word) && rows().any(|row| has_word(row.parts, word) && is_older(row))
+    // Each action is printed for the run's hash, so this runs too often to walk the table.
+    static RESERVED: LazyLock<OrdSet<String>> = LazyLock::new(|| {
+        // The words of these rows came after a release too, and stand where no name can.
+        let is_older =
+            |row: &&Verb| !machine::ROWS.iter().chain(kubernetes::ROWS).any(|newer| newer.name == row.name);
+        let mut words = Vec::new();
+        rows().filter(is_older).for_each(|row| collect_words(row.parts, &mut words));
+        words.retain(|word| !is_newer(word));
+        words.iter().chain(&LIST_WORDS).map(|word| word.to_ascii_lowercase()).collect()
+    });
+    RESERVED.contains(&word.to_ascii_lowercase())
 }
 
-fn has_word(parts: &[Part], word: &str) -> bool {
-    parts.iter().any(|part| match part {
-        Part::Word(w) => w.eq_ignore_ascii_case(word),
-        Part::Arg(_, Kind::Choice(words)) => words.iter().any(|w| w.0.eq_ignore_ascii_case(word)),
-        Part::Arg(..) => false,
-        Part::Opt(inner) => has_word(inner, word),
-        Part::Either(choices) => choices.iter().any(|inner| has_word(inner, word)),
-    })
+fn collect_words(parts: &[Part], all: &mut Vec<&'static str>) {
+    for part in parts {
+        match part {
+            Part::Word(word) => all.push(word),
+            Part::Arg(_, Kind::Choice(words)) => all.extend(words.iter().map(|word| word.0)),
+            Part::Arg(..) => {}
+            Part::Opt(inner) => collect_words(inner, all),
+            Part::Either(choices) => choices.iter().for_each(|inner| collect_words(inner, all)),
+        }
+    }
 }
 
 /// The title of a group in the reference.

@@ -10,7 +10,7 @@ use crate::sim::setup::{NodeSetup, Setup};
 use crate::sim::versions::{join, marked, split, without_marks};
 use crate::version::Version;
 use Part::{Arg, Opt, Word};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// The name of each version in commands and in sentences.
 pub(super) const NAMES: &[(&str, &str)] = &[
@@ -87,14 +87,14 @@ pub(super) fn chosen_by(line: &Head) -> Option<(Version, Vec<String>)> {
 pub(super) struct Choices {
     all: Option<Version>,
     /// `None` for a node whose `conf` has its own mark.
-    of_node: BTreeMap<String, Option<Version>>,
+    of_node: OrdMap<String, Option<Version>>,
 }
 
 impl Choices {
     /// Takes in a line `version`.
     pub fn choose(&mut self, version: Version, nodes: Vec<String>) {
         if nodes.is_empty() {
-            *self = Choices { all: Some(version), of_node: BTreeMap::new() };
+            *self = Choices { all: Some(version), of_node: OrdMap::new() };
         }
         self.of_node.extend(nodes.into_iter().map(|node| (node, Some(version))));
     }

@@ -5,7 +5,7 @@ use crate::node::Node;
 use crate::sim::named_masters;
 use crate::sim::process::Process;
 use crate::sim::world::World;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// Returns true if another master claims a slot of this one with a higher epoch.
 fn is_superseded(node: &Node, others: &[(u32, &Node)]) -> bool {
@@ -21,7 +21,7 @@ fn is_superseded(node: &Node, others: &[(u32, &Node)]) -> bool {
 type Entry<'a> = (u32, &'a Process, &'a Member);
 
 /// Returns the masters of a shard that serve data and have not been replaced.
-fn masters_of<'a>(shard: &[Entry<'a>], named: &BTreeMap<u32, u32>) -> Vec<(u32, &'a Node)> {
+fn masters_of<'a>(shard: &[Entry<'a>], named: &OrdMap<u32, u32>) -> Vec<(u32, &'a Node)> {
     let is_named = |index: &u32| named.get(index).is_none_or(|master| master == index);
     let running = shard.iter().filter_map(|&(index, process, _)| Some((index, process.node()?)));
     let masters: Vec<_> = running.filter(|(index, node)| is_named(index) && node.serves_data()).collect();
@@ -34,7 +34,7 @@ pub(super) fn has_loaded(node: &Node) -> bool {
 }
 
 /// Returns the keys that the sample of a shard stands for: on its master, or without one on the node that could bring back the most.
-fn keys_of_shard(shard: &[Entry<'_>], named: &BTreeMap<u32, u32>) -> u64 {
+fn keys_of_shard(shard: &[Entry<'_>], named: &OrdMap<u32, u32>) -> u64 {
     let masters = masters_of(shard, named);
     let keys = masters.iter().map(|(_, node)| node.sample_keys());
     let served = match masters.first() {
@@ -50,8 +50,8 @@ fn keys_of_shard(shard: &[Entry<'_>], named: &BTreeMap<u32, u32>) -> u64 {
 }
 
 impl World {
-    fn sized_shards(&self) -> BTreeMap<u32, Vec<Entry<'_>>> {
-        let mut shards: BTreeMap<u32, Vec<_>> = BTreeMap::new();
+    fn sized_shards(&self) -> OrdMap<u32, Vec<Entry<'_>>> {
+        let mut shards: OrdMap<u32, Vec<_>> = OrdMap::new();
         for (index, process) in self.present() {
             if let Some(member) = self.sizes.as_ref().and_then(|sizes| sizes.members.get(index as usize)) {
                 shards.entry(member.shard).or_default().push((index, process, member));

@@ -3,11 +3,11 @@
 
 use super::loss::has_loaded;
 use crate::sim::world::World;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// For each shard and name, the keys that the sample key stands for. Outside a cluster, shards of one size have the same names.
-pub(super) type Removed = Rc<BTreeMap<(u32, Vec<u8>), u64>>;
+pub(super) type Removed = Rc<OrdMap<(u32, Vec<u8>), u64>>;
 
 impl World {
     /// Counts what a node's turn has done to its sample.
@@ -48,7 +48,7 @@ impl World {
             (takes_any || *shard == member.shard) && node.has_sample_key(name)
         };
         // One key returns only once, even if several shards have removed its name.
-        let back: BTreeMap<Vec<u8>, u32> = sizes
+        let back: OrdMap<Vec<u8>, u32> = sizes
             .removed
             .keys()
             .filter(|key| is_back(key))

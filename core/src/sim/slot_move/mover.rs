@@ -8,8 +8,9 @@ use crate::sim::client::{ClientEvent, Io};
 use crate::sim::cluster_cli::{ClusterCli, Event, Master, Wish};
 use crate::sim::queue::ConnRef;
 use crate::sim::terminal::{COMMAND_TIMEOUT_US, TermKind, TermLine, lost_words, migrate_timeout_us, text_of};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// How many commands and replies are kept.
 const LINES_MAX: usize = 512;
@@ -59,7 +60,7 @@ pub(crate) struct Mover {
     cli: ClusterCli,
     masters: Rc<[Master]>,
     /// By the places of their masters.
-    connections: BTreeMap<usize, ConnRef>,
+    connections: OrdMap<usize, ConnRef>,
     sent: Option<SentCommand>,
     /// Why the last failed command failed, in a sentence.
     failure: String,
@@ -74,7 +75,7 @@ impl Mover {
         Mover {
             cli: ClusterCli::for_moves(&plan.masters, plan.moves),
             masters: plan.masters.into(),
-            connections: BTreeMap::new(),
+            connections: OrdMap::new(),
             sent: None,
             failure: String::new(),
             stopping: false,

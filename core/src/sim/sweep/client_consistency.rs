@@ -13,14 +13,14 @@ use crate::sim::workload::Workload;
 use crate::sim::workload::draw::Op;
 use crate::sim::workload::history::{Outcome, Seen, WriteId};
 use crate::sim::{Action, World};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// The most steps that the search for an order of one key's operations takes.
 const ORDER_STEPS_MAX: u64 = 200_000;
 
 /// What was done to each string key.
-pub(super) type ByKey = BTreeMap<Rc<str>, Vec<linear::Op>>;
+pub(super) type ByKey = OrdMap<Rc<str>, Vec<linear::Op>>;
 
 /// The workloads of a case.
 pub(super) fn workloads(deeds: &[Deed]) -> impl Iterator<Item = &Workload> {

@@ -9,6 +9,7 @@ use crate::cost::CostModel;
 use crate::rng::Rng;
 use crate::sim::fault::DECLARED;
 use crate::sim::trace::TraceHash;
+use vitrine_collections::OrderBy;
 
 /// The seeds below this one mean what they meant when their results were written down: for the others,
 /// `cargo xtask sweep --seeds 10000000..10001000`.
@@ -45,5 +46,5 @@ pub(super) fn add(case: &mut Case, seed: u64) {
         super::upgrades::add(case, seed, begin_us);
     }
     // Those of one instant stay in the order in which they were drawn.
-    case.deeds.sort_by_key(|deed| deed.at_us);
+    case.deeds.order_by_key(|deed| deed.at_us);
 }

@@ -8,6 +8,7 @@ use super::dice::{Dice, Die, SECOND_US};
 use super::{Case, Deed};
 use crate::rng::Rng;
 use crate::sim::{Action, Fault};
+use vitrine_collections::OrderBy;
 
 /// What the seed of the second generator differs by.
 const STREAM: u64 = 0x006d_6f72_6521;
@@ -89,7 +90,7 @@ pub(super) fn add(case: &mut Case, seed: u64, always: bool) {
         case.deeds.push(Deed { at_us, action });
     }
     // Those of one instant stay in the order in which they were drawn.
-    case.deeds.sort_by_key(|deed| deed.at_us);
+    case.deeds.order_by_key(|deed| deed.at_us);
 }
 
 fn subscribe(dice: &mut Dice, case: &mut Case) {

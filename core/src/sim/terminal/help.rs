@@ -4,6 +4,7 @@
 use crate::command::{handler, sentinel_handlers};
 use crate::command_table::{Arg, ArgType, CommandId, lookup_in, parse_args};
 use crate::version::Version;
+use vitrine_collections::OrderBy;
 
 /// What `help` alone says.
 const GENERIC: &str = "redis-cli 7.0.15
@@ -34,7 +35,7 @@ pub fn commands_in(version: Version, is_sentinel: bool) -> Vec<CommandId> {
     let is_there = |id: &CommandId| has_code(*id) || id.subs_in(version).any(has_code);
     let mut all: Vec<CommandId> = CommandId::all_in(version).filter(is_there).collect();
     // A blank comes before all letters, `|` after them.
-    all.sort_by_key(|id| id.name().replace('|', " "));
+    all.order_by_key(|id| id.name().replace('|', " "));
     all
 }
 

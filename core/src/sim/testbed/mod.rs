@@ -40,7 +40,7 @@ use crate::sim::world::World;
 use application::Owner;
 use command::Requester;
 use replies::Traffic;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// How long [`Testbed::command`] waits for a reply, in virtual microseconds.
 const REPLY_WITHIN_US: u64 = 60_000_000;
@@ -79,14 +79,14 @@ pub struct Testbed {
     world: World,
     console: Console,
     /// The sockets of [`Testbed::command`] by requester and server, each with the id of the process that it leads to.
-    own: BTreeMap<(Requester, String), (u32, Socket)>,
+    own: OrdMap<(Requester, String), (u32, Socket)>,
     /// Sockets that were closed, whose clients take the owner's next connection.
     free: Vec<(Owner, Socket)>,
     /// The client number of the application, once it exists.
     application: Option<u32>,
     made: u32,
     /// The sockets that are open.
-    open: BTreeMap<Socket, Traffic>,
+    open: OrdMap<Socket, Traffic>,
     /// Those that have connected or sent since [`Testbed::answer`] was called last.
     asking: Vec<Socket>,
     /// The run has more actions than a scenario can hold, so they are not kept.
@@ -109,11 +109,11 @@ impl Testbed {
         let mut testbed = Testbed {
             world,
             console: Console::new(),
-            own: BTreeMap::new(),
+            own: OrdMap::new(),
             free: Vec::new(),
             application: None,
             made: 0,
-            open: BTreeMap::new(),
+            open: OrdMap::new(),
             asking: Vec::new(),
             is_too_long: false,
             #[cfg(feature = "redis")]

@@ -5,11 +5,12 @@
 use super::{Socket, Task, Testbed};
 use mio::net::{TcpListener, TcpStream};
 use mio::{Events, Interest, Poll, Token, Waker};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::mpsc::Sender;
 use std::time::{Duration, Instant};
+use vitrine_collections::OrdMap;
 
 /// A server that is down does not listen, so its port looks free to other tests. They also ask for the port that is this much higher, as the
 /// bus of a cluster is, and that one is held all the time.
@@ -92,7 +93,7 @@ pub(super) struct Ports {
     poll: Poll,
     events: Events,
     ports: Vec<Port>,
-    clients: BTreeMap<Socket, Client>,
+    clients: OrdMap<Socket, Client>,
     /// A server went down and closed a connection, and no client has connected since. That client is probably retrying.
     has_dropped_client: bool,
     waits: Vec<Wait>,
@@ -153,7 +154,7 @@ impl Ports {
             poll.registry().register(listener, LISTENERS, Interest::READABLE).map_err(said)?;
         }
         let (events, origin) = (Events::with_capacity(256), (Instant::now(), 0));
-        let (clients, waits) = (BTreeMap::new(), Vec::new());
+        let (clients, waits) = (OrdMap::new(), Vec::new());
         Ok((
             Ports {
                 poll,

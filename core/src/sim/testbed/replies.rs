@@ -10,7 +10,7 @@ use crate::node::client::Blocked;
 use crate::resp::show_requests;
 use crate::sim::process::Process;
 use crate::sim::trace::Life;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// How long a command gets that waits for other servers, as WAIT does, in virtual microseconds.
 const OTHERS_WITHIN_US: u64 = 10_000;
@@ -131,7 +131,7 @@ impl Testbed {
 
     /// A sentence for each server from which a client library waits for a reply.
     pub(super) fn waiting_clients(&self) -> Vec<String> {
-        let mut named = BTreeSet::new();
+        let mut named = OrdSet::new();
         let waiting = self.open.iter().filter(|(socket, traffic)| {
             !traffic.unanswered.is_empty() && !self.has_news(**socket) && named.insert(&traffic.server)
         });

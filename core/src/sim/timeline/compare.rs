@@ -7,7 +7,8 @@ use crate::sim::trace::Life;
 use crate::sim::view::TapeChange;
 use crate::sim::world::World;
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 /// How many keys, writes and changes of each kind a comparison lists.
 pub const LISTED_MAX: usize = 1_000;
@@ -166,26 +167,25 @@ fn write_difference(a: &World, b: &World, since_us: u64) -> Option<WriteDifferen
     };
     // How often each command was acknowledged on each key. Once the runs have parted the instants of the same writes part too.
     let counted = |writes: &[WriteView]| {
-        let mut counts: BTreeMap<(String, Vec<u8>), usize> = BTreeMap::new();
+        let mut counts: OrdMap<(String, Vec<u8>), usize> = OrdMap::new();
         for write in writes {
             *counts.entry((write.command.clone(), write.key.clone())).or_default() += 1;
         }
         counts
     };
     let (a, b) = (writes(a), writes(b));
-    let surplus =
-        |writes: Vec<WriteView>, mut others: BTreeMap<(String, Vec<u8>), usize>| -> Vec<WriteView> {
-            let mut rest = writes;
-            rest.retain(|w| match others.get_mut(&(w.command.clone(), w.key.clone())) {
-                Some(left) if *left > 0 => {
-                    *left -= 1;
-                    false
-                }
-                _ => true,
-            });
-            rest.sort_by_key(|w| w.at_us);
-            rest
-        };
+    let surplus = |writes: Vec<WriteView>, mut others: OrdMap<(String, Vec<u8>), usize>| -> Vec<WriteView> {
+        let mut rest = writes;
+        rest.retain(|w| match others.get_mut(&(w.command.clone(), w.key.clone())) {
+            Some(left) if *left > 0 => {
+                *left -= 1;
+                false
+            }
+            _ => true,
+        });
+        rest.order_by_key(|w| w.at_us);
+        rest
+    };
     let (all, in_a, in_b) = (a.len(), counted(&a), counted(&b));
     let (a, b) = (surplus(a, in_b), surplus(b, in_a));
     Some(WriteDifference {
@@ -207,7 +207,7 @@ impl Comparison {
             let (fa, fb) = (facts(in_a), facts(in_b));
             let files = |world: &World| world.durable_image(&process.name).unwrap_or_default();
             let (da, db) = (files(a), files(b));
-            let paths: BTreeSet<&String> = da.keys().chain(db.keys()).collect();
+            let paths: OrdSet<&String> = da.keys().chain(db.keys()).collect();
             let differ: Vec<String> =
                 paths.into_iter().filter(|path| da.get(*path) != db.get(*path)).cloned().collect();
             if fa != fb || !differ.is_empty() {
@@ -244,7 +244,7 @@ impl Timeline {
     /// Where two branches part; the end of the branch for one and the same.
     pub fn parted(&self, a: BranchId, b: BranchId) -> Place {
         let line = |mut id: BranchId| {
-            let mut line = BTreeMap::new();
+            let mut line = OrdMap::new();
             let mut until = self.branches.get(&id).map_or(Place { step: 0, at_us: 0 }, |branch| branch.end);
             while let Some(branch) = self.branches.get(&id) {
                 line.insert(id, until);

@@ -16,7 +16,7 @@ use crate::sim::chunks::Chunks;
 use crate::sim::fault::ActionRecord;
 use crate::sim::world::World;
 use crate::store::Db;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// While time runs, so many checkpoints are made in the distance that may lie between two, unless they are costly.
 const NEW_PER_REPLAY: u64 = 8;
@@ -70,13 +70,13 @@ pub(super) struct Branch {
     /// How far it was played.
     pub end: Place,
     /// By step. What lies before the fork is the parent's.
-    pub checkpoints: BTreeMap<u64, Checkpoint>,
+    pub checkpoints: OrdMap<u64, Checkpoint>,
 }
 
 impl Branch {
     pub fn new(name: String, parent: Option<(BranchId, Place)>, world: &World) -> Branch {
         let (actions, end) = (world.actions.clone(), super::place(world));
-        Branch { name, parent, actions, end, checkpoints: BTreeMap::new() }
+        Branch { name, parent, actions, end, checkpoints: OrdMap::new() }
     }
 
     /// The memory that its checkpoints take, in bytes.
@@ -248,8 +248,8 @@ impl Timeline {
     }
 
     /// The branches between the present one and the first, with the step up to which they belong to the present run.
-    fn lineage(&self) -> BTreeMap<BranchId, u64> {
-        let mut line = BTreeMap::new();
+    fn lineage(&self) -> OrdMap<BranchId, u64> {
+        let mut line = OrdMap::new();
         let (mut id, mut until) = (self.current, u64::MAX);
         while let Some(branch) = self.branches.get(&id) {
             line.insert(id, until);
@@ -320,7 +320,7 @@ impl Timeline {
     }
 
     /// The checkpoint with the smallest [`Loss`]. The first of all stays, and the last of the present branch.
-    fn least_useful(&self, here: u64, lineage: &BTreeMap<BranchId, u64>) -> Option<(BranchId, u64)> {
+    fn least_useful(&self, here: u64, lineage: &OrdMap<BranchId, u64>) -> Option<(BranchId, u64)> {
         let mut best: Option<(Loss, BranchId, u64)> = None;
         // One may just have been made here, and that is of no use for going back.
         let for_near_past = self.branches[&self.current].before(here, false).map(|step| (self.current, step));

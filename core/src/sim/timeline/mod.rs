@@ -31,8 +31,8 @@ pub use compare::{Comparison, NodeDifference};
 use keep::Branch;
 pub use seek::Sought;
 use serde::Serialize;
-use std::collections::BTreeMap;
 pub use summary::{BranchView, Marker, MarkerKind, RunView, TimelineView};
+use vitrine_collections::OrdMap;
 
 /// Names a branch of a timeline; the run that it began with is 0.
 pub type BranchId = u32;
@@ -92,7 +92,7 @@ enum Stop {
 /// A world with its past.
 pub struct Timeline {
     world: World,
-    branches: BTreeMap<BranchId, Branch>,
+    branches: OrdMap<BranchId, Branch>,
     current: BranchId,
     next_branch: BranchId,
     limits: Limits,
@@ -125,7 +125,7 @@ impl Timeline {
             ledger: world.ledger().is_some(),
             recording: world.records_durable_changes(),
             world,
-            branches: BTreeMap::from_iter([(0, branch)]),
+            branches: OrdMap::from_iter([(0, branch)]),
             current: 0,
             next_branch: 1,
             limits,

@@ -8,8 +8,8 @@ use crate::node::Node;
 use crate::sim::trace::Trace;
 use crate::sim::world::World;
 use crate::store::db::DbPatch;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// What a slim checkpoint keeps of its ledger one by one, in virtual microseconds.
 const SLIM_UNFOLDED_US: u64 = 60_000_000;
@@ -111,7 +111,7 @@ impl Packed {
 
 /// For each node the first one that has the same history, if that is another.
 fn lenders(nodes: &[Option<Rc<Node>>]) -> Vec<Option<usize>> {
-    let mut first = BTreeMap::new();
+    let mut first = OrdMap::new();
     let histories = nodes.iter().enumerate().map(|(at, node)| {
         let history = node.as_ref()?.replication().replid.clone();
         let first = *first.entry(history).or_insert(at);

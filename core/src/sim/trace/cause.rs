@@ -13,7 +13,7 @@ use crate::sim::fault::{Action, DnsTrouble, Fault, Scope};
 use crate::sim::lookup::name_in_record;
 use crate::sim::supervisor::is_failed_check;
 use smallvec::SmallVec;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How many epochs are remembered with who began them.
 const EPOCHS_MAX: usize = 1024;
@@ -95,7 +95,7 @@ struct Known {
     /// The last lookup that blocked it, and when that ends.
     lookup: (u64, u64),
     /// Whom it has told of its promotion.
-    told: BTreeSet<u32>,
+    told: OrdSet<u32>,
 }
 
 impl Known {
@@ -108,26 +108,26 @@ impl Known {
 /// What happened so far, by what may come of it. Pairs are (who, about whom) or (from, to).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Seen {
-    ids: BTreeMap<String, u32>,
-    nodes: BTreeMap<u32, Known>,
+    ids: OrdMap<String, u32>,
+    nodes: OrdMap<u32, Known>,
     /// Nodes whose last role was that of a replica, also while they are down.
-    replicas: BTreeSet<u32>,
+    replicas: OrdSet<u32>,
     /// The last PING that was sent.
-    pings: BTreeMap<(u32, u32), u64>,
+    pings: OrdMap<(u32, u32), u64>,
     /// The last that came over the bus.
-    heard: BTreeMap<(u32, u32), u64>,
+    heard: OrdMap<(u32, u32), u64>,
     /// The last that was lost on the bus since something got through.
-    lost: BTreeMap<(u32, u32), u64>,
+    lost: OrdMap<(u32, u32), u64>,
     /// The last connection that ended: whose, and to whom.
-    ended: BTreeMap<(u32, u32), u64>,
+    ended: OrdMap<(u32, u32), u64>,
     /// The last that came over RESP.
-    asked: BTreeMap<(u32, u32), u64>,
-    suspected: BTreeMap<(u32, u32), u64>,
-    failed: BTreeMap<(u32, u32), u64>,
+    asked: OrdMap<(u32, u32), u64>,
+    suspected: OrdMap<(u32, u32), u64>,
+    failed: OrdMap<(u32, u32), u64>,
     /// By whom a node was told.
-    reports: BTreeMap<(u32, u32), BTreeMap<u32, u64>>,
-    voted: BTreeMap<(u32, u32), u64>,
-    epochs: BTreeMap<u64, u64>,
+    reports: OrdMap<(u32, u32), OrdMap<u32, u64>>,
+    voted: OrdMap<(u32, u32), u64>,
+    epochs: OrdMap<u64, u64>,
     /// Faults with the records of their beginning. Those that are over stay for a while: what they did goes on.
     faults: Vec<(u64, Box<Action>)>,
     names: Vec<String>,
@@ -177,7 +177,7 @@ impl Seen {
     /// Who thinks ill of a node, with the record.
     pub fn opinions_about(&self, about: u32) -> Vec<(u32, u64)> {
         let all = self.failed.iter().chain(&self.suspected).filter(|((_, a), _)| *a == about);
-        let mut by: BTreeMap<u32, u64> = BTreeMap::new();
+        let mut by: OrdMap<u32, u64> = OrdMap::new();
         for ((who, _), &id) in all {
             by.entry(*who).or_insert(id);
         }
@@ -361,7 +361,7 @@ impl Seen {
     fn causes_of_event(&self, at_us: u64, i: u32, event: &Event, because: &mut Because) {
         let none = Known::default();
         let me = self.nodes.get(&i).unwrap_or(&none);
-        let at = |map: &BTreeMap<(u32, u32), u64>, a: u32, b: u32| map.get(&(a, b)).copied().unwrap_or(0);
+        let at = |map: &OrdMap<(u32, u32), u64>, a: u32, b: u32| map.get(&(a, b)).copied().unwrap_or(0);
         match event {
             Event::Opinion { about, opinion: Opinion::Suspected } => {
                 let Some(x) = self.node_of(about) else { return };
@@ -428,7 +428,7 @@ impl Seen {
             }
             Event::Epoch { current, .. } => because.and(self.epochs.get(current).copied().unwrap_or(0)),
             Event::ClusterState { ok: false } => {
-                let mine = |map: &BTreeMap<(u32, u32), u64>| -> Vec<u64> {
+                let mine = |map: &OrdMap<(u32, u32), u64>| -> Vec<u64> {
                     // Only masters count for the state of the cluster.
                     let all = map.range((i, 0)..=(i, u32::MAX));
                     all.filter(|((_, about), _)| !self.replicas.contains(about)).map(|(_, &id)| id).collect()

@@ -8,7 +8,8 @@ use crate::sim::lookup;
 use crate::sim::supervisor::LOG_PREFIX;
 use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// An action in a few words.
 pub fn action_words(action: &Action) -> String {
@@ -184,7 +185,7 @@ impl Why {
 
     /// All records of the tree, each once, latest first.
     pub fn records(&self) -> Vec<&TraceRecord> {
-        let mut records = std::collections::BTreeMap::new();
+        let mut records = OrdMap::new();
         let mut rest = vec![self];
         while let Some(why) = rest.pop() {
             records.insert(why.record.id, &why.record);
@@ -224,8 +225,8 @@ impl World {
     pub fn why(&self, record: u64) -> Option<Why> {
         // Breadth first, so that a record stands where it is nearest to the question.
         let root = self.trace().record(record)?;
-        let mut known = BTreeSet::from([record]);
-        let mut children: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
+        let mut known = OrdSet::from([record]);
+        let mut children: OrdMap<u64, Vec<u64>> = OrdMap::new();
         let mut queue = VecDeque::from([root]);
         while let Some(record) = queue.pop_front() {
             let causes = std::iter::once(record.cause).chain(record.also.iter().copied());
@@ -240,7 +241,7 @@ impl World {
         Some(self.why_of(root, &children))
     }
 
-    fn why_of(&self, record: &TraceRecord, children: &BTreeMap<u64, Vec<u64>>) -> Why {
+    fn why_of(&self, record: &TraceRecord, children: &OrdMap<u64, Vec<u64>>) -> Why {
         let causes = children.get(&record.id).into_iter().flatten();
         Why {
             text: self.sentence(record),

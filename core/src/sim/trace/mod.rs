@@ -32,6 +32,7 @@ pub use hash::TraceHash;
 pub(crate) use sentinel::vote_of;
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 
 /// The type of a cluster bus message (`CLUSTERMSG_TYPE_*`, cluster.h 7.0.15).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -438,7 +439,7 @@ impl Trace {
     /// What a record led to, oldest first, as far as records are kept: those that name it or one of these as a cause, `max` at the
     /// most. For a client's command: where it went, what it wrote, and what was sent because of it.
     pub fn effects(&self, id: u64, max: usize) -> Vec<&TraceRecord> {
-        let mut of = std::collections::BTreeSet::from([id]);
+        let mut of = OrdSet::from([id]);
         let mut effects = Vec::new();
         for record in self.records_after(id) {
             if effects.len() >= max {

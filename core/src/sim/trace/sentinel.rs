@@ -6,7 +6,7 @@
 use super::cause::Because;
 use crate::event::SentinelEvent;
 use crate::sentinel::view::Place;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// Records of one Sentinel about one master's name; 0 is none.
 #[derive(Clone, Debug, Default)]
@@ -15,7 +15,7 @@ struct Steps {
     sdown: u64,
     odown: u64,
     /// The `+sdown` of replicas and of other Sentinels.
-    others_down: BTreeMap<Place, (bool, u64)>,
+    others_down: OrdMap<Place, (bool, u64)>,
     /// Its last `+try-failover`.
     tried: u64,
     /// Its last vote: the id of the candidate, the epoch and the record.
@@ -29,11 +29,11 @@ struct Steps {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sentinels {
     /// Nodes by their place, and Sentinels by their id.
-    places: BTreeMap<Place, u32>,
-    ids: BTreeMap<String, u32>,
-    steps: BTreeMap<(String, u32), Steps>,
+    places: OrdMap<Place, u32>,
+    ids: OrdMap<String, u32>,
+    steps: OrdMap<(String, u32), Steps>,
     /// The last REPLICAOF for each server that it has not obeyed yet, and whether it makes a replica of it.
-    orders: BTreeMap<u32, (bool, u64)>,
+    orders: OrdMap<u32, (bool, u64)>,
 }
 
 /// The candidate's id and the epoch of a `+vote-for-leader`.

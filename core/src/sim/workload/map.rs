@@ -3,8 +3,8 @@
 use crate::resp::Value;
 use crate::store::slot::SLOTS;
 use smallvec::SmallVec;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrderBy};
 
 /// How many addresses a workload can come to know.
 const NODES_MAX: usize = u16::MAX as usize - 1;
@@ -22,7 +22,7 @@ pub(super) struct Node {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Directory {
     nodes: Vec<Node>,
-    numbers: BTreeMap<(Rc<str>, u16), u16>,
+    numbers: OrdMap<(Rc<str>, u16), u16>,
 }
 
 impl Directory {
@@ -98,7 +98,7 @@ impl SlotMap {
                 ranges.push(Range { first, last, nodes: numbers });
             }
         }
-        ranges.sort_by_key(|range| range.first);
+        ranges.order_by_key(|range| range.first);
         (!ranges.is_empty()).then_some(SlotMap { ranges, plain: false })
     }
 

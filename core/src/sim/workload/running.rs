@@ -17,6 +17,7 @@ use crate::sim::sentinels::MASTER_NAME;
 use crate::sim::setup::NAME_LEN_MAX;
 use crate::sim::world::World;
 use std::rc::Rc;
+use vitrine_collections::OrderBy;
 
 /// Operations that ended, taken from a world.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -59,7 +60,7 @@ impl World {
         let mut seeds: Vec<u32> = (self.present().map(|(node, _)| node))
             .filter(|seed| workload.seeds.is_empty() || place(seed).is_some())
             .collect();
-        seeds.sort_by_key(place);
+        seeds.order_by_key(place);
         let (sentinels, mut servers): (Vec<u32>, Vec<u32>) =
             seeds.iter().partition(|seed| kind(seed) == ProgramKind::Sentinel);
         if workload.seeds.is_empty() {
@@ -291,7 +292,7 @@ impl World {
                 history.lost += lost;
             }
         }
-        history.operations.sort_by_key(|op| op.completed_us);
+        history.operations.order_by_key(|op| op.completed_us);
         history
     }
 

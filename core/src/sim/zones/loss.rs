@@ -7,6 +7,7 @@ use crate::sim::named_masters::{self, Belief};
 use crate::sim::trace::Life;
 use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
+use vitrine_collections::OrderBy;
 
 /// Who decides on a failover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,7 +97,7 @@ impl World {
             side.iter().filter_map(|name| self.node_index(name)).filter(|&node| left[node as usize]).collect()
         };
         let mut sides: Vec<Vec<u32>> = sides.iter().map(of_side).collect();
-        sides.sort_by_key(Vec::len);
+        sides.order_by_key(Vec::len);
         sides.iter().rev().skip(1).flatten().for_each(|&node| left[node as usize] = false);
         left
     }

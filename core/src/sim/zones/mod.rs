@@ -8,8 +8,8 @@ use crate::sim::fault::{Action, FAULTS_MAX, Fault, Scope, Shape};
 use crate::sim::setup::{NAME_LEN_MAX, NODES_MAX, is_shared};
 use crate::sim::world::World;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// The word before the name of a zone.
 pub(crate) const ZONE: &str = "zone";
@@ -82,7 +82,7 @@ impl World {
     /// The zones, by name. If no node has one and some nodes share a machine, the machines are the zones.
     pub fn zones(&self) -> Vec<Zone> {
         let are_machines = self.procs.iter().all(|process| process.zone.is_none());
-        let mut zones: BTreeMap<&str, Vec<u32>> = BTreeMap::new();
+        let mut zones: OrdMap<&str, Vec<u32>> = OrdMap::new();
         for (node, process) in self.present() {
             let machine = Some(process.ip.as_str()).filter(|ip| are_machines && !is_shared(ip));
             if let Some(zone) = process.zone.as_deref().or(machine) {

@@ -8,6 +8,7 @@ use crate::measurement::Symptom;
 use crate::redact::redacted;
 use crate::trial::Trial;
 use crate::{Failure, TargetKind};
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::scenario::show_name;
 
 /// What blocks the writes of a shard.
@@ -28,7 +29,7 @@ pub fn blockages(trial: &Trial) -> Vec<Blockage> {
     let is_hit = |it: &Blockage| {
         it.symptom.shard.is_some_and(|at| trial.hits(trial.baseline.layout.shards[at].master))
     };
-    all.sort_by_key(|it| (it.symptom.cause, !is_hit(it)));
+    all.order_by_key(|it| (it.symptom.cause, !is_hit(it)));
     all.dedup_by_key(|it| (it.symptom.cause, it.is_transient));
     all
 }

@@ -5,7 +5,7 @@ use crate::cause::Cause;
 use crate::measurement::{Harm, Symptom};
 use crate::pods::without_identity;
 use crate::trial::Trial;
-use std::collections::BTreeSet;
+use vitrine_collections::{OrdSet, OrderBy};
 use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{quote, show_name};
@@ -25,7 +25,7 @@ const SAFEGUARDS: [&str; 5] =
 pub struct Drift {
     /// At most one for the vital settings, which comes first, and one for the others.
     pub symptoms: Vec<Symptom>,
-    pub directives: BTreeSet<String>,
+    pub directives: OrdSet<String>,
 }
 
 impl Drift {
@@ -101,6 +101,6 @@ pub async fn drift(trial: &Trial<'_>) -> Drift {
         }
         drift.directives.extend(changed.into_iter().map(|it| it.0));
     }
-    drift.symptoms.sort_by_key(|symptom| symptom.cause);
+    drift.symptoms.order_by_key(|symptom| symptom.cause);
     drift
 }

@@ -6,7 +6,7 @@ use crate::layout::{config_of, settings_of};
 use crate::measurement::{Harm, Symptom};
 use crate::trial::Trial;
 use crate::{Failure, SECOND_US};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::ledger::{CauseKind, Loss, Risk};
 use vitrine_core::sim::scenario::show_name;
@@ -19,11 +19,11 @@ const MINORITY_US: u64 = 35 * SECOND_US;
 
 /// Returns the losses of a run, one for each cause. `changed` has the directives that a restart has changed,
 /// and `trouble` is what did not recover.
-pub fn losses(trial: &Trial, changed: &BTreeSet<String>, trouble: Option<&Symptom>) -> Vec<Symptom> {
+pub fn losses(trial: &Trial, changed: &OrdSet<String>, trouble: Option<&Symptom>) -> Vec<Symptom> {
     let (world, layout) = (trial.world(), &trial.baseline.layout);
     let summary = world.ledger_counts().unwrap_or_default();
     let mut all: Vec<Symptom> = Vec::new();
-    let mut gone = BTreeSet::new();
+    let mut gone = OrdSet::new();
     for loss in summary.losses.iter().filter(|loss| loss.cause.at_us >= trial.baseline.lost_before_us) {
         let Some(shard) = world.node_index(&loss.node).and_then(|node| layout.shard_of(node)) else {
             continue;
@@ -177,7 +177,7 @@ fn split_brain(trial: &Trial, shard: usize) -> String {
     format!("{reason} while it is cut off, and it discards those writes when it rejoins as a replica.")
 }
 
-fn explain(trial: &Trial, loss: &Loss, shard: usize, changed: &BTreeSet<String>) -> (Cause, String) {
+fn explain(trial: &Trial, loss: &Loss, shard: usize, changed: &OrdSet<String>) -> (Cause, String) {
     use CauseKind as K;
     let (world, name) = (trial.baseline.world(), &loss.node);
     let node = world.node_index(if loss.owner.is_empty() { name } else { &loss.owner }).unwrap_or_default();

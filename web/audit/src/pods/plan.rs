@@ -4,7 +4,7 @@ use super::nodes_beside;
 use crate::layout::Layout;
 use crate::plan::Plan;
 use crate::{Failure as F, Target};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_files::numbers::{count, names};
 use vitrine_kubernetes::manifest::Update;
@@ -13,7 +13,7 @@ use vitrine_kubernetes::manifest::Update;
 fn other_placements(world: &World, layout: &Layout) -> Option<String> {
     let with_rules = |&node: &u32| Some((world.pod_of(node)?, &world.workload_of(node)?.0.template.avoids));
     let pods: Vec<_> = layout.nodes.iter().filter_map(with_rules).collect();
-    let mut free = BTreeSet::new();
+    let mut free = OrdSet::new();
     for (pod, own) in &pods {
         let may_share = pods.iter().filter(|it| it.0.uid != pod.uid).any(|(other, theirs)| {
             !own.iter().any(|it| it.matches(&other.labels))

@@ -12,6 +12,7 @@ use crate::Options;
 use crate::cause::Cause;
 use crate::layout::Layout;
 use advisor::Advisor;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::MachineChange;
 use vitrine_files::numbers::names;
@@ -179,7 +180,7 @@ pub fn candidates(world: &World, layout: &Layout, cause: Cause, options: &Option
     }
     for remedy in &mut all {
         // New nodes copy the configuration of existing ones, so that changes first.
-        remedy.edits.sort_by_key(|edit| matches!(edit, Edit::AddReplica { .. } | Edit::AddSentinel { .. }));
+        remedy.edits.order_by_key(|edit| matches!(edit, Edit::AddReplica { .. } | Edit::AddSentinel { .. }));
     }
     all
 }

@@ -4,6 +4,7 @@ use super::advisor::Advisor;
 use super::{Edit, Remedy};
 use crate::cause::Cause;
 use crate::{SECOND_US, names};
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::machine::{
     BYTES_MAX, Host, Machine, MachineChange, MachinePart, Overcommit, RestartPolicy,
 };
@@ -114,7 +115,7 @@ impl Advisor<'_> {
 
     fn use_addresses(&self) -> Remedy {
         let nodes = self.layout.shards.iter().flat_map(|shard| names::users(self.world, shard));
-        let nodes: std::collections::BTreeSet<u32> = nodes.collect();
+        let nodes: OrdSet<u32> = nodes.collect();
         Remedy::new(
             "use IP addresses instead of host names",
             nodes.into_iter().map(|node| Edit::UseAddresses { node }),

@@ -5,7 +5,7 @@ use crate::compare::{Slot, is_longer, loses_more, slot};
 use crate::lab::Step;
 use crate::layout::Layout;
 use crate::{Failure, Report, TargetKind};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::config;
 use vitrine_core::sim::World;
 use vitrine_files::numbers::{thousands, time};
@@ -18,7 +18,7 @@ const SLOTS: [(Slot, &str); 3] = [
 ];
 
 /// Returns the timeout for detecting a failure, and the fsync policies in use.
-fn governing_settings(world: &World) -> (u64, BTreeSet<Vec<u8>>) {
+fn governing_settings(world: &World) -> (u64, OrdSet<Vec<u8>>) {
     let policies = world.nodes().flatten().flat_map(|node| config::get(node.config(), &[b"appendfsync"]));
     (Layout::of(world).detection_us, policies.map(|(_, value)| value).collect())
 }

@@ -4,7 +4,7 @@ use super::worse::{flaws, has_flaw};
 use crate::cause::Cause;
 use crate::compare::Slot;
 use crate::{Outcome, TargetKind};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_files::numbers::{count, names};
 use vitrine_files::runbook::{Finding, Level, Report, Topic};
 
@@ -82,7 +82,7 @@ impl Conclusion {
     }
 
     /// Reports a flaw that the runbook has caused, and that shows in the failures `slots`.
-    pub fn add_regression(&mut self, flaw: &crate::Finding, slots: &BTreeSet<Slot>, line: u32) {
+    pub fn add_regression(&mut self, flaw: &crate::Finding, slots: &OrdSet<Slot>, line: u32) {
         // Any failover can put two masters into one zone, also one that nobody asked for.
         let needs_zone_loss = !slots.is_empty() && slots.iter().all(|slot| slot.0 == TargetKind::Zone);
         let level = if needs_zone_loss { Level::Warning } else { Level::Error };

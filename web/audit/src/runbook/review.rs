@@ -9,7 +9,7 @@ use crate::cause::Cause;
 use crate::compare::Slot;
 use crate::lab::Step;
 use crate::{Failure, Finding, Report, TargetKind};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_files::runbook::{AuditPhase, AuditProgress, History, Snapshot};
 
@@ -88,7 +88,7 @@ async fn compare_flaws(
     if let Some((first, before)) = &mut before {
         let suspects = confirmed(before, after).await;
         conclusion.add_gap(before.grid.plan.obstacle.as_deref(), &before.report());
-        let mut search = LineSearch { snapshots: &snapshots[*first..], surveys: BTreeMap::new() };
+        let mut search = LineSearch { snapshots: &snapshots[*first..], surveys: OrdMap::new() };
         for (done, flaw) in suspects.iter().enumerate() {
             show(progress, AuditPhase::Cause, done, suspects.len());
             let slots = worse::slots(&report, [flaw]);
@@ -123,7 +123,7 @@ async fn confirmed(before: &mut Survey, after: &Survey) -> Vec<Finding> {
 struct LineSearch<'a> {
     snapshots: &'a [Snapshot],
     /// By the index of the snapshot.
-    surveys: BTreeMap<usize, Step<Survey>>,
+    surveys: OrdMap<usize, Step<Survey>>,
 }
 
 impl LineSearch<'_> {

@@ -10,7 +10,7 @@ use crate::grid::WITHOUT_FAILURE;
 use crate::measurement::Symptom;
 use crate::plan::AS_MASTER;
 use crate::{Cell, Finding, Level, Report, TargetKind, regressions};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// Missing safeguards that show only once a more basic one is in place.
 const NEXT_STEPS: [Cause; 5] =
@@ -21,7 +21,7 @@ pub fn flaws(report: &Report) -> impl Iterator<Item = &Finding> {
 }
 
 /// Returns the failures that show any of some flaws.
-pub fn slots<'a>(report: &Report, flaws: impl IntoIterator<Item = &'a Finding>) -> BTreeSet<Slot> {
+pub fn slots<'a>(report: &Report, flaws: impl IntoIterator<Item = &'a Finding>) -> OrdSet<Slot> {
     let cells = flaws.into_iter().flat_map(|flaw| &flaw.cells);
     cells.map(|&at| slot(report, &report.cells[at as usize])).collect()
 }

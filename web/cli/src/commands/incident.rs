@@ -6,8 +6,8 @@ use crate::task::{Progress, Running};
 use serde_json::json;
 use std::rc::Rc;
 use vitrine_audit::Report;
-use vitrine_oncall::check::problems;
-use vitrine_oncall::finding::incident_of;
+use vitrine_oncall::check::problems_task;
+use vitrine_oncall::finding::incident_task;
 use vitrine_oncall::task::Task;
 
 /// The default number of variants to test.
@@ -42,10 +42,7 @@ pub struct Check(Series<Vec<String>>);
 impl Check {
     pub fn new(text: &str, variants: u32) -> Check {
         let text: Rc<str> = text.into();
-        Check(Series::new((0..variants).map(|seed| {
-            let text = text.clone();
-            Task::new(async move { problems(&text, seed.into()).await })
-        })))
+        Check(Series::new((0..variants).map(|seed| problems_task(text.clone(), seed.into()))))
     }
 }
 
@@ -84,10 +81,11 @@ pub struct Writer {
 impl Writer {
     pub fn new(report: Report, writes_incidents: bool) -> Writer {
         let report = Rc::new(report);
-        let incidents = Series::new((0..report.findings.len()).filter(|_| writes_incidents).map(|at| {
-            let report = report.clone();
-            Task::new(async move { incident_of(&report, at).await })
-        }));
+        let incidents = Series::new(
+            (0..report.findings.len())
+                .filter(|_| writes_incidents)
+                .map(|at| incident_task(report.clone(), at)),
+        );
         Writer { report, incidents }
     }
 }

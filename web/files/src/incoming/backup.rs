@@ -10,7 +10,7 @@ use super::protected_mode::Preset;
 use super::recognise::{Incoming, Kind, read_text};
 use super::servers::{Role, Servers, ip_of, pick};
 use super::words;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 
 /// The last number in a file's name before its first dot: 3 in `cluster-node-3.conf`, `dump-3.rdb` and `node-3.aof.manifest`.
@@ -25,14 +25,14 @@ fn number_in(path: &str) -> &str {
 struct Files<'a> {
     incoming: &'a Incoming,
     /// The configurations in each folder.
-    confs: BTreeMap<&'a str, Vec<(&'a Brought, Conf)>>,
+    confs: OrdMap<&'a str, Vec<(&'a Brought, Conf)>>,
     /// How many nodes.conf files each folder has.
-    views: BTreeMap<&'a str, usize>,
+    views: OrdMap<&'a str, usize>,
 }
 
 impl<'a> Files<'a> {
     fn new(views: &[&'a Brought], incoming: &'a Incoming) -> Result<Files<'a>, Problem> {
-        let mut files = Files { incoming, confs: BTreeMap::new(), views: BTreeMap::new() };
+        let mut files = Files { incoming, confs: OrdMap::new(), views: OrdMap::new() };
         for view in views {
             *files.views.entry(folder_of(view.path())).or_default() += 1;
         }
@@ -74,7 +74,7 @@ impl<'a> Files<'a> {
 pub(super) fn cluster(
     views: &[&Brought],
     incoming: &Incoming,
-    used: &mut BTreeSet<String>,
+    used: &mut OrdSet<String>,
 ) -> Result<Servers, Problem> {
     let files = Files::new(views, incoming)?;
     let read = |(file, folder): (&&Brought, &str)| {
@@ -118,7 +118,7 @@ pub(super) fn cluster(
         }
     }
     join(&cluster, &mut servers);
-    let hosts: BTreeSet<_> = cluster.nodes.iter().filter_map(|node| node.ip).collect();
+    let hosts: OrdSet<_> = cluster.nodes.iter().filter_map(|node| node.ip).collect();
     if hosts.iter().filter(|ip| !ip.is_loopback()).count() > 1 {
         super::hidden_flaws::record(&mut servers, true);
     }
@@ -137,7 +137,7 @@ fn join(cluster: &Cluster, servers: &mut Servers) {
     let configs: Vec<Config> =
         servers.nodes.iter().map(|node| Config::parse(&node.conf).unwrap_or_default()).collect();
     // Behind Docker's port mapping, several nodes have one address and the same port in their configurations.
-    let own: BTreeSet<_> = cluster
+    let own: OrdSet<_> = cluster
         .nodes
         .iter()
         .zip(&configs)
@@ -150,10 +150,10 @@ fn join(cluster: &Cluster, servers: &mut Servers) {
     let ips: Vec<String> = cluster.nodes.iter().enumerate().map(ip).collect();
     servers.nodes.iter_mut().zip(&ips).for_each(|(server, ip)| server.ip = Some(ip.clone()));
     let places = ips.iter().zip(&configs).map(|(ip, config)| (ip.as_str(), config.port, config.bus_port()));
-    let hosts: BTreeMap<&str, (&str, u16, u32)> =
+    let hosts: OrdMap<&str, (&str, u16, u32)> =
         cluster.nodes.iter().map(|node| node.id.as_str()).zip(places).collect();
     // `Servers::add` changes names that a node cannot have.
-    let names: BTreeMap<&String, String> = cluster
+    let names: OrdMap<&String, String> = cluster
         .nodes
         .iter()
         .zip(&servers.nodes)

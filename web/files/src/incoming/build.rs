@@ -16,6 +16,7 @@ use super::version;
 use super::words;
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::io::Read;
+use vitrine_collections::OrdMap;
 use vitrine_core::config::{Config, VersionedConfig};
 use vitrine_core::rng::Rng;
 use vitrine_core::sim::Action;
@@ -114,7 +115,7 @@ impl Build {
         servers.gaps().record(&mut build.ready.setup);
         let versions = servers.versions.iter().cloned().map(Note::Say);
         build.ready.notes = versions.chain(servers.notes.iter().cloned()).collect();
-        let mut zones: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut zones: OrdMap<String, Vec<String>> = OrdMap::new();
         for (zone, server) in servers.nodes.iter().filter_map(|server| Some((server.zone()?, server))) {
             zones.entry(zone).or_default().push(server.name.clone());
         }
@@ -275,7 +276,7 @@ fn too_large(len: u64) -> Problem {
 
 /// One node with room for all databases of the data.
 fn one_node(report: &Report, seed: u64) -> Setup {
-    let databases = report.databases.keys().last().map_or(0, |last| last + 1);
+    let databases = report.databases.keys().next_back().map_or(0, |last| last + 1);
     let mut conf = "port 6379\nappendonly yes\n".to_owned();
     if databases > 16 {
         conf.push_str(&format!("databases {databases}\n"));

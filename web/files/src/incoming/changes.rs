@@ -6,7 +6,7 @@ use super::recognise::{Incoming, Kind};
 use super::servers::{self, Servers};
 use super::survey::Progress;
 use super::{Brought, KeySet};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::config::Config;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::setup::{CONF_PATH, shard_name};
@@ -35,7 +35,7 @@ impl Incoming {
             None => servers::configured(&confs, self).ok()?,
         };
         servers.shards.clear();
-        let mut taken: BTreeSet<String> = (0..)
+        let mut taken: OrdSet<String> = (0..)
             .map(|host| world.name_of_host(host).to_ascii_lowercase())
             .take_while(|name| !name.is_empty())
             .collect();

@@ -11,7 +11,7 @@ use super::text::Encoding;
 use super::version::Chosen;
 use super::words;
 use crate::redact::redacted_line;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{self, Resolved};
 use vitrine_core::config::text::{glob_matches, quote, split_args};
 use vitrine_core::config::{Config, ConfigError, SENTINEL_PORT, lookup, lookup_in};
@@ -39,7 +39,7 @@ pub(super) struct Conf {
     /// Its text, which the engine accepts.
     pub text: String,
     /// Other files that it names, by their paths on the node's disk.
-    pub files: BTreeMap<String, Vec<u8>>,
+    pub files: OrdMap<String, Vec<u8>>,
     /// What is different from what its author wrote.
     pub notes: Vec<Note>,
     /// The version that it was read as.
@@ -125,7 +125,7 @@ pub(super) fn read_sentinel(text: &str, path: &str, found: &[Found], chosen: &Ch
 
 fn read_into(mut conf: Conf, text: &str, path: &str, found: &[Found]) -> Conf {
     conf.chosen = conf.chosen.with_mark_in(text);
-    let mut reader = ConfReader { conf, found, newer: BTreeMap::new(), tls_port: None, plain_port: None };
+    let mut reader = ConfReader { conf, found, newer: OrdMap::new(), tls_port: None, plain_port: None };
     reader.lines(text, path, 0);
     reader.ports();
     let ConfReader { mut conf, newer, .. } = reader;
@@ -155,7 +155,7 @@ struct ConfReader<'a> {
     conf: Conf,
     found: &'a [Found],
     /// Directives that came later, by version.
-    newer: BTreeMap<&'static str, Vec<String>>,
+    newer: OrdMap<&'static str, Vec<String>>,
     tls_port: Option<String>,
     plain_port: Option<String>,
 }
@@ -481,7 +481,7 @@ impl ConfReader<'_> {
 /// Takes out lines that exclude others.
 fn accept(conf: &mut Conf, path: &str) {
     let word = |line: &str| line.split_whitespace().next().unwrap_or_default().to_ascii_lowercase();
-    let numbered = |names: &[&str], why: &str| -> BTreeMap<u32, String> {
+    let numbered = |names: &[&str], why: &str| -> OrdMap<u32, String> {
         let lines = conf.text.lines().zip(1..).filter(|(line, _)| names.contains(&word(line).as_str()));
         lines.map(|(_, number)| (number, why.to_owned())).collect()
     };
@@ -499,7 +499,7 @@ fn accept(conf: &mut Conf, path: &str) {
     }
 }
 
-fn numbered_renames(conf: &Conf) -> BTreeMap<u32, String> {
+fn numbered_renames(conf: &Conf) -> OrdMap<u32, String> {
     let is_rename = |line: &str| {
         line.trim_start().get(..14).is_some_and(|word| word.eq_ignore_ascii_case("rename-command"))
     };
@@ -520,7 +520,7 @@ fn starts(text: &str) -> bool {
 }
 
 /// Makes comments of lines of the finished text, given by their numbers with the reason.
-fn comment_out(conf: &mut Conf, lines: &BTreeMap<u32, String>, path: &str) {
+fn comment_out(conf: &mut Conf, lines: &OrdMap<u32, String>, path: &str) {
     if lines.is_empty() {
         return;
     }

@@ -2,8 +2,8 @@
 
 use super::folders::counts;
 use super::servers::{Server, ip_of};
-use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use vitrine_collections::OrdSet;
 use vitrine_core::config::Config;
 
 /// Returns the address that Compose assigns to a server, or else the one in its configuration.
@@ -20,7 +20,7 @@ pub(super) fn assign(servers: &mut [Server]) {
         servers.iter().any(|server| Config::parse(&server.conf).is_ok_and(|it| it.cluster_enabled));
     let ports: Vec<Option<u16>> = servers.iter().map(|server| may_share.then_some(server.port)).collect();
     let users = counts(fixed.iter().zip(&ports));
-    let taken: BTreeSet<&String> = fixed.iter().flatten().collect();
+    let taken: OrdSet<&String> = fixed.iter().flatten().collect();
     let mut spare = (servers.len()..).map(ip_of).filter(|ip| !taken.contains(ip));
     for (at, server) in servers.iter_mut().enumerate() {
         let own = fixed[at].clone().filter(|_| users[&(&fixed[at], &ports[at])] == 1);

@@ -1,7 +1,7 @@
 //! Folders that stand for machines: people copy each host's files into a folder named after it.
 
 use super::keys::folder_of;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// Returns, for each path, its first folder below the one that all paths share. It is empty for a file directly in the shared folder.
 pub(super) fn top_folders<'a>(paths: &[&'a str]) -> Vec<&'a str> {
@@ -29,8 +29,8 @@ pub(super) fn lost_host<'a>(top: &'a str, name: &str, is_ambiguous: bool) -> Opt
 }
 
 /// Returns how often each item occurs.
-pub(super) fn counts<T: Ord>(items: impl IntoIterator<Item = T>) -> BTreeMap<T, usize> {
-    let mut counts = BTreeMap::new();
+pub(super) fn counts<T: Ord>(items: impl IntoIterator<Item = T>) -> OrdMap<T, usize> {
+    let mut counts = OrdMap::new();
     items.into_iter().for_each(|item| *counts.entry(item).or_default() += 1);
     counts
 }

@@ -8,8 +8,8 @@ use super::protected_mode::{self, refuses};
 use super::sentinels::lines::{self, Means, is_loopback};
 use super::servers::{Missing, Role, Server, Servers};
 use super::words;
-use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::NodeSetup;
 
 const PROTECTED: &str = "`protected-mode yes` without a password for the default user refuses other hosts, \
@@ -109,7 +109,7 @@ pub(super) fn record_pods(servers: &mut Servers, nodes: &[NodeSetup]) {
 
 /// Records the gaps of a file that comes with pasted output, whose addresses and protected mode are dropped.
 pub(super) fn record_file(servers: &mut Servers, path: &str, conf: &Conf) {
-    let hosts: BTreeSet<&String> =
+    let hosts: OrdSet<&String> =
         servers.nodes.iter().filter_map(|node| node.ip.as_ref()).filter(|ip| !is_loopback(ip)).collect();
     let node = Server { conf: conf.text.clone(), files: conf.files.clone(), ..Server::default() };
     for (text, applies) in [(PROTECTED, refuses(&node) == Some(true)), (BOUND, binds_loopback(&node))] {
@@ -155,8 +155,8 @@ fn is_spread(nodes: &[&Server]) -> bool {
     if nodes.iter().any(|node| node.container.is_some()) {
         return nodes.iter().any(|node| node.machine != nodes[0].machine);
     }
-    let addresses: BTreeSet<String> = nodes.iter().filter_map(|node| node.own_address()).collect();
-    let sockets: BTreeSet<_> = nodes.iter().map(|node| (node.port, value(node, "bind"))).collect();
+    let addresses: OrdSet<String> = nodes.iter().filter_map(|node| node.own_address()).collect();
+    let sockets: OrdSet<_> = nodes.iter().map(|node| (node.port, value(node, "bind"))).collect();
     addresses.len() > 1 || sockets.len() < nodes.len()
 }
 

@@ -9,8 +9,8 @@ use super::note::{ArchiveProblem, Problem};
 use super::recognise::{Found, Kind};
 use super::survey::Product;
 use super::words;
-use std::collections::BTreeMap;
 use std::io::{ErrorKind, Read};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::host::Now;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::persist::disk::Outbox;
@@ -214,8 +214,8 @@ type LoosePart<'a> = (bool, u64, &'a Brought);
 /// Finds the data among the files: puts the parts of append-only files together.
 pub(super) fn collect_keys(found: &[Found]) -> Vec<KeySet> {
     let mut sets = Vec::new();
-    let by_path: BTreeMap<&str, &Brought> = found.iter().map(|f| (f.file.path(), &f.file)).collect();
-    let mut used = std::collections::BTreeSet::new();
+    let by_path: OrdMap<&str, &Brought> = found.iter().map(|f| (f.file.path(), &f.file)).collect();
+    let mut used = OrdSet::new();
     for manifest in found.iter().filter(|f| f.kind == Kind::AofManifest) {
         let path = manifest.file.path();
         let text = manifest.file.head(STEP_LEN).unwrap_or_default();
@@ -238,7 +238,7 @@ pub(super) fn collect_keys(found: &[Found]) -> Vec<KeySet> {
         sets.push(KeySet { path: path.to_owned(), parts, superseded: false });
     }
     // Parts without their manifest have their order in their names.
-    let mut loose: BTreeMap<(&str, &str), Vec<LoosePart<'_>>> = BTreeMap::new();
+    let mut loose: OrdMap<(&str, &str), Vec<LoosePart<'_>>> = OrdMap::new();
     for Found { file, kind } in found.iter().filter(|f| !used.contains(f.file.path())) {
         let name = words::file_name(file.path());
         match (kind, part_of(name)) {
@@ -277,7 +277,7 @@ pub(super) fn collect_keys(found: &[Found]) -> Vec<KeySet> {
 
 /// A server that has an append-only file reads that and not its dump.rdb.
 fn mark_superseded(sets: &mut [KeySet]) {
-    let with_aof: std::collections::BTreeSet<String> = sets
+    let with_aof: OrdSet<String> = sets
         .iter()
         .filter(|set| set.is_aof() && !set.is_empty())
         .map(|set| set.folder().to_owned())

@@ -3,8 +3,8 @@
 //! Those of Valkey are what `CONFIG GET *` of its releases gives and its own config.c has (BSD); those of Redis 7.4 and later are in its release notes
 //! and its documentation.
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
+use vitrine_collections::OrdSet;
 use vitrine_core::config::{directives_of, lookup};
 use vitrine_core::version::Version;
 
@@ -99,7 +99,7 @@ pub(crate) fn version_of(directive: &str) -> Option<&'static str> {
 
 /// Returns whether a simulated version has a lowercase directive that Redis 7.0 lacks. It is called for every line of a text.
 pub(super) fn is_simulated(directive: &str) -> bool {
-    static NAMES: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+    static NAMES: LazyLock<OrdSet<&str>> = LazyLock::new(|| {
         let all = Version::ALL.iter().flat_map(|&version| directives_of(version));
         let names = all.flat_map(|directive| [Some(directive.name), directive.alias]).flatten();
         names.filter(|name| lookup(name.as_bytes()).is_none()).collect()

@@ -4,8 +4,8 @@
 //! left out: all of them start at once.
 
 use super::folders::counts;
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::config::Config;
 use vitrine_core::rng::Rng;
 use vitrine_core::sim::form::Formation;
@@ -53,7 +53,7 @@ pub(super) struct Topology {
 impl Topology {
     /// The cluster that an operator would make of a setup.
     pub fn of(setup: &Setup, formation: &Formation, rng: &mut Rng) -> Topology {
-        let nodes: BTreeMap<&str, &NodeSetup> = setup.nodes.iter().map(|n| (n.name.as_str(), n)).collect();
+        let nodes: OrdMap<&str, &NodeSetup> = setup.nodes.iter().map(|n| (n.name.as_str(), n)).collect();
         let mut members = Vec::new();
         for (shard, epoch) in formation.shards.iter().zip(1..) {
             let mut master: Option<String> = None;
@@ -218,17 +218,17 @@ impl Cluster {
     pub fn new(views: Vec<View>) -> Cluster {
         let newest = (0..views.len()).max_by_key(|&at| (views[at].current_epoch, views[at].lines.len()));
         let Some(newest) = newest else { return Cluster::default() };
-        let owner: BTreeMap<&str, usize> =
+        let owner: OrdMap<&str, usize> =
             views.iter().enumerate().filter_map(|(at, view)| Some((view.myself()?, at))).collect();
         let alive = |line: &&NodeLine| {
             owner.contains_key(line.id.as_str()) || (line.has_address && !line.has("fail"))
         };
         let all = &views[newest].lines;
         let known: Vec<&NodeLine> = all.iter().filter(alive).collect();
-        let ids: BTreeSet<&str> = known.iter().map(|line| line.id.as_str()).collect();
+        let ids: OrdSet<&str> = known.iter().map(|line| line.id.as_str()).collect();
         let is_master = |line: &&&NodeLine| !line.has("slave") || !ids.contains(line.master.as_str());
         let mut masters: Vec<&&NodeLine> = known.iter().filter(is_master).collect();
-        masters.sort_by_key(|line| (line.first_slot().is_none(), line.first_slot(), line.id.clone()));
+        masters.order_by_key(|line| (line.first_slot().is_none(), line.first_slot(), line.id.clone()));
         let hosts = host_names(&known, &views);
         let mut nodes = Vec::new();
         for (shard, master) in masters.iter().enumerate() {
@@ -264,7 +264,7 @@ impl Cluster {
     }
 
     /// The nodes.conf of a node, with the addresses that the nodes have here: its own if it was brought, else what the newest of the others says.
-    pub fn text(&self, node: &Brought, hosts: &BTreeMap<&str, (&str, u16, u32)>) -> String {
+    pub fn text(&self, node: &Brought, hosts: &OrdMap<&str, (&str, u16, u32)>) -> String {
         let newest = self.views.iter().max_by_key(|view| (view.current_epoch, view.lines.len()));
         let Some(view) = node.view.map(|at| &self.views[at]).or(newest) else { return String::new() };
         let mut text = String::new();
@@ -300,11 +300,11 @@ impl Cluster {
 }
 
 /// Returns names by node id: the announced host names if every node has one, or else the folders of the nodes whose files are here.
-fn host_names<'a>(lines: &[&'a NodeLine], views: &'a [View]) -> BTreeMap<&'a str, String> {
+fn host_names<'a>(lines: &[&'a NodeLine], views: &'a [View]) -> OrdMap<&'a str, String> {
     let mut named: Vec<&NodeLine> =
         views.iter().flat_map(|view| &view.lines).filter(|line| !line.hostname.is_empty()).collect();
     // A node's own word comes last, and so counts.
-    named.sort_by_key(|line| line.has("myself"));
+    named.order_by_key(|line| line.has("myself"));
     let announced = names_by_host(lines, named.iter().map(|line| (&*line.id, &*line.hostname)).collect());
     if announced.len() == lines.len() {
         return announced;
@@ -319,11 +319,11 @@ fn host_names<'a>(lines: &[&'a NodeLine], views: &'a [View]) -> BTreeMap<&'a str
         shard.len() < name.len() && shard.len() == 1
     };
     let may_clash = by_folder.len() < lines.len() && by_folder.values().any(is_usual);
-    if may_clash { BTreeMap::new() } else { by_folder }
+    if may_clash { OrdMap::new() } else { by_folder }
 }
 
 /// Returns a name for each node that has a host: the host's first label, with the port where nodes share it. Returns none if two would be equal.
-fn names_by_host<'a>(lines: &[&'a NodeLine], hosts: BTreeMap<&'a str, &'a str>) -> BTreeMap<&'a str, String> {
+fn names_by_host<'a>(lines: &[&'a NodeLine], hosts: OrdMap<&'a str, &'a str>) -> OrdMap<&'a str, String> {
     let label =
         |line: &'a NodeLine| hosts.get(&*line.id)?.split('.').next().filter(|label| !label.is_empty());
     let users = counts(lines.iter().filter_map(|line| label(line)));
@@ -332,9 +332,9 @@ fn names_by_host<'a>(lines: &[&'a NodeLine], hosts: BTreeMap<&'a str, &'a str>) 
         let name = if users[label] == 1 { label.to_owned() } else { format!("{label}-{}", line.port) };
         Some((line.id.as_str(), name))
     };
-    let names: BTreeMap<&str, String> = lines.iter().filter_map(name).collect();
-    let distinct: BTreeSet<String> = names.values().map(|name| name.to_ascii_lowercase()).collect();
-    if distinct.len() == names.len() { names } else { BTreeMap::new() }
+    let names: OrdMap<&str, String> = lines.iter().filter_map(name).collect();
+    let distinct: OrdSet<String> = names.values().map(|name| name.to_ascii_lowercase()).collect();
+    if distinct.len() == names.len() { names } else { OrdMap::new() }
 }
 
 /// The ranges of slots that the masters have in the text of a nodes.conf.

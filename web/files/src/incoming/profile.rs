@@ -3,7 +3,7 @@
 use super::keys::{Item, Key, KeyReader, KeySet};
 use super::note::Problem;
 use super::survey::len_of;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::persist::rdb::encode::{Body, Encoder};
 use vitrine_core::sim::files::{Generated, KeyClass, KeyKind};
 use vitrine_core::store::Object;
@@ -52,7 +52,7 @@ impl KeySet {
     /// # Errors
     /// What is wrong with the files.
     pub fn profile(&self, now_ms: i64, owned: Option<&[(u16, u16)]>) -> Result<Generated, Problem> {
-        let mut classes: BTreeMap<Likeness, Sums> = BTreeMap::new();
+        let mut classes: OrdMap<Likeness, Sums> = OrdMap::new();
         let mut is_used = vec![false; SLOTS.into()];
         let mut count = |item: Item| {
             let Item::Key(Key { db, name, object, expire_at_ms, .. }) = item else { return Ok(()) };

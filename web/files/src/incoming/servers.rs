@@ -12,9 +12,9 @@ use super::recognise::{Incoming, Kind};
 use super::sentinels::{self, Source, machines};
 use super::{backup, compose, fixed_addresses, version, words};
 use crate::gaps::Gaps;
-use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::Ipv4Addr;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::sim::form::{Formation, Shard};
@@ -72,7 +72,7 @@ pub struct Server {
     /// Where it is described: the path of its redis.conf, or its service.
     pub from: String,
     /// Other files on its disk.
-    pub(super) files: BTreeMap<String, Vec<u8>>,
+    pub(super) files: OrdMap<String, Vec<u8>>,
     /// Other names and addresses that others have for it.
     pub(super) aliases: Vec<String>,
     /// Nodes that have the same text here run on one machine.
@@ -160,7 +160,7 @@ pub struct Servers {
     /// Which versions are simulated and why, as sentences. Empty if the files name none.
     pub versions: Vec<String>,
     /// The paths of the files that a docker-compose.yml names and that were read, such as start scripts.
-    pub read: BTreeSet<String>,
+    pub read: OrdSet<String>,
     /// How to log in at the terminals, if they are pods that need it. Only their scripts know.
     pub login_hint: Option<String>,
     /// The shards of the cluster that they are.
@@ -170,7 +170,7 @@ pub struct Servers {
     /// The view that all nodes share. Their nodes.conf files take quadratic space, so only a build writes them.
     pub(super) topology: Option<Topology>,
     /// The names that are taken, in lowercase, each with the highest number appended to it so far.
-    pub(super) name_uses: BTreeMap<String, usize>,
+    pub(super) name_uses: OrdMap<String, usize>,
 }
 
 impl fmt::Display for Servers {
@@ -271,7 +271,7 @@ pub(super) fn check_file_counts(incoming: &Incoming) -> Result<(), Problem> {
 /// All servers that the files describe.
 pub(super) fn describe(incoming: &Incoming, uses_loose_confs: bool) -> Result<Vec<Servers>, Problem> {
     check_file_counts(incoming)?;
-    let mut used = BTreeSet::new();
+    let mut used = OrdSet::new();
     let mut all = compose::servers(incoming, &mut used)?;
     let views: Vec<_> = incoming.of_kind(&Kind::NodesConf).collect();
     if !views.is_empty() {
@@ -304,7 +304,7 @@ pub(super) fn configured(files: &[&super::Brought], incoming: &Incoming) -> Resu
         .iter()
         .map(|file| Ok((file.path().to_owned(), conf::read_file(file, incoming)?)))
         .collect::<Result<_, Problem>>()?;
-    let included: BTreeSet<&str> = confs
+    let included: OrdSet<&str> = confs
         .iter()
         .flat_map(|(_, conf)| conf.text.lines())
         .filter_map(|line| line.strip_prefix("# from "))
@@ -314,7 +314,7 @@ pub(super) fn configured(files: &[&super::Brought], incoming: &Incoming) -> Resu
     let by_folder = counts(own.iter().map(|(path, _)| folder_of(path)));
     let tops = top_folders(&own.iter().map(|(path, _)| path.as_str()).collect::<Vec<_>>());
     let by_top = counts(tops.iter().copied());
-    let mut data: BTreeMap<&str, Vec<&KeySet>> = BTreeMap::new();
+    let mut data: OrdMap<&str, Vec<&KeySet>> = OrdMap::new();
     incoming.keys.iter().for_each(|set| data.entry(set.folder()).or_default().push(set));
     let mut servers = Servers {
         from: words::list(&own.iter().map(|(path, _)| path).collect::<Vec<_>>()),
@@ -475,7 +475,7 @@ impl Servers {
     fn connect_replicas(&mut self) {
         let hosts: Vec<(String, u16, Vec<String>)> =
             self.nodes.iter().map(|node| (node.name.clone(), node.port, node.aliases.clone())).collect();
-        let mut masters = BTreeSet::new();
+        let mut masters = OrdSet::new();
         for (at, server) in self.nodes.iter_mut().enumerate() {
             let Some(master) = Config::parse(&server.conf).ok().and_then(|config| config.replicaof) else {
                 continue;
@@ -544,7 +544,7 @@ impl Servers {
         for (at, name) in names[masters..].iter().enumerate() {
             shards[at % masters].push(name.clone());
         }
-        let master_of: BTreeMap<&String, &String> =
+        let master_of: OrdMap<&String, &String> =
             shards.iter().flat_map(|shard| shard.iter().map(|name| (name, &shard[0]))).collect();
         for server in &mut self.nodes {
             match master_of.get(&server.name) {

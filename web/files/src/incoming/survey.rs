@@ -3,8 +3,9 @@
 use super::keys::{Item, Key, KeyReader, KeySet};
 use super::note::Problem;
 use super::words;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::HashSet;
 use std::fmt;
+use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::persist::rdb::{RdbLeftOut, RdbLeftOutKey};
 use vitrine_core::store::HashSeed;
 use vitrine_core::store::slot::{hash_tag, key_slot};
@@ -84,11 +85,11 @@ pub struct Report {
     /// What they take in a server's memory, in bytes, about.
     pub memory_bytes: u64,
     /// Keys by type, as TYPE says it.
-    pub types: BTreeMap<&'static str, TypeCount>,
+    pub types: OrdMap<&'static str, TypeCount>,
     /// Keys by database.
-    pub databases: BTreeMap<usize, u64>,
+    pub databases: OrdMap<usize, u64>,
     /// Keys by the slot that they have in a cluster.
-    pub slots: BTreeMap<u16, u64>,
+    pub slots: OrdMap<u16, u64>,
     /// How many keys expire.
     pub expiring: u64,
     /// How many of those have expired already, and will be gone.
@@ -98,7 +99,7 @@ pub struct Report {
     /// The names of the function libraries.
     pub libraries: Vec<String>,
     /// Keys of modules and of newer types, which cannot be used: how many, by the name of the type. 0 if there is only other data of it.
-    pub module_keys: BTreeMap<String, u64>,
+    pub module_keys: OrdMap<String, u64>,
     /// The first of these keys.
     pub left_out: Vec<RdbLeftOutKey>,
     /// How many keys have the name of a key in another database.
@@ -115,7 +116,7 @@ impl fmt::Display for Report {
         write!(f, "{}", words::count(self.keys, "key", "keys"))?;
         if self.keys > 0 {
             let mut types: Vec<_> = self.types.iter().collect();
-            types.sort_by_key(|(_, of_type)| std::cmp::Reverse(of_type.keys));
+            types.order_by_key(|(_, of_type)| std::cmp::Reverse(of_type.keys));
             let one = |(kind, of_type): &(&&str, &TypeCount)| format!("{} {kind}", of_type.keys);
             let types: Vec<String> = types.iter().map(one).collect();
             write!(f, " ({}), {} in memory", types.join(", "), words::bytes(self.memory_bytes))?;
@@ -142,7 +143,7 @@ pub struct Survey {
     names: Vec<u64>,
     /// The same of name and database, if there are several files.
     places: HashSet<u64>,
-    prefixes: BTreeMap<Vec<u8>, Vec<u8>>,
+    prefixes: OrdMap<Vec<u8>, Vec<u8>>,
     /// Bytes of the files that are read.
     done: u64,
 }
@@ -159,7 +160,7 @@ impl Survey {
             report,
             names: Vec::new(),
             places: HashSet::new(),
-            prefixes: BTreeMap::new(),
+            prefixes: OrdMap::new(),
             done: 0,
         }
     }

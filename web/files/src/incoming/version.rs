@@ -10,7 +10,7 @@ use super::survey::Product;
 use super::words;
 use crate::labels::Label;
 use crate::release::Release;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::config::lookup_in;
 use vitrine_core::version::Version;
 
@@ -156,7 +156,7 @@ fn has(version: Version, directive: &str) -> bool {
 
 /// Chooses the version of a setup by `INFO`, then by its marks, then by its dumps and directives.
 pub(super) fn of_files(found: &[Found]) -> Chosen {
-    let (mut info, mut marked, mut directives) = (None, None, BTreeSet::new());
+    let (mut info, mut marked, mut directives) = (None, None, OrdSet::new());
     for Found { file, kind } in found {
         let is_text = matches!(kind, Kind::RedisConf | Kind::SentinelConf | Kind::Output);
         let Some((text, _)) = is_text.then(|| read_text(file).ok()).flatten() else { continue };

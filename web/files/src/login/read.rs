@@ -2,7 +2,7 @@
 
 use super::{Login, Logins};
 use crate::secrets::hash_of;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::setup::CONF_PATH;
@@ -108,7 +108,7 @@ impl Lines {
         self.all(name).last().map(|words| words[0].as_str()).filter(|value| !value.is_empty())
     }
 
-    fn users(&self) -> BTreeMap<String, User> {
+    fn users(&self) -> OrdMap<String, User> {
         self.all("user").map(|words| (words[0].clone(), User::of(&words[1..]))).collect()
     }
 }
@@ -116,7 +116,7 @@ impl Lines {
 /// Who may log in at a node.
 struct Users {
     default: User,
-    named: BTreeMap<String, User>,
+    named: OrdMap<String, User>,
     /// What the node logs in with at a master.
     replica: Login,
 }

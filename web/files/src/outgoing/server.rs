@@ -4,8 +4,8 @@ use super::archive::Archive;
 use super::place::Place;
 use super::redis_conf::{Changes, changed};
 use super::{nodes_conf, sentinel_conf, texts};
-use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use vitrine_collections::OrdSet;
 use vitrine_core::config::Config;
 use vitrine_core::config::text::quote;
 use vitrine_core::persist::aof::manifest::Manifest;
@@ -65,7 +65,7 @@ impl Server {
             ));
         }
         let names: Vec<&str> = world.setup().nodes.iter().map(|node| node.name.as_str()).collect();
-        let mut taken = BTreeSet::new();
+        let mut taken = OrdSet::new();
         let servers = names.iter().enumerate().map(|(index, name)| {
             let folder = folder_for(name, &mut taken);
             if world.setup().nodes[index].program() == ProgramKind::Sentinel {
@@ -326,7 +326,7 @@ fn moving_slots(text: &str) -> Option<String> {
 }
 
 /// The name of a node as that of a folder, which is also one of a service of Docker Compose.
-fn folder_for(name: &str, taken: &mut BTreeSet<String>) -> String {
+fn folder_for(name: &str, taken: &mut OrdSet<String>) -> String {
     let plain: String =
         name.chars().map(|c| if c.is_ascii_alphanumeric() || c == '_' { c } else { '-' }).collect();
     // The name of a service or a container starts with a letter or a digit.
@@ -356,7 +356,7 @@ mod tests {
 
     #[test]
     fn every_system_can_have_the_folders() {
-        let mut taken = BTreeSet::new();
+        let mut taken = OrdSet::new();
         let folders: Vec<String> = ["A1", "a 1", "a/1", "../..", "Köln", "con", "COM1", "S027-1"]
             .iter()
             .map(|name| folder_for(name, &mut taken))

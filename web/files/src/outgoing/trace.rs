@@ -1,7 +1,7 @@
 //! The trace of a run as JSON Lines: a record a line, with the fields of [`TraceRecord`], and with names where that has numbers of hosts.
 
 use serde_json::Value;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::{TraceRecord, World};
 
 /// The fields that are the number of a host.
@@ -9,7 +9,7 @@ const HOSTS: [&str; 5] = ["from", "to", "host", "peer", "node"];
 
 /// All records that a world has kept since an instant, in virtual microseconds.
 pub fn json_lines(world: &World, from_us: u64) -> String {
-    let clients: BTreeMap<u64, String> =
+    let clients: OrdMap<u64, String> =
         world.view().clients.into_iter().map(|client| (u64::from(client.client), client.name)).collect();
     let host = |number: u64| u32::try_from(number).map(|host| world.name_of_host(host).to_owned()).ok();
     let secrets = super::Secrets::of(world);

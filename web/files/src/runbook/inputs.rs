@@ -7,7 +7,7 @@ use super::{Need, NeedKind, Pace, TEXT_LEN_MAX};
 use crate::shell::placeholder_at;
 use crate::shell::syntax::{Command, Kind, Statement, is_name};
 use serde::{Deserialize, Serialize};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// The maximum number of runs in a check.
 const RUNS_MAX: u32 = 20;
@@ -24,7 +24,7 @@ pub struct Inputs {
     /// `$1`, `$2` and so on. An empty list means that the script is meant to run without arguments.
     pub arguments: Option<Vec<String>>,
     /// Environment variables, and the values of placeholders such as `<host>`.
-    pub variables: BTreeMap<String, String>,
+    pub variables: OrdMap<String, String>,
     /// The answers to prompts, in order.
     pub answers: Vec<String>,
     /// The Markdown sections to run; empty for all.
@@ -51,7 +51,7 @@ impl From<Pace> for Inputs {
         Inputs {
             pace,
             arguments: None,
-            variables: BTreeMap::new(),
+            variables: OrdMap::new(),
             answers: Vec::new(),
             sections: Vec::new(),
             optional: Vec::new(),
@@ -140,9 +140,9 @@ pub struct ScriptInputs {
     /// Its arguments, and the external variables that have default values.
     pub optional: Vec<Need>,
     /// The variables that it reads and never sets.
-    pub external: BTreeSet<String>,
+    pub external: OrdSet<String>,
     /// The variables that it sets itself.
-    pub assigned: BTreeSet<String>,
+    pub assigned: OrdSet<String>,
 }
 
 impl ScriptInputs {

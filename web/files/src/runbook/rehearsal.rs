@@ -16,8 +16,8 @@ use crate::login::{Login, logins_of};
 use crate::outgoing::{Secrets, StandIn};
 use crate::yielding::yield_now;
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::recorder::Recorder;
@@ -81,7 +81,7 @@ pub struct Rehearsal {
     pub line: u32,
     /// The function and source line being executed, if their results are attributed to `line`.
     pub in_function: Option<(String, u32)>,
-    lines: BTreeMap<u32, Line>,
+    lines: OrdMap<u32, Line>,
     /// Each finding, with the node names that replace [`NODE_NAMES`].
     findings: Vec<(Finding, Vec<String>)>,
     pub remarks: Vec<String>,
@@ -132,7 +132,7 @@ impl Rehearsal {
             control,
             line: 0,
             in_function: None,
-            lines: BTreeMap::new(),
+            lines: OrdMap::new(),
             findings: Vec::new(),
             remarks: Vec::new(),
             judge,
@@ -383,7 +383,7 @@ impl Rehearsal {
         }
         self.observe();
         let before = self.line_report(0).clients;
-        (self.start_us, self.lines, self.findings) = (self.now_us(), BTreeMap::new(), Vec::new());
+        (self.start_us, self.lines, self.findings) = (self.now_us(), OrdMap::new(), Vec::new());
         self.begin_judging(before);
         self.report_refused(&refused, is_own);
         Ok(())
@@ -393,7 +393,7 @@ impl Rehearsal {
     pub fn logged_in_workload(&self) -> Workload {
         let mut nodes: Vec<u32> = (0..self.world.setup().nodes.len() as u32).collect();
         // A Sentinel may have another password than the servers.
-        nodes.sort_by_key(|&node| !self.world.program_of(node).is_some_and(|kind| kind.holds_data()));
+        nodes.order_by_key(|&node| !self.world.program_of(node).is_some_and(|kind| kind.holds_data()));
         let mut logins = nodes.into_iter().map(|node| logins_of(&self.world, node).client);
         let Login { user, password } = logins.find(|login| !login.is_empty()).unwrap_or_default();
         Workload { user, password, ..Workload::default() }
@@ -492,7 +492,7 @@ impl Rehearsal {
             Finding { text: put(&finding.text), advice: put(&finding.advice), ..finding.clone() }
         };
         let mut findings: Vec<Finding> = self.findings.iter().map(named).collect();
-        findings.sort_by_key(|finding| (finding.level, finding.line == 0, finding.line));
+        findings.order_by_key(|finding| (finding.level, finding.line == 0, finding.line));
         let clients = self.lines.values().fold(Clients::default(), |all, Line { clients, .. }| Clients {
             operations: all.operations + clients.operations,
             errors: all.errors + clients.errors,
@@ -530,7 +530,7 @@ impl Rehearsal {
         &mut self,
         number: u32,
         source: &[SourceLine],
-        starts: &BTreeSet<u32>,
+        starts: &OrdSet<u32>,
         findings: &[Finding],
     ) -> Line {
         let mut line = self.lines.remove(&number).unwrap_or(Line {

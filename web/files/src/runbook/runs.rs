@@ -11,8 +11,8 @@ use super::snapshots::Snapshots;
 use super::words::count;
 use super::{Inputs, Level, Report, Run, SECOND_US, Verdict, shell};
 use crate::numbers::thousands;
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
@@ -39,7 +39,7 @@ pub struct Variation {
     /// The number of the run, from 0.
     pub number: u32,
     /// The commands that changed something in the first run.
-    steps: Rc<BTreeSet<Site>>,
+    steps: Rc<OrdSet<Site>>,
     /// When the peak ends, if one is running.
     peak_until_us: Option<u64>,
     /// How many writes the peaks have attempted, and how many were acknowledged.
@@ -118,7 +118,7 @@ fn severity(report: &Report) -> (Verdict, usize) {
 
 /// Checks a runbook. It stops at the first run that does not pass.
 pub async fn check(world: World, runbook: Rc<Runbook>, inputs: Rc<Inputs>, control: Rc<Control>) -> Report {
-    let start = |variation| Rehearsal::new(&world, runbook.clone(), variation, control.clone());
+    let start = |variation| Box::new(Rehearsal::new(&world, runbook.clone(), variation, control.clone()));
     let mut first = start(Variation::default());
     first.snapshots = inputs.audit.then(Snapshots::default);
     let (mut report, mut worst) = shell::run(&runbook, &inputs, first).await;

@@ -5,12 +5,12 @@ use super::inputs::VALUES_MAX;
 use super::rehearsal::Rehearsal;
 use super::{Level, Need, NeedKind};
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// The user's values, and the names that a run has looked up.
 #[derive(Default)]
 pub struct StandIns {
-    pub given: BTreeMap<String, String>,
+    pub given: OrdMap<String, String>,
     asked: RefCell<Vec<Need>>,
 }
 

@@ -3,6 +3,7 @@
 use super::words::count;
 use super::{Commands, Finding, Level, LineState, Report, Topic, Verdict};
 use crate::gaps::Gaps;
+use vitrine_collections::OrderBy;
 
 /// Returns how many state-changing commands ran, as a sentence.
 fn describe_commands(Commands { ran, total }: Commands) -> String {
@@ -77,7 +78,7 @@ impl Report {
     }
 
     fn sort_findings(&mut self) {
-        self.findings.sort_by_key(|finding| (finding.level, finding.line == 0, finding.line));
+        self.findings.order_by_key(|finding| (finding.level, finding.line == 0, finding.line));
     }
 
     /// Adds findings, and updates the verdict, the headline and the states of their lines.

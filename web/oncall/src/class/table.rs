@@ -2,6 +2,7 @@
 
 use super::{Outcome, Replayed, is_same_text, seed_of};
 use crate::attempt::Attempt;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::scenario::text_from_link;
 
 /// The start of a link's fragment with a result, and with the text of an incident.
@@ -38,7 +39,7 @@ fn packed<'a>(text: &'a str, start: &'a str) -> impl Iterator<Item = &'a str> {
 /// # Errors
 /// There are no result links, or too many.
 pub fn attempts_in(text: &str) -> Result<Vec<Result<Attempt, String>>, String> {
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen = OrdSet::new();
     let links: Vec<&str> = packed(text, RESULT).filter(|link| seen.insert(*link)).collect();
     let attempt = |link: &str| {
         let end = &link[link.len().saturating_sub(12)..];

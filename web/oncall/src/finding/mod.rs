@@ -17,12 +17,14 @@ mod text;
 use crate::check::problems;
 use crate::incident::Incident;
 use crate::run::Run;
+use crate::task::Task;
 use repair::{Plan, Repair};
 use std::rc::Rc;
 use story::Story;
 use text::Draft;
 use vitrine_audit::retest::{flaws, remedies};
 use vitrine_audit::{Failure, Finding, Level, Options, Report};
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::Scenario;
 
 /// The most failures that the judge's audit tries. Each costs the learner time at every verdict.
@@ -57,7 +59,7 @@ impl Subject<'_> {
         draft.allowed = known.map(|it| it.id.clone()).collect();
         // The learner expects a retest of the failure that they saw.
         let mut failures = self.failures();
-        failures.sort_by_key(|&failure| !draft.story.shows(failure));
+        failures.order_by_key(|&failure| !draft.story.shows(failure));
         for failure in failures.into_iter().map(|it| vec![it]).chain([Vec::new()]) {
             let Ok(retest) = flaws(repair.world(), &failure, &self.limits).await else { continue };
             // A fix may remove what a failure needs, as IP addresses do for a DNS hang.
@@ -94,7 +96,7 @@ impl Subject<'_> {
     fn plans(&self, story: &Story) -> Vec<Plan> {
         let id = self.finding.id.as_str();
         let mut fixes: Vec<_> = remedies(&story.before, id, &self.limits).into_iter().enumerate().collect();
-        fixes.sort_by_key(|(_, it)| self.finding.fix.as_ref().is_none_or(|fix| fix.title != it.title()));
+        fixes.order_by_key(|(_, it)| self.finding.fix.as_ref().is_none_or(|fix| fix.title != it.title()));
         match id {
             // The trigger has lost the settings, so the audit's `CONFIG REWRITE` would come too late.
             "unsaved-config" | "unsaved-vital-config" => vec![Plan::Restore],
@@ -175,6 +177,11 @@ impl Subject<'_> {
         };
         format!("{why} {remedy}")
     }
+}
+
+/// Returns [`incident_of`] as a task.
+pub fn incident_task(report: Rc<Report>, finding: usize) -> Task<'static, Result<String, String>> {
+    Task::new(async move { incident_of(&report, finding).await })
 }
 
 /// Returns the Markdown of an incident for one of a report's findings.

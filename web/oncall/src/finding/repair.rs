@@ -5,10 +5,10 @@ use super::story::Story;
 use crate::SECOND_US;
 use crate::moves::{Effect, Operator};
 use crate::run::Run;
-use std::collections::BTreeSet;
 use vitrine_audit::Options;
 use vitrine_audit::retest::{Remedy, remedies};
 use vitrine_audit::survey::Survey;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use vitrine_files::login::logins_of;
@@ -52,7 +52,7 @@ pub enum Plan {
 pub struct Repair {
     pub operator: Operator,
     /// The nodes whose terminal has sent `AUTH`, each with its number of starts then.
-    logged_in: BTreeSet<(u32, u32)>,
+    logged_in: OrdSet<(u32, u32)>,
     pub lines: Vec<String>,
     /// The fix as an instruction, and the index of its first line.
     pub fix: Option<(String, usize)>,
@@ -216,7 +216,7 @@ impl Repair {
         let (before, id) = (&story.before, subject.finding.id.as_str());
         let operator = Operator::new(run.clone());
         let mut it =
-            Repair { operator, logged_in: BTreeSet::new(), lines: Vec::new(), fix: None, goals: Vec::new() };
+            Repair { operator, logged_in: OrdSet::new(), lines: Vec::new(), fix: None, goals: Vec::new() };
         for other in others {
             it.unblock(other, before).await?;
         }

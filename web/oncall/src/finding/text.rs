@@ -6,9 +6,9 @@ use super::story::Story;
 use super::{Subject, clues};
 use crate::SECOND_US;
 use crate::run::Run;
-use std::collections::{BTreeMap, BTreeSet};
 use vitrine_audit::survey::{Survey, shards};
 use vitrine_audit::{Failure, Level};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{Command, TimeCommand};
 use vitrine_files::login::logins_of;
@@ -33,7 +33,7 @@ pub struct Draft<'a> {
     pub story: &'a Story,
     /// What the judge's audit tries, and the IDs of the flaws that it may find.
     pub failures: Vec<Failure>,
-    pub allowed: BTreeSet<String>,
+    pub allowed: OrdSet<String>,
 }
 
 /// Returns the title, which states only what the application or the monitoring has noticed.
@@ -63,7 +63,7 @@ fn layout(world: &World) -> String {
         let replicas = if shard.replicas.is_empty() { "" } else { ", replicated to" };
         item(format!("Master {}{replicas}", list(&[shard.master])), &shard.replicas);
     }
-    let mut groups: BTreeMap<String, Vec<u32>> = BTreeMap::new();
+    let mut groups: OrdMap<String, Vec<u32>> = OrdMap::new();
     for &(node, _) in world.present_nodes().iter() {
         let labels = [
             world.sentinels().any(|it| it == node).then(|| "Sentinels".to_owned()),
@@ -78,7 +78,7 @@ fn layout(world: &World) -> String {
 
 /// Returns the first commands of a repair, each for only one node.
 fn first_commands(repair: &Repair) -> String {
-    let mut seen = BTreeSet::new();
+    let mut seen = OrdSet::new();
     let is_new = |line: &&String| {
         let words = line.split(' ').enumerate();
         let node_at = usize::from(!line.split(' ').next().is_some_and(|it| it.ends_with('>')));
@@ -102,7 +102,7 @@ fn first_commands(repair: &Repair) -> String {
 
 impl<'a> Draft<'a> {
     pub(super) fn new(subject: &'a Subject<'a>, story: &'a Story) -> Draft<'a> {
-        Draft { subject, story, failures: Vec::new(), allowed: BTreeSet::new() }
+        Draft { subject, story, failures: Vec::new(), allowed: OrdSet::new() }
     }
 
     fn rules(&self) -> String {
@@ -182,8 +182,7 @@ impl<'a> Draft<'a> {
     pub async fn complete(&self, run: &Run, repair: &Repair, bare: Option<&Repair>) -> String {
         let finding = self.subject.finding;
         let mut text = self.beginning(&symptom(run), &self.alert());
-        let (nodes, mut evidence): (BTreeSet<_>, Vec<_>) =
-            clues::in_logs(run, self.story).into_iter().unzip();
+        let (nodes, mut evidence): (OrdSet<_>, Vec<_>) = clues::in_logs(run, self.story).into_iter().unzip();
         evidence.extend(clues::in_settings(run, repair).await.into_iter().flatten());
         let section = |name: &str, intro: &str, lines: &[String]| match lines {
             [] => String::new(),

@@ -2,7 +2,8 @@
 
 use crate::SECOND_US;
 use crate::screen::AppError;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_files::numbers::time;
@@ -18,7 +19,7 @@ pub struct Traffic {
     pub failed: u64,
     pub slowest_us: u64,
     /// The acknowledged requests of each node.
-    pub served: BTreeMap<u32, u64>,
+    pub served: OrdMap<u32, u64>,
 }
 
 /// One of the application's workloads.
@@ -33,11 +34,11 @@ pub struct App {
 #[derive(Clone)]
 pub struct Application {
     slow_us: u64,
-    pub apps: BTreeMap<String, App>,
+    pub apps: OrdMap<String, App>,
     /// Whether the setup is over. Workloads that start later are someone else's.
     is_complete: bool,
     /// The seconds in which a request began that failed or was too slow, or in which a workload was stopped.
-    bad_seconds: BTreeSet<u64>,
+    bad_seconds: OrdSet<u64>,
     /// When the last such trouble was seen.
     pub troubled_us: u64,
     /// The time of the last regular observation.
@@ -90,9 +91,9 @@ impl Application {
     pub fn new(slow_us: u64) -> Application {
         Application {
             slow_us,
-            apps: BTreeMap::new(),
+            apps: OrdMap::new(),
             is_complete: false,
-            bad_seconds: BTreeSet::new(),
+            bad_seconds: OrdSet::new(),
             troubled_us: 0,
             observed_us: 0,
             errors: VecDeque::new(),

@@ -5,9 +5,9 @@
 
 use super::Run;
 use crate::incident::Rules;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use vitrine_audit::survey::shards;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::workload::Sizes;
 use vitrine_core::sim::workload::draw::Op;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome, WriteId};
@@ -61,8 +61,8 @@ impl Loss {
 #[derive(Clone, Default)]
 pub struct Dataset {
     stored: Rc<Vec<Stored>>,
-    written: BTreeMap<Rc<str>, Written>,
-    app_names: BTreeSet<Rc<str>>,
+    written: OrdMap<Rc<str>, Written>,
+    app_names: OrdSet<Rc<str>>,
 }
 
 /// Returns the number of keys that a sample key of a declared size stands for (docs/SIZE.md).
@@ -76,7 +76,7 @@ fn is_cache(name: &[u8], rules: &Rules) -> bool {
 }
 
 /// The shortest and the longest value that each workload has been set to write.
-type Lens = BTreeMap<String, (usize, usize)>;
+type Lens = OrdMap<String, (usize, usize)>;
 
 fn lens(world: &World) -> Lens {
     let mut lens = Lens::new();
@@ -175,7 +175,7 @@ struct Reader<'a> {
     run: &'a Run,
     masters: Vec<u32>,
     /// The application's writes that are in flight.
-    pending: BTreeSet<WriteId>,
+    pending: OrdSet<WriteId>,
     lens: Lens,
 }
 

@@ -5,6 +5,7 @@ use super::{Belief, Node, NodeIndex, Process, SLOTS};
 use crate::beliefs::Beliefs;
 use crate::model::claim_len;
 use serde::{Deserialize, Serialize};
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::zones::{Zone, ZoneLoss};
 use vitrine_core::version::Version;
 
@@ -235,7 +236,7 @@ impl Cluster {
 /// Returns the node indices sorted by shard, so that every list of nodes groups them in the same way.
 pub fn by_shard(nodes: &[Node]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..nodes.len()).collect();
-    order.sort_by_key(|&i| nodes[i].shard);
+    order.order_by_key(|&i| nodes[i].shard);
     order
 }
 

@@ -3,7 +3,7 @@
 use crate::answers::Answerable;
 use crate::answers::replies::{number, text};
 use crate::engine::Engine;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::questions::clients::{ClientKind, Clients, ConnectedClient};
 
 impl Answerable for Clients {
@@ -20,7 +20,7 @@ impl Answerable for Clients {
 /// Parses `id=7 addr=10.0.0.9:40001 name= age=3 idle=0 flags=N …`. Returns `None` for the client with the ID
 /// `own`.
 fn client(line: &str, own: &str) -> Option<ConnectedClient> {
-    let fields: BTreeMap<&str, &str> = line.split(' ').filter_map(|field| field.split_once('=')).collect();
+    let fields: OrdMap<&str, &str> = line.split(' ').filter_map(|field| field.split_once('=')).collect();
     let word = |name: &str| fields.get(name).copied().unwrap_or_default();
     let count = |name: &str| word(name).parse::<u64>().unwrap_or(0);
     if word("id") == own {

@@ -5,7 +5,7 @@ use crate::answers::Answerable;
 use crate::cluster_snapshot::Gatherer;
 use crate::engine::Engine;
 use crate::memory::Memory;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::Scenario;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::ledger::{Risk, Summary, WriteView};
@@ -175,7 +175,7 @@ fn typed(world: &World, since_us: u64) -> impl Iterator<Item = &String> {
 }
 
 fn commands_only(world: &World, other: &World, since_us: u64) -> KeySample {
-    let mut seen: BTreeSet<&String> = typed(other, since_us).collect();
+    let mut seen: OrdSet<&String> = typed(other, since_us).collect();
     let only: Vec<&String> = typed(world, since_us).filter(|line| seen.insert(*line)).collect();
     KeySample::new(only.len(), only.into_iter().map(|line| words::shortened(line, COMMAND_LEN_MAX)))
 }
@@ -185,13 +185,13 @@ fn settings(a: &World, b: &World) -> Vec<Setting> {
         let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
         let config = world.node(node)?.versioned_config();
         let all = config.get(&[b"*".as_slice()]).into_iter().map(|(name, value)| (text(name), text(value)));
-        Some(all.chain([("version".to_owned(), config.version().to_string())]).collect::<BTreeMap<_, _>>())
+        Some(all.chain([("version".to_owned(), config.version().to_string())]).collect::<OrdMap<_, _>>())
     };
     // CONFIG GET also lists directives under their old names, and the node table already shows the roles.
     let is_shown = |name: &str| {
         !["slave", "ziplist", "lua-time-limit", "replicaof"].iter().any(|old| name.contains(old))
     };
-    let (mut found, mut compared) = (BTreeMap::<_, Vec<String>>::new(), 0);
+    let (mut found, mut compared) = (OrdMap::<_, Vec<String>>::new(), 0);
     for node in &a.setup().nodes {
         let Some((in_a, mut in_b)) = directives(a, &node.name).zip(directives(b, &node.name)) else {
             continue;

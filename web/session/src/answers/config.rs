@@ -2,6 +2,7 @@
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
+use vitrine_collections::OrderBy;
 use vitrine_core::config::table::flags;
 use vitrine_core::config::{VersionedConfig, directives_of};
 use vitrine_core::sim::setup::CONF_PATH;
@@ -24,7 +25,7 @@ impl Answerable for Config {
                 fixed: directive.has(flags::IMMUTABLE),
                 about: directive.about.trim().to_owned(),
             }));
-            in_force.sort_by(|a, b| (!a.changed(), &a.name).cmp(&(!b.changed(), &b.name)));
+            in_force.order_by(|a, b| (!a.changed(), &a.name).cmp(&(!b.changed(), &b.name)));
         }
         Ok(Configuration {
             in_force,

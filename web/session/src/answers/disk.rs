@@ -7,6 +7,7 @@
 use crate::answers::Answerable;
 use crate::engine::Engine;
 use serde_bytes::ByteBuf;
+use vitrine_collections::OrderBy;
 use vitrine_core::config::text::quote;
 use vitrine_core::persist::rdb::decode::Cursor;
 use vitrine_core::persist::rdb::opcode;
@@ -48,7 +49,7 @@ impl Answerable for Disk {
                 modeled: world.file_ballast(node, &f.path),
             })
             .collect();
-        files.sort_by_key(|f| (!f.path.ends_with(".incr.aof"), !f.path.contains(".aof."), f.path.clone()));
+        files.order_by_key(|f| (!f.path.ends_with(".incr.aof"), !f.path.contains(".aof."), f.path.clone()));
         let asked = files.iter().find(|f| Some(&f.path) == self.path.as_ref());
         let opened = asked.or(files.first()).map(|file| open(world, node, file, self.at));
         Ok(DiskContents {

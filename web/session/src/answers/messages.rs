@@ -2,6 +2,7 @@
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::tcp::InFlight;
 use vitrine_core::sim::trace::{BusKind, Channel};
 use vitrine_core::sim::world::World;
@@ -12,7 +13,7 @@ impl Answerable for UnderWay {
     fn answer(self, engine: &Engine) -> Result<Vec<Message>, String> {
         let world = engine.world();
         let mut all = world.in_flight();
-        all.sort_by_key(|m| (m.arrives_us, m.id));
+        all.order_by_key(|m| (m.arrives_us, m.id));
         Ok(all.iter().map(|m| message(world, m)).collect())
     }
 }

@@ -3,7 +3,7 @@
 use crate::answers::Answerable;
 use crate::answers::replies::{ask_one, info};
 use crate::engine::Engine;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::replication::{Backlog, Peer, Replica, Replication, ReplicationState};
 
@@ -21,7 +21,7 @@ fn peer(world: &World, addr: String) -> Peer {
 }
 
 fn state(info: Vec<(String, String)>, peer: impl Fn(String) -> Peer) -> ReplicationState {
-    let known: BTreeMap<&str, &str> = info.iter().map(|(name, value)| (&**name, &**value)).collect();
+    let known: OrdMap<&str, &str> = info.iter().map(|(name, value)| (&**name, &**value)).collect();
     let text = |name: &str| known.get(name).copied().unwrap_or_default();
     let number = |name: &str| text(name).parse::<u64>().unwrap_or(0);
     let master = (text("role") == "slave").then(|| {

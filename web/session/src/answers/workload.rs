@@ -2,7 +2,7 @@
 
 use crate::answers::Answerable;
 use crate::engine::Engine;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::workload::stats::WorkloadStats;
@@ -13,7 +13,7 @@ impl Answerable for Workloads {
     fn answer(self, engine: &Engine) -> Result<Vec<Workload>, String> {
         let world = engine.world();
         // The latest start command for each name.
-        let mut lines: BTreeMap<String, String> = BTreeMap::new();
+        let mut lines: OrdMap<String, String> = OrdMap::new();
         for record in world.actions().iter() {
             if let Action::StartWorkload { name, .. } = &record.action {
                 lines.insert(name.clone(), line_of(&record.action));

@@ -14,8 +14,9 @@ mod in_node;
 use serde::Deserialize;
 use serde_json::json;
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::app::{Runner, Turn};
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, parse_line};
@@ -38,14 +39,14 @@ struct Reply {
 #[derive(Default)]
 struct State {
     /// Code that the user has started or approved.
-    allowed: BTreeSet<String>,
+    allowed: OrdSet<String>,
     /// The first unapproved code that has stalled a world since the last [`take_waiting`].
     waiting: Option<WaitingCode>,
     /// Turns that the runner has not answered yet, by key.
-    asked: BTreeSet<u64>,
+    asked: OrdSet<u64>,
     /// Turns whose session the runner does not have.
-    unknown: BTreeSet<u64>,
-    recent: BTreeMap<u64, String>,
+    unknown: OrdSet<u64>,
+    recent: OrdMap<u64, String>,
     /// The keys of `recent`, oldest first.
     order: VecDeque<u64>,
     recent_len: usize,

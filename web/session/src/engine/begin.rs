@@ -10,7 +10,7 @@ use crate::cluster_snapshot::Gatherer;
 use crate::memory::Memory;
 use crate::storage::backup;
 use crate::storage::records::{Meta, Stored};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::host::LogLevel;
 use vitrine_core::resp::show_requests;
 use vitrine_core::sim::fault::Action;
@@ -462,7 +462,7 @@ fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
         Command::Act(Action::Connect { client, .. }) => Some(client),
         _ => None,
     };
-    let connected: BTreeSet<u32> = scenario.steps.iter().filter_map(connected).collect();
+    let connected: OrdSet<u32> = scenario.steps.iter().filter_map(connected).collect();
     let is_send = |step: &&TimedCommand| matches!(step.what, Command::Act(Action::Send { client, .. }) if connected.contains(&client));
     let mut hidden = scenario.steps.iter().filter(is_send).count().saturating_sub(SHOWN_MAX);
     let mut entries = Vec::new();
@@ -473,7 +473,7 @@ fn last_lines(scenario: &Scenario) -> Vec<TermEntry> {
         );
         entries.push(TermEntry::own(TermKind::Note, text));
     }
-    let mut servers = BTreeMap::new();
+    let mut servers = OrdMap::new();
     for step in &scenario.steps {
         let Command::Act(action) = &step.what else { continue };
         match action {

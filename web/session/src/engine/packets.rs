@@ -1,7 +1,7 @@
 //! Extracts the packets that the diagram draws from the trace.
 
 use super::Engine;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::trace::{BusKind, Channel, TraceKind};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::crowd;
@@ -75,7 +75,7 @@ impl Engine {
         if self.sent.tape_reset {
             messages.extend(drawn.in_flight(self.time.world(), self.sent.last_record));
         }
-        let mut pairs: BTreeMap<(u32, u32), u32> = BTreeMap::new();
+        let mut pairs: OrdMap<(u32, u32), u32> = OrdMap::new();
         for record in self.time.world().trace().records_after(self.sent.last_record) {
             self.sent.last_record = record.id;
             match record.what {

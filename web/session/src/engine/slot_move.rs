@@ -2,7 +2,7 @@
 
 use super::terminals::entry;
 use super::{CLUSTER_TAB, Engine, INTERRUPTED_BY_SEEK};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::slot_move::SlotMove;
 use vitrine_protocol::questions::slots::Progress;
 use vitrine_protocol::shared::words;
@@ -26,7 +26,7 @@ impl Engine {
 
     /// Prints a move's new output. A move always ends with output: a reply, or the reason why there is none.
     pub(super) fn show_slot_move(&mut self) {
-        let mut tabs: BTreeMap<u16, Vec<TermEntry>> = BTreeMap::new();
+        let mut tabs: OrdMap<u16, Vec<TermEntry>> = OrdMap::new();
         for (node, line) in self.world().slot_move_lines(self.move_shown.lines) {
             tabs.entry(*node as u16 + 1).or_default().push(entry(line.clone()));
         }

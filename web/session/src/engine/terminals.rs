@@ -3,7 +3,7 @@
 use super::{CLUSTER_TAB, Engine, pods};
 use crate::acks::Acks;
 use crate::memory::Memory;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::command_table;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::fault::Action;
@@ -20,13 +20,13 @@ pub(super) struct Terminals {
     /// Owns the tabs' terminals.
     pub console: Console,
     /// The write counter of each tab.
-    acks: BTreeMap<u16, Acks>,
+    acks: OrdMap<u16, Acks>,
     /// Whether the last reply in each tab acknowledged a write.
-    wrote: BTreeMap<u16, bool>,
+    wrote: OrdMap<u16, bool>,
     /// The tab in which `each>` was typed. It shows the output of all nodes' terminals.
     pub each: Option<u16>,
     /// The tabs last reported to the page as waiting for a reply.
-    busy: BTreeSet<u16>,
+    busy: OrdSet<u16>,
     /// While the past is replayed: the world's action count when the tabs were last matched to their
     /// terminals.
     resumed_at: Option<usize>,
@@ -40,10 +40,10 @@ impl Terminals {
     pub fn new() -> Terminals {
         Terminals {
             console: Console::new(),
-            acks: BTreeMap::new(),
-            wrote: BTreeMap::new(),
+            acks: OrdMap::new(),
+            wrote: OrdMap::new(),
             each: None,
-            busy: BTreeSet::new(),
+            busy: OrdSet::new(),
             resumed_at: None,
             was_redirected: false,
             explained_us: 0,
@@ -135,8 +135,7 @@ impl Engine {
         console.resume(self.time.world());
         let resumed_at = Some(self.time.world().actions().len());
         self.terminals = Terminals { console, resumed_at, ..Terminals::new() };
-        let tabs: BTreeSet<u16> =
-            before.into_iter().chain(self.open_terminals()).map(|(tab, _)| tab).collect();
+        let tabs: OrdSet<u16> = before.into_iter().chain(self.open_terminals()).map(|(tab, _)| tab).collect();
         for &tab in &tabs {
             // Updates the prompt and the busy state.
             self.print(tab, Vec::new());
@@ -242,7 +241,7 @@ impl Engine {
             self.show(tab, terminal, lines.into_iter().map(entry).chain(advice).collect());
         }
         if let Some(tab) = self.terminals.each.filter(|_| !copies.is_empty()) {
-            copies.sort_by_key(|(at_us, _)| *at_us);
+            copies.order_by_key(|(at_us, _)| *at_us);
             self.print(tab, copies.into_iter().map(|(_, entry)| entry).collect());
         }
         if self.pods.is_awaited() {

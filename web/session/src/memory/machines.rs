@@ -1,7 +1,7 @@
 //! Timeline marks for what no event reports: a lack of memory, a supervisor's decisions, hanging lookups, and full syncs that overflow
 //! the master's output buffer.
 
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::event::Event;
 use vitrine_core::sim::memory::MemoryEventKind;
 use vitrine_core::sim::supervisor::Health;
@@ -28,7 +28,7 @@ struct Seen {
 
 /// The nodes with something to remember.
 #[derive(Clone, Default)]
-pub struct MachineMarks(BTreeMap<u32, Seen>);
+pub struct MachineMarks(OrdMap<u32, Seen>);
 
 fn mark(world: &World, node: u32, mark: TapeMark, text: &str) -> TapeItem {
     TapeItem::Mark { node: Some(node as NodeIndex), at_us: world.now_us(), mark, text: text.replace('`', "") }

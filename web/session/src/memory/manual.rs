@@ -5,8 +5,8 @@
 //! terminal and "Why?" all take the reason from here.
 
 use crate::answers::why::answer::{Subject, seconds, takeover};
-use std::collections::BTreeMap;
 use std::mem::{Discriminant, discriminant};
+use vitrine_collections::OrdMap;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::event::Event;
 use vitrine_core::sim::world::World;
@@ -33,7 +33,7 @@ struct Failover {
 
 /// The last manual failover of each replica.
 #[derive(Clone, Default)]
-pub struct ManualFailovers(BTreeMap<u32, Failover>);
+pub struct ManualFailovers(OrdMap<u32, Failover>);
 
 fn in_progress(world: &World, node: u32) -> bool {
     let cluster = world.node_at(node).and_then(|node| node.cluster());

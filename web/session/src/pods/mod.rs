@@ -3,6 +3,7 @@
 pub mod complete;
 pub mod marks;
 
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus, WorkloadStatus};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::model::pods::{Kubernetes, Machine, Pod, PodHealth, Workload};
@@ -78,7 +79,7 @@ pub fn state(world: &World, nodes: &mut [Node]) -> Box<Kubernetes> {
         }
     };
     let mut pods: Vec<Pod> = world.pods().into_iter().map(pod).collect();
-    pods.sort_by_key(|pod| (pod.workload, pod.nodes.first().copied()));
+    pods.order_by_key(|pod| (pod.workload, pod.nodes.first().copied()));
     let mut workloads: Vec<Workload> = statuses.iter().map(workload).collect();
     for (at, (workload, status)) in (0..).zip(workloads.iter_mut().zip(&statuses)) {
         let staying =

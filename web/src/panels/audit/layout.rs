@@ -1,7 +1,7 @@
 //! Arranges a report's cells in tables, and shortens their text.
 
-use std::collections::{BTreeMap, BTreeSet};
 use vitrine_audit::{Cell, Failure, Level, Outcome, Report, Target, TargetKind};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// A table with more targets than this shows equivalent ones as one row.
 const ROWS_MAX: usize = 9;
@@ -22,7 +22,7 @@ pub struct Row<'a> {
 }
 
 pub fn tables(report: &Report) -> Vec<Table<'_>> {
-    let mut by_kind: BTreeMap<TargetKind, BTreeMap<u32, Vec<&Cell>>> = BTreeMap::new();
+    let mut by_kind: OrdMap<TargetKind, OrdMap<u32, Vec<&Cell>>> = OrdMap::new();
     for cell in &report.cells {
         if let Some(target) = report.targets.get(cell.target as usize) {
             by_kind.entry(target.kind).or_default().entry(cell.target).or_default().push(cell);
@@ -31,11 +31,11 @@ pub fn tables(report: &Report) -> Vec<Table<'_>> {
     by_kind.into_iter().map(|(kind, targets)| table(report, kind, &targets)).collect()
 }
 
-fn table<'a>(report: &'a Report, kind: TargetKind, targets: &BTreeMap<u32, Vec<&'a Cell>>) -> Table<'a> {
-    let columns: BTreeSet<Failure> = targets.values().flatten().map(|cell| cell.failure).collect();
+fn table<'a>(report: &'a Report, kind: TargetKind, targets: &OrdMap<u32, Vec<&'a Cell>>) -> Table<'a> {
+    let columns: OrdSet<Failure> = targets.values().flatten().map(|cell| cell.failure).collect();
     let mut rows: Vec<Row> = Vec::new();
     // Two targets share a row only if each of their cells comes from the same runs.
-    let mut row_of_runs: BTreeMap<Vec<(Failure, u32)>, usize> = BTreeMap::new();
+    let mut row_of_runs: OrdMap<Vec<(Failure, u32)>, usize> = OrdMap::new();
     for (&index, cells) in targets {
         let target = &report.targets[index as usize];
         let runs = cells.iter().map(|cell| (cell.failure, cell.same_as.unwrap_or(index))).collect();

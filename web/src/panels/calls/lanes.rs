@@ -5,6 +5,7 @@ use super::labels::Side::{Left, Middle, Right};
 use super::plan::Plan;
 use super::words;
 use crate::panels::stage::scene::draw::{self, Rect};
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::calls::{Ending, Outcome, Step, Waits};
 use vitrine_protocol::questions::calls::{Bar, Brief, Class, Tick, Window};
 use vitrine_protocol::shared::words::{clock_short, duration, shortened};
@@ -52,7 +53,7 @@ pub fn view(window: &Window, plan: &Plan, pick: &Callback<u64>) -> Html {
     let mut ticks: Vec<&Tick> = window.ticks.iter().collect();
     let is_lit =
         |tick: &Tick| tick.call.as_ref().map(|call| call.number) == window.lit.as_ref().map(|lit| lit.number);
-    ticks.sort_by_key(|tick| std::cmp::Reverse((tick.class, is_lit(tick))));
+    ticks.order_by_key(|tick| std::cmp::Reverse((tick.class, is_lit(tick))));
     let (harmed, others) = ticks.split_at(ticks.partition_point(|tick| tick.class > Class::Failed));
     for tick in harmed.iter().filter(|tick| tick.class == Class::Lost) {
         let (x, y) = (picture.x(tick.at_us), picture.lane(tick.writes).notes);
@@ -130,7 +131,7 @@ impl Picture<'_> {
 
     fn marks(&mut self) {
         let mut marks: Vec<_> = self.window.marks.iter().collect();
-        marks.sort_by_key(|mark| (!mark.is_major, mark.text.len()));
+        marks.order_by_key(|mark| (!mark.is_major, mark.text.len()));
         for mark in marks {
             let (x, bottom) = (self.x(mark.at_us), self.lane(!mark.is_fault).y);
             let sides = if mark.is_major && !mark.is_fault { [Right, Left] } else { [Left, Right] };

@@ -1,6 +1,7 @@
 //! "Why?" of a call in sentences: the answer, each attempt, and the cause. Commands and replies stand between backticks.
 
 use super::words::of_refusal;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::calls::{Ending, Outcome, SLOW_US, Step, Waits};
 use vitrine_protocol::questions::calls::{Brief, Class, Fate, Story};
 use vitrine_protocol::shared::join_names::spell;
@@ -95,7 +96,7 @@ fn delay(call: &Brief, steps: &[Step]) -> Option<String> {
         }
     }
     waits.retain(|(_, us)| *us >= SLOW_US);
-    waits.sort_by_key(|(_, us)| std::cmp::Reverse(*us));
+    waits.order_by_key(|(_, us)| std::cmp::Reverse(*us));
     let wait = |(node, us): &(&str, u64)| match *node {
         "" => format!("{} in the library's queue", time(*us)),
         node => format!("{} for {node}", time(*us)),

@@ -11,6 +11,7 @@ use crate::state::overlays::Picked;
 use crate::widgets::markup::icon;
 use crate::widgets::select::Select;
 use std::cmp::Reverse;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::calls::{Caller, CallerKind};
 use vitrine_protocol::questions::calls::{Callers, Lanes, Neighbours, Window};
 use yew::prelude::*;
@@ -60,7 +61,7 @@ impl Calls {
 pub fn use_calls(props: &Props, is_covered: bool) -> Calls {
     let callers = use_answer(Some(Callers), props.beat, &props.act);
     let mut callers = known(&callers).cloned().unwrap_or_default();
-    callers.sort_by_key(|caller| (caller.kind, Reverse((caller.started_us, caller.client))));
+    callers.order_by_key(|caller| (caller.kind, Reverse((caller.started_us, caller.client))));
     let code = callers
         .first()
         .filter(|first| first.kind == CallerKind::Code)
@@ -178,7 +179,7 @@ fn bar(props: &Props, calls: &Calls, go: &Callback<u64>, open: &Callback<u64>) -
     };
     let follow = props.act.reform(|_: u64| Act::Call(None));
     let mut callers: Vec<&Caller> = calls.callers.iter().collect();
-    callers.sort_by_key(|caller| (caller.kind, caller.client));
+    callers.order_by_key(|caller| (caller.kind, caller.client));
     html! {
         <div class="calls__bar">
             if callers.len() > 1 {

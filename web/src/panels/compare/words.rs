@@ -1,6 +1,6 @@
 //! How two runs differ, in words.
 
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::calls::Tally;
 use vitrine_protocol::model::Process;
 use vitrine_protocol::questions::compare::{Compared, KeySample, Load, Node, Run, Setting, Writes};
@@ -134,7 +134,7 @@ pub fn parts(c: &Compared) -> Vec<TableSection> {
     if let (Some(a), Some(b)) = (&c.a.writes, &c.b.writes) {
         parts.push(TableSection { title: "Acknowledged writes", rows: writes(a, b) });
     }
-    let names: BTreeSet<&String> = c.a.loads.iter().chain(&c.b.loads).map(|load| &load.name).collect();
+    let names: OrdSet<&String> = c.a.loads.iter().chain(&c.b.loads).map(|load| &load.name).collect();
     if !names.is_empty() {
         let rows = names.into_iter().flat_map(|name| workload(name, c)).collect();
         parts.push(TableSection { title: "Operations since each workload started", rows });

@@ -6,7 +6,7 @@ use crate::state::lessons::act::LessonAct;
 use crate::state::overlays::Sheet;
 use crate::widgets::tip::explained_word;
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::Setup;
 use vitrine_protocol::lesson::course::name_in;
 use vitrine_protocol::lesson::markdown::{Block, Inline, Placed, plain};
@@ -38,7 +38,7 @@ pub struct Writer<'a> {
     /// The same, as seen from the folder of the course.
     inside: &'a str,
     act: &'a Callback<Act>,
-    marked: RefCell<BTreeSet<&'static str>>,
+    marked: RefCell<OrdSet<&'static str>>,
 }
 
 impl<'a> Writer<'a> {

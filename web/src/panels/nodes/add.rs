@@ -7,7 +7,7 @@ use crate::state::act::Act;
 use crate::state::asking::run_line;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::select::Select;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::nodes::NewNode;
 use vitrine_core::sim::scenario::line_of;
@@ -51,7 +51,7 @@ impl Form {
             false => {
                 // A master that is down and the replica that has taken over are one shard.
                 let masters = cluster.present().filter(|(_, node)| node.master);
-                let shards: BTreeSet<u16> = masters.map(|(_, node)| node.shard).collect();
+                let shards: OrdSet<u16> = masters.map(|(_, node)| node.shard).collect();
                 let mut pairs =
                     (shards.len()..).map(|shard| [1, 2].map(|n| format!("{}{n}", shard_name(shard))));
                 pairs.find(|pair| pair.iter().all(is_free)).map(|pair| pair.join(" "))

@@ -5,7 +5,7 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::state::asking::run_line;
 use crate::widgets::dialog::Dialog;
-use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::sim::Action;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_core::sim::zones::NO_ZONE;
@@ -22,7 +22,7 @@ pub struct Props {
 }
 
 /// The zone of each node by its name; empty for none.
-type Placing = BTreeMap<String, String>;
+type Placing = OrdMap<String, String>;
 
 fn placing(cluster: &Cluster) -> Placing {
     let zone_of =
@@ -35,13 +35,13 @@ fn placing(cluster: &Cluster) -> Placing {
 
 /// Masters go round the zones, and each replica stands in the zone after the one before it. Sentinels go round too.
 fn spread(cluster: &Cluster) -> Placing {
-    let mut groups: BTreeMap<(bool, u16), Vec<_>> = BTreeMap::new();
+    let mut groups: OrdMap<(bool, u16), Vec<_>> = OrdMap::new();
     cluster
         .present()
         .for_each(|(_, node)| groups.entry((node.is_sentinel(), node.hue())).or_default().push(node));
     let mut placing = Placing::new();
     for (first, mut nodes) in groups.into_values().enumerate() {
-        nodes.sort_by_key(|node| !node.master);
+        nodes.order_by_key(|node| !node.master);
         placing.extend(
             (first..).zip(nodes).map(|(at, node)| (node.name.clone(), THREE[at % THREE.len()].to_owned())),
         );
@@ -51,7 +51,7 @@ fn spread(cluster: &Cluster) -> Placing {
 
 /// The lines that make the one placing of the other.
 fn lines(old: &Placing, new: &Placing) -> String {
-    let mut zones: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    let mut zones: OrdMap<&str, Vec<String>> = OrdMap::new();
     for (node, zone) in new.iter().filter(|(node, zone)| old.get(*node).is_some_and(|old| old != zone.trim()))
     {
         zones

@@ -1,6 +1,7 @@
 //! The application: its errors, and the controls to stop and restart it.
 
 use super::host::Options;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_oncall::screen::{App, AppError, Screen, time_of_day};
 use vitrine_protocol::shared::words::thousands;
@@ -39,7 +40,7 @@ fn controls(app: &App, perform: &Callback<Vec<String>>) -> Html {
 
 pub fn view(screen: &Screen, perform: &Callback<Vec<String>>) -> Html {
     let mut errors: Vec<&AppError> = screen.errors.iter().collect();
-    errors.sort_by_key(|error| std::cmp::Reverse(error.last_us));
+    errors.order_by_key(|error| std::cmp::Reverse(error.last_us));
     html! { <>
         <h2>{ "Errors, newest first" }</h2>
         if errors.is_empty() { <p class="empty">{ "The application has logged no errors." }</p> }

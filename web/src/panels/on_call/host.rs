@@ -6,7 +6,7 @@ use crate::browser::events::value_of;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::widgets::markup::icon;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::scenario::{quote, show_name};
 use vitrine_oncall::desk::Request;
 use vitrine_oncall::incident::Resource;
@@ -108,11 +108,11 @@ fn is_saved(draft: &str, host: &Host) -> bool {
     draft == host.conf
 }
 
-fn config(props: &Props, host: &Host, drafts: &UseStateHandle<BTreeMap<String, String>>) -> Html {
+fn config(props: &Props, host: &Host, drafts: &UseStateHandle<OrdMap<String, String>>) -> Html {
     if let Some(command) = &host.manifest_command {
         return pod_config(props, host, command);
     }
-    let with_draft = |drafts: UseStateHandle<BTreeMap<String, String>>, name: String| {
+    let with_draft = |drafts: UseStateHandle<OrdMap<String, String>>, name: String| {
         Callback::from(move |text: Option<String>| {
             let mut all = (*drafts).clone();
             all.remove(&name);
@@ -185,7 +185,7 @@ pub fn HostView(props: &Props) -> Html {
     let (found, find, drafts) = (
         use_state(|| None::<(String, Result<Host, String>)>),
         use_state(String::new),
-        use_state(BTreeMap::<String, String>::new),
+        use_state(OrdMap::<String, String>::new),
     );
     let is_shown = matches!(props.tab, Tab::Log | Tab::Config | Tab::Host);
     let (loaded, act) = (found.setter(), props.act.clone());

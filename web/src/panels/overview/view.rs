@@ -6,6 +6,7 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::state::overlays::Sheet;
 use crate::widgets::markup::shard_class;
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Cluster, NodeIndex, SLOTS};
 use vitrine_protocol::shared::words;
@@ -20,7 +21,7 @@ pub fn view(c: &Shared<Cluster>, map: bool, playing: bool, beat: u64, act: &Call
     } else {
         c.claims.iter().filter(|k| k.accepted).map(|k| usize::from(k.node)).collect()
     };
-    owners.sort_by_key(|&i| (c.nodes[i].shard, i));
+    owners.order_by_key(|&i| (c.nodes[i].shard, i));
     owners.dedup();
     let is_mixed = c.versions().len() > 1;
     let nodes = words::count(c.present().count(), "node", "nodes");

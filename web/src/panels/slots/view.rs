@@ -7,8 +7,8 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::{Act, Done, Make, Once};
 use crate::state::asking::{known, use_answer};
 use crate::widgets::select::Select;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::line_of;
 use vitrine_protocol::model::{Cluster, SLOTS};
@@ -180,9 +180,9 @@ fn said(progress: &Progress) -> String {
 
 /// Slots on their way in words, those between the same nodes together. Each counts once, though both ends tell of it.
 fn ways(moving: &[Moving]) -> Vec<String> {
-    let migrating: BTreeSet<(u16, &str)> =
+    let migrating: OrdSet<(u16, &str)> =
         moving.iter().filter(|m| m.end == MoveSide::Migrating).map(|m| (m.slot, m.node.as_str())).collect();
-    let mut groups: BTreeMap<((&str, &str), bool), Vec<u16>> = BTreeMap::new();
+    let mut groups: OrdMap<((&str, &str), bool), Vec<u16>> = OrdMap::new();
     for m in moving {
         let only_imports = m.end == MoveSide::Importing;
         if !(only_imports && migrating.contains(&(m.slot, m.other.as_str()))) {

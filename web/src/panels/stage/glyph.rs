@@ -6,6 +6,7 @@ use super::nodes::Context;
 use super::shown::Detail;
 use crate::panels::machine;
 use crate::shared::geometry::{Form, PlacedLabel, Point, Seat, Size, arc_path};
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{ActiveFault, Belief, Cluster, LinkState, Node, NodeIndex, Process};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
@@ -95,7 +96,7 @@ pub fn disk_ring(n: &Node, seat: &Seat) -> Html {
 pub fn jury_ring(jury: &Jury, seat: &Seat) -> Html {
     let n = jury.verdicts.len().max(1) as f64;
     let mut sorted = jury.verdicts.clone();
-    sorted.sort_by_key(|b| match b {
+    sorted.order_by_key(|b| match b {
         Belief::Fail => 0,
         Belief::Pfail => 1,
         _ => 2,

@@ -1,7 +1,7 @@
 //! The stage in words: its headline, and what a screen reader says of it.
 
 use super::Props;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_protocol::model::{Cluster, NodeIndex, Phase, Process, SLOTS, Watchers};
 use vitrine_protocol::shared::join_names::spell;
 use vitrine_protocol::shared::words;
@@ -39,7 +39,7 @@ pub fn headline(props: &Props) -> (String, String, bool) {
         }
         aside = vec![watched.0];
     } else if down == 0 && paused == 0 && !c.is_outside() {
-        let shards = c.claims.iter().filter(|k| k.accepted).map(|k| k.node).collect::<BTreeSet<_>>();
+        let shards = c.claims.iter().filter(|k| k.accepted).map(|k| k.node).collect::<OrdSet<_>>();
         aside.push(words::count(shards.len(), "shard", "shards"));
     }
     if c.is_outside() {

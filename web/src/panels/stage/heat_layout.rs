@@ -4,7 +4,7 @@
 //! news is seen to spread over a picture that stands still. The shade is all that tells a number; marks in lines and
 //! warm colour tell a state. Nothing here knows of the browser, so all of it is tested natively.
 
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Belief, Cluster, DENSITY_PARTS, Node, NodeIndex, SLOTS};
 use vitrine_protocol::shared::words;
@@ -39,7 +39,7 @@ pub struct Cell {
 
 /// Where each node is drawn.
 pub fn cells(c: &Cluster) -> Vec<Cell> {
-    let mut shards: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
+    let mut shards: OrdMap<u16, Vec<usize>> = OrdMap::new();
     for (i, n) in c.nodes.iter().enumerate() {
         shards.entry(n.shard).or_default().push(i);
     }

@@ -5,6 +5,7 @@ use super::shown::Detail;
 use super::{glyph, labels, links};
 use crate::shared::geometry::Point;
 use crate::shared::geometry::large::{Area, LARGE_LINE};
+use vitrine_collections::OrderBy;
 use yew::prelude::*;
 
 /// The size of a key's tag, in units of the stage (large.css).
@@ -50,7 +51,7 @@ fn lines(x: &Context) -> Vec<labels::LabelLine> {
 pub fn view(nodes: &[Context]) -> Html {
     let mut taken = taken(nodes);
     let mut all: Vec<_> = nodes.iter().map(|x| (x, lines(x))).collect();
-    all.sort_by_key(|(x, lines)| {
+    all.order_by_key(|(x, lines)| {
         x.cluster.nodes[x.index].process.is_up() && lines.iter().all(|line| line.class != "t--alert")
     });
     let label = |(x, lines): (&Context, Vec<labels::LabelLine>)| {

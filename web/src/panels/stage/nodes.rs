@@ -13,6 +13,7 @@ use crate::state::act::Act;
 use crate::state::armed::Armed;
 use crate::state::overlays::MenuTarget;
 use crate::widgets::markup::shard_class;
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{Candidate, Cluster, NodeIndex, Process};
 use vitrine_protocol::questions::stage::KeyPlaces;
 use yew::prelude::*;
@@ -100,12 +101,12 @@ pub fn Nodes(props: &Props) -> Html {
     let is_large = props.labelled && props.layout.large && !props.layout.form.is_compact();
     // Replicas stand outside, so their labels choose first.
     let mut order: Vec<Context> = all().collect();
-    order.sort_by_key(|x| props.layout.seats[x.index].on_ring);
+    order.order_by_key(|x| props.layout.seats[x.index].on_ring);
     let tags = if props.labelled { links::tag_areas(&props.cluster, &props.layout) } else { Vec::new() };
     let mut placed: Vec<PlacedLabel> = tags.iter().map(|area| area.as_label()).collect();
     let mut drawn: Vec<(usize, Html)> =
         order.into_iter().map(|x| (x.index, node(x, props.labelled && !is_large, &mut placed))).collect();
-    drawn.sort_by_key(|(index, _)| *index);
+    drawn.order_by_key(|(index, _)| *index);
     html! { <>
         { for drawn.into_iter().map(|(_, node)| node) }
         if is_large { { large::view(&all().collect::<Vec<_>>()) } }
@@ -223,7 +224,7 @@ fn keys(x: &Context, index: NodeIndex) -> Callback<KeyboardEvent> {
     let angle = |i: usize| x.layout.seats[i].angle.rem_euclid(360.0);
     let mut same: Vec<usize> =
         seated().filter(|&i| x.layout.seats[i].on_ring == x.layout.seats[x.index].on_ring).collect();
-    same.sort_by(|&a, &b| angle(a).total_cmp(&angle(b)));
+    same.order_by(|&a, &b| angle(a).total_cmp(&angle(b)));
     let here = same.iter().position(|&i| i == x.index).unwrap_or(0);
     let next = same[(here + 1) % same.len()];
     let before = same[(here + same.len() - 1) % same.len()];

@@ -4,7 +4,7 @@
 //! computed for it, as attributes. What the drawing refers to (patterns, icons) comes along.
 
 use crate::browser::{describe, document, window};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use wasm_bindgen::prelude::*;
 use web_sys::{CssStyleDeclaration, Element};
 
@@ -65,7 +65,7 @@ fn well_formed(xml: &str) -> String {
 fn drawn() -> Result<String, JsValue> {
     let stage = document().query_selector(".stage svg.scene")?.ok_or("There is no diagram to save.")?;
     let copy: Element = stage.clone_node_with_deep(true)?.unchecked_into();
-    let mut used = BTreeSet::new();
+    let mut used = OrdSet::new();
     write_styles(&stage, &copy, &vec![String::new(); INHERITED.len()], &mut used)?;
     let view = stage.get_attribute("viewBox").unwrap_or_default();
     let sizes: Vec<&str> = view.split(' ').collect();
@@ -104,7 +104,7 @@ fn write_styles(
     shown: &Element,
     copy: &Element,
     around: &[String],
-    used: &mut BTreeSet<String>,
+    used: &mut OrdSet<String>,
 ) -> Result<(), JsValue> {
     let style = style_of(shown)?;
     if style.get_property_value("display")? == "none" || shown.matches(BUTTONS)? {

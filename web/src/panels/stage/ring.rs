@@ -4,6 +4,7 @@ use crate::shared::geometry::{Layout, Point, arc_path, slot_angle};
 use crate::shared::snapshot::Shared;
 use crate::widgets::markup::shard_class;
 use std::rc::Rc;
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Claim, Cluster, DENSITY_PARTS, NodeIndex, SLOTS};
 use vitrine_protocol::questions::slots::MovingRange;
@@ -135,7 +136,7 @@ pub fn Ring(props: &Props) -> Html {
     // Among many arcs, enlarged ones would cover the others.
     let enlarges = accepted.len() <= 12;
     let is_enlarged = |k: &Claim| enlarges && slot_angle(claim_len(k).into()) < ARC_MIN;
-    accepted.sort_by_key(|k| is_enlarged(k));
+    accepted.order_by_key(|k| is_enlarged(k));
     let shard = |node: NodeIndex| c.nodes.get(usize::from(node)).map_or(0, |n| n.shard);
     html! {
         <>

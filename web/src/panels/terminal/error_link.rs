@@ -62,7 +62,7 @@ fn ErrorLink(props: &Props) -> Html {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::collections::BTreeSet;
+    use vitrine_collections::OrdSet;
     use vitrine_protocol::teach::{Played, Teach};
     use vitrine_protocol::{Answer, FromWorker, TermKind, ToEngine, wire};
     use vitrine_session::testing::{text_of, world};
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn each_lesson_reproduces_the_errors_that_link_to_it() {
-        for lesson in rows().map(|(_, lesson, _)| lesson).collect::<BTreeSet<_>>() {
+        for lesson in rows().map(|(_, lesson, _)| lesson).collect::<OrdSet<_>>() {
             let errors = errors_of(lesson);
             for (code, ..) in rows().filter(|row| row.1 == lesson) {
                 let links_here = |error: &String| lesson_for(error) == Some((code, lesson));

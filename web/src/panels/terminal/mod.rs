@@ -13,8 +13,8 @@ use crate::state::terminals::TermTab;
 use crate::state::terminals::scrollback::Flood;
 use crate::state::tools::Tool;
 use crate::widgets::markup::icon;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::model::crowd;
 use vitrine_protocol::model::{Cluster, NodeIndex, by_shard};
 use vitrine_protocol::{Answer, ToEngine};
@@ -23,10 +23,10 @@ use yew::prelude::*;
 
 /// What the terminal draws of all tabs; equal if nothing was added.
 #[derive(Clone)]
-pub struct Tabs(BTreeMap<u16, TermTab>);
+pub struct Tabs(OrdMap<u16, TermTab>);
 
 impl Tabs {
-    pub fn of(tabs: &BTreeMap<u16, TermTab>) -> Tabs {
+    pub fn of(tabs: &OrdMap<u16, TermTab>) -> Tabs {
         Tabs(tabs.clone())
     }
 }

@@ -1,6 +1,7 @@
 //! Who stands where: masters on the ring, replicas outside, and those behind a wall in a bay.
 
 use super::{Form, Point, slot_angle};
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::claim_len;
 use vitrine_protocol::model::{Claim, Cluster, NodeIndex};
 
@@ -264,7 +265,7 @@ fn free_angle(taken: &[Option<f64>], usual: f64) -> f64 {
     if taken.iter().all(|other| apart(other) >= SEATS_APART) {
         return usual;
     }
-    taken.sort_by(f64::total_cmp);
+    taken.order_by(f64::total_cmp);
     let next = taken.iter().skip(1).copied().chain(taken.first().map(|first| first + 360.0));
     let gaps = taken.iter().zip(next).map(|(&from, to)| (to - from, (from + to) / 2.0));
     gaps.max_by(|a, b| a.0.total_cmp(&b.0)).map_or(usual, |(_, middle)| middle)

@@ -2,13 +2,13 @@ use super::store::Kind::{Code, Lesson, Runbook};
 use super::store::{Drafts, KeyValue, Kind, StorageError};
 use crate::state::lessons::progress::InThisTab;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 
 /// A storage that tabs share, with an optional limit on the bytes of its values.
 #[derive(Clone, Default)]
 struct Memory {
-    entries: Rc<RefCell<BTreeMap<String, String>>>,
+    entries: Rc<RefCell<OrdMap<String, String>>>,
     quota: Rc<Cell<Option<usize>>>,
 }
 

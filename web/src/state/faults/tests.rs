@@ -1,7 +1,7 @@
 //! Every row is a line that the engine reads. That each fault of the simulator has one is the engine's own to test.
 
 use super::*;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::fault::Fault;
 use vitrine_core::sim::scenario::{self, Command};
 use vitrine_protocol::faults::quote;
@@ -104,7 +104,7 @@ fn menus_say_what_a_row_takes() {
 #[test]
 fn rows_of_the_page_have_symbols_and_names_of_their_own() {
     let page = include_str!("../../../../static/index.html");
-    let mut names = BTreeSet::new();
+    let mut names = OrdSet::new();
     for row in ROWS.iter() {
         assert!(page.contains(&format!("<symbol id=\"{}\"", row.icon)), "{}: no {}", row.name, row.icon);
         assert!(row.help.ends_with('.'), "{}", row.name);

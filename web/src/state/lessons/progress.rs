@@ -4,8 +4,8 @@ use crate::browser::{self, address, preferences};
 use crate::state::lessons::LessonText;
 use crate::state::lessons::start::Reached;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
 use std::ops::Range;
+use vitrine_collections::OrdMap;
 
 /// Where what was done is remembered, and in this tab the lesson that is open.
 const DONE: &str = "lessons";
@@ -22,7 +22,7 @@ pub struct FinishedLesson {
 
 /// All lessons of the course that were done, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress(pub BTreeMap<String, FinishedLesson>);
+pub struct Progress(pub OrdMap<String, FinishedLesson>);
 
 impl Progress {
     pub fn remembered() -> Progress {

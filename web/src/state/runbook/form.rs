@@ -1,6 +1,6 @@
 //! The inputs that the last report asks for, and what the user has entered for them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_files::runbook::{Inputs, Need, NeedKind, Pace, Report, Section, split_arguments};
 
 /// Identifies a text field across checks: its kind, its name, and how many fields before it have both.
@@ -12,11 +12,11 @@ pub struct Form {
     pub needs: Vec<Need>,
     pub sections: Vec<Section>,
     /// It keeps the values of fields that are gone, in case a later report asks for them again.
-    pub values: BTreeMap<Field, String>,
+    pub values: OrdMap<Field, String>,
     /// The names of the selected sections.
-    pub selected: BTreeSet<String>,
+    pub selected: OrdSet<String>,
     /// The lines that are marked as optional.
-    pub optional: BTreeSet<u32>,
+    pub optional: OrdSet<u32>,
 }
 
 /// A change that the user makes.
@@ -26,7 +26,7 @@ pub enum FormAct {
     ToggleOptional(u32),
 }
 
-fn toggle<T: Ord>(set: &mut BTreeSet<T>, item: T) {
+fn toggle<T: Ord>(set: &mut OrdSet<T>, item: T) {
     if !set.remove(&item) {
         set.insert(item);
     }

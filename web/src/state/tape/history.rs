@@ -1,5 +1,6 @@
 //! The tape's memory: per node, since when it has been in which state, and the marks on it.
 
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{LaneState, NodeIndex, TapeItem, TapeMark};
 
 /// The most entries a lane keeps; the oldest go first.
@@ -68,7 +69,7 @@ impl Tape {
         let lanes = self.lanes.iter().enumerate();
         let of_nodes = lanes.flat_map(|(i, l)| l.marks.iter().map(move |m| (Some(i as NodeIndex), m)));
         let mut all: Vec<_> = self.faults.iter().map(|m| (None, m)).chain(of_nodes).collect();
-        all.sort_by_key(|(_, m)| m.at_us);
+        all.order_by_key(|(_, m)| m.at_us);
         all
     }
 
@@ -103,8 +104,8 @@ pub fn merged(lanes: &[&Lane]) -> Lane {
         changes.extend(lane.states.iter().map(|&(at, state)| (at, i, state)));
         merged.marks.extend(lane.marks.iter().cloned());
     }
-    changes.sort_by_key(|c| c.0);
-    merged.marks.sort_by_key(|m| m.at_us);
+    changes.order_by_key(|c| c.0);
+    merged.marks.order_by_key(|m| m.at_us);
     let mut now: Vec<Option<LaneState>> = vec![None; lanes.len()];
     for (at, i, state) in changes {
         now[i] = Some(state);

@@ -7,8 +7,8 @@ pub mod scrollback;
 use crate::browser::preferences;
 use routes::Routes;
 use scrollback::Scrollback;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::shared::words::shortened;
 use vitrine_protocol::{TermEntry, TermKind};
 
@@ -61,7 +61,7 @@ impl TermTab {
 /// All tabs: 0 is the cluster's, each node has the one after its number.
 #[derive(Default)]
 pub struct Terminals {
-    pub tabs: BTreeMap<u16, TermTab>,
+    pub tabs: OrdMap<u16, TermTab>,
     pub current: u16,
     /// Where the commands went.
     pub routes: Routes,

@@ -4,7 +4,7 @@ use super::scalars::integer;
 use super::{REQUIRED, is_empty};
 use crate::manifest::fields::{amount, items, labels, magnitude, name, text};
 use crate::manifest::{Selector, Value};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// Takes the path of a field below the structure, and what is wrong with it.
 type Reject<'a> = &'a mut dyn FnMut(&str, &str);
@@ -74,7 +74,7 @@ fn one_of(value: &Value, is_required: bool, what: &str, reject: Reject) {
 
 /// The position of the first text that repeats an earlier one, and is not empty.
 fn duplicate(mut texts: impl Iterator<Item = String>) -> Option<usize> {
-    let mut seen = BTreeSet::new();
+    let mut seen = OrdSet::new();
     texts.position(|it| !it.is_empty() && !seen.insert(it))
 }
 
@@ -103,9 +103,9 @@ fn workload(is_job: bool, spec: &Value, reject: Reject) {
 fn pod(path: &str, spec: &Value, claims: &[Value], reject: Reject) {
     unique(&format!("{path}.volumes"), &spec["volumes"], "name", reject);
     let volumes = items(&spec["volumes"]).iter().map(|it| text(&it["name"]));
-    let volumes: BTreeSet<String> = volumes.chain(claims.iter().map(|it| name(it).to_owned())).collect();
+    let volumes: OrdSet<String> = volumes.chain(claims.iter().map(|it| name(it).to_owned())).collect();
     let grace = integer(&spec["terminationGracePeriodSeconds"]).unwrap_or(30);
-    let mut names = BTreeSet::new();
+    let mut names = OrdSet::new();
     for list in ["containers", "initContainers"] {
         for (at, container) in items(&spec[list]).iter().enumerate() {
             let mut reject = |field: &str, why: &str| reject(&format!("{path}.{list}[{at}].{field}"), why);

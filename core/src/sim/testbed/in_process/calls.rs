@@ -6,8 +6,8 @@ use crate::sim::calls::text_of;
 use crate::sim::scenario::quote;
 use crate::sim::testbed::Testbed;
 use crate::sim::testbed::command::Replies;
-use std::collections::BTreeMap;
 use std::fmt::Write;
+use vitrine_collections::OrdMap;
 
 /// The simulator identifies a command by its beginning. These limits exceed its own, and keep large values out of the recording.
 const WORDS_MAX: usize = 10;
@@ -22,7 +22,7 @@ pub(super) struct Calls {
     last_id: u64,
     has_stopped: bool,
     /// The line of each command that has failed. The simulator recognizes a retry only on the same line, and a retry may use a new connection.
-    failed: BTreeMap<String, u32>,
+    failed: OrdMap<String, u32>,
 }
 
 /// A call that has no result yet.

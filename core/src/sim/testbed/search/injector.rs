@@ -7,6 +7,7 @@ use crate::sim::testbed::application::APP;
 use crate::sim::testbed::{Task, Testbed};
 use std::collections::VecDeque;
 use std::ops::Range;
+use vitrine_collections::OrderBy;
 
 /// The state of one run of a workload. All times but `start_us` count from its start.
 #[derive(Default)]
@@ -35,7 +36,7 @@ impl Testbed {
         // Sleeps end on whole milliseconds. Starting on one gives commands the same times with every seed.
         let wall_us = self.world.setup().wall_us + self.now_us();
         self.run_for(wall_us.next_multiple_of(1000) - wall_us);
-        faults.sort_by_key(|fault| fault.at_us);
+        faults.order_by_key(|fault| fault.at_us);
         self.injector = Some(Injector {
             start_us: self.now_us(),
             limit_us,

@@ -3,7 +3,7 @@
 use super::Counterexample;
 use super::schedule::{Schedule, TimedFault};
 use super::trial::{Test, Trial};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 const RUNS_MAX: usize = 300;
 const ROUND_DURATIONS_MS: [u64; 10] = [10, 100, 1000, 2000, 5000, 10_000, 15_000, 20_000, 30_000, 60_000];
@@ -12,7 +12,7 @@ const TIME_UNITS_US: [u64; 6] = [1_000_000, 100_000, 10_000, 1000, 100, 10];
 /// Returns the smallest run that fails in the same function as `best`, the workload or the invariant.
 pub(super) fn shrink<T>(test: &mut Test<T>, mut best: Trial) -> Result<Trial, Counterexample> {
     let phase = |trial: &Trial| trial.error.as_ref().map(|(phase, _)| *phase);
-    let mut tried = BTreeSet::from([best.injected.clone()]);
+    let mut tried = OrdSet::from([best.injected.clone()]);
     while tried.len() <= RUNS_MAX {
         let Some(schedule) = candidates(&best.injected).into_iter().find(|it| !tried.contains(it)) else {
             break;

@@ -4,8 +4,8 @@
 
 use crate::Diff;
 use similar::{Algorithm, DiffTag, capture_diff_slices};
-use std::collections::BTreeSet;
 use std::ops::Range;
+use vitrine_collections::OrdSet;
 use vitrine_files::outgoing::{Secrets, comment_start};
 use vitrine_kubernetes::manifest::fields::{kind, name};
 use vitrine_kubernetes::manifest::{Value, read_objects};
@@ -53,7 +53,7 @@ fn words(line: &str) -> impl Iterator<Item = (usize, &str)> {
 }
 
 /// Adds the words of a value that are in no comment.
-fn collect_words(value: &Value, known: &mut BTreeSet<String>) {
+fn collect_words(value: &Value, known: &mut OrdSet<String>) {
     let mut add = |text: &str| {
         let lines = text.lines().map(|line| &line[..comment_start(line).unwrap_or(line.len())]);
         known.extend(lines.flat_map(words).map(|it| it.1.to_owned()));
@@ -71,7 +71,7 @@ fn collect_words(value: &Value, known: &mut BTreeSet<String>) {
 
 /// Returns a line without its comment, which may have an old password. YAML can fold a long comment of a script over
 /// several lines, so a word that is `known` only from comments counts as one too.
-fn without_comment(line: &str, known: &BTreeSet<String>) -> String {
+fn without_comment(line: &str, known: &OrdSet<String>) -> String {
     let folded = words(line).find(|it| !known.contains(it.1)).map(|it| it.0);
     let start = comment_start(line).into_iter().chain(folded).min().filter(|&at| at < line.trim_end().len());
     start.map_or_else(|| line.to_owned(), |at| format!("{}{MASK}", &line[..at]))
@@ -110,7 +110,7 @@ fn header_range(start: usize, end: usize) -> String {
 
 pub fn of(before: &str, after: &str, secrets: &Secrets) -> Diff {
     let (old, new): (Vec<&str>, Vec<&str>) = (before.lines().collect(), after.lines().collect());
-    let (owners, mut known) = (owners(&old), BTreeSet::new());
+    let (owners, mut known) = (owners(&old), OrdSet::new());
     let objects = [before, after].into_iter().flat_map(|text| read_objects(text).unwrap_or_default());
     objects.for_each(|object| collect_words(&object, &mut known));
     let hide = |line: &str| masked(secrets, &without_comment(&secrets.hide(line), &known));

@@ -14,7 +14,7 @@ use crate::lab::{Lab, Step};
 use crate::layout::Layout;
 use crate::pods::container_of;
 use serde_json::json;
-use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::sim::form::Formation;
 use vitrine_core::sim::{Action, World};
 use vitrine_files::outgoing::Secrets;
@@ -52,7 +52,7 @@ impl<'a> Draft<'a> {
     /// Returns one of these nodes for each container of the manifest.
     fn one_per_container(&self, nodes: impl IntoIterator<Item = u32>) -> Vec<u32> {
         let keyed = nodes.into_iter().filter_map(|it| Some((self.world.workload_of(it)?, it)));
-        let mut first = BTreeMap::new();
+        let mut first = OrdMap::new();
         keyed.for_each(|((workload, container), node)| {
             _ = first.entry((&workload.name, container)).or_insert(node)
         });
@@ -125,7 +125,7 @@ impl<'a> Draft<'a> {
 
     /// Raises `replicas` for the added nodes. A pod with a sidecar adds a replica and a Sentinel at once.
     fn scale(&mut self, edits: &[Edit]) -> Option<()> {
-        let mut added: BTreeMap<u32, u32> = BTreeMap::new();
+        let mut added: OrdMap<u32, u32> = OrdMap::new();
         for edit in edits {
             let model = match *edit {
                 // A new pod would not join a cluster, and needs a model outside one.
@@ -139,7 +139,7 @@ impl<'a> Draft<'a> {
             *added.entry(model).or_default() += 1;
         }
         let mut added: Vec<(u32, u32)> = added.into_iter().collect();
-        added.sort_by_key(|it| it.1);
+        added.order_by_key(|it| it.1);
         for (model, count) in added {
             let replicas = self.workload(model)?.replicas + count;
             *field(self.owner(model)?, "spec.replicas") = replicas.into();

@@ -2,6 +2,7 @@
 //!
 //! It follows indentation, and is no parser. The result is therefore parsed again, and used only if it is exact.
 
+use vitrine_collections::OrderBy;
 use vitrine_kubernetes::manifest::fields::items;
 use vitrine_kubernetes::manifest::{Value, read_objects, read_yaml, write_objects};
 
@@ -65,7 +66,7 @@ fn write(indent: usize, head: &str, value: &Value) -> Lines {
 
 fn write_block(indent: usize, value: &Value) -> Lines {
     let mut entries: Vec<_> = value.as_object().into_iter().flatten().collect();
-    entries.sort_by_key(|(key, _)| FIRST_KEYS.iter().position(|it| it == key).unwrap_or(FIRST_KEYS.len()));
+    entries.order_by_key(|(key, _)| FIRST_KEYS.iter().position(|it| it == key).unwrap_or(FIRST_KEYS.len()));
     let entries = entries.into_iter().flat_map(|(key, value)| write(indent, &format!("{key}:"), value));
     entries.chain(items(value).iter().flat_map(|item| write(indent, "-", item))).collect()
 }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 use std::time::Duration;
 use vitrine_cli::{Checked, Progress, Task};
+use vitrine_collections::OrderBy;
 
 /// The stack of each thread, in bytes. The runbook's shell is recursive, and Windows' main thread has 1 MiB.
 const STACK_LEN: usize = 16 << 20;
@@ -54,6 +55,6 @@ pub fn run(tasks: &[Task], jobs: Option<usize>) -> Vec<Checked> {
         results
     });
     bar.finish_and_clear();
-    results.sort_by_key(|(at, _)| *at);
+    results.order_by_key(|(at, _)| *at);
     results.into_iter().map(|(_, result)| result).collect()
 }

@@ -5,7 +5,7 @@ use super::nodes::Node;
 use super::service::{Mount, source_of};
 use super::{mounts, paths, restart};
 use crate::conf_mount::{ConfMount, Storage};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// Returns the storage and the path of a node's file, and the path on the host that it comes from.
 fn locate(node: &Node<'_>) -> (Storage, String, Option<String>) {
@@ -41,9 +41,9 @@ fn locate(node: &Node<'_>) -> (Storage, String, Option<String>) {
 }
 
 /// Records the file of each node. `nodes` are those of `servers`, by name.
-pub(super) fn record(nodes: &BTreeMap<&str, &Node<'_>>, servers: &mut Servers) {
-    let found: BTreeMap<&str, _> = nodes.iter().map(|(name, node)| (*name, locate(node))).collect();
-    let mut readers: BTreeMap<String, usize> = BTreeMap::new();
+pub(super) fn record(nodes: &OrdMap<&str, &Node<'_>>, servers: &mut Servers) {
+    let found: OrdMap<&str, _> = nodes.iter().map(|(name, node)| (*name, locate(node))).collect();
+    let mut readers: OrdMap<String, usize> = OrdMap::new();
     for host in found.values().filter_map(|it| it.2.as_ref()) {
         *readers.entry(paths::join("", host)).or_default() += 1;
     }

@@ -7,13 +7,13 @@ use super::service::Mount;
 use super::variables::Variables;
 use super::yaml::Yaml;
 use crate::shell::syntax::is_name;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// A `RUN` line, with the variables and the folder that it has.
 #[derive(Clone)]
 pub(super) struct Run {
     pub words: Vec<String>,
-    pub variables: BTreeMap<String, String>,
+    pub variables: OrdMap<String, String>,
     pub folder: String,
 }
 
@@ -23,9 +23,9 @@ pub(super) struct Dockerfile {
     /// The image that it is built on.
     pub image: String,
     /// Those of `ENV`, which the container has.
-    pub variables: BTreeMap<String, String>,
+    pub variables: OrdMap<String, String>,
     /// Those of `ARG` and `ENV`, which the next instruction has. As in BuildKit, the later line wins.
-    known: BTreeMap<String, String>,
+    known: OrdMap<String, String>,
     /// What `COPY` and `ADD` bring, by the path in the container.
     pub copies: Vec<(String, Mount)>,
     pub runs: Vec<Run>,
@@ -72,7 +72,7 @@ fn instructions(text: &str) -> impl Iterator<Item = (String, Option<String>)> {
 }
 
 /// The words of an instruction with these variables put in. A value stays one word.
-fn filled(text: &str, known: &BTreeMap<String, String>) -> Vec<String> {
+fn filled(text: &str, known: &OrdMap<String, String>) -> Vec<String> {
     // While the text is split, characters of private use stand for those of the values.
     const PRIVATE: u32 = 0xf_0000;
     let hide = |c: char| char::from_u32(PRIVATE + u32::from(c)).filter(|_| c.is_ascii()).unwrap_or(c);
@@ -89,11 +89,11 @@ impl Dockerfile {
     /// The stage that a service's `build` asks for. `outside` has the variables of the .env file.
     pub fn read(text: &str, build: &Yaml, outside: &Variables, files: &Files<'_>) -> Dockerfile {
         let given = build.get("args").pairs().into_iter();
-        let given: BTreeMap<&str, &str> =
+        let given: OrdMap<&str, &str> =
             given.filter_map(|(name, value)| Some((name, value.or(outside.get(name))?))).collect();
-        let (mut stages, mut stage, mut name) = (BTreeMap::new(), Dockerfile::default(), String::new());
+        let (mut stages, mut stage, mut name) = (OrdMap::new(), Dockerfile::default(), String::new());
         // The arguments before the first `FROM`. A stage has one only if it names it again.
-        let mut global: Option<BTreeMap<String, String>> = None;
+        let mut global: Option<OrdMap<String, String>> = None;
         let mut earlier_len = 0;
         for (line, document) in instructions(text).take(INSTRUCTIONS_MAX) {
             let Some((instruction, rest)) = line.split_once([' ', '\t']) else { continue };

@@ -12,7 +12,7 @@ use super::yaml::Yaml;
 use crate::release::Release;
 use crate::shell::syntax::is_name;
 use crate::word_list::is_in;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// The options of redis-cli that are understood, without and with a value.
 const FLAGS: &str = "-e -c --raw --no-auth-warning --tls --insecure";
@@ -100,7 +100,7 @@ fn read(test: &Yaml, node: &Node<'_>, files: &Files<'_>) -> Option<(Vec<String>,
 
 /// Returns false if a server does not listen where a client with these options connects, and `None` if that is
 /// unknown or another container.
-fn is_reached(options: &BTreeMap<&str, &str>, node: &Node<'_>) -> Option<bool> {
+fn is_reached(options: &OrdMap<&str, &str>, node: &Node<'_>) -> Option<bool> {
     let conf = &node.conf.text;
     if let Some(socket) = options.get("-s") {
         return Some(lines::value(conf, &["unixsocket"]).as_deref() == Some(*socket));
@@ -142,7 +142,7 @@ impl Ping {
             words.next();
         }
         words.next().filter(|program| command::is_client(words::file_name(program)))?;
-        let mut options = BTreeMap::new();
+        let mut options = OrdMap::new();
         while let Some(name) = words.next_if(|word| word.starts_with('-')) {
             let value =
                 if is_in(FLAGS, name) { "" } else { words.next().filter(|_| is_in(OPTIONS, name))? };

@@ -9,7 +9,7 @@ use super::nodes::Node;
 use super::paths;
 use super::project::Project;
 use super::service::{Mount, source_of};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 const SHARED: &str = "these servers overwrite each other's files in one volume, which is not simulated. \
                       Give each its own volume.";
@@ -18,8 +18,8 @@ const NOT_STARTED: &str = "the startup script fails or is not supported, so the 
 
 /// Records a gap for each kind of flaw that these nodes have.
 pub(super) fn record(nodes: &[&Node<'_>], project: &Project, missing: &mut Vec<Missing>) {
-    let (mut in_memory, mut not_started) = (BTreeSet::new(), BTreeSet::new());
-    let mut writers: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+    let (mut in_memory, mut not_started) = (OrdSet::new(), OrdSet::new());
+    let mut writers: OrdMap<_, OrdSet<&str>> = OrdMap::new();
     for node in nodes {
         let name = node.service.name.as_str();
         not_started.extend(node.service.is_start_assumed.then_some(name));
@@ -43,7 +43,7 @@ pub(super) fn record(nodes: &[&Node<'_>], project: &Project, missing: &mut Vec<M
             writers.entry((place.clone(), file)).or_default().insert(name);
         }
     }
-    let shared: BTreeSet<&str> = writers.into_values().filter(|names| names.len() > 1).flatten().collect();
+    let shared: OrdSet<&str> = writers.into_values().filter(|names| names.len() > 1).flatten().collect();
     for (names, text) in [(in_memory, IN_MEMORY), (shared, SHARED), (not_started, NOT_STARTED)] {
         add_gap(missing, &names.into_iter().collect::<Vec<_>>(), text);
     }

@@ -47,7 +47,7 @@ use super::words;
 use crate::labels::Label;
 use paths::Files;
 use project::Project;
-use std::collections::BTreeSet;
+use vitrine_collections::{OrdSet, OrderBy};
 use yaml::Yaml;
 
 /// How many ways to start one file are offered.
@@ -59,10 +59,10 @@ const USUAL: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yaml", 
 ///
 /// # Errors
 /// No file has a server, and one of them is no YAML.
-pub(super) fn servers(incoming: &Incoming, used: &mut BTreeSet<String>) -> Result<Vec<Servers>, Problem> {
+pub(super) fn servers(incoming: &Incoming, used: &mut OrdSet<String>) -> Result<Vec<Servers>, Problem> {
     let mut all: Vec<&Brought> = incoming.of_kind(&Kind::Compose).collect();
-    all.sort_by_key(|file| (file.path().matches('/').count(), rank(file)));
-    let (mut offers, mut problems, mut parts) = (Vec::new(), Vec::new(), BTreeSet::new());
+    all.order_by_key(|file| (file.path().matches('/').count(), rank(file)));
+    let (mut offers, mut problems, mut parts) = (Vec::new(), Vec::new(), OrdSet::new());
     for &file in &all {
         // What another file includes, or what Docker lays over it, does not start by itself.
         if parts.contains(file.path()) || all.iter().any(|base| is_override_of(file, base)) {

@@ -19,7 +19,7 @@ use super::project::{Project, UNSET};
 use super::service::{Mount, Service, source_of};
 use super::{autoheal, conf_mounts, hidden_flaws, redis_conf, restart, supervision, unmodeled};
 use crate::labels::{self, Label};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::setup::NODES_MAX;
 
@@ -63,9 +63,9 @@ pub(super) fn offers(
             )));
         }
         tell_of_services(&selection.services, &mut servers);
-        let left_out: BTreeSet<&usize> = others().flat_map(|cluster| &cluster.members).collect();
+        let left_out: OrdSet<&usize> = others().flat_map(|cluster| &cluster.members).collect();
         let with_data = nodes.iter().filter(|node| !node.conf.is_sentinel()).count();
-        let mut names = BTreeMap::new();
+        let mut names = OrdMap::new();
         for (number, node) in nodes.iter().enumerate().filter(|(number, _)| !left_out.contains(number)) {
             let keys = data(node, with_data, incoming).filter(|_| !node.conf.is_sentinel());
             names.insert(number, add(node, keys, files.from, &mut servers));
@@ -164,7 +164,7 @@ fn add(node: &Node<'_>, keys: Option<KeySet>, path: &str, servers: &mut Servers)
 
 /// Records in the last node which servers its service depends on, directly or through other services.
 fn label_dependencies(service: &Service, all: &[&Service], servers: &mut Servers) {
-    let (mut found, mut open) = (BTreeMap::new(), vec![service]);
+    let (mut found, mut open) = (OrdMap::new(), vec![service]);
     while let Some(next) = open.pop() {
         let names = [next.needs(), next.yaml.get("depends_on").names()].concat();
         let needed = all.iter().copied().filter(|other| names.contains(&other.name.as_str()));
@@ -183,7 +183,7 @@ fn saved_view<'a>(cluster: &Cluster, nodes: &[Node<'_>], incoming: &'a Incoming)
     incoming.of_kind(&Kind::NodesConf).map(|file| words::file_name(file.path())).find(is_read)
 }
 
-fn form(cluster: &Cluster, names: &BTreeMap<usize, String>, view: Option<&str>, servers: &mut Servers) {
+fn form(cluster: &Cluster, names: &OrdMap<usize, String>, view: Option<&str>, servers: &mut Servers) {
     let members: Vec<String> = cluster.members.iter().filter_map(|at| names.get(at)).cloned().collect();
     servers.form(&members, cluster.replicas.unwrap_or(usize::from(members.len() >= 6)));
     if let Some(view) = view {
@@ -215,7 +215,7 @@ fn tell_of_services(services: &[&Service], servers: &mut Servers) {
     if !names.is_empty() {
         servers.notes.push(Note::OtherServices { names });
     }
-    let (mut outside, mut inside) = (BTreeSet::new(), BTreeSet::new());
+    let (mut outside, mut inside) = (OrdSet::new(), OrdSet::new());
     for service in services.iter().filter(|service| service.is_relevant()) {
         servers.notes.extend(service.notes.iter().cloned());
         outside.extend(service.yaml.get(UNSET).names());
@@ -271,7 +271,7 @@ fn links(services: &[&Service], servers: &mut Servers) {
 
 /// Two servers on one volume overwrite each other's files, which nobody means to happen.
 fn shared_volumes(services: &[&Service], servers: &mut Servers) {
-    let mut users: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    let mut users: OrdMap<String, Vec<&str>> = OrdMap::new();
     for service in services.iter().filter(|service| service.is_server() && !service.is_sentinel()) {
         if let Some(Mount::Volume(name) | Mount::Path(name)) =
             DATA.iter().find_map(|data| source_of(&service.mounts, data))

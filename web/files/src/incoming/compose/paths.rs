@@ -6,7 +6,7 @@ use super::super::keys::folder_of;
 use super::super::recognise::{Found, read_text};
 use super::super::words;
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Whether a path does not depend on the folder that it is named in.
 pub(super) fn is_absolute(path: &str) -> bool {
@@ -34,7 +34,7 @@ pub(super) struct Files<'a> {
     /// The path of the compose file.
     pub from: &'a str,
     /// The texts that were read, by the path of their file.
-    texts: RefCell<BTreeMap<String, String>>,
+    texts: RefCell<OrdMap<String, String>>,
 }
 
 impl<'a> Files<'a> {
@@ -89,7 +89,7 @@ impl<'a> Files<'a> {
     }
 
     /// The paths of the files that were read.
-    pub fn used(&self) -> BTreeSet<String> {
+    pub fn used(&self) -> OrdSet<String> {
         self.texts.borrow().keys().cloned().collect()
     }
 }

@@ -3,6 +3,7 @@
 use super::super::note::Note;
 use super::super::words;
 use super::service::Service;
+use vitrine_collections::OrderBy;
 
 /// One way to start a file.
 pub(super) struct Selection<'a> {
@@ -69,7 +70,7 @@ fn select<'a>(all: &'a [Service], wanted: &[&str], label: String) -> Selection<'
         }
         at += 1;
     }
-    services.sort_by_key(|service| service.number);
+    services.order_by_key(|service| service.number);
     others.retain(|service| service.is_server());
     if !others.is_empty() {
         let names: Vec<&str> = others.iter().map(|service| service.name.as_str()).collect();

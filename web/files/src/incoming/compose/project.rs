@@ -13,7 +13,7 @@ use super::paths::{self, Files};
 use super::service::split_mount;
 use super::variables::Variables;
 use super::yaml::Yaml;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_kubernetes::manifest::YAML_VALUES_MAX;
 
 /// How far services may extend one another, and files include one another.
@@ -110,11 +110,11 @@ fn block_in_notes(text: &str) -> Option<&str> {
 struct Loader<'a> {
     files: &'a Files<'a>,
     /// The files that services extend, as they are written.
-    bases: BTreeMap<String, Yaml>,
-    included: BTreeSet<String>,
+    bases: OrdMap<String, Yaml>,
+    included: OrdSet<String>,
     /// Compose files that are named and were not brought.
     lacking: Vec<String>,
-    required: BTreeSet<String>,
+    required: OrdSet<String>,
     /// The size of all services so far, see [`Yaml::size`].
     size: usize,
 }
@@ -124,10 +124,10 @@ impl<'a> Loader<'a> {
         let included = [files.from.to_owned()].into();
         Loader {
             files,
-            bases: BTreeMap::new(),
+            bases: OrdMap::new(),
             included,
             lacking: Vec::new(),
-            required: BTreeSet::new(),
+            required: OrdSet::new(),
             size: 0,
         }
     }
@@ -183,7 +183,7 @@ impl<'a> Loader<'a> {
         }
         let mut includes = written.get("include").clone();
         includes.change_texts(&mut |text| variables.fill(text));
-        self.required.append(&mut variables.required);
+        self.required.extend(std::mem::take(&mut variables.required));
         let mut all = Yaml::Null;
         for include in includes.items().into_iter().filter(|_| depth < DEPTH_MAX) {
             all = all.with(&self.include(include, folder, &variables, depth)?);

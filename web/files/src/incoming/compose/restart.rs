@@ -8,7 +8,7 @@ use super::nodes::Node;
 use super::service::Service;
 use super::shell::{Disk, Shell};
 use super::{mounts, paths};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::startup::{MARK, WHOLE_FILE};
 
 /// Stands for what a server has written to a file.
@@ -21,15 +21,15 @@ const CUMULATIVE: [&str; 4] = ["rename-command", "user", "include", "loadmodule"
 #[derive(Default)]
 pub(super) struct Restart {
     /// By the path of a configuration: the lines that are appended to it, or `None` if it is replaced.
-    confs: BTreeMap<String, Option<String>>,
+    confs: OrdMap<String, Option<String>>,
     /// The paths that are deleted or overwritten.
-    pub destroyed: BTreeSet<String>,
+    pub destroyed: OrdSet<String>,
 }
 
 impl Restart {
     /// Runs `start` in a `second` shell, on the files that the `first` one and its servers have left.
     pub fn of(first: &Shell<'_>, mut second: Shell<'_>, start: impl Fn(&mut Shell<'_>)) -> Restart {
-        second.disk = Disk { removed: BTreeSet::new(), ..first.disk.clone() };
+        second.disk = Disk { removed: OrdSet::new(), ..first.disk.clone() };
         let folders = ["/data", first.scope.folder.as_str()];
         let state: Vec<String> =
             folders.iter().flat_map(|it| STATE.map(|name| paths::join(it, name))).collect();
@@ -85,7 +85,7 @@ pub(super) fn mark(node: &Node<'_>, conf: &mut String) {
         [first, ..] if !CUMULATIVE.contains(&first.as_str()) => Some(first.clone()),
         _ => None,
     };
-    let mut marks: BTreeSet<String> = all.lines().filter_map(directive).collect();
+    let mut marks: OrdSet<String> = all.lines().filter_map(directive).collect();
     // A word that is no directive may be a stray password.
     marks.retain(|name| {
         name.starts_with("sentinel ")

@@ -7,7 +7,7 @@ use super::command::{Create, Process};
 use super::image::Image;
 use super::variables::Variables;
 use super::yaml::Yaml;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// An entry under `services` in a docker-compose.yml, and what its container does.
 #[derive(Default)]
@@ -30,7 +30,7 @@ pub(super) struct Service {
     /// Part of its script, or of the configuration that the script writes, is not understood.
     pub is_start_unclear: bool,
     /// The programs in its script that are not simulated and may change its server.
-    pub unknown_programs: BTreeSet<String>,
+    pub unknown_programs: OrdSet<String>,
     /// It starts a program that only Valkey has.
     pub runs_valkey: bool,
     /// What its second start does.
@@ -40,7 +40,7 @@ pub(super) struct Service {
     /// The working directory of its command.
     pub folder: String,
     /// Its variables, those of its env_file and its Dockerfile included.
-    pub variables: BTreeMap<String, String>,
+    pub variables: OrdMap<String, String>,
     /// Where its files are from, by the path in the container.
     pub mounts: Vec<(String, Mount)>,
     /// The servers and Sentinels that it starts.
@@ -48,7 +48,7 @@ pub(super) struct Service {
     /// The clusters that it forms.
     pub creates: Vec<Create>,
     /// The files that its command writes, by path.
-    pub written: BTreeMap<String, String>,
+    pub written: OrdMap<String, String>,
     /// The script or Dockerfile that says what it runs, if that was not brought.
     pub missing_start: Option<String>,
     /// The files that its command reads and that were not brought.
@@ -56,7 +56,7 @@ pub(super) struct Service {
     /// The same for its env_file.
     pub missing_env: Vec<String>,
     /// The variables that its command uses and that its container does not have.
-    pub unset: BTreeSet<String>,
+    pub unset: OrdSet<String>,
     /// Whether its command looks up the address of a host.
     pub has_looked_up: bool,
     pub notes: Vec<Note>,

@@ -10,7 +10,7 @@ use super::nodes::Node;
 use super::paths::Files;
 use super::service::Service;
 use super::yaml::Yaml;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::machine::{BYTES_MAX, HealthCheck, Machine, RestartPolicy, Supervisor};
 use vitrine_core::sim::scenario::split_unit;
 
@@ -223,13 +223,13 @@ impl Reader<'_> {
 
 /// Sets each node's supervisor and memory limit from its service. `nodes` are those of `servers`, by name.
 pub(super) fn apply(
-    nodes: &BTreeMap<&str, &Node<'_>>,
+    nodes: &OrdMap<&str, &Node<'_>>,
     healers: &[&Service],
     files: &Files<'_>,
     servers: &mut Servers,
 ) {
-    let mut notes: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    let mut gaps: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    let mut notes: OrdMap<&str, OrdSet<&str>> = OrdMap::new();
+    let mut gaps: OrdMap<String, OrdSet<&str>> = OrdMap::new();
     for server in &mut servers.nodes {
         let Some(node) = nodes.get(server.name.as_str()) else { continue };
         // A misspelled comment stays, and keeps the node from starting.

@@ -11,7 +11,7 @@ use super::shell::is_unknown;
 use super::yaml::Yaml;
 use super::{mounts, network, paths, restart};
 use crate::word_list::is_in;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Service keys that the import reads.
 const MODELED: &str = "image build command entrypoint environment env_file extends profiles depends_on links \
@@ -85,7 +85,7 @@ fn is_known(service: &Service, key: &str, value: &Yaml, all: &[&Node<'_>]) -> bo
 }
 
 /// Returns the keys, mount options, variables and programs of a service whose effect is unknown.
-fn unknown(service: &Service, root: &Yaml, all: &[&Node<'_>]) -> BTreeSet<String> {
+fn unknown(service: &Service, root: &Yaml, all: &[&Node<'_>]) -> OrdSet<String> {
     let keys = service.yaml.entries().iter().filter(|(_, value)| value != &Yaml::Null);
     let keys = keys.filter(|(key, value)| !is_known(service, key, value, all)).map(|it| it.0.clone());
     let variables = service.variables.iter().filter(|(name, value)| {
@@ -107,7 +107,7 @@ fn has_unknown_value(node: &Node<'_>) -> bool {
 
 /// Records the gaps of these nodes. `root` is the Compose file.
 pub(super) fn record(nodes: &[&Node<'_>], root: &Yaml, missing: &mut Vec<Missing>) {
-    let mut gaps: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    let mut gaps: OrdMap<String, OrdSet<&str>> = OrdMap::new();
     let separated = network::separated(nodes);
     for node in nodes {
         let (service, is_sentinel, dir) = (node.service, node.conf.is_sentinel(), data_dir(node));

@@ -1,6 +1,6 @@
 //! `${NAME}` in a docker-compose.yml, and the files that say what it is.
 
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How deep a default may hold further variables.
 const DEPTH_MAX: u32 = 8;
@@ -12,11 +12,11 @@ const ADDED_LEN_MAX: usize = 16 << 20;
 /// Variables by name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Variables {
-    pub values: BTreeMap<String, String>,
+    pub values: OrdMap<String, String>,
     /// Those that were used and are not set.
-    pub unset: BTreeSet<String>,
+    pub unset: OrdSet<String>,
     /// Those of them without which Docker does not start: `${NAME:?error}`.
-    pub required: BTreeSet<String>,
+    pub required: OrdSet<String>,
     added_len: usize,
 }
 

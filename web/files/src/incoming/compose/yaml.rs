@@ -4,6 +4,7 @@ use super::super::note::Problem;
 use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_saphyr::{Error, Tagged};
 use std::fmt;
+use vitrine_collections::OrdMap;
 use vitrine_kubernetes::manifest::yaml_options;
 
 /// A value. Numbers and truths are their text, since Docker makes text of them as well.
@@ -155,7 +156,7 @@ impl Yaml {
         };
         let Yaml::List(_) = self else { return self };
         // Of two lines with one name, the later one counts.
-        let entries: std::collections::BTreeMap<_, _> = self.pairs().into_iter().map(entry).collect();
+        let entries: OrdMap<_, _> = self.pairs().into_iter().map(entry).collect();
         Yaml::Map(entries.into_iter().collect())
     }
 

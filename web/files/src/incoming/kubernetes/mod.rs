@@ -23,7 +23,7 @@ use super::servers::Servers;
 use super::words;
 use crate::gaps::ACCEPT;
 use documents::{Budget, Document};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::accepts_gaps;
 use vitrine_kubernetes::manifest::fields::{kind, labels, name};
 
@@ -114,8 +114,7 @@ pub(super) fn servers(incoming: &Incoming, problems: &mut Vec<Problem>) -> Vec<S
 
 /// Names the files of some documents, or their folder if there are many.
 fn source_of(documents: &[Document]) -> String {
-    let paths: Vec<&str> =
-        documents.iter().map(|it| &*it.path).collect::<BTreeSet<_>>().into_iter().collect();
+    let paths: Vec<&str> = documents.iter().map(|it| &*it.path).collect::<OrdSet<_>>().into_iter().collect();
     let mut folder = paths.first().map_or("", |path| folder_of(path));
     while !folder.is_empty() && !paths.iter().all(|path| path.starts_with(&format!("{folder}/"))) {
         folder = folder_of(folder);

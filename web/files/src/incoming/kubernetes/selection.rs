@@ -3,7 +3,7 @@
 use super::super::words;
 use super::foreign::{self, mentions_redis};
 use super::{Draft, operators};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::manifest::fields::{items, kind, labels, name, text};
 use vitrine_kubernetes::manifest::{Manifest, Value};
@@ -65,7 +65,7 @@ pub(super) fn has_servers(object: &Value) -> bool {
 
 /// Keeps the last of the objects with one name, as `kubectl apply` does.
 fn remove_duplicates(draft: &mut Draft) -> Vec<Value> {
-    let (mut seen, mut conflicts) = (BTreeMap::new(), Vec::new());
+    let (mut seen, mut conflicts) = (OrdMap::new(), Vec::new());
     for document in std::mem::take(&mut draft.documents).into_iter().rev() {
         let object = &document.object;
         let key = (kind(object).to_owned(), text(&object["metadata"]["namespace"]), name(object).to_owned());
@@ -84,7 +84,7 @@ fn remove_duplicates(draft: &mut Draft) -> Vec<Value> {
 
 /// Removes the pods and ReplicaSets of a dump whose workload is in it too.
 fn remove_owned(draft: &mut Draft) {
-    let present: BTreeSet<(String, String)> =
+    let present: OrdSet<(String, String)> =
         draft.documents.iter().map(|it| (kind(&it.object).to_owned(), name(&it.object).to_owned())).collect();
     let is_present = |owner: &Value| {
         let name = text(&owner["name"]);
@@ -98,7 +98,7 @@ fn remove_owned(draft: &mut Draft) {
 
 /// Says what leaving out a workload means.
 fn note_skipped(draft: &mut Draft, skipped: &[Value], rest: &[Value]) {
-    let maps: BTreeMap<&str, bool> = (rest.iter().filter(|it| kind(it) == "ConfigMap"))
+    let maps: OrdMap<&str, bool> = (rest.iter().filter(|it| kind(it) == "ConfigMap"))
         .map(|map| (name(map), mentions_redis(&map["data"].to_string())))
         .collect();
     let mut others = Vec::new();
@@ -194,7 +194,7 @@ pub(super) fn select(draft: &mut Draft) {
     others.iter().for_each(|object| note_other(draft, object));
 
     let specs: String = kept.iter().map(|it| it["spec"].to_string()).collect();
-    let strings: BTreeSet<&str> = specs.split('"').collect();
+    let strings: OrdSet<&str> = specs.split('"').collect();
     let selects = |selector: &Value, workloads: &[Value]| {
         let wanted = labels(selector);
         let has_labels = |it: &Value| {
@@ -210,7 +210,7 @@ pub(super) fn select(draft: &mut Draft) {
         kind => WORKLOADS.contains(&kind) && is_simulated(object),
     };
     draft.documents.retain(|it| matters(&it.object));
-    let conflicts: BTreeSet<String> = conflicts.iter().filter(|it| matters(it)).map(describe).collect();
+    let conflicts: OrdSet<String> = conflicts.iter().filter(|it| matters(it)).map(describe).collect();
     if !conflicts.is_empty() {
         let list = words::list(&conflicts.into_iter().collect::<Vec<_>>());
         draft.guess(format!(

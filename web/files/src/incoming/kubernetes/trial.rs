@@ -11,7 +11,7 @@ use crate::outgoing::Secrets;
 use crate::pod_start;
 use crate::readiness::is_forming;
 use crate::release::Release;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Options;
 use vitrine_core::sim::{NodeSetup, Setup, World};
 use vitrine_kubernetes::SECOND_US;
@@ -101,7 +101,7 @@ fn unformed(world: &World) -> Vec<String> {
     }
     let nodes = 0..world.setup().nodes.len() as u32;
     let place = |node: u32| world.workload_of(node).map(|(workload, container)| (&workload.name, container));
-    let clustered: BTreeSet<_> =
+    let clustered: OrdSet<_> =
         nodes.clone().filter(|&it| is_clustered(world, it)).filter_map(place).collect();
     let members = nodes.filter(|&it| place(it).is_some_and(|place| clustered.contains(&place)));
     members.map(|node| world.name_of_host(node).to_owned()).collect()
@@ -115,7 +115,7 @@ fn plan_cluster(servers: &mut Servers, world: &World, mut names: Vec<String>) {
          --cluster-replicas {replicas}`."
     )));
     let workloads = names.iter().filter_map(|name| Some(&world.workload_of(world.node_index(name)?)?.0.name));
-    let workloads: Vec<&String> = workloads.collect::<BTreeSet<_>>().into_iter().collect();
+    let workloads: Vec<&String> = workloads.collect::<OrdSet<_>>().into_iter().collect();
     if workloads.len() > 1 {
         servers.has_guessed_settings = true;
         servers.assume(format!(

@@ -3,7 +3,7 @@
 use super::facts::Facts;
 use super::layout::{Layout, Node};
 use super::settings::Settings;
-use std::collections::BTreeSet;
+use vitrine_collections::{OrdSet, OrderBy};
 use vitrine_core::config::{self, Config};
 
 const MIN_REPLICAS: &str = "min-replicas-to-write";
@@ -21,7 +21,7 @@ impl Layout {
             let alike =
                 servers.iter().map(|&at| &self.nodes[at]).filter(|node| node.master.is_some() == is_replica);
             let mut alike: Vec<&Settings> = alike.map(|node| &node.settings).collect();
-            alike.sort_by_key(|settings| !settings.is_complete);
+            alike.order_by_key(|settings| !settings.is_complete);
             let mut model = Settings::clone(alike.first()?);
             alike.iter().for_each(|other| _ = model.fill(other));
             Some(model)
@@ -96,7 +96,7 @@ impl Layout {
 
     /// Lets each server authenticate to its present or future master, unless the output shows that it cannot.
     fn assume_logins(&mut self, servers: &[usize], own_logins: &[bool]) {
-        let followed: BTreeSet<usize> = self.nodes.iter().filter_map(|node| node.master).collect();
+        let followed: OrdSet<usize> = self.nodes.iter().filter_map(|node| node.master).collect();
         let (mut assumed, mut broken) = (Vec::new(), Vec::new());
         for &at in servers {
             let node = &self.nodes[at];

@@ -11,7 +11,7 @@ use super::layout::{Layout, Node};
 use super::members::{Format, Member};
 use super::merge::{check_whole, count_uncovered, merge};
 use super::{contradiction, truncated};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::store::slot::SLOTS;
 
 const BUS_OFFSET: u16 = 10_000;
@@ -24,7 +24,7 @@ pub(super) fn servers(facts: &Facts, from: String, found: &[Found]) -> Result<Se
     let mut layout = Layout::new(facts);
     let mut members = merge(facts)?;
     check_whole(facts, &mut members)?;
-    let handshakes: BTreeSet<&Address> =
+    let handshakes: OrdSet<&Address> =
         facts.members.iter().filter(|it| it.is_handshake).map(|it| &it.address).collect();
     if !handshakes.is_empty() {
         let addresses: Vec<String> = handshakes.iter().map(ToString::to_string).collect();
@@ -68,7 +68,7 @@ fn only_host(members: &[Member]) -> Option<&String> {
 
 /// Adds a node for each member.
 fn add_nodes(facts: &Facts, members: &[Member], layout: &mut Layout) -> Result<(), Problem> {
-    let index: BTreeMap<&String, usize> = members.iter().enumerate().map(|(at, it)| (&it.id, at)).collect();
+    let index: OrdMap<&String, usize> = members.iter().enumerate().map(|(at, it)| (&it.id, at)).collect();
     let is_local = !members.iter().any(|it| it.address.is_remote());
     for (at, member) in members.iter().enumerate() {
         let mut address = member.address.clone();
@@ -121,11 +121,11 @@ fn add_nodes(facts: &Facts, members: &[Member], layout: &mut Layout) -> Result<(
 
 /// Applies the nodes' settings, first the running ones and then those of files.
 fn add_reports(facts: &Facts, members: &[Member], layout: &mut Layout) -> Result<(), Problem> {
-    let index: BTreeMap<&String, usize> = members.iter().enumerate().map(|(at, it)| (&it.id, at)).collect();
+    let index: OrdMap<&String, usize> = members.iter().enumerate().map(|(at, it)| (&it.id, at)).collect();
     let mut replicas = vec![0; members.len()];
     layout.nodes.iter().filter(|it| !it.is_down).filter_map(|it| it.master).for_each(|at| replicas[at] += 1);
     let mut reports: Vec<_> = facts.reports.iter().collect();
-    reports.sort_by_key(|report| report.is_conf);
+    reports.order_by_key(|report| report.is_conf);
     for report in reports {
         let address = report.address();
         let by_id = report.node_id.as_ref().and_then(|id| index.get(id).copied());
@@ -159,7 +159,7 @@ fn add_reports(facts: &Facts, members: &[Member], layout: &mut Layout) -> Result
 
 /// Records gaps for the broken states in the list of nodes.
 fn mark_broken(members: &[Member], layout: &mut Layout) {
-    let followed: BTreeSet<usize> =
+    let followed: OrdSet<usize> =
         layout.nodes.iter().filter(|node| !node.is_down).filter_map(|node| node.master).collect();
     for (at, (member, node)) in members.iter().zip(&mut layout.nodes).enumerate() {
         if member.is_disconnected && !member.is_down {
@@ -186,8 +186,8 @@ fn mark_broken(members: &[Member], layout: &mut Layout) {
 /// Assigns the servers their roles, their shards and one view of the cluster, in which failed nodes remain.
 fn join(members: &[Member], layout: &Layout, servers: &mut Servers) {
     let mut epoch = members.iter().filter_map(|member| member.epoch).max().unwrap_or(0);
-    let ids: BTreeSet<&str> = layout.nodes.iter().map(|node| node.id.as_str()).collect();
-    let (mut topology, mut shards) = (Topology::default(), BTreeMap::new());
+    let ids: OrdSet<&str> = layout.nodes.iter().map(|node| node.id.as_str()).collect();
+    let (mut topology, mut shards) = (Topology::default(), OrdMap::new());
     let mut running = servers.nodes.iter_mut();
     for (at, (member, node)) in members.iter().zip(&layout.nodes).enumerate() {
         let own_epoch = member.epoch.unwrap_or_else(|| {

@@ -11,7 +11,7 @@ use super::records::Record;
 use super::settings::Settings;
 use super::usage::Usage;
 use crate::gaps;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::machine::Machine;
 
 /// The fields of `INFO` and `CLUSTER INFO` that are read.
@@ -77,7 +77,7 @@ pub(super) struct Facts {
     /// The number of nodes that `--cluster create` announced.
     pub planned: usize,
     /// The signs of a broken state, each with the known addresses of the servers that show it.
-    symptoms: BTreeMap<&'static str, BTreeSet<String>>,
+    symptoms: OrdMap<&'static str, OrdSet<String>>,
 }
 
 impl Facts {
@@ -91,7 +91,7 @@ impl Facts {
 
     /// Returns a gap for each sign of a broken state.
     pub fn describe_symptoms(&self) -> Vec<String> {
-        let describe = |(symptom, servers): (&&str, &BTreeSet<String>)| {
+        let describe = |(symptom, servers): (&&str, &OrdSet<String>)| {
             let of = if servers.is_empty() { "" } else { " of " };
             format!(
                 "The output{of}{} shows `{symptom}`, which is not simulated. Resolve it, and paste the output again.",
@@ -130,7 +130,7 @@ pub(super) struct Report {
     pub server: Address,
     /// The password that was sent to it.
     pub password: Option<String>,
-    pub info: BTreeMap<&'static str, String>,
+    pub info: OrdMap<&'static str, String>,
     pub usage: Usage,
     /// What the comments of a configuration declare, and those that record or accept gaps.
     pub machine: Machine,

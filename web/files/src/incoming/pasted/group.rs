@@ -8,7 +8,7 @@ use super::layout::Layout;
 use super::records::Record;
 use super::replication::Replication;
 use super::{contradiction, too_many, truncated};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// The options of a master, and Redis's defaults.
 pub(super) const OPTIONS: [(&str, usize); 3] =
@@ -20,11 +20,11 @@ pub(super) struct Group {
     pub name: String,
     pub master: usize,
     /// Its quorum, options and counts, by the names that `SENTINEL master` has for them.
-    pub numbers: BTreeMap<&'static str, usize>,
+    pub numbers: OrdMap<&'static str, usize>,
     /// Whether the output lists its replicas and its Sentinels.
     pub lists_replicas: bool,
     pub lists_sentinels: bool,
-    pub sentinels: BTreeSet<usize>,
+    pub sentinels: OrdSet<usize>,
 }
 
 /// Whether Sentinels start with a node in their files. In a large setup that would be slow, and they discover the running nodes within seconds.
@@ -83,7 +83,7 @@ impl Group {
     /// Adds a Sentinel that no other lists, at the address of its prompt.
     pub fn add_sentinel(&self, mut address: Address, all: &mut Replication) -> Result<usize, Problem> {
         let nodes = &all.layout.nodes;
-        let hosts = |is_sentinel: bool| -> BTreeSet<&String> {
+        let hosts = |is_sentinel: bool| -> OrdSet<&String> {
             nodes
                 .iter()
                 .filter(|node| node.is_sentinel == is_sentinel)
@@ -91,7 +91,7 @@ impl Group {
                 .collect()
         };
         let (servers, sentinels) = (hosts(false), hosts(true));
-        let mut free = servers.difference(&sentinels);
+        let mut free = servers.iter().filter(|host| !sentinels.contains(*host));
         let host = match (free.next(), free.next()) {
             _ if address.is_remote() && address.is_ip() => address.host,
             _ if nodes[self.master].address.host == LOCAL && !sentinels.contains(&LOCAL.to_owned()) => {

@@ -11,7 +11,7 @@ use super::facts::{Facts, Report};
 use super::settings::Settings;
 use super::usage::{REPLICAS, Usage};
 use super::{contradiction, refusal, too_many};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::machine::Machine;
 use vitrine_core::sim::setup::NODES_MAX;
 use vitrine_core::version::Version;
@@ -44,7 +44,7 @@ pub(super) struct Node {
     /// Whether it has a redis.conf of its own.
     pub has_file: bool,
     /// The gaps that were found before it had a name.
-    pub gaps: BTreeSet<String>,
+    pub gaps: OrdSet<String>,
     /// Its name and IP address here.
     pub name: String,
     pub ip: String,
@@ -220,7 +220,7 @@ impl Layout {
         let notes = self.notes.drain(..).map(Note::Say).collect();
         let missing = self.take_gaps(facts);
         let mut servers = Servers { from: from.clone(), notes, missing, ..Servers::default() };
-        let mut is_default = BTreeMap::new();
+        let mut is_default = OrdMap::new();
         for node in self.nodes.iter_mut().filter(|node| !node.is_down) {
             let chosen = facts.chosen.or_own(node.chosen.take());
             let text = format!(
@@ -247,7 +247,7 @@ impl Layout {
 
     /// Returns all gaps, with the evidence of a broken state first.
     fn take_gaps(&mut self, facts: &Facts) -> Vec<Missing> {
-        let mut by_text: BTreeMap<&String, Vec<usize>> = BTreeMap::new();
+        let mut by_text: OrdMap<&String, Vec<usize>> = OrdMap::new();
         for (at, node) in self.nodes.iter().enumerate() {
             node.gaps.iter().for_each(|text| by_text.entry(text).or_default().push(at));
         }

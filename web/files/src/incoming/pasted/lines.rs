@@ -1,5 +1,6 @@
 //! Removes what terminals, logs, Markdown and redis-cli put around the lines of a reply.
 
+use vitrine_collections::OrderBy;
 use vitrine_core::config::text::split_args;
 
 /// A line without its decorations, or one half of a RESP3 map entry.
@@ -58,7 +59,7 @@ pub(super) fn plain(text: &str) -> String {
 pub(super) fn split(text: &str) -> Vec<Line<'_>> {
     let mut bare: Vec<Line> = text.lines().map(undecorate).collect();
     for run in bare.chunk_by_mut(|a, b| a.source.is_empty() == b.source.is_empty()) {
-        run.sort_by_key(|line| line.source);
+        run.order_by_key(|line| line.source);
     }
     let mut lines: Vec<Line> = Vec::new();
     for line in bare {

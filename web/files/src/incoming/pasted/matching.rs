@@ -7,12 +7,12 @@ use super::address::{Address, LOCAL};
 use super::facts::Report;
 use super::layout::Node;
 use super::replication::{Replication, is_link_down};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 impl Replication {
     /// Adds the masters that replicas name.
     pub fn add_named_masters(&mut self, reports: &[&Report]) -> Result<(), Problem> {
-        let replicas: BTreeSet<&Address> = reports.iter().flat_map(|report| &report.replicas).collect();
+        let replicas: OrdSet<&Address> = reports.iter().flat_map(|report| &report.replicas).collect();
         for report in reports {
             let Some(address) = report.master() else { continue };
             let master = self.master_at(&address)?;
@@ -114,7 +114,7 @@ impl Replication {
         // `redis-cli --rdb` and similar tools are listed with port 0.
         let listed: Vec<&Address> = report.replicas.iter().filter(|address| address.port != 0).collect();
         let is_repeated = self.connected.insert(master, listed.len()).is_some();
-        let mut seen = BTreeSet::new();
+        let mut seen = OrdSet::new();
         for address in listed {
             let replica = match seen.insert(address) {
                 true => self.at(address.clone(), false)?,

@@ -5,7 +5,7 @@ use super::address::is_id;
 use super::facts::Facts;
 use super::members::{Format, Member};
 use super::{contradiction, too_many, truncated};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::setup::NODES_MAX;
 use vitrine_core::store::slot::SLOTS;
 
@@ -24,9 +24,9 @@ fn normalize(slots: &mut Vec<(u16, u16)>) {
 /// Returns each node once: masters by their first slot, then replicas.
 pub(super) fn merge(facts: &Facts) -> Result<Vec<Member>, Problem> {
     let mut all: Vec<&Member> = facts.members.iter().filter(|member| !member.is_handshake).collect();
-    all.sort_by_key(|member| member.format);
+    all.order_by_key(|member| member.format);
     let best = all.first().map(|member| member.format);
-    let mut merged: BTreeMap<&str, Member> = BTreeMap::new();
+    let mut merged: OrdMap<&str, Member> = OrdMap::new();
     for member in all {
         if Some(member.format) != best && (member.format == Format::Plan || !is_id(&member.id)) {
             continue;
@@ -71,8 +71,8 @@ pub(super) fn merge(facts: &Facts) -> Result<Vec<Member>, Problem> {
 /// Refuses a list that lacks nodes. Adds the masters that `--cluster check` could not reach.
 pub(super) fn check_whole(facts: &Facts, members: &mut Vec<Member>) -> Result<(), Problem> {
     let format = members.iter().map(|member| member.format).min().unwrap_or_default();
-    let ids: BTreeSet<&String> = members.iter().map(|member| &member.id).collect();
-    let mut followers: BTreeMap<&String, usize> = BTreeMap::new();
+    let ids: OrdSet<&String> = members.iter().map(|member| &member.id).collect();
+    let mut followers: OrdMap<&String, usize> = OrdMap::new();
     members.iter().filter_map(|it| it.master.as_ref()).for_each(|id| *followers.entry(id).or_default() += 1);
     let unlisted: Vec<String> =
         followers.keys().filter(|id| **id != "-" && !ids.contains(*id)).map(|&id| id.clone()).collect();
@@ -93,7 +93,7 @@ pub(super) fn check_whole(facts: &Facts, members: &mut Vec<Member>) -> Result<()
         return Err(truncated(if format == Format::Nodes { "CLUSTER NODES" } else { "--cluster check" }));
     }
     // A node that only its own view lists is in another cluster.
-    let known_to_others: BTreeSet<&String> = listed().filter(|it| !it.is_myself).map(|it| &it.id).collect();
+    let known_to_others: OrdSet<&String> = listed().filter(|it| !it.is_myself).map(|it| &it.id).collect();
     let own: Vec<&Member> = members.iter().filter(|member| member.is_myself).collect();
     if own.len() > 1 && own.iter().any(|member| !known_to_others.contains(&member.id)) {
         return Err(contradiction("the cluster's members"));

@@ -34,6 +34,7 @@ use super::servers::{self, Servers};
 use super::text::{self, TEXT_LEN_MAX};
 use super::{Brought, conf, hidden_flaws, words};
 use facts::Facts;
+use vitrine_collections::OrdSet;
 
 /// How many bytes tell whether a file is text.
 const HEAD_LEN: usize = 1024;
@@ -119,7 +120,7 @@ pub(super) fn describe(incoming: &Incoming) -> Result<Option<Servers>, Problem> 
             _ => {}
         }
     }
-    let included: std::collections::BTreeSet<&str> = confs
+    let included: OrdSet<&str> = confs
         .iter()
         .flat_map(|(_, conf)| conf.text.lines())
         .filter_map(|it| it.strip_prefix("# from "))

@@ -7,8 +7,8 @@ use super::super::servers::ip_of;
 use super::address::{Address, LOCAL};
 use super::contradiction;
 use super::layout::{Layout, Node};
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::setup::shard_name;
 
 impl Layout {
@@ -22,9 +22,9 @@ impl Layout {
                 .map(|label| if node.is_sentinel { format!("{label}-sentinel") } else { label.to_owned() })
         };
         let uses = counts(self.nodes.iter().map(label));
-        let (mut shards, mut sentinels) = (BTreeMap::new(), (0, 0));
+        let (mut shards, mut sentinels) = (OrdMap::new(), (0, 0));
         let mut order: Vec<usize> = (0..self.nodes.len()).collect();
-        order.sort_by_key(|&at| self.nodes[at].master.is_some());
+        order.order_by_key(|&at| self.nodes[at].master.is_some());
         for at in order {
             let mut top = at;
             // Replicas of replicas form short chains. The limit ends a cycle.
@@ -51,10 +51,10 @@ impl Layout {
     pub fn place_nodes(&mut self, may_share: bool) -> Result<(), Problem> {
         let hosts =
             counts(self.nodes.iter().filter(|node| !node.is_down).map(|node| node.address.host.clone()));
-        let taken: BTreeSet<String> = self.nodes.iter().map(|node| node.address.host.clone()).collect();
+        let taken: OrdSet<String> = self.nodes.iter().map(|node| node.address.host.clone()).collect();
         let is_local = hosts.keys().all(|host| host == LOCAL);
         let mut spare = (0..).map(ip_of).filter(|ip| !taken.contains(ip));
-        let (mut ips, mut addresses, mut zoned) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+        let (mut ips, mut addresses, mut zoned) = (OrdMap::new(), OrdSet::new(), Vec::new());
         for (at, node) in self.nodes.iter_mut().enumerate() {
             let host = &node.address.host;
             let is_usable =

@@ -5,7 +5,7 @@ use super::facts::Facts;
 use super::lines::Line;
 use super::settings::canonical;
 use super::truncated;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// The names of fields that have no hyphen.
 const PLAIN_NAMES: [&str; 11] =
@@ -17,7 +17,7 @@ const DIRECTIVES: [&str; 6] =
 /// The fields of a master, a replica, a Sentinel or a cluster node.
 #[derive(Clone, Default)]
 pub(super) struct Record {
-    fields: BTreeMap<String, String>,
+    fields: OrdMap<String, String>,
     /// The master's name in the command that listed it.
     pub group: String,
 }

@@ -9,7 +9,7 @@ use super::facts::{Facts, Report};
 use super::layout::{Layout, Node};
 use super::sentinels::Groups;
 use super::{contradiction, refusal};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 const PORT: u16 = 6379;
 
@@ -17,14 +17,14 @@ const PORT: u16 = 6379;
 #[derive(Default)]
 pub(super) struct Replication {
     pub layout: Layout,
-    by_address: BTreeMap<(Address, bool), usize>,
-    pub by_id: BTreeMap<String, usize>,
+    by_address: OrdMap<(Address, bool), usize>,
+    pub by_id: OrdMap<String, usize>,
     /// The servers that have a report of the kind that is being matched.
-    pub claimed: BTreeSet<usize>,
+    pub claimed: OrdSet<usize>,
     /// The servers that the output calls masters.
-    pub masters: BTreeSet<usize>,
+    pub masters: OrdSet<usize>,
     /// The number of connected replicas in a server's `INFO`.
-    pub connected: BTreeMap<usize, usize>,
+    pub connected: OrdMap<usize, usize>,
     /// Whether all addresses in the output are 127.0.0.1.
     pub is_local: bool,
 }
@@ -42,7 +42,7 @@ pub(super) fn servers(facts: &Facts, from: String, found: &[Found]) -> Result<Se
     let reports = || facts.reports.iter().filter(|report| !report.is_sentinel());
     // Masters first, because they list their replicas. Reports with an address first, so that guesses get what is left.
     let mut with_role: Vec<&Report> = reports().filter(|report| report.field("role").is_some()).collect();
-    with_role.sort_by_key(|report| (report.master().is_some(), !report.address().is_remote()));
+    with_role.order_by_key(|report| (report.master().is_some(), !report.address().is_remote()));
     all.add_named_masters(&with_role)?;
     with_role.into_iter().try_for_each(|report| all.add_info(report))?;
     groups.add_unlisted_replicas(&mut all)?;
@@ -159,7 +159,7 @@ impl Replication {
 
     fn check_roles(&self) -> Result<(), Problem> {
         let nodes = &self.layout.nodes;
-        let mut linked: BTreeMap<usize, usize> = BTreeMap::new();
+        let mut linked: OrdMap<usize, usize> = OrdMap::new();
         for (at, node) in nodes.iter().enumerate() {
             let Some(master) = node.master else { continue };
             if master == at || self.masters.contains(&at) {
@@ -186,7 +186,7 @@ impl Replication {
         let layout = &mut self.layout;
         layout.name_nodes();
         layout.place_nodes(!groups.is_empty())?;
-        let followed: BTreeSet<usize> = layout.nodes.iter().filter_map(|node| node.master).collect();
+        let followed: OrdSet<usize> = layout.nodes.iter().filter_map(|node| node.master).collect();
         let unseen =
             followed.iter().filter(|at| !self.connected.contains_key(at) && !groups.counts_replicas(**at));
         layout.gap_of(

@@ -7,7 +7,7 @@ use super::prompt::{self, Command};
 use super::records::{self, Record};
 use super::settings::{REPEATABLE, canonical};
 use super::{members, too_many, truncated, usage};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::config::Config;
 
 /// Each report is compared with all servers, so their number has a limit.
@@ -22,7 +22,7 @@ pub(super) fn text(text: &str, facts: &mut Facts) {
         report: Report::default(),
         command: Command::default(),
         machine: String::new(),
-        names: BTreeSet::new(),
+        names: OrdSet::new(),
         expects_all_settings: false,
         expects_all_info: false,
     };
@@ -45,7 +45,7 @@ struct Scan<'a> {
     /// The host of the last shell prompt.
     machine: String,
     /// The directives in the report. One that repeats belongs to another server.
-    names: BTreeSet<String>,
+    names: OrdSet<String>,
     expects_all_settings: bool,
     expects_all_info: bool,
 }

@@ -10,7 +10,7 @@ use super::layout::Layout;
 use super::records::Record;
 use super::replication::Replication;
 use super::{contradiction, refusal, too_many, truncated};
-use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrderBy};
 
 /// The directives of a sentinel.conf that are copied. The others are about addresses and state.
 const COPIED: [&str; 4] = ["auth-pass", "auth-user", "rename-command", "master-reboot-down-after-period"];
@@ -19,7 +19,7 @@ const COPIED: [&str; 4] = ["auth-pass", "auth-user", "rename-command", "master-r
 pub(super) struct Groups {
     all: Vec<Group>,
     /// The index of the report with each Sentinel's sentinel.conf.
-    files: BTreeMap<usize, usize>,
+    files: OrdMap<usize, usize>,
 }
 
 /// Returns what a sentinel.conf says about masters. What it remembers of other nodes counts only where no output lists them.
@@ -56,7 +56,7 @@ impl Groups {
         let from_files: Vec<Record> =
             facts.reports.iter().flat_map(|it| file_records(it, facts, has_info)).collect();
         let mut records: Vec<&Record> = facts.records.iter().chain(&from_files).collect();
-        records.sort_by_key(|record| (!record.is_master(), record.has_flag("sentinel")));
+        records.order_by_key(|record| (!record.is_master(), record.has_flag("sentinel")));
         for record in records {
             let address = record.address("ip", "port");
             let at = match () {
@@ -192,7 +192,7 @@ impl Groups {
                 unlisted.push(address);
             }
         }
-        unlisted.sort_by_key(Address::is_remote);
+        unlisted.order_by_key(Address::is_remote);
         let files = facts.reports.iter().filter(|report| !report.sentinel_lines.is_empty()).count();
         let is_asked = !facts.records.is_empty();
         for group in &mut self.all {

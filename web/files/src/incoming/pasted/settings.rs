@@ -1,7 +1,7 @@
 //! The directives of one server, from `CONFIG GET`, `INFO` or a configuration.
 
 use super::super::newer;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::config::{VersionedConfig, lookup, lookup_in};
 use vitrine_core::version::Version;
@@ -58,7 +58,7 @@ fn is_placement(name: &str) -> bool {
 /// The lines of a redis.conf, by directive.
 #[derive(Clone, Default)]
 pub(super) struct Settings {
-    lines: BTreeMap<String, String>,
+    lines: OrdMap<String, String>,
     /// Whether all other directives have their defaults.
     pub is_complete: bool,
 }
@@ -150,7 +150,7 @@ impl Settings {
     }
 
     /// Returns the lines that differ from a version's defaults. `is_default` caches that for each line.
-    pub fn text(&self, version: Version, is_default: &mut BTreeMap<String, bool>) -> String {
+    pub fn text(&self, version: Version, is_default: &mut OrdMap<String, bool>) -> String {
         let mut text = String::new();
         for (_, lines) in self.lines.iter().filter(|(name, _)| !is_placement(name)) {
             if !is_default.contains_key(lines) {

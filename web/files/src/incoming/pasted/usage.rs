@@ -2,7 +2,7 @@
 
 use super::layout::Layout;
 use crate::numbers::{bytes, count};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::machine::{BYTES_MAX, KEYS_MAX, Size};
 
 /// Less data than this forks, saves and syncs in well under a second, in bytes.
@@ -51,7 +51,7 @@ const SLOW_FORK: &str = "`latest_fork_usec` is far above the simulated fork time
 pub(super) const REPLICAS: &str = "connected_slaves";
 
 /// The figures of one `INFO`, by field. A database's line gives its number of keys.
-pub(super) type Usage = BTreeMap<String, f64>;
+pub(super) type Usage = OrdMap<String, f64>;
 
 /// Returns the figure in a field of `INFO`, if it is one that is read.
 pub(super) fn figure(name: &str, value: &str) -> Option<f64> {
@@ -124,7 +124,7 @@ impl Layout {
     pub fn declare_sizes(&mut self) {
         let servers = self.select(&|node| !node.is_sentinel && !node.is_down);
         let is_top = |&at: &usize| self.nodes[at].master.is_none_or(|master| self.nodes[master].is_down);
-        let mut shards: BTreeMap<usize, Vec<&[Usage]>> = BTreeMap::new();
+        let mut shards: OrdMap<usize, Vec<&[Usage]>> = OrdMap::new();
         for &at in servers.iter().filter(|it| is_top(it)).chain(servers.iter().filter(|it| !is_top(it))) {
             let top = self.nodes[at].master.filter(|_| !is_top(&at)).unwrap_or(at);
             if is_top(&top) {
@@ -171,7 +171,7 @@ impl Layout {
             shown.map(|&bytes| (bytes as u64).min(BYTES_MAX)).filter(|&bytes| bytes >= SIZE_MIN)
         };
         let usual = servers.iter().find_map(|&at| of(&self.nodes[at].usage)).or(of(&self.common_usage));
-        let mut by_amount: BTreeMap<u64, Vec<usize>> = BTreeMap::new();
+        let mut by_amount: OrdMap<u64, Vec<usize>> = OrdMap::new();
         for &at in servers {
             let node = &mut self.nodes[at];
             let Some(memory) = of(&node.usage).or(usual) else { continue };

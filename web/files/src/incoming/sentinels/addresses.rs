@@ -8,8 +8,8 @@ use super::super::note::Note;
 use super::super::servers::{Server, Servers, ip_of};
 use super::Source;
 use super::lines::{self, ANNOUNCE_HOST, ANNOUNCE_PORT, Means, Reference, is_ip, is_loopback};
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 const LOOPBACK: &str = "127.0.0.1";
 
@@ -84,7 +84,7 @@ pub(super) struct Map {
 impl Map {
     pub fn of(servers: &Servers, source: Source) -> Map {
         let mut map = Map { nodes: servers.nodes.iter().map(Whereabouts::of).collect(), source };
-        let ports: BTreeSet<u16> = map.nodes.iter().map(|node| node.ports[0]).collect();
+        let ports: OrdSet<u16> = map.nodes.iter().map(|node| node.ports[0]).collect();
         // Tutorials have a folder for each port.
         if source == Source::Files
             && ports.len() == map.nodes.len()
@@ -103,7 +103,7 @@ impl Map {
             map.nodes[at].hosts.extend(own);
         }
         let mut all: Vec<(usize, Reference)> = map.all().map(|(from, named)| (from, named.clone())).collect();
-        all.sort_by_key(|(_, named)| named.means);
+        all.order_by_key(|(_, named)| named.means);
         for (from, named) in &all {
             map.learn(*from, named);
         }
@@ -232,16 +232,16 @@ impl Map {
     /// The IP address of each node.
     fn ips(&self) -> Vec<String> {
         if self.is_one_machine() && self.all().all(|(_, named)| is_loopback(&named.host)) {
-            let ports: BTreeSet<u16> = self.nodes.iter().map(|node| node.ports[0]).collect();
+            let ports: OrdSet<u16> = self.nodes.iter().map(|node| node.ports[0]).collect();
             if ports.len() == self.nodes.len() {
                 return vec![LOOPBACK.to_owned(); self.nodes.len()];
             }
         }
         let named = self.all().map(|(_, named)| &named.host);
-        let named: BTreeSet<&String> = named.chain(self.nodes.iter().flat_map(|node| &node.hosts)).collect();
+        let named: OrdSet<&String> = named.chain(self.nodes.iter().flat_map(|node| &node.hosts)).collect();
         let mut free = (0..).map(ip_of).filter(|ip| !named.contains(ip));
         let mut next = || free.next().unwrap_or_default();
-        let (mut of_machine, mut taken) = (BTreeMap::new(), BTreeSet::new());
+        let (mut of_machine, mut taken) = (OrdMap::new(), OrdSet::new());
         let ip = |(at, node): (usize, &Whereabouts)| {
             let own = node.ip().or_else(|| self.mates(at).find_map(Whereabouts::ip));
             let own = own.and_then(|ip| ip.parse::<IpAddr>().ok()).map(|ip| ip.to_string());

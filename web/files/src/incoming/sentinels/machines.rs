@@ -4,7 +4,7 @@ use super::super::conf::Conf;
 use super::super::folders::{counts, top_folders};
 use super::super::keys::folder_of;
 use super::super::words;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// The name of each file's node, and that of its machine. A machine is a folder at the top, unless two of its files have the same port.
 pub(in super::super) fn of(files: &[&(String, Conf)]) -> Vec<(String, String)> {
@@ -17,8 +17,7 @@ pub(in super::super) fn of(files: &[&(String, Conf)]) -> Vec<(String, String)> {
     let (by_top, by_stem) = (counts(tops.iter().copied()), counts(all().map(stem)));
     let by_kind = counts(all().map(|at| (tops[at], is_sentinel(at))));
     let by_port = counts(all().map(|at| (tops[at], files[at].1.config().port)));
-    let with_clash: BTreeSet<&str> =
-        by_port.iter().filter(|it| *it.1 > 1).map(|((top, _), _)| *top).collect();
+    let with_clash: OrdSet<&str> = by_port.iter().filter(|it| *it.1 > 1).map(|((top, _), _)| *top).collect();
     let node = |at: usize| {
         let is_only_one = by_kind[&(tops[at], is_sentinel(at))] == 1;
         let name = match tops[at] {

@@ -6,7 +6,7 @@ use super::super::words;
 use super::addresses::Map;
 use super::lines::{self, Means, Reference, is_loopback};
 use crate::redact::redacted_line;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::{Life, World};
 
@@ -35,7 +35,7 @@ pub(super) fn find(servers: &Servers, map: &Map) -> Vec<String> {
     for at in 0..servers.nodes.len() {
         of_node(servers, map, at, &mut found);
     }
-    let mut groups: BTreeMap<&str, Vec<(usize, &Reference)>> = BTreeMap::new();
+    let mut groups: OrdMap<&str, Vec<(usize, &Reference)>> = OrdMap::new();
     for (at, monitor) in map.all().filter(|(_, named)| named.means == Means::Monitored) {
         groups.entry(&monitor.name).or_default().push((at, monitor));
     }
@@ -172,7 +172,7 @@ fn of_master(servers: &Servers, map: &Map, (at, monitor): (usize, &Reference), f
     }
     let password = lines::value(&sentinel.conf, &["sentinel", "auth-pass", name]);
     let renamed = lines::all_after(&sentinel.conf, &["sentinel", "rename-command", name]);
-    let renamed: BTreeSet<String> =
+    let renamed: OrdSet<String> =
         renamed.iter().filter_map(|it| Some(it.first()?.to_ascii_uppercase())).collect();
     for (node, config) in &members {
         if refuses(config, password.as_ref().map(String::as_bytes)) {

@@ -7,7 +7,7 @@ use super::super::words;
 use super::Source;
 use super::addresses::Map;
 use super::lines::{self, ANNOUNCE_HOST, ANNOUNCE_PORT, Means, Reference, is_loopback};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::version::Version;
 
@@ -21,7 +21,7 @@ const ADDED_MAX: usize = 100;
 pub(super) fn add(servers: &mut Servers, map: &Map, source: Source) {
     let brought = servers.nodes.len();
     if source == Source::Files || servers.nodes.iter().all(Server::is_sentinel) {
-        let mut seen = BTreeSet::new();
+        let mut seen = OrdSet::new();
         for (from, named) in map.all().filter(|(_, named)| named.means == Means::Monitored) {
             if seen.insert(&named.name) && servers.nodes.len() < brought + ADDED_MAX {
                 group(servers, map, brought, from, named);
@@ -126,7 +126,7 @@ fn peers(servers: &mut Servers, map: &Map, only: usize) {
     };
     let common: String =
         conf.lines().filter(|line| !is_personal(line)).flat_map(|line| [line, "\n"]).collect();
-    let mut seen = BTreeSet::new();
+    let mut seen = OrdSet::new();
     let known = own.iter().filter(|named| named.means == Means::Sentinel && seen.insert(named.address()));
     let known: Vec<&Reference> = known.take(ADDED_MAX).collect();
     for named in &known {

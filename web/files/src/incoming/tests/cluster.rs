@@ -1,5 +1,5 @@
 use super::*;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 
 /// The files of every node of a cluster as a backup has them: a folder each, with names that say nothing of their roles.
 fn backup(world: &World) -> Vec<(String, Vec<u8>)> {
@@ -18,7 +18,7 @@ fn backup(world: &World) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-fn ids(world: &World, node: &str) -> BTreeMap<String, String> {
+fn ids(world: &World, node: &str) -> OrdMap<String, String> {
     let view = text(&ask(world, node, "CLUSTER NODES"));
     let line = |line: &str| {
         let words: Vec<&str> = line.split(' ').collect();

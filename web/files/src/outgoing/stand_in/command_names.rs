@@ -1,6 +1,6 @@
 //! Replaces the names of `rename-command` with `command1`, `command2` … Such a name guards a command as a password does.
 
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::command_table;
 
 const QUOTES: [char; 3] = ['"', '\'', '`'];
@@ -14,7 +14,7 @@ struct Renamed {
 
 /// The secret names seen so far, in lowercase.
 #[derive(Clone, Default)]
-pub(super) struct CommandNames(BTreeMap<Vec<u8>, Renamed>);
+pub(super) struct CommandNames(OrdMap<Vec<u8>, Renamed>);
 
 impl CommandNames {
     /// Records the names that a line of redis.conf or sentinel.conf, or a `SENTINEL SET`, introduces.

@@ -17,7 +17,7 @@ use super::nodes_conf;
 use crate::incoming::{Brought, Kind, owned_slots, recognise};
 use passwords::Passwords;
 use serde_json::Value;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::persist::aof::manifest::Manifest;
 use vitrine_core::sim::files::{FileBody, FirstFile, Generated};
 use vitrine_core::sim::kubernetes::{LINKS_PATH, carry};
@@ -82,7 +82,7 @@ impl Secrets {
     }
 
     /// Adds those in shell text, and in the variables that it starts with.
-    pub(crate) fn learn_from_script(&mut self, script: &str, variables: &BTreeMap<String, String>) {
+    pub(crate) fn learn_from_script(&mut self, script: &str, variables: &OrdMap<String, String>) {
         let Some(passwords) = &mut self.0 else { return };
         for (name, value) in variables {
             if passwords.holds_password(name.trim_matches(['<', '>'])) && places::may_be_password(value) {

@@ -5,7 +5,7 @@ use super::pods::Needles;
 use crate::gaps::is_marked;
 use crate::release::Release;
 use crate::secrets::{Secret, hash_of, secrets};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::resp::{encode_command, split_requests};
 use vitrine_core::sim::marks;
@@ -14,10 +14,10 @@ use vitrine_core::version::Version;
 #[derive(Clone, Default)]
 pub(super) struct Passwords {
     /// The new ones by the SHA-256 of the old ones, because an ACL may have only that.
-    by_hash: BTreeMap<String, String>,
+    by_hash: OrdMap<String, String>,
     /// The old ones that stood somewhere in full.
-    known: BTreeSet<String>,
-    kept: BTreeSet<String>,
+    known: OrdSet<String>,
+    kept: OrdSet<String>,
     pub commands: CommandNames,
     pub needles: Needles,
 }

@@ -13,8 +13,8 @@ use crate::incoming::is_directive;
 use crate::secrets::hash_of;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::command_table;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::kubernetes::{accepts_gaps, is_kubectl};
@@ -37,15 +37,15 @@ const SETTING_KEYS: [&str; 9] =
 #[derive(Clone, Debug, Default)]
 pub(super) struct Needles {
     /// Each text and its replacement, by its first bytes.
-    by_start: BTreeMap<Vec<u8>, BTreeMap<String, String>>,
+    by_start: OrdMap<Vec<u8>, OrdMap<String, String>>,
     /// The names, keys, images and paths of the manifest.
     structure: String,
     /// A Deployment's pods are named after its template, which changes with its passwords.
     revisions: Vec<(String, String)>,
     /// The variables that the manifest uses for passwords.
-    pub variables: BTreeSet<String>,
+    pub variables: OrdSet<String>,
     /// The passwords that have needles, or cannot have any.
-    certain: BTreeSet<String>,
+    certain: OrdSet<String>,
 }
 
 fn is_whole_word(text: &str, place: &Range<usize>) -> bool {
@@ -222,7 +222,7 @@ fn texts_of(objects: &mut [Value]) -> Vec<(String, Content)> {
 }
 
 fn splice(text: &str, mut changes: Vec<(Range<usize>, String)>) -> String {
-    changes.sort_by_key(|(place, _)| (place.start, std::cmp::Reverse(place.end)));
+    changes.order_by_key(|(place, _)| (place.start, std::cmp::Reverse(place.end)));
     let (mut out, mut at) = (String::new(), 0);
     for (place, new) in changes {
         if place.start >= at {
@@ -307,7 +307,7 @@ impl Passwords {
         let mut objects = read_objects(manifest).unwrap_or_default();
         let texts = texts_of(&mut objects);
         let of = |content: Content| texts.iter().filter(move |it| it.1 == content).map(|it| it.0.as_str());
-        let names: BTreeSet<&str> = of(Content::Structure).collect();
+        let names: OrdSet<&str> = of(Content::Structure).collect();
         self.needles.structure.extend(names.into_iter().flat_map(|name| [name, "\n"]));
         self.needles.structure.extend(nodes.flat_map(|name| [name, "\n"]));
         self.keep(MISSING_SECRET);

@@ -3,9 +3,9 @@
 //! The real parser does not serve here. A password must be found in a line with a syntax error too, and in a branch
 //! that never runs.
 
-use std::collections::BTreeMap;
 use std::iter::Peekable;
 use std::str::Chars;
+use vitrine_collections::OrdMap;
 
 /// Stands for the value of an expansion that only running the script would tell.
 pub(super) const UNKNOWN: char = '\u{e000}';
@@ -14,7 +14,7 @@ const VALUE_LEN_MAX: usize = 2048;
 /// How much text the variables of one script can add, in bytes.
 const SUBSTITUTED_LEN_MAX: usize = 1 << 20;
 
-pub(super) type Variables = BTreeMap<String, String>;
+pub(super) type Variables = OrdMap<String, String>;
 
 struct Reader<'a> {
     chars: Peekable<Chars<'a>>,

@@ -3,16 +3,16 @@
 
 use super::tree::{self, ScopedCommand, is_positional, only_command, render_words};
 use crate::shell::syntax::{Command, Kind, Part, Statement, Word};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// The maximum number of assignments and calls through which an input is traced.
 const ROUNDS: usize = 5;
 
 /// The variables and arguments whose values come only from inputs.
 pub struct Choices {
-    names: BTreeSet<String>,
+    names: OrdSet<String>,
     /// The functions whose arguments are inputs. The empty name is the script itself.
-    functions: BTreeSet<String>,
+    functions: OrdSet<String>,
 }
 
 /// Returns whether a part of a word is the output of a command.
@@ -33,12 +33,12 @@ fn assignments(command: &Command) -> Vec<(&str, &[Word])> {
 
 impl Choices {
     /// `supplied` are the variables that the user has set, directly or by answering a prompt.
-    pub fn of(all: &[ScopedCommand<'_>], supplied: &BTreeSet<String>, has_arguments: bool) -> Choices {
+    pub fn of(all: &[ScopedCommand<'_>], supplied: &OrdSet<String>, has_arguments: bool) -> Choices {
         let functions = has_arguments.then(String::new).into_iter().collect();
         let mut choices = Choices { names: supplied.clone(), functions };
         for _ in 0..ROUNDS {
-            let (mut inputs, mut others) = (supplied.clone(), BTreeSet::new());
-            let (mut passed, mut not_passed) = (BTreeSet::new(), BTreeSet::new());
+            let (mut inputs, mut others) = (supplied.clone(), OrdSet::new());
+            let (mut passed, mut not_passed) = (OrdSet::new(), OrdSet::new());
             for &(command, function) in all {
                 choices.classify_assignments(command, function, &mut inputs, &mut others);
                 match command.words() {
@@ -53,7 +53,7 @@ impl Choices {
                     _ => drop(not_passed.insert(command.name())),
                 }
             }
-            choices.names = &inputs - &others;
+            choices.names = inputs.difference(&others).cloned().collect();
             choices.functions.extend(
                 passed.difference(&not_passed).filter(|name| !name.is_empty()).map(|name| (*name).to_owned()),
             );
@@ -66,8 +66,8 @@ impl Choices {
         &self,
         command: &Command,
         function: &str,
-        inputs: &mut BTreeSet<String>,
-        others: &mut BTreeSet<String>,
+        inputs: &mut OrdSet<String>,
+        others: &mut OrdSet<String>,
     ) {
         for (name, values) in assignments(command) {
             if tree::parts(values).iter().any(is_output) {

@@ -7,7 +7,7 @@ use crate::runbook::words::file_name;
 use crate::shell::options::Options;
 use crate::shell::syntax::{Command, Kind, Redirect};
 use crate::word_list::is_in;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{self, Resolved, flags};
 
 /// The maximum nesting depth to which scripts inside `ssh` or `sh -c` are analysed.
@@ -132,7 +132,7 @@ fn of_files(name: &str, args: &[String]) -> Effect {
 /// The effects of the functions and aliases of a script.
 #[derive(Default)]
 pub struct Effects {
-    pub functions: BTreeMap<String, Effect>,
+    pub functions: OrdMap<String, Effect>,
 }
 
 impl Effects {

@@ -18,8 +18,8 @@ use crate::shell::syntax::{Command, Kind, Statement};
 use choices::Choices;
 use effect::{Effect, Effects};
 use skipped::Walk;
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 /// The maximum number of distinct commands tracked inside `ssh`, `sh -c` and `eval`.
 const NESTED_MAX: usize = 2_000;
@@ -97,9 +97,9 @@ pub struct Skipped {
 pub struct Outline {
     effects: Effects,
     /// The functions that end the script with a failure.
-    fatal: BTreeSet<String>,
+    fatal: OrdSet<String>,
     /// The memory addresses of its commands. Any other command belongs to a nested script.
-    addresses: BTreeSet<usize>,
+    addresses: OrdSet<usize>,
 }
 
 fn address(command: &Command) -> usize {
@@ -135,24 +135,24 @@ pub type Site = (u32, u64);
 /// What a run has reached.
 pub struct Coverage {
     runbook: Rc<Runbook>,
-    reached: BTreeSet<usize>,
+    reached: OrdSet<usize>,
     /// The state-changing commands of nested scripts; `None` once they are reached.
-    nested: BTreeMap<(u32, String), Option<Skipped>>,
+    nested: OrdMap<(u32, String), Option<Skipped>>,
     /// The blocks that were already analysed as part of those scripts, by the address and label of their
     /// first command.
-    blocks: BTreeSet<(usize, (u32, String))>,
+    blocks: OrdSet<(usize, (u32, String))>,
     /// The lines in which a nested script ran.
-    nesting: BTreeSet<u32>,
+    nesting: OrdSet<u32>,
     /// The most recently started command.
     pub current: Site,
     /// The commands that changed something.
-    pub changed: BTreeSet<Site>,
+    pub changed: OrdSet<Site>,
     /// The state-changing Redis commands, each with whether a server has ever accepted it.
-    accepted: BTreeMap<Site, bool>,
+    accepted: OrdMap<Site, bool>,
     /// The lines with an unsupported command that may change state.
-    refused: BTreeSet<u32>,
+    refused: OrdSet<u32>,
     /// The variables that the user has set.
-    pub supplied: BTreeSet<String>,
+    pub supplied: OrdSet<String>,
     pub has_arguments: bool,
     /// The script stopped early, and a finding reports that.
     pub is_cut_short: bool,
@@ -162,15 +162,15 @@ impl Coverage {
     pub fn new(runbook: Rc<Runbook>) -> Coverage {
         Coverage {
             runbook,
-            reached: BTreeSet::new(),
-            nested: BTreeMap::new(),
-            blocks: BTreeSet::new(),
-            nesting: BTreeSet::new(),
+            reached: OrdSet::new(),
+            nested: OrdMap::new(),
+            blocks: OrdSet::new(),
+            nesting: OrdSet::new(),
             current: (0, 0),
-            changed: BTreeSet::new(),
-            accepted: BTreeMap::new(),
-            refused: BTreeSet::new(),
-            supplied: BTreeSet::new(),
+            changed: OrdSet::new(),
+            accepted: OrdMap::new(),
+            refused: OrdSet::new(),
+            supplied: OrdSet::new(),
             has_arguments: false,
             is_cut_short: false,
         }
@@ -194,7 +194,7 @@ impl Coverage {
             blocks.filter_map(|block| tree::commands(block).next()).map(|it| (address(it), label(it))),
         );
         self.nesting.insert(first.line);
-        let choices = &Choices::of(&[], &BTreeSet::new(), false);
+        let choices = &Choices::of(&[], &OrdSet::new(), false);
         let mut walk = Walk { outline, choices, is_reached: &|_| false, function: "", found: Vec::new() };
         walk.list(list, Reason::Branch);
         for (command, skipped) in walk.found.into_iter().take(NESTED_MAX.saturating_sub(self.nested.len())) {
@@ -231,14 +231,14 @@ impl Coverage {
 
     /// Returns the alternative commands with which a wrapper forwards its arguments (with and without a
     /// password, for example), if one of them ran.
-    fn variants(&self, all: &[tree::ScopedCommand<'_>]) -> BTreeSet<usize> {
+    fn variants(&self, all: &[tree::ScopedCommand<'_>]) -> OrdSet<usize> {
         let forwards_arguments = |(command, function): &&tree::ScopedCommand<'_>| {
             !function.is_empty()
                 && tree::variables(command.words()).any(|variable| matches!(&variable.name[..], "@" | "*"))
                 && self.runbook.outline.effects.of_command(command) == Effect::Depends
         };
         let passing: Vec<_> = all.iter().filter(forwards_arguments).collect();
-        let used: BTreeSet<&str> =
+        let used: OrdSet<&str> =
             passing.iter().filter(|it| self.reached.contains(&address(it.0))).map(|it| it.1).collect();
         passing.iter().filter(|it| used.contains(it.1)).map(|it| address(it.0)).collect()
     }
@@ -255,7 +255,7 @@ impl Coverage {
             Walk { outline, choices: &choices, is_reached: &is_reached, function: "", found: Vec::new() };
         walk.list(statements, Reason::Branch);
         // A function that a skipped command or a trap calls is counted there.
-        let (mut called, mut traps, mut is_dispatched) = (BTreeSet::new(), Vec::new(), false);
+        let (mut called, mut traps, mut is_dispatched) = (OrdSet::new(), Vec::new(), false);
         for &(command, function) in &all {
             let (words, changes) =
                 (tree::render_words(command), outline.effects.of_command(command) != Effect::No);
@@ -292,7 +292,7 @@ impl Coverage {
         let nested = self.nested.values().flatten().cloned();
         let mut skipped: Vec<Skipped> =
             found.chain(traps).chain(nested).chain(unread.iter().cloned()).collect();
-        skipped.sort_by_key(|skipped| skipped.line);
+        skipped.order_by_key(|skipped| skipped.line);
         skipped
     }
 }
@@ -303,7 +303,7 @@ pub struct Tally {
     /// Some required commands did not run.
     pub has_gaps: bool,
     /// The lines that the user has marked as optional, or can mark, each with its command.
-    pub markable: BTreeMap<u32, String>,
+    pub markable: OrdMap<u32, String>,
 }
 
 impl Rehearsal {
@@ -320,7 +320,7 @@ impl Rehearsal {
         let is_idle =
             ran == 0 && self.coverage.refused.is_empty() && skipped.iter().all(|it| it.reason.is_excused());
         let is_gap = |reason: Reason| reason != Reason::Optional && (is_idle || !reason.is_excused());
-        let mut tally = Tally { commands, has_gaps: false, markable: BTreeMap::new() };
+        let mut tally = Tally { commands, has_gaps: false, markable: OrdMap::new() };
         for group in skipped.chunk_by(|one, next| one.reason == next.reason && next.line <= one.line + 2) {
             let (first, is_gap) = (&group[0], is_gap(group[0].reason));
             tally.has_gaps |= is_gap;
@@ -335,7 +335,7 @@ impl Rehearsal {
                 tally.markable.extend(group.iter().map(|one| (one.line, one.text.clone())));
             }
             let (why, advice) = first.reason.explanation();
-            let lines: BTreeSet<u32> = group[1..].iter().map(|one| one.line).collect();
+            let lines: OrdSet<u32> = group[1..].iter().map(|one| one.line).collect();
             let more = match group.len() as u64 - 1 {
                 0 => String::new(),
                 more => format!(
@@ -356,7 +356,7 @@ impl Rehearsal {
     /// Warns about steps that always failed, where `|| true` or a condition suppressed the error.
     fn warn_of_ignored_failures(&mut self) {
         let failed = self.coverage.accepted.iter().filter(|(_, is_accepted)| !**is_accepted);
-        for line in failed.map(|((line, _), _)| *line).collect::<BTreeSet<u32>>() {
+        for line in failed.map(|((line, _), _)| *line).collect::<OrdSet<u32>>() {
             if !self.has_finding(|finding| finding.line == line && finding.level <= Level::Warning) {
                 let text = "This command failed every time it ran, so it changed nothing.";
                 self.add_finding_at(

@@ -5,7 +5,7 @@ use super::effect::{Effect, Effects};
 use super::tree::{self, only_command, render_words};
 use super::{Outline, Reason, Skipped};
 use crate::shell::syntax::{Command, Kind, List, Pipeline, Statement};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// Returns whether a command is `exit` or `return` with a status that means failure; `None` for other commands.
 fn exits_with_failure(command: &Command) -> Option<bool> {
@@ -15,7 +15,7 @@ fn exits_with_failure(command: &Command) -> Option<bool> {
 }
 
 /// Returns the functions that always end the script with a failure, such as `die`.
-pub fn fatal_functions(all: &[tree::ScopedCommand<'_>]) -> BTreeSet<String> {
+pub fn fatal_functions(all: &[tree::ScopedCommand<'_>]) -> OrdSet<String> {
     let fatal = all.iter().filter_map(|(command, _)| {
         let Kind::Function { name, body } = &command.kind else { return None };
         let Kind::Group { body, .. } = &body.kind else { return None };
@@ -27,7 +27,7 @@ pub fn fatal_functions(all: &[tree::ScopedCommand<'_>]) -> BTreeSet<String> {
 }
 
 /// Returns whether statements can only end with a failure, which makes them an error handler.
-pub fn ends_in_failure(list: &[Statement], fatal: &BTreeSet<String>) -> bool {
+pub fn ends_in_failure(list: &[Statement], fatal: &OrdSet<String>) -> bool {
     let Some(last) = list.last().and_then(only_command) else { return false };
     // In `exit $status`, the status may well be 0.
     let is_literal = render_words(last).iter().all(|word| !word.contains('$'));

@@ -5,8 +5,8 @@ use super::logins::REFUSALS;
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::words::{count, time};
 use crate::runbook::{Level, SECOND_US, Topic};
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::workload::history::Outcome;
 
@@ -19,7 +19,7 @@ const OUTAGE_US: u64 = 3 * SECOND_US;
 #[derive(Default)]
 pub struct ClientImpact {
     /// How many operations failed, by the kind of error.
-    errors: BTreeMap<Rc<str>, u64>,
+    errors: OrdMap<Rc<str>, u64>,
     /// When the first and the last failed or slow operation began, in virtual microseconds.
     span_us: Option<(u64, u64)>,
     longest_wait_us: u64,
@@ -168,7 +168,7 @@ impl Rehearsal {
     }
 
     fn judge_losses(&mut self) {
-        let mut groups = BTreeMap::<_, (u64, String)>::new();
+        let mut groups = OrdMap::<_, (u64, String)>::new();
         let losses = self.world.ledger_counts().map(|summary| summary.losses).unwrap_or_default();
         for loss in losses.into_iter().filter(|loss| loss.cause.at_us >= self.start_us) {
             // The old master discards its writes some time after the step that replaced it.

@@ -5,8 +5,8 @@ use crate::labels::Label;
 use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::{Finding, Level, SECOND_US, Topic};
 use crate::scale::machine;
-use std::collections::BTreeMap;
 use std::net::IpAddr;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::world::World;
 
 /// Sentinels look up the name of a server that is down once a second, so a shorter stop goes unnoticed.
@@ -15,11 +15,11 @@ const UNNOTICED_US: u64 = SECOND_US;
 #[derive(Default)]
 pub struct Containers {
     /// The password of each node's health check: its `requirepass` when it was first probed.
-    passwords: BTreeMap<u32, Option<Vec<u8>>>,
+    passwords: OrdMap<u32, Option<Vec<u8>>>,
     /// The time and the line of the step since which a node rejects its health check.
-    rejections: BTreeMap<u32, (u64, u32)>,
+    rejections: OrdMap<u32, (u64, u32)>,
     /// The same for a node that is down, and whose name Sentinels look up.
-    stops: BTreeMap<u32, (u64, u32)>,
+    stops: OrdMap<u32, (u64, u32)>,
 }
 
 fn is_of_compose(world: &World, node: u32) -> bool {

@@ -10,7 +10,7 @@ use super::node_state::NodeState;
 use crate::runbook::rehearsal::{Rehearsal, WARM_UP_US};
 use crate::runbook::words::{count, names, ranges, verb};
 use crate::runbook::{Level, Topic};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::world::World;
 use vitrine_core::store::Db;
 
@@ -61,7 +61,7 @@ struct TrackedKey {
     replacement: Option<Vec<u8>>,
     /// Replicas that were in sync while it had a replacement, and have not restarted since. Promoting one
     /// restores nothing.
-    replicas_with_replacement: BTreeSet<u32>,
+    replicas_with_replacement: OrdSet<u32>,
 }
 
 /// The sample of keys.
@@ -69,7 +69,7 @@ struct TrackedKey {
 pub struct KeySample {
     keys: Vec<TrackedKey>,
     /// How many keys each database of each node had when the node was last ready.
-    lens: BTreeMap<u32, Vec<usize>>,
+    lens: OrdMap<u32, Vec<usize>>,
     /// The write command in progress.
     writing: Option<WriteKind>,
     /// The longest interval between observations in which clients write only a few of the keys, in virtual
@@ -121,7 +121,7 @@ impl KeySample {
                     expires_ms,
                     loss: None,
                     replacement: None,
-                    replicas_with_replacement: BTreeSet::new(),
+                    replicas_with_replacement: OrdSet::new(),
                 }
             }));
         }
@@ -229,11 +229,11 @@ impl Rehearsal {
 
     /// Warns about each line that permanently destroys at least half of a database.
     pub(super) fn report_missing_keys(&mut self) {
-        let mut all = BTreeMap::<(u32, usize), Vec<Option<Loss>>>::new();
+        let mut all = OrdMap::<(u32, usize), Vec<Option<Loss>>>::new();
         for key in self.judge.data.keys.iter().filter(|key| key.is_present || key.loss.is_some()) {
             all.entry((key.node, key.db)).or_default().push(key.loss);
         }
-        let mut lines = BTreeMap::<u32, Damage>::new();
+        let mut lines = OrdMap::<u32, Damage>::new();
         for ((node, db), keys) in all {
             let losses: Vec<Loss> = keys.iter().flatten().copied().collect();
             let of_line = |line: u32| losses.iter().filter(move |loss| loss.line == line);
@@ -277,8 +277,8 @@ impl Rehearsal {
 /// What one line has destroyed.
 #[derive(Default)]
 struct Damage {
-    nodes: BTreeSet<u32>,
-    databases: BTreeSet<u32>,
+    nodes: OrdSet<u32>,
+    databases: OrdSet<u32>,
     /// How many keys these databases had.
     had: u64,
     /// Some of the keys are left.

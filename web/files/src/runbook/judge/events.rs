@@ -7,7 +7,7 @@ use crate::numbers::thousands;
 use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::words::{clipped, count, names, short_id, verb};
 use crate::runbook::{Finding, Level, SECOND_US, Topic};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::Life;
 
@@ -275,7 +275,7 @@ impl Rehearsal {
         if self.world.node_at(node).is_none() {
             return;
         }
-        let (own, others): (BTreeMap<_, _>, _) =
+        let (own, others): (OrdMap<_, _>, _) =
             std::mem::take(&mut self.judge.settings).into_iter().partition(|((at, _), _)| *at == node);
         self.judge.settings = others;
         for ((_, name), (line, value)) in own {
@@ -339,7 +339,7 @@ impl Rehearsal {
                     .judge
                     .forgotten
                     .entry((*id).to_owned())
-                    .or_insert(Forget { line, accepted_at: BTreeMap::new() });
+                    .or_insert(Forget { line, accepted_at: OrdMap::new() });
                 forget.accepted_at.insert(node, now_us);
                 return;
             }
@@ -393,7 +393,7 @@ impl Rehearsal {
 
     /// Records the changed counts for each line. Nodes with the same change share a sentence.
     pub(super) fn record_count_changes(&mut self) {
-        let mut groups = BTreeMap::<_, Vec<String>>::new();
+        let mut groups = OrdMap::<_, Vec<String>>::new();
         for ((line, aspect, node), (from, to)) in std::mem::take(&mut self.judge.counts) {
             groups.entry((line, aspect, from, to)).or_default().push(self.name(node));
         }

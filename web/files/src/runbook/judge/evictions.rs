@@ -4,7 +4,7 @@ use super::node_state::NodeState;
 use crate::numbers::{bytes, thousands};
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::{Level, Topic};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 
 /// Evicting fewer than one key in this many is what a full cache does anyway.
@@ -25,9 +25,9 @@ struct Eviction {
 /// The evictions of a run.
 #[derive(Default)]
 pub struct Evictions {
-    by_node: BTreeMap<u32, Eviction>,
+    by_node: OrdMap<u32, Eviction>,
     /// The `maxmemory` of each node that was already evicting before the first line.
-    inherited: BTreeMap<u32, u64>,
+    inherited: OrdMap<u32, u64>,
 }
 
 /// Returns the `maxmemory` of a master that is evicting declared data to get below it.

@@ -7,7 +7,7 @@ use super::{Aspect, NewId};
 use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::words::{count, names, ranges, short_id, time, verb};
 use crate::runbook::{Finding, Level, Topic};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::setup::CONF_PATH;
@@ -21,7 +21,7 @@ const PAUSE_LEFT_MAX_US: u64 = 30_000_000;
 pub(super) const SLOTS: u64 = 16_384;
 
 /// For each node ID, the other running nodes that list it.
-type ListedBy = BTreeMap<String, Vec<u32>>;
+type ListedBy = OrdMap<String, Vec<u32>>;
 
 fn finding(line: u32, level: Level, topic: Topic, text: String, advice: impl Into<String>) -> Finding {
     Finding { line, level, topic, text, advice: advice.into() }

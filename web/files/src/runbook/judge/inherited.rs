@@ -2,7 +2,7 @@
 
 use super::node_state::NodeState;
 use crate::runbook::rehearsal::Rehearsal;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// Returns the number of slots that have a running master.
 pub(super) fn served_slots(nodes: &[NodeState]) -> u64 {
@@ -15,7 +15,7 @@ pub(super) fn served_slots(nodes: &[NodeState]) -> u64 {
 
 impl Rehearsal {
     /// Returns the slots that any node is migrating or importing.
-    pub(super) fn open_slots(&self) -> BTreeSet<u32> {
+    pub(super) fn open_slots(&self) -> OrdSet<u32> {
         let open = (0..).zip(&self.judge.nodes).filter(|(_, state)| state.is_ready && state.open_slots > 0);
         let views = open.filter_map(|(node, _)| self.world.node_at(node)?.cluster_glance());
         views

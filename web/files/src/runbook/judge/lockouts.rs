@@ -10,7 +10,7 @@ use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::runs::PEAK;
 use crate::runbook::words::{names, time};
 use crate::runbook::{Level, Topic};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::show_name;
@@ -43,13 +43,13 @@ struct Lockout {
 #[derive(Default)]
 pub struct Lockouts {
     /// The login with which each workload was last started.
-    logins: BTreeMap<String, Login>,
+    logins: OrdMap<String, Login>,
     /// The workloads that ran before the first line, and at the last probe.
     first: Vec<String>,
     running: Vec<String>,
     /// The barriers that predate the runbook. Only login barriers include the workload's name.
-    inherited: BTreeSet<Key>,
-    all: BTreeMap<Key, Lockout>,
+    inherited: OrdSet<Key>,
+    all: OrdMap<Key, Lockout>,
     /// The number of world actions processed so far.
     actions: usize,
     /// The time of the last step before the last probe.
@@ -226,7 +226,7 @@ impl Rehearsal {
         if self.has_refused_clients() && !self.is_rotating() {
             return;
         }
-        let mut groups = BTreeMap::<_, (u32, u64, Vec<String>)>::new();
+        let mut groups = OrdMap::<_, (u32, u64, Vec<String>)>::new();
         for ((name, barrier, node), it) in &self.judge.lockouts.all {
             if it.is_active || it.lasted_us >= LONG_WAIT_US {
                 let key = (name.clone(), barrier.clone(), it.is_active);

@@ -3,7 +3,7 @@
 
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::{Level, Run, Topic};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::show_name;
 
@@ -17,7 +17,7 @@ const MEANINGS: [(&str, &str); 3] = [
 pub const REFUSALS: [&str; 3] = [MEANINGS[0].0, MEANINGS[1].0, MEANINGS[2].0];
 
 /// How often each running workload has received each of the [`REFUSALS`].
-pub type Refusals = BTreeMap<String, [u64; 3]>;
+pub type Refusals = OrdMap<String, [u64; 3]>;
 
 /// A workload that was stopped.
 pub struct Refused {

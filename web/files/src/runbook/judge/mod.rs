@@ -39,7 +39,7 @@ pub use clients::LONG_WAIT_US;
 use super::rehearsal::Rehearsal;
 use super::{Clients, Finding, Run, SECOND_US};
 use node_state::NodeState;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
@@ -68,7 +68,7 @@ struct NewId {
 struct Forget {
     line: u32,
     /// The nodes that accepted one, each with the virtual time.
-    accepted_at: BTreeMap<u32, u64>,
+    accepted_at: OrdMap<u32, u64>,
 }
 
 /// A failover that a replica has accepted.
@@ -90,7 +90,7 @@ pub struct Judge {
     /// The problems that existed before the first line.
     initial_problems: Vec<String>,
     /// The slots that were open before the first line.
-    initial_open_slots: BTreeSet<u32>,
+    initial_open_slots: OrdSet<u32>,
     containers: containers::Containers,
     pub pods: pods::Pods,
     data: data::KeySample,
@@ -100,11 +100,11 @@ pub struct Judge {
     evictions: evictions::Evictions,
     slow_commands: Vec<outages::SlowCommand>,
     /// The line that last changed each aspect of each node.
-    causes: BTreeMap<(u32, Aspect), u32>,
+    causes: OrdMap<(u32, Aspect), u32>,
     /// The first and last value of each count that changed during a line, by line, aspect and node.
-    counts: BTreeMap<(u32, Aspect, u32), (u64, u64)>,
+    counts: OrdMap<(u32, Aspect, u32), (u64, u64)>,
     new_ids: Vec<NewId>,
-    forgotten: BTreeMap<String, Forget>,
+    forgotten: OrdMap<String, Forget>,
     failovers: Vec<Failover>,
     handovers: Vec<versions::Handover>,
     /// The atomic slot migrations whose slots have not moved yet.
@@ -117,26 +117,26 @@ pub struct Judge {
     /// When replicas became masters, in virtual microseconds, with their names.
     promotions: Vec<(u64, String)>,
     /// The previous master of each promoted replica.
-    former_masters: BTreeMap<u32, u32>,
+    former_masters: OrdMap<u32, u32>,
     /// When the last `CLIENT PAUSE` began and ends, in virtual microseconds.
     pause: std::ops::Range<u64>,
     /// For each node, when its longest `CLIENT PAUSE` ends, in virtual microseconds, and the line that sent it.
-    pause_ends: BTreeMap<u32, (u64, u32)>,
+    pause_ends: OrdMap<u32, (u64, u32)>,
     /// The pauses during which the runbook asked for a failover.
     failover_pauses: Vec<std::ops::Range<u64>>,
     /// One of them began a second or more before its failover.
     has_early_pause: bool,
     /// Directives changed at runtime, by node and name: the line and the new value.
-    settings: BTreeMap<(u32, String), (u32, String)>,
+    settings: OrdMap<(u32, String), (u32, String)>,
     /// The line that last wrote the redis.conf of each node.
-    pub edits: BTreeMap<u32, u32>,
+    pub edits: OrdMap<u32, u32>,
     /// When each node started from a backup that the user has supplied, in virtual microseconds.
-    pub restores: BTreeMap<String, u64>,
+    pub restores: OrdMap<String, u64>,
     /// The name of a workload that ran before the first line.
     load: String,
     /// The effect on clients, by the line that caused it, and by whether they were still failing as before the
     /// first line.
-    impact: BTreeMap<(u32, bool), clients::ClientImpact>,
+    impact: OrdMap<(u32, bool), clients::ClientImpact>,
     recovery: recovery::Recovery,
 }
 

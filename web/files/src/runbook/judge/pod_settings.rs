@@ -6,7 +6,7 @@
 use super::node_state::setting;
 use crate::runbook::rehearsal::{EVENTS_PER_POLL, NODE_NAMES, Rehearsal};
 use crate::runbook::{Finding, Level, Run, SECOND_US, Topic};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::scenario::Host;
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{Action, Target};
@@ -59,10 +59,10 @@ impl Rehearsal {
 
     /// Reports the settings that the runbook has changed, and that the next pods do not have.
     pub async fn judge_pod_settings(&mut self) -> Run<()> {
-        let (own, others): (BTreeMap<_, _>, _) =
+        let (own, others): (OrdMap<_, _>, _) =
             std::mem::take(&mut self.judge.settings).into_iter().partition(|it| self.world.is_pod(it.0.0));
         self.judge.settings = others;
-        for node in own.keys().map(|key| key.0).collect::<BTreeSet<u32>>() {
+        for node in own.keys().map(|key| key.0).collect::<OrdSet<u32>>() {
             if self.world.node_at(node).is_none() {
                 continue;
             }

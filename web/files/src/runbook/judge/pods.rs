@@ -5,7 +5,7 @@ use crate::release::Release;
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::words::clipped;
 use crate::runbook::{Level, Run, SECOND_US, Topic};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
 use vitrine_core::sim::world::World;
 use vitrine_kubernetes::image::Image;
@@ -20,27 +20,27 @@ const DISCOVERY_US: u64 = 11 * SECOND_US;
 #[derive(Default)]
 pub struct Pods {
     /// The stages that each pod has reached, by UID. A crash loop reaches no new one.
-    stages: BTreeSet<(u32, Stage)>,
+    stages: OrdSet<(u32, Stage)>,
     /// When a pod last reached a new stage, in virtual microseconds.
     pub progress_us: u64,
     observed_us: u64,
     /// The pods at the last observation that were not being deleted, each with its workload.
-    living: BTreeMap<u32, String>,
+    living: OrdMap<u32, String>,
     /// The pods that were not ready before the first line.
-    pub(super) unready_before: BTreeSet<u32>,
-    addresses: BTreeSet<String>,
+    pub(super) unready_before: OrdSet<u32>,
+    addresses: OrdSet<String>,
     /// The image of each node's last container.
-    images: BTreeMap<u32, String>,
+    images: OrdMap<u32, String>,
     /// The revision and the replica count of each workload, and the line that set them.
-    pub(super) workloads: BTreeMap<String, ((String, u32), u32)>,
+    pub(super) workloads: OrdMap<String, ((String, u32), u32)>,
     /// The cordoned machines, each with the line that cordoned it.
-    pub(super) cordons: BTreeMap<String, u32>,
+    pub(super) cordons: OrdMap<String, u32>,
     /// The ConfigMaps and Secrets, and the time and the line of their last change.
     pub(super) data: (Vec<Value>, u64, u32),
     /// A kubectl command that changes something is running.
     is_in_step: bool,
     /// The gaps that the setup had, or that are reported.
-    pub(super) gaps: BTreeSet<String>,
+    pub(super) gaps: OrdSet<String>,
     /// The ports of Services that led to servers before the first line.
     pub(super) entrances: Vec<Entrance>,
 }
@@ -140,7 +140,7 @@ impl Rehearsal {
     }
 
     /// Takes the baseline. `gaps` are those that the setup had before the check.
-    pub(super) fn begin_pods(&mut self, gaps: BTreeSet<String>) {
+    pub(super) fn begin_pods(&mut self, gaps: OrdSet<String>) {
         self.judge.pods.gaps = gaps;
         self.judge.pods.unready_before =
             self.world.pods().into_iter().filter(is_unready).map(|it| it.uid).collect();

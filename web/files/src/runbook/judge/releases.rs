@@ -4,7 +4,7 @@ use crate::labels::Label;
 use crate::release::Release;
 use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::runbook::{Finding, Level, Topic};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{Resolved, flags, resolve_any};
 use vitrine_core::version::Version;
 
@@ -14,9 +14,9 @@ const FULL_SYNC: &str = "sync: Finished with success";
 /// The releases that the opened files or the runbook name.
 #[derive(Default)]
 pub(super) struct Releases {
-    by_node: BTreeMap<u32, Release>,
+    by_node: OrdMap<u32, Release>,
     /// The line that last changed each node's release.
-    changes: BTreeMap<u32, u32>,
+    changes: OrdMap<u32, u32>,
     /// Up to when the logs were searched for full syncs, in virtual microseconds.
     searched_us: u64,
 }

@@ -6,7 +6,7 @@ use super::node_state::NodeState;
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::words::{names, time};
 use crate::runbook::{Level, Topic};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_kubernetes::manifest::Service;
 
 const CHECK_ENDPOINTS: &str = "Open connections hide this until they end. Compare the Service's `selector` and `targetPort` \
@@ -17,7 +17,7 @@ const FOLLOW_MASTER: &str =
 /// Where new connections to one port of a Service end.
 #[derive(Default)]
 struct Reach {
-    nodes: BTreeSet<u32>,
+    nodes: OrdSet<u32>,
     /// A port of a pod on which no server listens.
     dead_port: Option<u16>,
     has_master: bool,

@@ -5,7 +5,7 @@ use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::words::time;
 use crate::runbook::{Finding, Level, SECOND_US, Topic};
 use crate::scale::{self, Scale};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::size::SizeTask;
 
 /// A `sleep` that ended while a node was still at work.
@@ -32,7 +32,7 @@ pub struct Waits {
     observed_us: u64,
     sleep: Option<ShortSleep>,
     /// The time of each node's last lack of memory.
-    memory_us: BTreeMap<u32, u64>,
+    memory_us: OrdMap<u32, u64>,
 }
 
 impl Rehearsal {

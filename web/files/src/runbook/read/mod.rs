@@ -17,7 +17,7 @@ use super::{Inputs, LINES_MAX, Need, Section, TEXT_LEN_MAX};
 use crate::numbers::thousands;
 use crate::shell::syntax::{Kind, List};
 use crate::shell::{Dialect, parse};
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 
 /// The parser's dialect for runbooks.
 pub const DIALECT: Dialect = Dialect::Runbook(foreign_line);
@@ -28,7 +28,7 @@ pub struct Runbook {
     pub source: Vec<SourceLine>,
     pub statements: List,
     /// The lines in which a command begins, from 1.
-    pub starts: BTreeSet<u32>,
+    pub starts: OrdSet<u32>,
     /// What was skipped or changed, one sentence each.
     pub remarks: Vec<String>,
     /// State-changing commands in the text that is not run.

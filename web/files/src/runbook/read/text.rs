@@ -7,7 +7,7 @@ use crate::runbook::coverage::{Reason, Skipped};
 use crate::runbook::tools::is_program;
 use crate::runbook::words::{clipped, file_name, ranges};
 use crate::shell::syntax::is_name;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::command_table;
 
 /// The languages of code blocks that have commands.
@@ -66,7 +66,7 @@ enum Remark {
 }
 
 impl Remark {
-    fn sentence(self, lines: &BTreeSet<u32>) -> String {
+    fn sentence(self, lines: &OrdSet<u32>) -> String {
         let lines =
             format!("{} {}", if lines.len() == 1 { "line" } else { "lines" }, ranges(lines.iter().copied()));
         match self {
@@ -88,7 +88,7 @@ impl Remark {
 struct Classifier<'a> {
     text: Vec<&'a str>,
     lines: Vec<SourceLine>,
-    remarks: BTreeMap<Remark, BTreeSet<u32>>,
+    remarks: OrdMap<Remark, OrdSet<u32>>,
     unread: Vec<Skipped>,
     headings: Vec<Heading>,
 }
@@ -110,7 +110,7 @@ pub fn classify_lines(text: &str) -> Classified {
     let mut classifier = Classifier {
         lines: vec![SourceLine::default(); text.len()],
         text,
-        remarks: BTreeMap::new(),
+        remarks: OrdMap::new(),
         unread: Vec::new(),
         headings: Vec::new(),
     };

@@ -6,7 +6,7 @@
 //! one line that does any work.
 
 use crate::shell::syntax::{Command, Kind, Part, Redirect, Statement, Word};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Commands that only set up a function or return from it.
 const BOOKKEEPING: [&str; 7] = ["local", "declare", "typeset", "readonly", "export", "shift", "return"];
@@ -26,9 +26,9 @@ struct Call {
 #[derive(Default)]
 pub struct Calls {
     /// The number of call sites of each command.
-    call_sites: BTreeMap<String, u32>,
+    call_sites: OrdMap<String, u32>,
     /// The functions that are not wrappers, each with the first line of its body.
-    non_wrappers: BTreeSet<(String, u32)>,
+    non_wrappers: OrdSet<(String, u32)>,
     stack: Vec<Call>,
     /// The source line being executed.
     pub line: u32,
@@ -38,7 +38,7 @@ impl Calls {
     /// Analyses the statements before they run.
     pub fn of(statements: &[Statement]) -> Calls {
         let mut calls = Calls::default();
-        calls.scan_list(statements, &mut BTreeSet::new());
+        calls.scan_list(statements, &mut OrdSet::new());
         calls
     }
 
@@ -78,7 +78,7 @@ impl Calls {
     }
 
     /// Counts call sites, and adds the lines that do work to `work_lines`.
-    fn scan_list(&mut self, list: &[Statement], work_lines: &mut BTreeSet<u32>) {
+    fn scan_list(&mut self, list: &[Statement], work_lines: &mut OrdSet<u32>) {
         for statement in list {
             let pipelines = [&statement.first].into_iter().chain(statement.rest.iter().map(|(_, next)| next));
             for command in pipelines.flat_map(|pipeline| &pipeline.commands) {
@@ -87,7 +87,7 @@ impl Calls {
         }
     }
 
-    fn scan_command(&mut self, command: &Command, work_lines: &mut BTreeSet<u32>) {
+    fn scan_command(&mut self, command: &Command, work_lines: &mut OrdSet<u32>) {
         let (mut lists, mut words) = (Vec::<&[Statement]>::new(), Vec::<&Word>::new());
         match &command.kind {
             Kind::Simple { assignments, words: own } => {
@@ -112,7 +112,7 @@ impl Calls {
                 lists.extend(arms.iter().map(|(_, body)| &body[..]));
             }
             Kind::Function { name, body } => {
-                let mut own = BTreeSet::new();
+                let mut own = OrdSet::new();
                 self.scan_command(body, &mut own);
                 self.non_wrappers.extend((own.len() > 1).then(|| (name.clone(), body.line)));
             }

@@ -9,10 +9,10 @@ use crate::runbook::read::{Runbook, read};
 use crate::runbook::rehearsal::Rehearsal;
 use crate::runbook::{Halt, Pace, Topic};
 use crate::shell::{Flow, Host};
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::scenario::Scenario;
 use vitrine_core::sim::world::World;
 
@@ -81,7 +81,7 @@ fn corpus() -> Vec<PathBuf> {
 }
 
 /// Describes each one-liner that does not produce the expected result.
-fn differences(cases: &[String], expected: &BTreeMap<String, Outcome>) -> Vec<String> {
+fn differences(cases: &[String], expected: &OrdMap<String, Outcome>) -> Vec<String> {
     let world = world();
     let difference = |case: &String| {
         if let Some(case) = case.strip_prefix(REFUSED) {
@@ -96,7 +96,7 @@ fn differences(cases: &[String], expected: &BTreeMap<String, Outcome>) -> Vec<St
     cases.iter().filter_map(difference).collect()
 }
 
-fn recording(file: &Path) -> BTreeMap<String, Outcome> {
+fn recording(file: &Path) -> OrdMap<String, Outcome> {
     let text = std::fs::read_to_string(file.with_extension("expected")).unwrap_or_default();
     text.lines().map(|line| serde_json::from_str::<(String, Outcome)>(line).unwrap()).collect()
 }

@@ -81,14 +81,14 @@ impl DerefMut for Shell {
     }
 }
 
-/// Runs a runbook to its end, and judges it.
+/// Runs a runbook to its end, and judges it. The rehearsal is boxed, because the caller's copies of it would take stack from nested scripts.
 pub async fn run(
     runbook: &Rc<Runbook>,
     inputs: &Rc<Inputs>,
-    mut rehearsal: Rehearsal,
-) -> (Report, Rehearsal) {
+    mut rehearsal: Box<Rehearsal>,
+) -> (Report, Box<Rehearsal>) {
     rehearsal.secrets = super::secrets::before_run(&rehearsal.world, runbook, inputs);
-    let mut shell = Shell::new(rehearsal, runbook.clone(), inputs.clone());
+    let mut shell = Box::new(Shell::new(*rehearsal, runbook.clone(), inputs.clone()));
     if let Err(Halt::Over(why) | Halt::Unclear(why)) = shell.run_all(&runbook.statements).await {
         shell.rehearsal.coverage.is_cut_short = true;
         shell.rehearsal.report_abort(&why);
@@ -103,7 +103,7 @@ pub async fn run(
     }
     shell.judge_restores(is_whole);
     let needs = shell.all_needs();
-    (shell.rehearsal.report(runbook, needs, &inputs.optional), shell.rehearsal)
+    (shell.rehearsal.report(runbook, needs, &inputs.optional), Box::new(shell.rehearsal))
 }
 
 impl Shell {

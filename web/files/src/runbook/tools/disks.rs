@@ -8,7 +8,7 @@ use crate::runbook::shell::options::Options;
 use crate::runbook::shell::{Shell, matches_glob};
 use crate::runbook::words::{clipped, file_name, names};
 use crate::runbook::{Level, Run, Topic};
-use std::collections::BTreeSet;
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::Action;
 
 /// The folder on a node's disk that holds the script's copies.
@@ -48,7 +48,7 @@ impl Shell {
             return Err(format!("{name} is still running, and files cannot be removed under a running server here. Stop it first: it would write them again.").into());
         }
         self.rehearsal.begin_step();
-        for path in gone.iter().collect::<BTreeSet<_>>() {
+        for path in gone.iter().collect::<OrdSet<_>>() {
             self.rehearsal.act(Action::DeleteFile { node: name.clone(), path: path.clone() })?;
         }
         let mut shown: Vec<&str> = gone.iter().filter_map(|path| path.split('/').next()).collect();
@@ -60,7 +60,7 @@ impl Shell {
     pub(super) fn remove(&mut self, args: &[String]) -> Run {
         let options = Options::of(args, "");
         let (is_forced, is_recursive) = (options.has("f force"), options.has("r R recursive"));
-        let (mut gone, mut status) = (std::collections::BTreeMap::<u32, Vec<String>>::new(), 0);
+        let (mut gone, mut status) = (OrdMap::<u32, Vec<String>>::new(), 0);
         for path in &options.rest {
             self.check_expanded(path)?;
             let at = self.location(path);

@@ -13,7 +13,7 @@ use crate::runbook::shell::{NAMES_MAX, Shell, backup_path, matches_glob, sed};
 use crate::runbook::words::{clipped, file_name};
 use crate::runbook::{Level, Run, Topic};
 use crate::word_list::is_in;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::setup::Setup;
@@ -43,20 +43,20 @@ pub enum FileContent {
 /// The files that the script has created, by machine (its lowest node number) and path.
 #[derive(Default)]
 pub struct Files {
-    pub created: BTreeMap<(Option<u32>, String), FileContent>,
+    pub created: OrdMap<(Option<u32>, String), FileContent>,
     /// The folders that it has created, and the paths that it has removed.
-    pub entries: BTreeMap<(Option<u32>, String), Entry>,
+    pub entries: OrdMap<(Option<u32>, String), Entry>,
     /// The most recent glob patterns that the shell passed unexpanded to a program.
     pub patterns: Vec<(Option<u32>, String)>,
     /// A counter that makes the paths of copies and temporary files unique.
     pub copies: u32,
     /// For each backup from before the runbook, the node and the path of the dump that stands in for it.
-    pub backups: BTreeMap<String, (u32, String)>,
+    pub backups: OrdMap<String, (u32, String)>,
     pub restores: Restores,
     pub upgrades: Upgrades,
     pub kernels: Kernels,
     /// The nodes, each with its process ID, whose mounted configuration file was replaced on the host.
-    pub old_inodes: BTreeSet<(u32, u32)>,
+    pub old_inodes: OrdSet<(u32, u32)>,
     /// A file that a program has printed, and the path that its output is redirected to.
     pub output: Option<(String, FileContent)>,
 }

@@ -9,6 +9,7 @@ use crate::runbook::shell::{NAMES_MAX, Shell, matches_glob};
 use crate::runbook::words::{clipped, file_name};
 use crate::runbook::{Pace, Run};
 use crate::shell::streams::{Reader, Sink};
+use vitrine_collections::OrdSet;
 use vitrine_kubernetes::container::File;
 
 /// Folders that every machine has.
@@ -63,7 +64,7 @@ impl Shell {
             self.files.entries.iter().filter(|(_, entry)| **entry != Entry::Missing).map(|(key, _)| key);
         let paths = self.files.created.keys().chain(folders).filter(|(own, _)| *own == machine);
         let names = paths.filter_map(|(_, path)| path.strip_prefix(&prefix)?.split('/').next());
-        let names: std::collections::BTreeSet<&str> = names.collect();
+        let names: OrdSet<&str> = names.collect();
         Some(names.into_iter().map(str::to_owned).collect())
     }
 

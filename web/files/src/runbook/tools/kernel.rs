@@ -8,7 +8,7 @@ use crate::runbook::shell::Shell;
 use crate::runbook::shell::options::Options;
 use crate::runbook::words::clipped;
 use crate::scale::machine;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
 use vitrine_core::sim::{Action, Life};
 
@@ -22,11 +22,11 @@ const SYSCTL_CONF: &str = "/etc/sysctl.conf";
 #[derive(Default)]
 pub struct Kernels {
     /// Each node's host before the first change. Its settings return at a reboot.
-    initial: BTreeMap<u32, Host>,
+    initial: OrdMap<u32, Host>,
     /// For each file with a setting, the nodes on its host.
-    files: BTreeMap<(Option<u32>, String), Vec<u32>>,
+    files: OrdMap<(Option<u32>, String), Vec<u32>>,
     /// The servers that keep their huge pages until they restart.
-    keep_huge_pages: BTreeSet<u32>,
+    keep_huge_pages: OrdSet<u32>,
 }
 
 /// Returns the value that the last of these `sysctl` assignments has for `vm.overcommit_memory`.
@@ -166,7 +166,7 @@ impl Shell {
             .iter()
             .filter(|(key, nodes)| is_boot_file(&key.1) && nodes.contains(&node));
         let mut keys: Vec<_> = own.map(|it| it.0).collect();
-        keys.sort_by_key(|&key| (key.1 == SYSCTL_CONF, &key.1));
+        keys.order_by_key(|&key| (key.1 == SYSCTL_CONF, &key.1));
         overcommit_in(keys.into_iter().flat_map(|key| self.written_text(key).lines())).map(str::to_owned)
     }
 

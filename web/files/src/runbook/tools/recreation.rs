@@ -9,7 +9,7 @@ use crate::runbook::shell::options::Options;
 use crate::runbook::words::{clipped, file_name, names};
 use crate::runbook::{Level, Topic};
 use crate::word_list::is_in;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::split_args;
 use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::version::Version;
@@ -23,8 +23,8 @@ const PLAIN: &str = "redis";
 
 impl Shell {
     /// Returns the values of each directive in a configuration.
-    fn settings_in(&self, conf: &str) -> BTreeMap<String, Vec<String>> {
-        let mut settings = BTreeMap::<String, Vec<String>>::new();
+    fn settings_in(&self, conf: &str) -> OrdMap<String, Vec<String>> {
+        let mut settings = OrdMap::<String, Vec<String>>::new();
         for args in
             conf.lines().filter(|line| !line.starts_with('#')).filter_map(|it| split_args(it.as_bytes()))
         {
@@ -80,13 +80,13 @@ impl Shell {
         let conf = world.source_conf(node);
         let (old, new) = (self.settings_in(&conf), self.settings_in(&command_line_conf(args)));
         let has_file = args.first().is_some_and(|first| !first.starts_with('-'));
-        let from_command: BTreeSet<String> = world.startup_marks(node).into_iter().map(usual_name).collect();
+        let from_command: OrdSet<String> = world.startup_marks(node).into_iter().map(usual_name).collect();
         let must_repeat = |name: &&String| match (has_file, old_image) {
             (true, _) => from_command.contains(*name),
             (false, Some(_)) => true,
             (false, None) => is_in(VITAL, name),
         };
-        let all: BTreeSet<&String> = old.keys().filter(must_repeat).chain(new.keys()).collect();
+        let all: OrdSet<&String> = old.keys().filter(must_repeat).chain(new.keys()).collect();
         // A word that is no directive may be a stray password.
         let shown = |name: &String| match crate::incoming::is_directive(name) {
             true => format!("`{name}`"),
@@ -165,8 +165,8 @@ impl Shell {
     /// Returns the nodes of the services that these nodes depend on.
     pub(super) fn dependencies(&self, nodes: &[u32]) -> Result<Vec<u32>, String> {
         let lists = nodes.iter().filter_map(|&node| Label::Dependencies.of(&self.rehearsal.world, node));
-        let services: BTreeSet<&str> = lists.flat_map(|list| list.split(' ')).collect();
-        let mut found = BTreeSet::new();
+        let services: OrdSet<&str> = lists.flat_map(|list| list.split(' ')).collect();
+        let mut found = OrdSet::new();
         for service in services {
             found.extend(self.containers(true, &[service.to_owned()])?);
         }

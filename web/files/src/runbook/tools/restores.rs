@@ -5,7 +5,7 @@ use super::machines::has_process;
 use crate::runbook::shell::Shell;
 use crate::runbook::{Level, SECOND_US, Topic};
 use sha2::{Digest, Sha256};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::size::SizeTask;
 
 /// A shorter delay after `BGSAVE` does not count as waiting for it, in virtual microseconds.
@@ -30,16 +30,16 @@ struct Restore {
 #[derive(Default)]
 pub struct Restores {
     /// The dumps that have not been checked against a server start yet, by node.
-    pending: BTreeMap<u32, Restore>,
+    pending: OrdMap<u32, Restore>,
     /// The nodes whose append-only files were replaced since their last start.
-    with_aof: BTreeSet<u32>,
+    with_aof: OrdSet<u32>,
     /// The nodes that started from a supplied backup: the line of the copy, and whether they started as replicas.
-    loaded: BTreeMap<u32, (u32, bool)>,
+    loaded: OrdMap<u32, (u32, bool)>,
     /// When each node accepted a `BGSAVE` whose status the script has not queried since, in virtual
     /// microseconds.
-    saves: BTreeMap<u32, u64>,
+    saves: OrdMap<u32, u64>,
     /// The replies to `CONFIG GET dir`.
-    dirs: BTreeSet<String>,
+    dirs: OrdSet<String>,
 }
 
 impl Shell {

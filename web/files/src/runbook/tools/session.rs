@@ -9,7 +9,7 @@ use crate::runbook::rehearsal::NODE_NAMES;
 use crate::runbook::shell::{Shell, TIMED_OUT, is_runbook_builtin};
 use crate::runbook::words::{clipped, time};
 use crate::runbook::{Finding, Halt, Level, Run, SECOND_US, Topic};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::scenario::{expand, quote};
 use vitrine_core::sim::terminal::Answer;
@@ -53,7 +53,7 @@ struct Terminal {
 #[derive(Default)]
 pub struct Connections {
     /// By node, and by whether it is for interactive sessions.
-    terminals: BTreeMap<(u32, bool), Terminal>,
+    terminals: OrdMap<(u32, bool), Terminal>,
     pub sessions: u32,
     /// The script has used the output of `docker ps`.
     pub has_listed_containers: bool,
@@ -62,7 +62,7 @@ pub struct Connections {
     /// The reply to the last command, for `expect`.
     pub answer: Answer,
     /// The simulated ID for each node ID in pasted output.
-    pub pasted_ids: BTreeMap<String, String>,
+    pub pasted_ids: OrdMap<String, String>,
 }
 
 /// The reply to a command.

@@ -13,7 +13,7 @@ use crate::runbook::shell::options::Options;
 use crate::runbook::shell::{Shell, sed};
 use crate::runbook::words::clipped;
 use crate::runbook::{Finding, Level, Run, Topic};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::Action;
 use vitrine_core::sim::startup::{ADOPTED, WHOLE_FILE};
 use vitrine_core::sim::versions::without_marks;
@@ -27,24 +27,24 @@ pub const RUN_VALUED: &str =
 #[derive(Default)]
 pub struct Upgrades {
     /// For each node, the release of the other product on its machine.
-    beside: BTreeMap<u32, Release>,
+    beside: OrdMap<u32, Release>,
     /// The images that were written into the Compose file, by node.
-    images: BTreeMap<u32, String>,
+    images: OrdMap<u32, String>,
     /// The nodes whose containers were not yet created from those images, with the images' releases and the
     /// lines of the edits.
-    outdated: BTreeMap<u32, (Release, u32)>,
+    outdated: OrdMap<u32, (Release, u32)>,
     /// The nodes whose containers were removed.
-    removed: BTreeSet<u32>,
+    removed: OrdSet<u32>,
     /// The products whose packages were removed.
-    pub(super) uninstalled: BTreeSet<String>,
+    pub(super) uninstalled: OrdSet<String>,
     /// The removed packages, by node and by whether they are Valkey's, with the node's start count at the time.
-    pub(super) absent: BTreeMap<(u32, bool), u32>,
+    pub(super) absent: OrdMap<(u32, bool), u32>,
     /// The current program, as the runbook writes it.
     pub called: String,
     /// The first server program outside the usual folders whose path has no version.
     pub(super) first_binary: Option<String>,
     /// The installed release of each node that was started from another program.
-    pub(super) packaged: BTreeMap<u32, Release>,
+    pub(super) packaged: OrdMap<u32, Release>,
     /// Whose client the image of the running `docker run` has.
     pub(super) client_image: Option<Product>,
 }

@@ -3,7 +3,7 @@
 use super::marks;
 use super::{brief, class};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use vitrine_collections::{OrdMap, OrderBy};
 use vitrine_core::sim::calls::{Call, Report, Tally};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::questions::calls::{Bar, Class, CodeLine, Lanes, Neighbours, Tick, Window};
@@ -104,7 +104,7 @@ impl<'a> Look<'a> {
     /// The ends of calls. Bundles begin at multiples of their length, so they stay the same while the window moves.
     fn ticks(&self, seen: &[&Call]) -> Vec<Tick> {
         let bundle_us = self.time_of(BUNDLE_WIDTH);
-        let mut bundles = BTreeMap::<_, Vec<(Class, u64, Option<&Call>)>>::new();
+        let mut bundles = OrdMap::<_, Vec<(Class, u64, Option<&Call>)>>::new();
         for &call in seen.iter().filter(|call| call.end.is_some() && self.end(call) <= self.to_us) {
             let entry = (self.class(call), self.end(call), Some(call));
             bundles.entry((call.writes(), entry.1 / bundle_us)).or_default().push(entry);
@@ -140,7 +140,7 @@ impl<'a> Look<'a> {
             call.writes() == writes && call.took_us(self.now_us) >= self.time_of(BAR_WIDTH_MIN)
         };
         let mut long: Vec<&Call> = seen.iter().copied().filter(is_long).collect();
-        long.sort_by_key(|call| {
+        long.order_by_key(|call| {
             (
                 lit.is_none_or(|lit| lit.number != call.number),
                 Reverse((call.held_us(self.now_us), call.took_us(self.now_us))),
@@ -182,11 +182,10 @@ impl<'a> Look<'a> {
 
     /// Returns the lines around the selected call. A test's run has no code, so each of its lines shows the command that it sent.
     fn code(&self, code: Option<&str>, seen: &[&Call], lit: Option<&Call>) -> Vec<CodeLine> {
-        let mut calls: BTreeMap<u32, u64> =
-            self.report.calls().map(|call| (call.line, call.number)).collect();
+        let mut calls: OrdMap<u32, u64> = self.report.calls().map(|call| (call.line, call.number)).collect();
         let mut by_trouble = seen.to_vec();
         by_trouble.retain(|call| self.is_troubled(call));
-        by_trouble.sort_by_key(|call| (self.class(call), call.held_us(self.now_us)));
+        by_trouble.order_by_key(|call| (self.class(call), call.held_us(self.now_us)));
         calls.extend(by_trouble.iter().map(|call| (call.line, call.number)));
         calls.remove(&0);
         let middle = lit.map(|call| call.line).filter(|&line| line > 0).or(calls.keys().next().copied());

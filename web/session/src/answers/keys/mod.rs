@@ -9,6 +9,7 @@ use crate::answers::Answerable;
 use crate::answers::replies::{ask, ask_one, bytes, items, number, scanned, text};
 use crate::engine::Engine;
 use serde_bytes::ByteBuf;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::world::World;
 use vitrine_core::store::glob;
 use vitrine_core::store::slot::key_slot;
@@ -43,9 +44,9 @@ impl Answerable for Keys {
         match self.order {
             Order::Key => {}
             // Keys without a TTL come last.
-            Order::Ttl => keys.sort_by_key(|key| key.ttl_ms.unwrap_or(u64::MAX)),
-            Order::Size => keys.sort_by_key(|key| std::cmp::Reverse(key.bytes)),
-            Order::Slot => keys.sort_by_key(|key| key.slot),
+            Order::Ttl => keys.order_by_key(|key| key.ttl_ms.unwrap_or(u64::MAX)),
+            Order::Size => keys.order_by_key(|key| std::cmp::Reverse(key.bytes)),
+            Order::Slot => keys.order_by_key(|key| key.slot),
         }
         let left = names.len() - asked + keys.len().saturating_sub(ROWS_MAX);
         keys.truncate(ROWS_MAX);
@@ -111,6 +112,6 @@ pub fn biggest(world: &World, node: &str, count: usize) -> Result<Vec<(ByteBuf, 
     let (mut found, _) = names(&all, world)?;
     found.truncate(ASKED_MAX);
     let mut keys = facts(world, node, &found)?;
-    keys.sort_by(|a, b| b.bytes.cmp(&a.bytes).then_with(|| a.name.cmp(&b.name)));
+    keys.order_by(|a, b| b.bytes.cmp(&a.bytes).then_with(|| a.name.cmp(&b.name)));
     Ok(keys.into_iter().take(count).map(|key| (key.name, key.bytes)).collect())
 }

@@ -3,8 +3,8 @@
 //! The ledger cannot detect that: FLUSHALL and DEL are ordinary writes, and keys loaded from files are not
 //! writes at all.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_core::node::Node;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, KeyState};
@@ -159,7 +159,7 @@ impl Writers {
 /// The keys that must survive.
 #[derive(Clone, Default)]
 pub(super) struct Dataset {
-    keys: Rc<BTreeMap<KeyName, Followed>>,
+    keys: Rc<OrdMap<KeyName, Followed>>,
     writers: Rc<Writers>,
     /// When a command of the learner destroyed a key, and which. It counts even if a workload writes that key again.
     destroyed: Option<(u64, String)>,

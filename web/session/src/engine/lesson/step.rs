@@ -8,8 +8,8 @@ use super::POLL_US;
 use super::data::Dataset;
 use super::fair::{FairnessRules, first_check_on_data};
 use super::lines::{LearnerActions, TypedLine};
-use std::collections::BTreeSet;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::scenario::{self, Command, Condition, Whom};
 use vitrine_core::sim::world::World;
 use vitrine_protocol::lesson::text::{Check, Lesson, LessonStep, Question, Task};
@@ -94,7 +94,7 @@ fn every_terminal_fits<'a>(
     what: &Condition,
     tries: impl Iterator<Item = &'a TypedLine> + Clone,
 ) -> Result<(), String> {
-    let tabs: BTreeSet<u16> = tries.clone().map(|typed_line| typed_line.tab).collect();
+    let tabs: OrdSet<u16> = tries.clone().map(|typed_line| typed_line.tab).collect();
     tabs.into_iter()
         .try_for_each(|tab| one_reply_fits(what, tries.clone().filter(|typed_line| typed_line.tab == tab)))
 }

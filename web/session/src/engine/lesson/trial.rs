@@ -7,8 +7,9 @@ use super::hold::IDLE_US;
 use super::wording::in_lowercase;
 use super::{LessonRun, POLL_US};
 use crate::engine::{CLUSTER_TAB, Engine};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::rc::Rc;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, PREFIX, Whom};
 use vitrine_protocol::lesson::next::Next;
@@ -112,7 +113,7 @@ struct SimulatedLearner {
     /// When the learner finishes reading the next command, in virtual microseconds.
     reads_until_us: Option<u64>,
     /// The step and task indices of the commands that were run.
-    ran: BTreeSet<(u32, usize)>,
+    ran: OrdSet<(u32, usize)>,
     /// The state before the cheat, once it has run.
     before_cheat: Option<Baseline>,
 }
@@ -347,7 +348,7 @@ impl Trial {
                 let Some(strategy) = self.strategies.pop_front() else { return true };
                 let lesson = self.lesson.clone();
                 Engine::of_lesson(lesson.clone(), strategy.must_fail_step().unwrap_or(0)).map(|engine| {
-                    let ran = BTreeSet::new();
+                    let ran = OrdSet::new();
                     self.learner = Some(SimulatedLearner {
                         engine,
                         lesson,

@@ -2,7 +2,7 @@
 //! the waits, and has literal IDs instead of `$id(D1)`.
 
 use super::Moment;
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, Expect, expand};
 use vitrine_core::sim::world::World;
@@ -13,7 +13,7 @@ const EXTRA_TIME_S: u64 = 60;
 const NEWCOMERS_MAX: usize = 3;
 
 /// Node names by node ID.
-pub type Ids = BTreeMap<String, String>;
+pub type Ids = OrdMap<String, String>;
 
 /// Returns the IDs that `$id(…)` expands to in a world.
 pub fn ids(world: &World) -> Ids {
@@ -44,7 +44,7 @@ pub fn tool_terminal(action: &Action) -> Option<u32> {
 }
 
 /// Returns the peer addresses that each running cluster node knows.
-fn lists(world: &World) -> BTreeMap<String, BTreeSet<(String, u16)>> {
+fn lists(world: &World) -> OrdMap<String, OrdSet<(String, u16)>> {
     let of = |name: String| {
         let view = world.node(&name)?.cluster_view()?;
         Some((

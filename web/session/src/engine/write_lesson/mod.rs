@@ -5,8 +5,8 @@ mod steps;
 
 use super::Engine;
 use super::lines::abbreviate;
-use std::collections::BTreeMap;
 use steps::Step;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::fault::{Action, ActionRecord};
 use vitrine_core::sim::scenario::{
     Command, Compare, Condition, Expect, KeyState, ProcessState, Scenario, SentinelState, TimedCommand, When,
@@ -106,7 +106,7 @@ impl Engine {
 
     /// Returns the user's actions in order, grouped by time.
     fn moments(&self, mut stand_in: Option<StandIn>) -> Result<Vec<Moment>, String> {
-        let terminals: BTreeMap<u32, Whom> =
+        let terminals: OrdMap<u32, Whom> =
             self.terminals.console.terminals().map(|(whom, terminal)| (terminal, whom.clone())).collect();
         let line = |action: &Action| match action {
             Action::OpenTerminal { .. } | Action::SyncDisk { .. } | Action::AddClient { .. } => None,

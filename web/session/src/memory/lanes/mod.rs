@@ -3,8 +3,8 @@
 pub mod sentinel;
 
 use sentinel::Party;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_core::event::{Event, Opinion};
 use vitrine_core::sim::fault::{self, Action};
 use vitrine_core::sim::trace::Life;
@@ -23,12 +23,12 @@ struct LaneFacts {
     cut_off: bool,
     starts: u32,
     /// The nodes that flag it PFAIL or FAIL, with their flags. Shared between checkpoints.
-    opinions: Rc<BTreeMap<usize, Opinion>>,
+    opinions: Rc<OrdMap<usize, Opinion>>,
     /// The node ID under which it was last flagged.
     doubted_id: Option<Rc<str>>,
     party: Party,
     /// For a Sentinel: the masters that it considers down, by name, each with its node.
-    doubts: Rc<BTreeMap<String, (Option<usize>, Opinion)>>,
+    doubts: Rc<OrdMap<String, (Option<usize>, Opinion)>>,
     /// The epoch in which a Sentinel has told it to become a master, until its role changes.
     chosen_in: Option<u64>,
     shown: Option<LaneState>,

@@ -7,7 +7,7 @@ use crate::state::asking::use_answer;
 use crate::state::faults::{On, Row, Subject, Takes};
 use crate::widgets::markup::icon;
 use crate::widgets::select::Select;
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::faults::{name_in_line, quote};
 use vitrine_protocol::model::{Boot, Cluster};
 use vitrine_protocol::questions::faults::CheckLines;
@@ -62,8 +62,8 @@ pub fn use_filled(
     act: &Callback<Act>,
 ) -> Filled {
     let of = (row, row.asks.iter().any(|ask| row.takes_conf(ask)).then(|| subject.a.clone()));
-    let state = use_state(|| (of.clone(), BTreeMap::<usize, String>::new()));
-    let typed = if state.0 == of { state.1.clone() } else { BTreeMap::new() };
+    let state = use_state(|| (of.clone(), OrdMap::<usize, String>::new()));
+    let typed = if state.0 == of { state.1.clone() } else { OrdMap::new() };
     let keep = Callback::from(move |typed| state.set((of.clone(), typed)));
     let before = typed.clone();
     let set =
@@ -90,7 +90,7 @@ pub fn use_filled(
         fields: fields.into_iter().chain(lasts).collect(),
         line,
         why: judged.as_deref().and_then(|judged| judged.as_ref().err()).cloned(),
-        reset: (!typed.is_empty()).then(|| keep.reform(|_| BTreeMap::new())),
+        reset: (!typed.is_empty()).then(|| keep.reform(|_| OrdMap::new())),
     }
 }
 

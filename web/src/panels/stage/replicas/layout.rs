@@ -4,6 +4,7 @@ use crate::panels::stage::client_cards::Card;
 use crate::panels::stage::scene::Room;
 use crate::panels::stage::scene::draw::Rect;
 use crate::shared::geometry::{CARD_HEIGHT, Point, Seat};
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{Cluster, NodeIndex};
 use vitrine_protocol::questions::stage::replicas::{Line, Needs};
 
@@ -133,7 +134,7 @@ impl Plan {
         };
         let mut row: Vec<(f64, usize)> =
             (0..self.ties.len()).filter(|&at| at != self.main).map(|at| (wanted(at), at)).collect();
-        row.sort_by(|a, b| a.0.total_cmp(&b.0));
+        row.order_by(|a, b| a.0.total_cmp(&b.0));
         let mut least = self.left + self.slot / 2.0;
         for (x, _) in &mut row {
             *x = x.max(least);

@@ -22,6 +22,7 @@ use crate::state::asking::{known, use_answer};
 use crate::widgets::markup::with_code;
 use draw::Line;
 use std::rc::Rc;
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{Cluster, Process, Scene};
 use yew::prelude::*;
 
@@ -282,7 +283,7 @@ pub fn view(
     let cards_max =
         if room.scene == Scene::Sentinel { sentinel::layout::CARDS_MAX } else { drawn.cards.len() };
     if clients.len() > cards_max {
-        clients.sort_by_key(|client| !client.running);
+        clients.order_by_key(|client| !client.running);
     }
     let placed: PlacedClients = Rc::new(clients.into_iter().zip(drawn.cards.iter().copied()).collect());
     let route = props.route.as_ref().filter(|_| drawn.command);

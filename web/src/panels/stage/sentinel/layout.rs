@@ -3,6 +3,7 @@
 use crate::panels::stage::client_cards::Card;
 use crate::panels::stage::scene::Room;
 use crate::shared::geometry::{CARD_HEIGHT, Point, Seat};
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{Cluster, NodeIndex, by_shard};
 
 const CARD_WIDTH: f64 = 168.0;
@@ -57,7 +58,7 @@ fn side(cluster: &Cluster, node: usize) -> usize {
 /// The bays from left to right, without their places. The side `first` is the leftmost.
 fn bays(cluster: &Cluster, first: usize) -> Vec<Bay> {
     let mut order: Vec<usize> = (0..cluster.groups.len().max(1)).collect();
-    order.sort_by_key(|&at| at != first);
+    order.order_by_key(|&at| at != first);
     let (members, others): (Vec<usize>, Vec<usize>) =
         by_shard(&cluster.nodes).into_iter().partition(|&at| !cluster.nodes[at].id.is_empty());
     let begins_shard = |at: usize| {

@@ -11,6 +11,7 @@ use crate::panels::stage::{Props, glyph, links};
 use crate::shared::geometry::Point;
 use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
+use vitrine_collections::OrderBy;
 use vitrine_core::sentinel::FailoverState;
 use vitrine_protocol::model::{Cluster, Decider, NodeIndex, Process, SLOTS, Step, Verdict, Watch, Watchers};
 use vitrine_protocol::shared::words::thousands;
@@ -35,7 +36,7 @@ struct Parts<'a> {
 pub fn drawn(props: &Props, room: &Room, shown: Shown, mut clients: Vec<&Client>) -> Drawn {
     let cluster = &*props.cluster;
     if clients.len() > CARDS_MAX {
-        clients.sort_by_key(|client| !client.running);
+        clients.order_by_key(|client| !client.running);
         clients.truncate(CARDS_MAX);
     }
     let plan = Plan::of(room, cluster, &clients.iter().map(|client| client.with).collect::<Vec<_>>());

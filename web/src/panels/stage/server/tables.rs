@@ -4,6 +4,7 @@ use super::layout::{Lower, Parts, ROW};
 use super::view::Of;
 use super::words;
 use crate::panels::stage::scene::draw::{self, MONO, Rect, SANS, centred, cut, left, level, right};
+use vitrine_collections::OrderBy;
 use vitrine_protocol::questions::stage::server::{After, DataFile, Row, SnapshotDiff};
 use vitrine_protocol::shared::words::{bytes, marked};
 use yew::prelude::*;
@@ -13,7 +14,7 @@ pub fn view(of: &Of, parts: &Parts) -> Html {
     let shown = of.server.rows.iter().filter(|row| parts.dump.is_some() || row.now.is_some());
     let mut rows: Vec<&Row> = shown.take(parts.rows).collect();
     // A row keeps its place when another key is named.
-    rows.sort_by_key(|row| (row.db, &row.name));
+    rows.order_by_key(|row| (row.db, &row.name));
     let alone = !matches!(parts.lower, Lower::Cards { .. });
     html! { <>
         { memory(of, keys, &rows, alone) }

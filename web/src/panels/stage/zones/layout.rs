@@ -3,7 +3,7 @@
 use crate::panels::stage::scene::draw::Rect;
 use crate::panels::stage::scene::{NOWHERE, Room};
 use crate::shared::geometry::{Point, Seat, Size};
-use std::collections::BTreeMap;
+use vitrine_collections::OrdMap;
 use vitrine_protocol::model::Cluster;
 
 /// The height of a column's head, and of its foot with two lines.
@@ -29,7 +29,7 @@ fn size_of_discs(r: f64) -> Size {
 
 /// The nodes of each shard, and last the Sentinels.
 pub fn rows(cluster: &Cluster) -> Vec<Vec<usize>> {
-    let mut rows: BTreeMap<u16, Vec<usize>> = BTreeMap::new();
+    let mut rows: OrdMap<u16, Vec<usize>> = OrdMap::new();
     for (at, node) in cluster.nodes.iter().enumerate().filter(|(_, node)| !node.gone) {
         rows.entry(node.hue()).or_default().push(at);
     }

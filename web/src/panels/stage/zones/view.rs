@@ -12,6 +12,7 @@ use crate::shared::short_names;
 use crate::shared::snapshot::Shared;
 use crate::state::overlays::MenuTarget;
 use crate::widgets::markup::shard_class;
+use vitrine_collections::OrderBy;
 use vitrine_protocol::model::{Cluster, LinkState, NodeIndex};
 use vitrine_protocol::shared::words::ranges;
 use yew::prelude::*;
@@ -111,7 +112,7 @@ fn head_button(props: &Props, at: u16, area: Rect) -> Html {
 /// A shard's line from node to node, broken where the copy does not flow; and its name at the left.
 fn row(cluster: &Cluster, plan: &Plan, nodes: &[usize], y: f64, is_named: bool) -> Html {
     let mut order = nodes.to_vec();
-    order.sort_by(|&a, &b| plan.seats[a].at.x.total_cmp(&plan.seats[b].at.x));
+    order.order_by(|&a, &b| plan.seats[a].at.x.total_cmp(&plan.seats[b].at.x));
     let first = &cluster.nodes[nodes[0]];
     let flows = |at: usize| {
         let node = &cluster.nodes[at];

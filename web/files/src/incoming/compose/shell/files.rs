@@ -6,7 +6,7 @@ use super::{LEN_MAX, Shell, is_unknown};
 use crate::shell::options::Options;
 use crate::shell::syntax::is_name_char;
 use crate::shell::{Expand, Host, Run, UNKNOWN, backup_path, parse_document, sed_or_part};
-use std::collections::{BTreeMap, BTreeSet};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// Folders that every image has.
 const FOLDERS: [&str; 5] = ["/", "/tmp", "/data", "/etc", "/usr/local/bin"];
@@ -32,11 +32,11 @@ impl Lookup {
 /// What commands have done to the files, by absolute path.
 #[derive(Clone, Default)]
 pub struct Disk {
-    pub files: BTreeMap<String, String>,
+    pub files: OrdMap<String, String>,
     /// The files of which a part is not known, because a program that does not run here has written it.
-    pub partial: BTreeSet<String>,
-    pub removed: BTreeSet<String>,
-    pub folders: BTreeSet<String>,
+    pub partial: OrdSet<String>,
+    pub removed: OrdSet<String>,
+    pub folders: OrdSet<String>,
 }
 
 impl Shell<'_> {

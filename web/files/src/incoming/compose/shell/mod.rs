@@ -12,9 +12,9 @@ mod tests;
 use super::command::{Create, Process};
 use crate::shell::{Expand, Host, Scope, State, parse_document};
 pub(super) use files::{Disk, Lookup};
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Deref, DerefMut};
 use std::task::{Context, Poll, Waker};
+use vitrine_collections::{OrdMap, OrdSet};
 
 /// How long a file may get, in bytes.
 pub(super) const LEN_MAX: usize = 1 << 20;
@@ -37,7 +37,7 @@ pub(super) struct Shell<'a> {
     pub missing_files: Vec<String>,
     pub missing_scripts: Vec<String>,
     /// Variables that were used and are not set.
-    pub unset: BTreeSet<String>,
+    pub unset: OrdSet<String>,
     /// Whether a command looked up the address of a host. Its name stands in the place of the address.
     pub has_looked_up: bool,
     /// The first command that is not understood, as it is written.
@@ -51,7 +51,7 @@ pub(super) struct Shell<'a> {
     /// Whether it has started a program of Valkey.
     pub runs_valkey: bool,
     /// The programs that do not run here and may change a server.
-    pub unknown_programs: BTreeSet<String>,
+    pub unknown_programs: OrdSet<String>,
     /// What is left of [`FUEL`].
     pub fuel: usize,
     mounted: &'a dyn Fn(&str) -> Lookup,
@@ -88,7 +88,7 @@ impl DerefMut for Shell<'_> {
 
 impl<'a> Shell<'a> {
     /// A shell in `/data`. `mounted` is asked with absolute paths.
-    pub fn new(variables: BTreeMap<String, String>, mounted: &'a dyn Fn(&str) -> Lookup) -> Shell<'a> {
+    pub fn new(variables: OrdMap<String, String>, mounted: &'a dyn Fn(&str) -> Lookup) -> Shell<'a> {
         let mut scope = Scope::new();
         (scope.folder, scope.echo_takes_escapes) = ("/data".into(), true);
         variables.iter().for_each(|(name, value)| scope.export(name, value));
@@ -99,14 +99,14 @@ impl<'a> Shell<'a> {
             creates: Vec::new(),
             missing_files: Vec::new(),
             missing_scripts: Vec::new(),
-            unset: BTreeSet::new(),
+            unset: OrdSet::new(),
             has_looked_up: false,
             unclear: None,
             partial_conf: None,
             has_failed: false,
             names_server: false,
             runs_valkey: false,
-            unknown_programs: BTreeSet::new(),
+            unknown_programs: OrdSet::new(),
             fuel: FUEL,
             mounted,
             may_have_left: false,

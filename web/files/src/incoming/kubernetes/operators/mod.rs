@@ -9,7 +9,7 @@ mod workload;
 use super::Draft;
 use super::documents::Document;
 use super::foreign::group;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_kubernetes::manifest::Value;
 use vitrine_kubernetes::manifest::fields::{items, kind, name, text};
 
@@ -30,8 +30,7 @@ pub(super) fn is_known(object: &Value) -> bool {
 /// Returns the objects of a dump without those that an operator has created from a resource in it.
 pub(super) fn without_generated(mut all: Vec<Document>) -> Vec<Document> {
     let key = |object: &Value| (kind(object).to_owned(), name(object).to_owned());
-    let mut owners: BTreeSet<_> =
-        all.iter().map(|it| &it.object).filter(|it| is_known(it)).map(key).collect();
+    let mut owners: OrdSet<_> = all.iter().map(|it| &it.object).filter(|it| is_known(it)).map(key).collect();
     // A pod belongs to a ReplicaSet, that to a Deployment, and that to the resource.
     for _ in 0..3 {
         all.retain(|it| {

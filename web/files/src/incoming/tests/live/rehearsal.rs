@@ -1,7 +1,7 @@
 //! An operator's rehearsal on the files of eight real servers. The ledger's numbers are those that asking every node for every key gives.
 
 use super::*;
-use std::collections::BTreeSet;
+use vitrine_collections::OrdSet;
 use vitrine_core::sim::scenario::{Console, Script};
 use vitrine_core::sim::workload::history::Outcome;
 
@@ -93,7 +93,7 @@ fn the_ledger_counts_what_the_nodes_have_after_a_failover_a_reshard_and_a_restor
     }
     assert!(script.outcome(&world).is_ok(), "{:#?}", script.outcome(&world));
 
-    let mut found = BTreeSet::new();
+    let mut found = OrdSet::new();
     for node in &world.setup().nodes {
         let Value::Array(keys) = ask(&world, &node.name, "KEYS *") else {
             panic!("{} has no keys", node.name)

@@ -12,6 +12,7 @@ use crate::runbook::words::{clipped, file_name};
 use crate::shell::boxed;
 use crate::word_list::is_in;
 use std::rc::Rc;
+use vitrine_collections::OrderBy;
 use vitrine_core::sim::kubernetes::PodStatus;
 use vitrine_kubernetes::container::{Environment, File, Files};
 use vitrine_kubernetes::image::{Family, Image};
@@ -82,7 +83,7 @@ impl Shell {
     fn scope_in(&self, pod: &PodStatus, container: &str) -> Option<Scope> {
         let own = pod.containers.iter().chain(&pod.init_containers).find(|it| it.name == container)?;
         let mut nodes: Vec<u32> = pod.containers.iter().filter_map(|it| it.node).collect();
-        nodes.sort_by_key(|&node| Some(node) != own.node);
+        nodes.order_by_key(|&node| Some(node) != own.node);
         let environment = self.rehearsal.world.container_environment(&pod.name, container)?.clone();
         let (run, container) = ((pod.uid, own.restarts), container.to_owned());
         Some(scope_of(Rc::new(PodShell { pod: pod.name.clone(), container, run, environment }), nodes))

@@ -19,8 +19,8 @@ use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
 use crate::shell::boxed;
 use crate::word_list::is_in;
 use forwards::Forward;
-use std::collections::BTreeMap;
 use std::rc::Rc;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::kubernetes::{ShellResult, UNSUPPORTED};
 use vitrine_core::sim::terminal::{ANSWER_LEN_MAX, Answer};
 use vitrine_core::sim::{Action, Target};
@@ -42,9 +42,9 @@ pub struct Kubectl {
     /// The first namespace that a command has named.
     namespace: Option<String>,
     /// The running `kubectl port-forward` commands, by local port.
-    forwards: BTreeMap<u16, Forward>,
+    forwards: OrdMap<u16, Forward>,
     /// The idle pods of `kubectl run`, by name.
-    clients: BTreeMap<String, Rc<PodShell>>,
+    clients: OrdMap<String, Rc<PodShell>>,
 }
 
 /// Quotes a word for the shell, if necessary.

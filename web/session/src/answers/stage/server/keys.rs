@@ -2,6 +2,7 @@
 use crate::answers::stage::key_places::named_keys;
 use std::hash::Hasher;
 use std::hash::{DefaultHasher, Hash};
+use vitrine_collections::OrderBy;
 use vitrine_core::node::Node;
 use vitrine_core::persist::rdb::decode::Cursor;
 use vitrine_core::persist::rdb::opcode;
@@ -196,7 +197,7 @@ impl Sources<'_> {
         let firsts = keys.iter().enumerate().filter(|&(at, key)| !keys[..at].contains(key));
         let mut rows: Vec<(usize, Row)> =
             firsts.filter_map(|(at, key)| Some((at.min(named), self.row(key)?))).collect();
-        rows.sort_by_key(|(at, row)| (*at, matches!(row.diff, SnapshotDiff::Same | SnapshotDiff::Unknown)));
+        rows.order_by_key(|(at, row)| (*at, matches!(row.diff, SnapshotDiff::Same | SnapshotDiff::Unknown)));
         rows.into_iter().map(|(_, row)| row).take(ROWS_MAX).collect()
     }
 

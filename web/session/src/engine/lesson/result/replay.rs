@@ -6,7 +6,8 @@ use crate::engine::lesson::step::StepRun;
 use crate::engine::lesson::{LessonPhase, LessonRun};
 use crate::engine::pace::EVENTS_PER_BATCH;
 use crate::engine::{CLUSTER_TAB, Engine};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
+use vitrine_collections::OrdMap;
 use vitrine_core::cost::CostModel;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, engine_hash, parse_line};
@@ -25,11 +26,11 @@ pub struct Replay {
     entries: VecDeque<Entry>,
     verdict: Verdict,
     /// The learner's first answers, by step and task.
-    first_answers: BTreeMap<(usize, usize), u32>,
+    first_answers: OrdMap<(usize, usize), u32>,
     /// Whether the page executes the current step.
     by_page: bool,
     /// The action count when each step first began, so that a link cannot hide actions by restarting a step.
-    actions_before: BTreeMap<usize, u32>,
+    actions_before: OrdMap<usize, u32>,
 }
 
 /// Describes what is missing in an incomplete step.
@@ -71,14 +72,14 @@ impl Replay {
         // No step has begun yet. The entries say when one does.
         let run = LessonRun::new(lesson, 0, verdict.own, LessonPhase::Learning);
         engine.lesson = Some(LessonRun { phase: LessonPhase::Learning, ..run });
-        let first_answers = BTreeMap::new();
+        let first_answers = OrdMap::new();
         Ok(Replay {
             engine,
             entries: entries.into(),
             verdict,
             first_answers,
             by_page: false,
-            actions_before: BTreeMap::new(),
+            actions_before: OrdMap::new(),
         })
     }
 
