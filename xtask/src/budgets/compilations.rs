@@ -95,7 +95,13 @@ fn the_native_programs_share_one_build() {
 
 #[test]
 fn the_page_and_the_worker_share_one_build() {
-    assert_shared(&together_and_alone("-e no-dev --target wasm32-unknown-unknown", &quick::PACKAGES));
+    // Trunk builds each alone after xtask has built both, so here every crate counts.
+    let selections = together_and_alone("-e no-dev --target wasm32-unknown-unknown", &quick::PACKAGES);
+    let both = resolve(&selections[0]);
+    for alone in &selections[1..] {
+        let again = Vec::from_iter(resolve(alone).into_keys().filter(|package| !both.contains_key(package)));
+        assert_eq!(again, [""; 0], "`{alone}` compiles these again. Align their features in core/features");
+    }
 }
 
 #[test]

@@ -40,6 +40,9 @@ pub fn build_command(args: &[&str]) -> Result<()> {
 
 /// Builds the page into dist/.
 pub fn build(tools: &Tools, release: bool) -> Result<()> {
+    if release {
+        compile_optimized(tools)?;
+    }
     progress::note("building the page with Trunk …");
     let mut trunk = tools.wasm_command("trunk");
     trunk.arg("build");
@@ -54,6 +57,21 @@ pub fn build(tools: &Tools, release: bool) -> Result<()> {
     step.openly(trunk)?;
     progress::note(&format!("the page is in {}", paths::dist_dir().display()));
     Ok(())
+}
+
+/// Compiles both programs as Trunk would. Trunk starts a cargo command for each, and these wait for each other while cores are idle.
+fn compile_optimized(tools: &Tools) -> Result<()> {
+    compile(tools, "web", quick::PACKAGES.map(|package| ["--package", package]).as_flattened())
+}
+
+/// Compiles the programs that `selection` names. Cargo prints its progress and the compiler's errors.
+fn compile(tools: &Tools, profile: &str, selection: &[&str]) -> Result<()> {
+    let mut cargo = tools.wasm_command("cargo");
+    cargo
+        .args(["build", "--target", "wasm32-unknown-unknown", "--profile", profile, "--bins"])
+        .args(selection);
+    let by_hand = "See cargo's output above.";
+    Step { name: "compile the page", limit: Duration::from_secs(60 * 60), by_hand }.openly(cargo)
 }
 
 /// `cargo xtask serve`.
@@ -85,6 +103,8 @@ pub fn serve_command(args: &[&str]) -> Result<()> {
         .spawn()
         .context("cannot start the process that serves the page")?;
     let tools = setup::ensure(Needs::PAGE)?;
+    // Trunk reports the same error, and then waits for the fix.
+    let _ = compile_optimized(&tools);
     progress::note("building the page with Trunk …");
     let mut trunk = tools.wasm_command("trunk");
     trunk.args(["watch", "--release"]);

@@ -59,13 +59,9 @@ pub fn selection() -> Vec<&'static str> {
     packages.chain(["--features", "vitrine-features/tests"]).collect()
 }
 
-/// Compiles both programs. Cargo prints its progress and the compiler's errors.
+/// Compiles both programs.
 pub fn compile(tools: &Tools) -> Result<()> {
-    let mut cargo = tools.wasm_command("cargo");
-    cargo.args(["build", "--target", "wasm32-unknown-unknown", "--profile", PROFILE, "--bins"]);
-    cargo.args(selection());
-    let by_hand = "See cargo's output above.";
-    Step { name: "compile the page", limit: Duration::from_secs(30 * 60), by_hand }.openly(cargo)
+    super::compile(tools, PROFILE, &selection())
 }
 
 /// Assembles the page, and keeps each part's output for the next build.
