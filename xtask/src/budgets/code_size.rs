@@ -7,9 +7,9 @@ use std::path::Path;
 
 /// The budgets in KB of the programs that the tests compile, on Linux for x86-64.
 const NATIVE: [(&str, usize); 3] =
-    [("vitrine-server", 9_500), ("vitrine-servers", 18_000), ("vitrine", 43_000)];
+    [("vitrine-server", 8_900), ("vitrine-servers", 15_500), ("vitrine", 34_500)];
 /// The budgets in KB of the optimized page's programs, before they are split into parts.
-const PAGE: [(&str, usize); 2] = [("vitrine-engine", 17_000), ("vitrine-page", 7_300)];
+const PAGE: [(&str, usize); 2] = [("vitrine-engine", 13_800), ("vitrine-page", 6_800)];
 
 pub fn check_native(programs: &[Program]) -> Result<()> {
     if !cfg!(all(target_os = "linux", target_arch = "x86_64")) {
