@@ -14,6 +14,12 @@ mod d44620d {
     mod api;
 }
 
+#[path = "21f5954"]
+mod r21f5954 {
+    #[rustfmt::skip]
+    mod api;
+}
+
 /// Holds only for the same type. A plain annotation would also accept a type that coerces to it.
 #[diagnostic::on_unimplemented(
     message = "this had the type `{Released}` in the release, and has `{Self}` now",

@@ -1,0 +1,1 @@
+redis-cli -p 6379 NOSUCHCOMMAND
