@@ -17,7 +17,7 @@ pub trait OrderBy<T> {
 impl<T> OrderBy<T> for [T] {
     fn order_by(&mut self, mut compare: impl FnMut(&T, &T) -> Ordering) {
         let sources = sorted_indices(self.len(), &mut |a, b| compare(&self[a], &self[b]));
-        permute(sources, &mut |a, b| self.swap(a, b));
+        permute(self, sources);
     }
 }
 
@@ -29,8 +29,7 @@ fn sorted_indices(len: usize, compare: &mut dyn FnMut(usize, usize) -> Ordering)
 }
 
 /// Moves the element at `sources[i]` to `i`, one cycle of the permutation at a time.
-#[inline(never)]
-fn permute(mut sources: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
+fn permute<T>(elements: &mut [T], mut sources: Vec<usize>) {
     for start in 0..sources.len() {
         let mut at = start;
         loop {
@@ -39,7 +38,7 @@ fn permute(mut sources: Vec<usize>, swap: &mut dyn FnMut(usize, usize)) {
             if source == start {
                 break;
             }
-            swap(at, source);
+            elements.swap(at, source);
             at = source;
         }
     }
