@@ -181,7 +181,8 @@ test("a wait fails as until does, and `for` requires the whole time", LIMIT, asy
 });
 
 test("a line that skips time under a connected client has a warning", LIMIT, async (t) => {
-  const { ready: { nodes: [{ port }] }, line } = await start(t, SINGLE);
+  // Real time that passes during a line is not skipped, so only manual time reaches the limit exactly.
+  const { ready: { nodes: [{ port }] }, line } = await start(t, [...SINGLE, "--time", "manual"]);
   assert.equal((await line("run for 5s")).warning, undefined);
   await openClient(t, port);
   assert.equal((await line("run for 500ms")).warning, undefined);

@@ -136,7 +136,8 @@ export class RealTime implements Driver {
 
   #noteSkip(skippedMs: number): void {
     if (skippedMs > REPLY_MS_MAX) this.#unreportedMs += skippedMs;
-    if (this.#unreportedMs < WARN_FROM_MS) return;
+    // A sum of fractions can be just below the limit when exactly that much was skipped.
+    if (Math.round(this.#unreportedMs) < WARN_FROM_MS) return;
     this.#servers.skipped(this.#unreportedMs);
     this.#unreportedMs = 0;
   }
