@@ -99,7 +99,9 @@ fn the_page_and_the_worker_share_one_build() {
     let selections = together_and_alone("-e no-dev --target wasm32-unknown-unknown", &quick::PACKAGES);
     let both = resolve(&selections[0]);
     for alone in &selections[1..] {
-        let again = Vec::from_iter(resolve(alone).into_keys().filter(|package| !both.contains_key(package)));
+        let part = resolve(alone);
+        assert!(!libraries(&part).is_empty(), "`{alone}` uses none of our libraries");
+        let again = Vec::from_iter(part.into_keys().filter(|package| !both.contains_key(package)));
         assert_eq!(again, [""; 0], "`{alone}` compiles these again. Align their features in core/features");
     }
 }
