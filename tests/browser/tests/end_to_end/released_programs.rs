@@ -16,7 +16,9 @@ fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
 /// Returns the folder of each recorded release.
 fn releases() -> Vec<PathBuf> {
     let all = entries(&root().join("tests/released")).filter(|folder| folder.join("api.rs").is_file());
-    let all: Vec<PathBuf> = all.collect();
+    let mut all: Vec<PathBuf> = all.collect();
+    // Their page scripts share one store, so the order must not depend on the file system.
+    all.sort();
     assert!(!all.is_empty(), "tests/released has no release");
     all
 }
