@@ -1,4 +1,4 @@
-// `vitrine audit`, `run` and `check`. The native command has to pass the same cases (web/cli/tests/cli).
+// `vitrine audit`, `run` and `check`. The native command has to pass the same cases (core/cli/tests/cli).
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";

@@ -14,12 +14,12 @@ const RULES: [Rule; 14] = [
     ("core/shell", &[], BROWSER),
     ("core/kubernetes", &["node", "shell"], BROWSER),
     ("core", &["node", "kubernetes"], BROWSER),
-    ("web/files", &["node", "shell", "kubernetes", "core"], BROWSER),
-    ("web/audit", &["kubernetes", "core", "files"], BROWSER),
-    ("web/protocol", &["core", "files", "audit"], BROWSER),
-    ("web/oncall", &["core", "files", "audit", "protocol"], BROWSER),
-    ("web/session", &["core", "files", "audit", "protocol", "oncall"], BROWSER),
-    ("web/cli", &["core", "files", "audit", "protocol", "oncall", "session", "servers"], BROWSER),
+    ("core/files", &["node", "shell", "kubernetes", "core"], BROWSER),
+    ("core/audit", &["kubernetes", "core", "files"], BROWSER),
+    ("core/protocol", &["core", "files", "audit"], BROWSER),
+    ("core/oncall", &["core", "files", "audit", "protocol"], BROWSER),
+    ("core/session", &["core", "files", "audit", "protocol", "oncall"], BROWSER),
+    ("core/cli", &["core", "files", "audit", "protocol", "oncall", "session", "servers"], BROWSER),
     ("web/worker", &["core", "files", "audit", "protocol", "session", "cli"], &["yew"]),
     ("web", &["core", "files", "audit", "protocol", "oncall"], &[]),
 ];
@@ -75,6 +75,6 @@ wasm-bindgen-futures = "0.4"
 [dev-dependencies]
 yew = "0.23"
 "#;
-    let found = forbidden(manifest, ("web/session", &["core"], BROWSER));
+    let found = forbidden(manifest, ("core/session", &["core"], BROWSER));
     assert_eq!(found, ["vitrine-worker", "web-sys", "wasm-bindgen-futures"]);
 }

@@ -1,11 +1,11 @@
-// `vitrine audit`, `run` and `check` (docs/CLI.md). The engine runs them; web/cli/src/bin/vitrine is the same front end natively.
+// `vitrine audit`, `run` and `check` (docs/CLI.md). The engine runs them; core/cli/src/bin/vitrine is the same front end natively.
 
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { parseArgs } from "node:util";
-import audit from "../../cli/help/audit.txt";
-import check from "../../cli/help/check.txt";
-import run from "../../cli/help/run.txt";
+import audit from "../../../core/cli/help/audit.txt";
+import check from "../../../core/cli/help/check.txt";
+import run from "../../../core/cli/help/run.txt";
 import { computer, describe } from "./computer.js";
 import { load } from "./load.js";
 import { CommandLine } from "./vitrine-engine.js";

@@ -8,7 +8,7 @@ import { basename, extname } from "node:path";
 import { parseArgs } from "node:util";
 import { brotliDecompressSync, gzipSync } from "node:zlib";
 import qrcode from "qrcode-generator";
-import COMMANDS_HELP from "../../cli/help/vitrine.txt";
+import COMMANDS_HELP from "../../../core/cli/help/vitrine.txt";
 import { linkOf } from "./vitrine-engine.js";
 import { load, readEngine } from "./load.js";
 

@@ -15,8 +15,9 @@ fn run_for(engine: &mut Engine, ms: u64) {
 }
 
 fn start(engine: &mut Engine, example: &str) {
-    let code =
-        std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../code/examples/{example}.js")));
+    let code = std::fs::read(
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("../../web/code/examples/{example}.js")),
+    );
     line(engine, &format!("code shop {}", quote(&code.unwrap()))).unwrap();
 }
 

@@ -33,7 +33,7 @@ fn program() -> &'static Path {
     PROGRAM.get_or_init(|| {
         // Test programs run at the same time, so none may overwrite the bundle of another.
         let folder = std::env::current_exe().unwrap().with_extension("runner");
-        let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("../code/build.mjs");
+        let build = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../web/code/build.mjs");
         let built = Command::new("node").arg(build).arg(&folder).arg("--node").status().expect(BY_HAND);
         assert!(built.success(), "{BY_HAND}");
         folder.join("run.mjs")
