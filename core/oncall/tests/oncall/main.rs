@@ -6,6 +6,7 @@ mod judge;
 mod live;
 mod moves;
 mod pods;
+mod released;
 mod site;
 
 use vitrine_oncall::attempt::{Attempt, RESOLVE};
