@@ -172,6 +172,13 @@ fn the_example_in_python_runs_from_the_wheel() {
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/python").join(file);
         std::fs::copy(source, suite.path().join(file)).unwrap();
     }
+    let releases = std::fs::read_dir(root().join("tests/released")).unwrap();
+    let folders = releases.filter_map(|release| release.unwrap().path().join("python").read_dir().ok());
+    let released: Vec<_> = folders.flatten().map(Result::unwrap).filter(|it| it.path().is_file()).collect();
+    assert!(!released.is_empty(), "tests/released has no program for pytest");
+    for file in released {
+        std::fs::copy(file.path(), suite.path().join(file.file_name())).unwrap();
+    }
     passes(pytest(suite.path()).args(["-n2", "--strict-markers"]));
 }
 

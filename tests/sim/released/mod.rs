@@ -2,3 +2,5 @@
 
 mod d44620d;
 mod new_types;
+#[path = "21f5954/mod.rs"]
+mod r21f5954;

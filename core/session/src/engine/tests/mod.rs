@@ -22,6 +22,7 @@ mod pod_lessons;
 mod pods;
 mod rehearsal;
 mod released;
+mod released_results;
 mod sentinel;
 mod slot_move;
 mod why_versions;
