@@ -7,21 +7,27 @@ const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
 /// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
 type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
 
-const RULES: [Rule; 14] = [
+const RULES: [Rule; 16] = [
     ("core/collections", &[], BROWSER),
     ("core/node", &[], BROWSER),
     ("core/server", &["node"], BROWSER),
     ("core/shell", &[], BROWSER),
     ("core/kubernetes", &["node", "shell"], BROWSER),
     ("core", &["node", "kubernetes"], BROWSER),
-    ("core/files", &["node", "shell", "kubernetes", "core"], BROWSER),
-    ("core/audit", &["kubernetes", "core", "files"], BROWSER),
-    ("core/protocol", &["core", "files", "audit"], BROWSER),
-    ("core/oncall", &["core", "files", "audit", "protocol"], BROWSER),
-    ("core/session", &["core", "files", "audit", "protocol", "oncall"], BROWSER),
-    ("core/cli", &["core", "files", "audit", "protocol", "oncall", "session", "servers"], BROWSER),
-    ("web/worker", &["core", "files", "audit", "protocol", "session", "cli"], &["yew"]),
-    ("web", &["core", "files", "audit", "protocol", "oncall"], &[]),
+    ("core/data", &["core"], BROWSER),
+    ("core/protocol", &["core", "data"], BROWSER),
+    ("core/files", &["shell", "kubernetes", "core", "data"], BROWSER),
+    ("core/audit", &["kubernetes", "core", "data", "files"], BROWSER),
+    ("core/runbook", &["shell", "kubernetes", "core", "data", "files", "audit"], BROWSER),
+    ("core/oncall", &["core", "data", "files", "audit", "protocol"], BROWSER),
+    ("core/session", &["core", "data", "files", "audit", "runbook", "protocol", "oncall"], BROWSER),
+    (
+        "core/cli",
+        &["core", "data", "files", "audit", "runbook", "protocol", "oncall", "session", "servers"],
+        BROWSER,
+    ),
+    ("web/worker", &["core", "files", "protocol", "session", "cli"], &["yew"]),
+    ("web", &["core", "data", "protocol"], &[]),
 ];
 
 /// Returns a manifest's dependencies on all targets. Tests may use anything, so dev-dependencies are left out.
@@ -77,4 +83,23 @@ yew = "0.23"
 "#;
     let found = forbidden(manifest, ("core/session", &["core"], BROWSER));
     assert_eq!(found, ["vitrine-worker", "web-sys", "wasm-bindgen-futures"]);
+}
+
+#[test]
+fn published_builds_optimize_the_crates_that_release_does_not() {
+    let manifest = std::fs::read_to_string(paths::root().join("Cargo.toml")).unwrap();
+    let levels = |profile: &str| {
+        let (_, rest) = manifest.split_once(&format!("[profile.{profile}.package]")).unwrap();
+        let lines = rest.lines().take_while(|line| !line.starts_with('['));
+        Vec::from_iter(lines.filter_map(|line| line.split_once(".opt-level = ")))
+    };
+    let unoptimized = Vec::from_iter(levels("release").into_iter().filter(|(_, level)| *level == "0"));
+    assert!(!unoptimized.is_empty());
+    for (name, _) in unoptimized {
+        // Only native programs contain clap.
+        for profile in ["dist", "web"].into_iter().filter(|&it| (it, name) != ("web", "clap_builder")) {
+            let is_undone = levels(profile).iter().any(|&(other, level)| other == name && level != "0");
+            assert!(is_undone, "the profile `{profile}` inherits level 0 for {name}: set another level");
+        }
+    }
 }

@@ -1,6 +1,5 @@
 //! The state from which every run starts: a settled copy of the world, under load and without a failure.
 
-use crate::SECOND_US;
 use crate::cause::Cause;
 use crate::health::{Aspect, Problem, is_about_auth};
 use crate::incidents::{Incidents, memory_symptom};
@@ -10,7 +9,7 @@ use crate::measurement::Symptom;
 use crate::pods::START_US_MAX;
 use crate::pods::health::{explain, problems, unready};
 use crate::probe::{Probe, Session};
-use crate::{connections, idle};
+use crate::{SECOND_US, connections, idle};
 use std::cell::RefCell;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrderBy};
@@ -20,7 +19,7 @@ use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::kubernetes::Kind;
 use vitrine_core::sim::scenario::Condition;
 use vitrine_core::sim::{Action, Life, World};
-use vitrine_files::numbers::time;
+use vitrine_data::numbers::time;
 use vitrine_files::scale::{has_lost_its_data, is_catching_up, last_memory_event};
 use vitrine_files::yielding::yield_now;
 

@@ -6,8 +6,9 @@ macro_rules! causes {
     ($($name:ident: $level:ident, $id:literal, $lesson:literal, $title:literal;)*) => {
         /// Why something went wrong in a run. Findings of equal severity are listed in this order.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum Cause { $($name),* }
+        pub enum Cause { $(#[doc = $title] $name),* }
 
+        #[allow(missing_docs)]
         impl Cause {
             pub fn with_id(id: &str) -> Option<Cause> {
                 [$(Cause::$name),*].into_iter().find(|cause| cause.id() == id)

@@ -3,11 +3,12 @@
 use crate::cause::Cause;
 use crate::plan::AS_MASTER;
 use crate::{Cell, Failure, Finding, Level, Outcome, Report, SECOND_US, TargetKind};
-use vitrine_files::numbers::{count, thousands, time};
+use vitrine_data::numbers::{count, thousands, time};
 
 /// A cell without the name of its target, which a failover changes.
 pub type Slot = (TargetKind, Failure);
 
+/// Returns the slot of a cell.
 pub fn slot(report: &Report, cell: &Cell) -> Slot {
     (report.targets[cell.target as usize].kind, cell.failure)
 }

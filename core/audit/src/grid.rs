@@ -8,7 +8,7 @@ use crate::scenario::Witness;
 use crate::{Cell, Failure, Finding, Level, Outcome, Report, Verdict};
 use std::cmp::Reverse;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
-use vitrine_files::numbers::{count, names, time};
+use vitrine_data::numbers::{count, names, time};
 
 /// The effect of a finding that the baseline shows.
 pub const WITHOUT_FAILURE: &str = "This happens without any failure.";

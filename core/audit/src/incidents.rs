@@ -14,7 +14,7 @@ use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_core::sim::{Life, World};
-use vitrine_files::numbers::time;
+use vitrine_data::numbers::time;
 use vitrine_files::scale::{self, Scale};
 
 /// What a replica logs when a full sync begins.

@@ -6,7 +6,7 @@ use vitrine_core::sentinel::view::Place;
 use vitrine_core::sim::World;
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::store::slot::{SLOTS, key_slot};
-use vitrine_files::numbers::count;
+use vitrine_data::numbers::count;
 use vitrine_files::scale::{Scale, is_catching_up};
 
 /// The longest timeout that a run waits for.
@@ -41,6 +41,7 @@ pub struct Layout {
     pub nodes: Vec<u32>,
     /// The IP address of every node, by number.
     pub ips: Vec<String>,
+    /// Each running master with its running replicas.
     pub shards: Vec<Shard>,
     /// The longest `cluster-node-timeout` or `down-after-milliseconds`.
     pub detection_us: u64,
@@ -48,6 +49,7 @@ pub struct Layout {
     pub retry_us: u64,
     /// The longest `min-replicas-max-lag` that is in effect.
     pub lag_us: u64,
+    /// The figures at the declared size.
     pub scale: Scale,
     /// How long one pod may take from its deletion until its successor is ready; 0 without pods.
     pub pod_us: u64,
@@ -116,6 +118,7 @@ fn us_of_ms(ms: i64) -> u64 {
 }
 
 impl Layout {
+    /// Inspects a world.
     pub fn of(world: &World) -> Layout {
         let nodes: Vec<u32> = world.present_nodes().iter().map(|(node, _)| *node).collect();
         let masters: Vec<(u32, Option<u32>)> =
@@ -169,6 +172,7 @@ impl Layout {
         self.shards.iter().position(|shard| shard.master == node || shard.replicas.contains(&node))
     }
 
+    /// Returns whether a node is the master of a shard.
     pub fn is_master(&self, node: u32) -> bool {
         self.shards.iter().any(|shard| shard.master == node)
     }

@@ -10,8 +10,8 @@
 //! on the number of threads. A runner uses `async` without a runtime, only to yield every few events.
 
 mod baseline;
-mod cause;
-mod compare;
+pub mod cause;
+pub mod compare;
 mod connections;
 mod coordinator;
 mod diagnose;
@@ -30,9 +30,7 @@ mod pods;
 mod probe;
 mod promotion;
 mod remedy;
-mod report;
 pub mod retest;
-pub mod runbook;
 mod runner;
 #[cfg(test)]
 mod scale_tests;
@@ -42,23 +40,24 @@ mod scenario_tests;
 mod shard_failures;
 pub mod survey;
 mod symmetry;
-mod text;
 mod trial;
 
-pub use compare::regressions;
+pub use grid::WITHOUT_FAILURE;
+pub use layout::Layout;
 #[cfg(not(target_family = "wasm"))]
 pub use parallel::audit_in_parallel;
-pub use report::{
-    Cell, Diff, Failure, Finding, Fix, Level, Outcome, Progress, Report, Target, TargetKind, Verdict,
-};
+pub use plan::AS_MASTER;
 pub use scenario::start_time_us;
 
 use coordinator::Coordinator;
 use runner::{Output, Runner};
-use serde::{Deserialize, Serialize};
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::world::World;
+use vitrine_data::SECOND_US;
+use vitrine_data::audit::{
+    Cell, Diff, Failure, Finding, Fix, Level, Options, Outcome, Progress, Report, Target, TargetKind, Verdict,
+};
 use vitrine_files::redact;
 
 /// The maximum number of nodes, including Sentinels.
@@ -67,40 +66,6 @@ pub const NODES_MAX: usize = 128;
 pub const PAIR_NODES_MAX: usize = 24;
 /// The maximum for [`Options::seeds`].
 pub const SEEDS_MAX: u32 = 20;
-/// A second, in microseconds.
-const SECOND_US: u64 = 1_000_000;
-
-/// What an audit tries, and which results fail it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct Options {
-    /// The number of runs of each failure.
-    pub seeds: u32,
-    /// Also tries pairs of failures.
-    pub pairs: bool,
-    /// Tests a fix for each finding.
-    pub fixes: bool,
-    /// The longest acceptable outage, in microseconds.
-    pub max_outage_us: Option<u64>,
-    /// The most acknowledged writes that one failure may lose.
-    pub max_lost: Option<u64>,
-    /// What the pods do that is not simulated does not prevent a pass.
-    #[serde(skip)]
-    pub accepts_gaps: bool,
-}
-
-impl Default for Options {
-    fn default() -> Self {
-        Options {
-            seeds: 3,
-            pairs: false,
-            fixes: true,
-            max_outage_us: None,
-            max_lost: None,
-            accepts_gaps: false,
-        }
-    }
-}
 
 /// A job in progress. It returns the runner and its output.
 type Task = Pin<Box<dyn Future<Output = (Runner, Output)>>>;

@@ -12,7 +12,7 @@ use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{Machine, RestartPolicy};
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::workload::Pace;
-use vitrine_files::numbers::{bytes, count, names, time};
+use vitrine_data::numbers::{bytes, count, names, time};
 use vitrine_files::outgoing::Secrets;
 use vitrine_files::scale;
 

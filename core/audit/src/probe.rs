@@ -14,7 +14,8 @@ use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Distribution, Keys, Pace, Sizes};
 use vitrine_core::sim::{Action, Workload, World};
-use vitrine_files::login::{Login, logins_of};
+use vitrine_data::login::Login;
+use vitrine_files::login::logins_of;
 
 /// The number of writes in the burst around a failure.
 const BURST_WRITES: u64 = 100;

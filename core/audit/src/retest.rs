@@ -1,11 +1,12 @@
 //! Parts of the audit for other judges: only some failures, and the fixes as commands.
 
 use crate::cause::Cause;
+use crate::compare::Slot;
 use crate::grid::Grid;
 use crate::layout::Layout;
 use crate::plan::Plan;
-use crate::runner::{Job, Output, Runner};
-use crate::{Failure, Finding, Level, Options};
+use crate::runner::Runner;
+use crate::{Failure, Finding, Level, Options, Report};
 use std::pin::Pin;
 use vitrine_core::sim::World;
 
@@ -31,6 +32,47 @@ pub struct Retest {
     pub untested: Vec<Failure>,
 }
 
+/// The body of an `async fn` is compiled in each crate that awaits it, and these contain the whole audit.
+type Boxed<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
+
+/// An audit that runs only the failures it is asked for, and makes no scenarios or fixes.
+pub struct PartialAudit {
+    runner: Runner,
+    /// The plan, and the runs so far.
+    pub grid: Grid,
+}
+
+impl PartialAudit {
+    /// Lets a copy of a world settle, and plans its failures.
+    pub fn of(world: &World, limits: Options) -> Boxed<'_, Result<PartialAudit, String>> {
+        Box::pin(async move {
+            let mut runner = Runner::new(world, Options { seeds: 1, fixes: false, ..limits })?;
+            Ok(PartialAudit { grid: Grid::new(runner.plan().await?), runner })
+        })
+    }
+
+    /// Returns the cases that have to run for one failure of one kind of target.
+    pub fn cases_of(&self, slot: Slot) -> Vec<usize> {
+        let cases = &self.grid.plan.cases;
+        self.grid.cases_to_run().filter(|&at| (cases[at].kind, cases[at].failure) == slot).collect()
+    }
+
+    /// Adds a run to the report, unless it is already there.
+    pub fn add(&mut self, at: usize, seed: u32) -> Boxed<'_, ()> {
+        Box::pin(async move {
+            if !self.grid.has(at, seed) {
+                let run = self.runner.measure(None, &self.grid.plan.cases[at], seed).await;
+                self.grid.add(at, seed, run);
+            }
+        })
+    }
+
+    /// Returns the cells and findings of the runs so far.
+    pub fn report(&self) -> Report {
+        self.grid.report(&self.grid.evidence())
+    }
+}
+
 /// Tries these failures on every target of a copy of a world. Returns the flaws and exceeded limits
 /// that they show with one seed, and those that the world has without any failure.
 ///
@@ -40,24 +82,19 @@ pub fn flaws<'a>(
     world: &'a World,
     failures: &'a [Failure],
     limits: &'a Options,
-) -> Pin<Box<dyn Future<Output = Result<Retest, String>> + 'a>> {
-    // The body of an `async fn` is compiled in each crate that awaits it, and this one contains the whole audit.
+) -> Boxed<'a, Result<Retest, String>> {
     Box::pin(retest(world, failures, limits))
 }
 
 async fn retest(world: &World, failures: &[Failure], limits: &Options) -> Result<Retest, String> {
-    let mut runner = Runner::new(world, Options { seeds: 1, fixes: false, ..limits.clone() })?;
-    let mut grid = Grid::new(runner.plan().await?);
+    let PartialAudit { mut runner, mut grid } = PartialAudit::of(world, limits.clone()).await?;
     if let Some(obstacle) = grid.plan.obstacle.take() {
         return Err(obstacle);
     }
     let cases = grid.plan.cases.clone();
     for (at, case) in cases.iter().enumerate().filter(|(_, case)| failures.contains(&case.failure)) {
         if case.same_as.is_none() && !case.is_skipped {
-            let job = Job::Run { fix: None, at, case: case.clone(), seed: 0 };
-            if let Output::Run { run, .. } = runner.run(job).await {
-                grid.add(at, 0, Ok(run?));
-            }
+            grid.add(at, 0, Ok(runner.measure(None, case, 0).await?));
         }
         // An equivalent case comes earlier in the plan, so it has run by now.
         if !grid.has(case.same_as.unwrap_or(at), 0) {

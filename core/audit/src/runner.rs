@@ -9,7 +9,7 @@ use crate::scenario::{Prologue, Witness};
 use crate::{Fix, NODES_MAX, Options, PAIR_NODES_MAX, SEEDS_MAX, remedy, trial};
 use std::rc::Rc;
 use vitrine_core::sim::World;
-use vitrine_files::numbers::names;
+use vitrine_data::numbers::names;
 
 /// About how many more runs look for a finding that no replay has shown.
 const RERUNS_MAX: u32 = 10;
@@ -134,7 +134,7 @@ impl Runner {
         Ok(plan)
     }
 
-    async fn measure(&mut self, fix: Option<Candidate>, case: &Case, seed: u32) -> Step<Measurement> {
+    pub async fn measure(&mut self, fix: Option<Candidate>, case: &Case, seed: u32) -> Step<Measurement> {
         match fix {
             None => trial::run(&self.prepared().await?.baseline, case, seed, &self.options).await,
             Some(fix) => {

@@ -139,7 +139,7 @@ impl Checked {
         let details = self.text.split_once('\n').map_or("", |(_, details)| details);
         self.text = format!("{}\n{details}", self.headline);
         self.report["headline"] = json!(self.headline);
-        self.report["verdict"] = json!(vitrine_files::runbook::Verdict::Incomplete);
+        self.report["verdict"] = json!(vitrine_data::runbook::Verdict::Incomplete);
         self.report["ok"] = json!(false);
         self.report["complete"] = json!(false);
     }

@@ -4,7 +4,7 @@ use std::str::FromStr;
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
 use vitrine_core::sim::scenario::{Command, TimeCommand, parse_line};
 use vitrine_core::version::Version;
-use vitrine_files::runbook::{Inputs, Pace};
+use vitrine_data::runbook::{Inputs, Pace};
 
 /// The default limit for one scenario. It stops one that would run for years.
 pub(crate) const EVENTS_MAX: u64 = 100_000_000;
@@ -71,7 +71,7 @@ pub struct Request {
     pub(crate) version: Option<Version>,
     /// The sizes and the memory that override those of the input.
     pub(crate) machines: Vec<MachineChange>,
-    pub(crate) audit: vitrine_audit::Options,
+    pub(crate) audit: vitrine_data::audit::Options,
     pub(crate) events_max: u64,
     pub(crate) inputs: Inputs,
     pub(crate) fail_on_warning: bool,

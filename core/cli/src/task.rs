@@ -10,7 +10,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::sync::Arc;
 use vitrine_core::version::Version;
-use vitrine_files::runbook::Inputs;
+use vitrine_data::runbook::Inputs;
 
 /// How far a task is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -39,7 +39,7 @@ pub(crate) trait Running {
 }
 
 pub(crate) enum Work {
-    Audit { setup: Setup, options: vitrine_audit::Options, writes_incidents: bool },
+    Audit { setup: Setup, options: vitrine_data::audit::Options, writes_incidents: bool },
     Scenario { text: String, events_max: u64, version: Option<Version> },
     Runbook { text: String, setup: Arc<Setup>, inputs: Inputs, fail_on_warning: bool },
     Lesson { text: String },

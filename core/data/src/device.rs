@@ -4,9 +4,10 @@
 //! 300 MB to 2 GB for Safari on iPhones, and 300 MB to 1 GB of WebAssembly memory for Chrome on Android. Only Chromium tells the size of the
 //! device's memory (`navigator.deviceMemory`), rounded to a power of two, and only on https and localhost.
 
-use super::estimate::TAB_MEMORY_BYTES;
 use serde::{Deserialize, Serialize};
 
+/// The maximum memory of a tab: the address space of 32-bit WebAssembly.
+pub const TAB_MEMORY_BYTES: u64 = 4 << 30;
 /// What a tab has on a phone that says nothing about its memory, in bytes.
 const PHONE_BYTES: u64 = 500_000_000;
 /// The maximum on a phone or a tablet.
@@ -67,7 +68,7 @@ impl Device {
     }
 
     /// What a sentence calls it.
-    pub(super) fn word(self) -> &'static str {
+    pub fn word(self) -> &'static str {
         match self.kind {
             DeviceKind::Computer => "computer",
             DeviceKind::Tablet => "tablet",

@@ -1,9 +1,5 @@
 //! Users and passwords with which the page logs in for the visitor.
 
-mod read;
-
-pub use read::{logins_in, logins_of};
-
 use serde::{Deserialize, Serialize};
 use vitrine_core::config::text::quote;
 

@@ -1,10 +1,9 @@
 //! Where passwords stand among the words of a command, of a call of redis-cli, or of a line of a configuration.
 
-use sha2::{Digest, Sha256};
 use std::ops::Range;
 
 /// The settings that a password follows.
-pub(crate) const SETTINGS: [&str; 7] = [
+pub const SETTINGS: [&str; 7] = [
     "requirepass",
     "masterauth",
     "primaryauth",
@@ -14,9 +13,9 @@ pub(crate) const SETTINGS: [&str; 7] = [
     "tls-client-key-file-pass",
 ];
 /// The options of redis-cli that a password follows.
-pub(crate) const OPTIONS: [&str; 3] = ["-a", "--pass", "--cluster-from-pass"];
+pub const OPTIONS: [&str; 3] = ["-a", "--pass", "--cluster-from-pass"];
 /// The commands that can have a password.
-pub(crate) const COMMANDS: [&str; 6] = ["auth", "hello", "migrate", "config", "sentinel", "acl"];
+pub const COMMANDS: [&str; 6] = ["auth", "hello", "migrate", "config", "sentinel", "acl"];
 
 /// What a word is that belongs to a login.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,11 +26,6 @@ pub enum Secret {
     Password(Range<usize>),
     /// A rule of an ACL. A password or its hash follows its first byte.
     Rule,
-}
-
-/// A password as an ACL keeps it.
-pub(crate) fn hash_of(password: &[u8]) -> String {
-    Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 fn is_at(words: &[Vec<u8>], at: usize, names: &[&str]) -> bool {

@@ -35,7 +35,9 @@ const SHARED: &str = "shared";
 /// The configuration file of a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConfMount {
+    /// Where it is stored.
     pub storage: Storage,
+    /// The container cannot write it.
     pub is_read_only: bool,
     /// Another node reads the same file of the host.
     pub is_shared: bool,

@@ -1,11 +1,11 @@
 //! Finds logins in a node's redis.conf and `aclfile`.
 
-use super::{Login, Logins};
-use crate::secrets::hash_of;
+use sha2::{Digest, Sha256};
 use vitrine_collections::OrdMap;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::setup::CONF_PATH;
+use vitrine_data::login::{Login, Logins};
 
 /// What the rules of a `user` line come to. Selectors are not read.
 #[derive(Default)]
@@ -190,6 +190,11 @@ pub fn logins_of(world: &World, node: u32) -> Logins {
         default.passwords.retain(|password| now.line.contains(&hash_of(password.as_bytes())));
     }
     users.logins()
+}
+
+/// A password as an ACL keeps it.
+pub(crate) fn hash_of(password: &[u8]) -> String {
+    Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[cfg(test)]

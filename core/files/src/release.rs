@@ -10,6 +10,7 @@ const MAJOR_MAX: u32 = 30;
 /// A release of Redis or Valkey.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Release {
+    /// It is Valkey, not Redis.
     pub is_valkey: bool,
     /// `None` means the newest.
     pub major: Option<u32>,

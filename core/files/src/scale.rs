@@ -1,12 +1,12 @@
 //! What a declared size means for a check: how long work takes, and whether a server is in the middle of it.
 
-use crate::numbers::{bytes, time};
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{Machine, RestartPolicy, Size};
 use vitrine_core::sim::memory::MemoryEvent;
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::size::{SizeEstimate, SizeView};
 use vitrine_core::version::Version;
+use vitrine_data::numbers::{bytes, time};
 
 /// How long a new server may take to make its sample: this many steps of so many virtual microseconds.
 const PROBE_STEPS: u32 = 100;

@@ -1,9 +1,7 @@
 //! Tests one variant of an incident with simulated operators.
 
-use crate::attempt::Attempt;
 use crate::debrief::clues;
-use crate::incident::{Lines, commands};
-use crate::judge::{Reference, Verdict, follow, judge, recover};
+use crate::judge::{Reference, follow, judge, recover};
 use crate::moves::Operator;
 use crate::shift::Shift;
 use crate::task::Task;
@@ -14,6 +12,9 @@ use vitrine_files::login::logins_of;
 use vitrine_files::scale::is_catching_up;
 use vitrine_protocol::TermKind;
 use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_protocol::on_call::Verdict;
+use vitrine_protocol::on_call::attempt::Attempt;
+use vitrine_protocol::on_call::incident::{Lines, commands};
 
 const HINTS: usize = 3;
 

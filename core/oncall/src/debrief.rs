@@ -1,61 +1,21 @@
 //! The debrief, which reveals everything once an incident is over.
 
 use crate::SECOND_US;
-use crate::attempt::{GIVE_UP, HINT};
-use crate::incident::{commands, with_roles};
-use crate::judge::{Figures, Verdict};
 use crate::moves::{Effect, Operator, wait_us};
 use crate::run::Run;
 use crate::screen::log_line;
 use crate::shift::Shift;
-use serde::{Deserialize, Serialize};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::Scenario;
 use vitrine_core::sim::scenario::{Command, Condition, comment, expand, parse_line};
 use vitrine_core::store::glob::matches;
-use vitrine_files::numbers::time;
+use vitrine_data::numbers::time;
 use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_protocol::on_call::attempt::{GIVE_UP, HINT};
+use vitrine_protocol::on_call::incident::{commands, with_roles};
+use vitrine_protocol::on_call::{Clue, Debrief, Event, Move, Source};
 use vitrine_protocol::shared::kubectl::is_kubectl;
 use vitrine_protocol::shared::words::shortened;
-
-pub use crate::run::journal::{Event, Source};
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Debrief {
-    pub verdict: Verdict,
-    pub is_given_up: bool,
-    pub reference: Figures,
-    /// Markdown, like the next two.
-    pub cause: String,
-    pub solution: String,
-    pub wrong_moves: String,
-    pub clues: Vec<Clue>,
-    /// What happened, oldest first.
-    pub events: Vec<Event>,
-    pub moves: Vec<Move>,
-    /// The whole run as a shared run, without `#s=`; `None` if it is too long for a link.
-    pub run_link: Option<String>,
-}
-
-/// A line that gave the cause away.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Clue {
-    /// "A1's log", or a command with its prompt.
-    pub place: String,
-    pub line: String,
-    /// What it means; may be empty.
-    pub meaning: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Move {
-    /// Its index in the attempt.
-    pub index: usize,
-    pub at_us: u64,
-    pub text: String,
-    pub is_command: bool,
-    pub is_change: bool,
-}
 
 /// Finds the incident's clues in the run at the time of the alert.
 ///

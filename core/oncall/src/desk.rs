@@ -1,34 +1,15 @@
 //! Answers the page's requests, one at a time and in slices. They cross as bytes, so that their code can load
 //! on demand.
 
-use crate::attempt::Attempt;
 use crate::class;
 use crate::shift::Shift;
 use crate::task::Task;
-use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use vitrine_core::sim::World;
+use vitrine_protocol::on_call::Request;
 use vitrine_protocol::wire::{from_bytes, to_bytes};
 
 const NONE_OPEN: &str = "No incident is open. Reload the page.";
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Request {
-    /// Replaces the open incident. Returns a [`crate::screen::Screen`].
-    Open(Attempt),
-    /// Makes moves. Returns a [`crate::screen::Screen`].
-    Perform(Vec<String>),
-    /// Returns a [`crate::screen::Host`].
-    Host(String),
-    /// Returns a [`crate::debrief::Debrief`].
-    Debrief,
-    /// Returns a [`class::Replayed`], or why the attempt cannot be played.
-    Replay(Attempt),
-    /// Returns the text of an incident for the finding with this index.
-    FromFinding(Box<vitrine_audit::Report>, usize),
-    /// Cancels all requests and closes the incident.
-    Close,
-}
 
 /// A response as bytes, or a message for the user.
 pub type Response = Result<Vec<u8>, String>;

@@ -1,13 +1,14 @@
 //! One attempt in progress: its moves, hints and verdict.
 
-use crate::attempt::{Attempt, GIVE_UP, HINT, MOVES_MAX, RESOLVE};
-use crate::incident::Incident;
-use crate::judge::{Reference, Verdict, judge};
+use crate::judge::{Reference, judge};
 use crate::moves::{Effect, Operator, wait_us};
 use crate::run::Run;
 use std::rc::Rc;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{CONF_LEN_MAX, engine_hash};
+use vitrine_protocol::on_call::Verdict;
+use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, HINT, MOVES_MAX, RESOLVE};
+use vitrine_protocol::on_call::incident::Incident;
 
 pub use crate::moves::HELP;
 
@@ -88,7 +89,7 @@ impl Shift {
         Ok(self.reference.insert(reference))
     }
 
-    /// Makes a move: a scenario command, or one of the words in [`crate::attempt`].
+    /// Makes a move: a scenario command, or one of the words in [`vitrine_protocol::on_call::attempt`].
     ///
     /// # Errors
     /// The incident is over, or a limit is exceeded. A refused command is no error: the terminal shows why.

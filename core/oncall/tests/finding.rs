@@ -1,12 +1,13 @@
 //! Findings of the audit as incidents.
 
-use vitrine_audit::{Audit, Options, Report};
+use vitrine_audit::Audit;
 use vitrine_core::sim::Scenario;
-use vitrine_oncall::attempt::{Attempt, RESOLVE};
+use vitrine_data::audit::{Options, Report};
 use vitrine_oncall::finding::incident_of;
-use vitrine_oncall::incident::Incident;
 use vitrine_oncall::shift::Shift;
 use vitrine_oncall::task::finish;
+use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
+use vitrine_protocol::on_call::incident::Incident;
 
 fn audit(setup: &str, limits: Options) -> Report {
     let (world, _) =

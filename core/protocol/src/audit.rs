@@ -1,7 +1,7 @@
 //! Requests about the failure audit (docs/AUDIT.md).
 
 use serde::{Deserialize, Serialize};
-use vitrine_audit::Options;
+use vitrine_data::audit::Options;
 
 /// A request about an audit. The page numbers its own audits, so that it can ignore news of an earlier one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -15,6 +15,7 @@ pub mod files;
 pub mod join;
 pub mod lesson;
 pub mod model;
+pub mod on_call;
 pub mod questions;
 pub mod shared;
 pub mod teach;
@@ -28,7 +29,7 @@ use crate::files::FilesState;
 use crate::lesson::LessonState;
 use crate::model::{Boot, BootNode, Cluster, Frame};
 use serde::{Deserialize, Serialize};
-use vitrine_files::runbook;
+use vitrine_data::runbook;
 
 /// What a terminal sends for Ctrl-C: ETX, like a tty.
 pub const INTERRUPT: &str = "\u{3}";
@@ -77,7 +78,7 @@ pub enum FromWorker {
     /// The progress of a runbook check.
     Runbook(runbook::Progress),
     /// The report so far of the page's audit with this number.
-    Audit { number: u32, report: Box<vitrine_audit::Report> },
+    Audit { number: u32, report: Box<vitrine_data::audit::Report> },
     /// The status of browser storage.
     Storage(Storage),
     /// This cluster replaced the stored one, which is kept as the previous cluster. Holds a short description
@@ -106,7 +107,7 @@ pub enum Answer {
     /// Yes or no.
     Bool(bool),
     /// The report of a failure audit.
-    Audit(Box<vitrine_audit::Report>),
+    Audit(Box<vitrine_data::audit::Report>),
     /// A hash in hexadecimal.
     Hash(String),
     /// A command's reply.

@@ -1,13 +1,14 @@
 //! Generates an example runbook for the servers that are open.
 
-use crate::login::{Login, logins_of};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::world::World;
+use vitrine_data::login::Login;
+use vitrine_files::login::logins_of;
 use vitrine_kubernetes::manifest::data_of;
 use vitrine_kubernetes::manifest::fields::{kind, name};
 
 /// A runbook that replaces a master's disk. Its variable definitions end at the first empty line.
-const DISK_CHANGE: &str = include_str!("../../../../tests/corpus/runbooks/disk-change.sh");
+const DISK_CHANGE: &str = include_str!("../../../tests/corpus/runbooks/disk-change.sh");
 
 /// Quotes a value for the shell, if necessary.
 fn quoted(value: &str) -> String {

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! `coverage` counts the commands that ran and lists those that did not. `runs` repeats the check with
-//! different timing and keeps the worst report.
+//! different timing and keeps the worst report. `audit` then compares failure audits before and after.
 //!
 //! Nothing is really executed: every command is translated into simulator actions, so a run is also a
 //! scenario.
@@ -15,111 +15,54 @@
 //! The shell uses `async` because a script waits inside loops and functions while the page must stay
 //! responsive. There is no runtime: [`Check::poll`] polls a single future, which yields every few events.
 
+mod audit;
 mod coverage;
 mod example;
 mod inputs;
 mod judge;
 mod read;
 mod rehearsal;
-mod report;
+#[cfg(test)]
+#[path = "tests/mod.rs"]
+mod runbook_tests;
 mod runs;
 mod secrets;
 mod shell;
 mod snapshots;
 mod stand_ins;
-#[cfg(test)]
-mod tests;
 mod tools;
 mod verdict;
 mod words;
 
 pub use example::example;
-pub use inputs::{Inputs, split_arguments};
-pub use read::uses_redis_cli;
-pub use report::{
-    Clients, Commands, Finding, Level, Line, LineState, Need, NeedKind, Report, Section, Topic, Verdict,
-};
-pub use snapshots::{History, Snapshot};
+pub use verdict::qualify;
 
-use crate::shell::{Halt, Run};
+use audit::Conclusion;
 use rehearsal::Control;
-use serde::{Deserialize, Serialize};
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::scenario::{Command, Scenario, TimeCommand};
 use vitrine_core::sim::world::World;
+use vitrine_data::SECOND_US;
+use vitrine_data::runbook::{
+    Clients, Commands, Finding, Inputs, LONG_WAIT_US, Level, Line, LineState, Need, NeedKind, Pace, Progress,
+    Report, Section, TEXT_LEN_MAX, Topic, Verdict,
+};
+use vitrine_shell::{Halt, Run};
 
-/// The maximum length of a runbook, in bytes.
-pub const TEXT_LEN_MAX: usize = 256 << 10;
 /// The maximum number of lines in a runbook.
 pub const LINES_MAX: usize = 2_000;
 /// The title of the scenario that a check produces.
 const TITLE: &str = "The runbook";
-/// A second, in microseconds.
-const SECOND_US: u64 = 1_000_000;
 
-/// How quickly the lines are entered.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Pace {
-    /// An operator pastes the lines one by one and reads each reply.
-    #[default]
-    Person,
-    /// Each line runs immediately after the previous one.
-    Script,
-}
+type Boxed<T> = Pin<Box<dyn Future<Output = T>>>;
 
-/// The progress of a check.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
-    /// The current line, from 1; 0 before the first line and after the last.
-    pub line: u32,
-    /// The furthest line reached.
-    pub reached: u32,
-    /// Virtual seconds since the first line.
-    pub seconds: u32,
-    /// The number of the run, from 0.
-    pub run: u32,
-    /// The progress of the failure audit, which follows the last run.
-    pub audit: Option<AuditProgress>,
-}
-
-/// The progress of the failure audits of a check.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditProgress {
-    /// What is being audited.
-    pub phase: AuditPhase,
-    /// The finished runs of the current audit.
-    pub done: u32,
-    /// All runs of the current audit.
-    pub total: u32,
-}
-
-/// The phases of a check's failure audit, in order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum AuditPhase {
-    /// The servers as the runbook left them.
-    After,
-    /// The servers before the runbook.
-    Before,
-    /// Confirming what got worse, and finding the line that caused it.
-    Cause,
-}
-
-impl AuditPhase {
-    /// Returns the text for a progress bar.
-    pub fn label(self) -> &'static str {
-        match self {
-            AuditPhase::After => "Trying failures after the runbook",
-            AuditPhase::Before => "Trying failures before the runbook",
-            AuditPhase::Cause => "Confirming what got worse",
-        }
-    }
-}
-
-/// A running check, without the failure audit. `vitrine_audit::runbook::Check` adds that.
+/// A running check.
 pub struct Check {
-    run: Option<Pin<Box<dyn Future<Output = Report>>>>,
+    run: Option<Boxed<Report>>,
+    /// The report of the runs, while the failure audits follow them.
+    auditing: Option<(Report, Boxed<Conclusion>)>,
     control: Rc<Control>,
 }
 
@@ -134,19 +77,31 @@ impl Check {
 
     /// Not generic, so that the futures of the check are not compiled in each caller's crate.
     fn start(world: &World, text: &str, inputs: Inputs) -> Result<Check, String> {
-        inputs.validate()?;
+        inputs::validate(&inputs)?;
         let runbook = read::read(text, &inputs)?;
         let control = Rc::new(Control::default());
         let run = runs::check(world.clone(), Rc::new(runbook), Rc::new(inputs), control.clone());
-        Ok(Check { run: Some(Box::pin(run)), control })
+        Ok(Check { run: Some(Box::pin(run)), auditing: None, control })
     }
 
     /// Advances the check by a few events. Returns the report once, when the check finishes.
     pub fn poll(&mut self) -> Option<Report> {
+        if let Some((report, audits)) = &mut self.auditing {
+            let polled = if self.control.stop.get() {
+                Poll::Ready(Conclusion::stopped())
+            } else {
+                audits.as_mut().poll(&mut Context::from_waker(Waker::noop()))
+            };
+            let Poll::Ready(conclusion) = polled else { return None };
+            conclusion.add_to(report);
+            return self.auditing.take().map(|(report, _)| report);
+        }
         let polled = self.run.as_mut()?.as_mut().poll(&mut Context::from_waker(Waker::noop()));
         let Poll::Ready(report) = polled else { return None };
         self.run = None;
-        Some(report)
+        let Some(history) = self.control.history.take() else { return Some(report) };
+        self.auditing = Some((report, Box::pin(audit::review(history, self.control.clone()))));
+        None
     }
 
     /// Stops the check early. The report follows, and covers the lines that have run.
@@ -157,12 +112,6 @@ impl Check {
     /// Returns the current progress.
     pub fn progress(&self) -> Progress {
         self.control.progress.get()
-    }
-
-    /// Returns the history of the first run, once. There is none if [`Inputs::audit`] is off, the runbook
-    /// changed nothing, or the check ended before the runbook did.
-    pub fn take_history(&mut self) -> Option<History> {
-        self.control.history.take()
     }
 }
 

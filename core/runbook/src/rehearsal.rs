@@ -12,9 +12,6 @@ use super::{
     Clients, Finding, Halt, Level, Line, LineState, Need, NeedKind, Progress, Report, Run, SECOND_US, TITLE,
     Topic, Verdict,
 };
-use crate::login::{Login, logins_of};
-use crate::outgoing::{Secrets, StandIn};
-use crate::yielding::yield_now;
 use std::cell::Cell;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
@@ -24,6 +21,10 @@ use vitrine_core::sim::recorder::Recorder;
 use vitrine_core::sim::scenario::{Command, Host, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
 use vitrine_core::sim::world::World;
+use vitrine_data::login::Login;
+use vitrine_files::login::logins_of;
+use vitrine_files::outgoing::{Secrets, StandIn};
+use vitrine_files::yielding::yield_now;
 
 const GENERATED_DATA_REMARK: &str = "Your files are too large for a scenario. The check ran on them, but its scenario has generated keys and other passwords.";
 
@@ -51,7 +52,7 @@ pub const NODE_NAMES: &str = "\u{1}";
 pub struct Control {
     pub stop: Cell<bool>,
     pub progress: Cell<Progress>,
-    pub history: Cell<Option<History>>,
+    pub history: Cell<Option<Box<History>>>,
 }
 
 /// Replaces the page's recorder, whose output is never read in a copy of the world.
@@ -452,7 +453,7 @@ impl Rehearsal {
         let mut scenario = match (!hides_secrets && Secrets::of(&self.world).is_empty())
             .then(|| Scenario::of(&self.world))
         {
-            None => crate::redact::without_secrets(&self.world)?,
+            None => vitrine_files::redact::without_secrets(&self.world)?,
             Some(Ok(scenario)) => scenario,
             Some(Err(_)) => {
                 let scenario = StandIn::new(&self.world).scenario()?;
@@ -522,7 +523,7 @@ impl Rehearsal {
             no_scenario: String::new(),
         };
         self.secrets.learn_from_world(&self.world);
-        report.hide(&self.secrets);
+        crate::secrets::hide(&mut report, &self.secrets);
         report
     }
 

@@ -10,13 +10,13 @@ use super::rehearsal::{Control, Rehearsal};
 use super::snapshots::Snapshots;
 use super::words::count;
 use super::{Inputs, Level, Report, Run, SECOND_US, Verdict, shell};
-use crate::numbers::thousands;
 use std::rc::Rc;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
 use vitrine_core::sim::world::World;
+use vitrine_data::numbers::thousands;
 
 /// The name of the peak's workload, and the prefix of its keys.
 pub const PEAK: &str = "runbook-peak";
@@ -123,7 +123,7 @@ pub async fn check(world: World, runbook: Rc<Runbook>, inputs: Rc<Inputs>, contr
     first.snapshots = inputs.audit.then(Snapshots::default);
     let (mut report, mut worst) = shell::run(&runbook, &inputs, first).await;
     let snapshots = worst.snapshots.take().filter(|_| !worst.coverage.is_cut_short);
-    control.history.set(snapshots.and_then(|snapshots| snapshots.finish(&worst.world)));
+    let history = snapshots.and_then(|snapshots| snapshots.finish(&worst.world));
     let steps = Rc::new(worst.coverage.changed.clone());
     let (mut runs, mut writes, mut is_exhausted) = (1, 0, false);
     while runs < inputs.runs && report.ok && !steps.is_empty() {
@@ -154,5 +154,10 @@ pub async fn check(world: World, runbook: Rc<Runbook>, inputs: Rc<Inputs>, contr
             .push(format!("This is run {shown} of {runs} with different timing; none was worse. {peaks}."));
     }
     worst.add_scenario(&mut report, inputs.hides_secrets);
+    if history.is_none() && report.commands.ran > 0 {
+        let why = if inputs.audit { "the runbook did not finish" } else { "it is turned off" };
+        report.remarks.push(format!("The failure audit did not run, because {why}."));
+    }
+    control.history.set(history);
     report
 }

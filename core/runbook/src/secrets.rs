@@ -3,8 +3,8 @@
 use super::read::Runbook;
 use super::shell::Shell;
 use super::{Inputs, Line, Report};
-use crate::outgoing::Secrets;
 use vitrine_core::sim::World;
+use vitrine_files::outgoing::Secrets;
 
 /// Returns the secrets that are known before a runbook starts. They include those in lines that never run.
 pub fn before_run(world: &World, runbook: &Runbook, inputs: &Inputs) -> Secrets {
@@ -38,17 +38,15 @@ impl Shell {
     }
 }
 
-impl Report {
-    /// Hides secrets in all texts. A line may have shown one before a later line made it a password.
-    pub(super) fn hide(&mut self, secrets: &Secrets) {
-        fn texts_of(line: &mut Line) -> impl Iterator<Item = &mut String> {
-            [&mut line.text].into_iter().chain(&mut line.replies).chain(&mut line.changes)
-        }
-        let lines = self.lines.iter_mut().chain([&mut self.afterwards]).flat_map(texts_of);
-        let findings = self.findings.iter_mut().flat_map(|it| [&mut it.text, &mut it.advice]);
-        let needs = self.needs.iter_mut().flat_map(|it| [&mut it.hint, &mut it.name]);
-        for text in lines.chain(findings).chain(needs).chain(&mut self.remarks) {
-            *text = secrets.hide(text);
-        }
+/// Hides secrets in all texts. A line may have shown one before a later line made it a password.
+pub fn hide(report: &mut Report, secrets: &Secrets) {
+    fn texts_of(line: &mut Line) -> impl Iterator<Item = &mut String> {
+        [&mut line.text].into_iter().chain(&mut line.replies).chain(&mut line.changes)
+    }
+    let lines = report.lines.iter_mut().chain([&mut report.afterwards]).flat_map(texts_of);
+    let findings = report.findings.iter_mut().flat_map(|it| [&mut it.text, &mut it.advice]);
+    let needs = report.needs.iter_mut().flat_map(|it| [&mut it.hint, &mut it.name]);
+    for text in lines.chain(findings).chain(needs).chain(&mut report.remarks) {
+        *text = secrets.hide(text);
     }
 }

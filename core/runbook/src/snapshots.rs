@@ -52,7 +52,7 @@ impl Snapshots {
     }
 
     /// Returns the history that ends with this world; `None` if there was no step.
-    pub fn finish(self, end: &World) -> Option<History> {
-        (!self.kept.is_empty()).then(|| History { snapshots: self.kept, end: end.clone() })
+    pub fn finish(self, end: &World) -> Option<Box<History>> {
+        (!self.kept.is_empty()).then(|| Box::new(History { snapshots: self.kept, end: end.clone() }))
     }
 }

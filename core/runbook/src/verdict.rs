@@ -2,8 +2,8 @@
 
 use super::words::count;
 use super::{Commands, Finding, Level, LineState, Report, Topic, Verdict};
-use crate::gaps::Gaps;
 use vitrine_collections::OrderBy;
+use vitrine_files::gaps::Gaps;
 
 /// Returns how many state-changing commands ran, as a sentence.
 fn describe_commands(Commands { ran, total }: Commands) -> String {
@@ -56,48 +56,46 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
     (verdict, format!("{text} {}", describe_commands(commands)))
 }
 
-impl Report {
-    /// Adds the gaps of the setup that the runbook ran on.
-    pub fn qualify(&mut self, gaps: &Gaps) {
-        self.remarks.extend(gaps.remarks());
-        let doubt =
-            gaps.doubt(self.verdict == Verdict::Failed).filter(|_| self.verdict != Verdict::Incomplete);
-        if let Some(doubt) = doubt {
-            (self.ok, self.verdict) = (false, Verdict::Incomplete);
-            self.headline = format!("The check is incomplete. {}", doubt.text());
-        }
-        self.complete &= gaps.open.is_empty();
-        self.findings.extend(gaps.open.iter().map(|gap| Finding {
-            line: 0,
-            level: Level::Unchecked,
-            topic: Topic::Setup,
-            text: gap.clone(),
-            advice: String::new(),
-        }));
-        self.sort_findings();
+/// Adds the gaps of the setup that the runbook ran on.
+pub fn qualify(report: &mut Report, gaps: &Gaps) {
+    report.remarks.extend(gaps.remarks());
+    let doubt =
+        gaps.doubt(report.verdict == Verdict::Failed).filter(|_| report.verdict != Verdict::Incomplete);
+    if let Some(doubt) = doubt {
+        (report.ok, report.verdict) = (false, Verdict::Incomplete);
+        report.headline = format!("The check is incomplete. {}", doubt.text());
     }
+    report.complete &= gaps.open.is_empty();
+    report.findings.extend(gaps.open.iter().map(|gap| Finding {
+        line: 0,
+        level: Level::Unchecked,
+        topic: Topic::Setup,
+        text: gap.clone(),
+        advice: String::new(),
+    }));
+    sort_findings(report);
+}
 
-    fn sort_findings(&mut self) {
-        self.findings.order_by_key(|finding| (finding.level, finding.line == 0, finding.line));
-    }
+fn sort_findings(report: &mut Report) {
+    report.findings.order_by_key(|finding| (finding.level, finding.line == 0, finding.line));
+}
 
-    /// Adds findings, and updates the verdict, the headline and the states of their lines.
-    pub fn add_findings(&mut self, findings: Vec<Finding>) {
-        for finding in &findings {
-            self.complete &= finding.level != Level::Unchecked;
-            let Some(line) = self.lines.iter_mut().find(|line| line.line == finding.line) else { continue };
-            line.state = match (line.state, finding.level) {
-                (LineState::Ok | LineState::Warning, Level::Error) => LineState::Error,
-                (LineState::Ok, Level::Warning) => LineState::Warning,
-                (state, _) => state,
-            };
-        }
-        self.findings.extend(findings);
-        self.sort_findings();
-        let is_partial = self.sections.iter().any(|section| !section.ran);
-        (self.verdict, self.headline) = verdict(&self.findings, self.commands, is_partial);
-        self.ok = matches!(self.verdict, Verdict::Clean | Verdict::Warnings);
+/// Adds findings, and updates the verdict, the headline and the states of their lines.
+pub fn add_findings(report: &mut Report, findings: Vec<Finding>) {
+    for finding in &findings {
+        report.complete &= finding.level != Level::Unchecked;
+        let Some(line) = report.lines.iter_mut().find(|line| line.line == finding.line) else { continue };
+        line.state = match (line.state, finding.level) {
+            (LineState::Ok | LineState::Warning, Level::Error) => LineState::Error,
+            (LineState::Ok, Level::Warning) => LineState::Warning,
+            (state, _) => state,
+        };
     }
+    report.findings.extend(findings);
+    sort_findings(report);
+    let is_partial = report.sections.iter().any(|section| !section.ran);
+    (report.verdict, report.headline) = verdict(&report.findings, report.commands, is_partial);
+    report.ok = matches!(report.verdict, Verdict::Clean | Verdict::Warnings);
 }
 
 #[cfg(test)]

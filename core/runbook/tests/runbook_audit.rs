@@ -1,10 +1,10 @@
 //! The runbook check with its failure audits: flaws that a runbook leaves behind, and sound runbooks.
 
 use std::path::Path;
-use vitrine_audit::runbook::Check;
 use vitrine_core::sim::{Scenario, World};
+use vitrine_data::runbook::{AuditPhase, Inputs, Level, LineState, Pace, Report, Topic, Verdict};
 use vitrine_files::incoming::{Brought, Build, Offer, recognise};
-use vitrine_files::runbook::{AuditPhase, Inputs, Level, LineState, Pace, Report, Topic, Verdict};
+use vitrine_runbook::Check;
 
 const CORPUS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/corpus/runbooks");
 /// A1, B1, C1, A2, B2, C2 on 10.0.0.1:7001 and up.

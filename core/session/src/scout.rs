@@ -90,7 +90,7 @@ impl Scout {
         let opening = scenario.steps.iter().map(Opening::of_step).max().unwrap_or(Opening::Nothing);
         let empty = opening == Opening::Nothing;
         // A runbook's playback starts at its first line, whatever happened before.
-        let runbook = vitrine_files::runbook::start_time_us(scenario);
+        let runbook = vitrine_runbook::start_time_us(scenario);
         let runbook = runbook.map(|us| Start { from_us: us.saturating_sub(LEAD_US / 3), before_us: us });
         let tells_from_us = runbook.map(|start| start.from_us);
         Ok(Scout {

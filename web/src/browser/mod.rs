@@ -16,7 +16,7 @@ pub mod speaker_window;
 pub mod tab;
 pub mod worker_handle;
 
-use vitrine_files::incoming::Device;
+use vitrine_data::device::Device;
 use wasm_bindgen::prelude::*;
 use web_sys::{Document, Window};
 

@@ -1,7 +1,7 @@
 //! The page's failure audit. It outlives its dialog, so that the user can watch a finding and come back.
 
 use crate::shared::snapshot::Shared;
-use vitrine_audit::Report;
+use vitrine_data::audit::Report;
 use yew::AttrValue;
 
 #[derive(Clone, Default, PartialEq)]

@@ -27,26 +27,27 @@ use write::{LOAD, Writer};
 fn main() -> Result<()> {
     let args: Vec<_> = std::env::args_os().skip(1).collect();
     let [folder] = &args[..] else { bail!("name the folder with the programs: vitrine-split FOLDER") };
-    let mut sizes = String::new();
+    let (mut sizes, mut unmatched) = (String::new(), String::new());
     for (name, parts) in parts::PROGRAMS {
-        sizes += &split(Path::new(folder), name, parts)
+        sizes += &split(Path::new(folder), name, parts, &mut unmatched)
             .with_context(|| format!("cannot split {name} as xtask/split/src/parts.rs says"))?;
     }
     if let Some(path) = std::env::var_os("VITRINE_SIZES") {
         fs::write(&path, sizes).with_context(|| format!("cannot write {}", path.display()))?;
     }
+    if !unmatched.is_empty() {
+        bail!("these paths in xtask/split/src/parts.rs match no function. Update or remove them:{unmatched}");
+    }
     Ok(())
 }
 
-/// Splits one program, and returns a line for each of its functions.
-fn split(folder: &Path, name: &str, parts: &[Part]) -> Result<String> {
+/// Splits one program, and returns a line for each of its functions. Adds one to `unmatched` for each path without a function.
+fn split(folder: &Path, name: &str, parts: &[Part], unmatched: &mut String) -> Result<String> {
     let (main_file, script_file) = (format!("{name}_bg.wasm"), folder.join(format!("{name}.js")));
     let bytes = fs::read(folder.join(&main_file))?;
     let program = Program::read(&bytes)?;
     let plan = Plan::new(&program, parts);
-    for path in &plan.unmatched {
-        eprintln!("warning: xtask/split/src/parts.rs names `{path}`, but {name} has no such function");
-    }
+    unmatched.extend(plan.unmatched.iter().map(|path| format!("\n  {name}: {path}")));
     let data = Data::new(&program, &plan)?;
     let writer = Writer::new(&program, &plan, &data);
     let files: Vec<String> = parts.iter().map(|part| format!("part-{name}-{}.wasm", part.name)).collect();

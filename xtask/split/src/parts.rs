@@ -1,6 +1,6 @@
 //! What loads on demand. To add code, name its crate, module, type or function here, or list a new part.
 //!
-//! New panels, answers, commands and everything in vitrine-files are on demand already. An exception is code that a first visit runs before the
+//! New panels, answers, commands and everything in vitrine-files and the tools are on demand already. An exception is code that a first visit runs before the
 //! cluster serves, or for its first write; tests/browser/tests/end_to_end/download.rs fails if one is missing. A call between two files
 //! is slower than one inside a file, so the simulator's hot path stays in the main file.
 
@@ -9,12 +9,24 @@ use crate::plan::Part;
 /// The name of each program, and its parts. The first part that matches a function gets it, and the last part is downloaded first.
 pub const PROGRAMS: [(&str, &[Part]); 2] = [("vitrine-engine", ENGINE), ("vitrine-page", PAGE)];
 
+const AUDIT_DATA: &str = "vitrine_data::audit::";
+const RUNBOOK_DATA: &str = "vitrine_data::runbook::";
+const ON_CALL_DATA: &str = "vitrine_protocol::on_call::";
+/// The modules whose `serde` code loads on demand, like that of a whole crate.
+pub const TOOL_DATA: [&str; 3] = [AUDIT_DATA, RUNBOOK_DATA, ON_CALL_DATA];
+
 const ENGINE: &[Part] = &[
-    Part { name: "oncall", paths: &["vitrine_oncall::", "vitrine_session::engine::on_call::"], except: &[] },
+    Part {
+        name: "oncall",
+        paths: &["vitrine_oncall::", ON_CALL_DATA, "vitrine_session::engine::on_call::"],
+        except: &[],
+    },
     Part {
         name: "audit",
         paths: &[
             "vitrine_audit::",
+            AUDIT_DATA,
+            "vitrine_runbook::audit::",
             "vitrine_cli::",
             "vitrine_engine::cli::",
             "vitrine_session::engine::lesson_check::",
@@ -52,17 +64,11 @@ const ENGINE: &[Part] = &[
     // Pods need these two, and neither the runbook check nor the import.
     Part { name: "shell", paths: &["vitrine_shell::", "regex_lite::"], except: &[] },
     Part { name: "yaml", paths: &["serde_saphyr::", "granit_parser::", "annotate_snippets::"], except: &[] },
-    Part { name: "runbook", paths: &["vitrine_files::runbook::"], except: &[] },
+    Part { name: "runbook", paths: &["vitrine_runbook::", RUNBOOK_DATA], except: &[] },
     Part {
         name: "files",
         paths: &["vitrine_files::", "vitrine_session::files::", "vitrine_core::sim::handover::", "zip::"],
-        except: &[
-            "vitrine_files::incoming::device::",
-            "vitrine_files::login::",
-            "vitrine_files::numbers::",
-            "vitrine_files::readiness::",
-            "vitrine_files::secrets::",
-        ],
+        except: &["vitrine_files::login::", "vitrine_files::readiness::"],
     },
     Part {
         name: "lua",
@@ -190,7 +196,7 @@ const ENGINE: &[Part] = &[
 ];
 
 const PAGE: &[Part] = &[
-    Part { name: "oncall", paths: &["vitrine_web::panels::on_call::", "vitrine_oncall::"], except: &[] },
+    Part { name: "oncall", paths: &["vitrine_web::panels::on_call::", ON_CALL_DATA], except: &[] },
     // A lesson's scenario is parsed here too.
     Part {
         name: "manifest",
@@ -238,12 +244,7 @@ const PAGE: &[Part] = &[
     },
     Part {
         name: "panels",
-        paths: &[
-            "vitrine_web::panels::",
-            "vitrine_web::state::faults::machine::",
-            "vitrine_files::runbook::",
-            "vitrine_audit::",
-        ],
+        paths: &["vitrine_web::panels::", "vitrine_web::state::faults::machine::", RUNBOOK_DATA, AUDIT_DATA],
         except: &[
             "vitrine_web::panels::calls::view::",
             "vitrine_web::panels::compare::view::ChosenRuns",

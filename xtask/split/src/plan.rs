@@ -3,6 +3,7 @@
 //! A function *belongs* to a part if its path begins with one of the part's paths. Any other function follows its callers: it stays in the main
 //! file if that can reach it, and is otherwise copied into each part that can.
 
+use crate::parts::TOOL_DATA;
 use crate::program::Program;
 use std::collections::BTreeSet;
 
@@ -90,8 +91,10 @@ fn owners(program: &Program<'_>, paths: &[String], parts: &[Part]) -> Vec<Option
         // Derived code of different types is often identical, and then merged under one of its names, so it follows its callers. It goes with
         // a crate that is on demand as a whole only if it is large and has one call site, which merged code hardly ever has.
         let is_unmerged = call_sites[index] == 1 && program.functions[index].body.len() >= SERDE_BYTES_MIN;
-        let is_crate = |start: &str| start.split_once("::").is_some_and(|(_, rest)| rest.is_empty());
-        by_arguments().or_else(|| find(&|start| is_unmerged && is_crate(start) && path.contains(start)))
+        let is_whole = |start: &str| {
+            TOOL_DATA.contains(&start) || start.split_once("::").is_some_and(|(_, rest)| rest.is_empty())
+        };
+        by_arguments().or_else(|| find(&|start| is_unmerged && is_whole(start) && path.contains(start)))
     };
     let is_large = |index: usize| program.functions[index].body.len() >= BODY_BYTES_MIN;
     (0..paths.len()).map(|index| is_large(index).then(|| owner(index)).flatten()).collect()

@@ -34,7 +34,7 @@ const WHOLE_RUNS: [&str; 6] = [
     "panels::compare::tests::",
     "panels::lesson::tests::",
     "same_instant_tests::",
-    "runbook::tests::",
+    "runbook_tests::",
 ];
 /// Single tests that run JavaScript in Node.js, outside those modules.
 const NEED_NODE: [&str; 3] = [

@@ -9,7 +9,7 @@ use vitrine_collections::{OrdSet, OrderBy};
 use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{quote, show_name};
-use vitrine_files::numbers::names;
+use vitrine_data::numbers::names;
 use vitrine_files::yielding::yield_now;
 
 /// The settings that decide who can log in.

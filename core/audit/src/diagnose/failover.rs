@@ -11,7 +11,7 @@ use crate::trial::Trial;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::sentinel::Unfit;
 use vitrine_core::sim::obstacle::sentinel::FailoverWait;
-use vitrine_files::numbers::names;
+use vitrine_data::numbers::names;
 
 /// A cause, its sentence, and whether it is transient.
 type Reason = (Cause, String, bool);

@@ -21,7 +21,7 @@ use crate::trial::Trial;
 use crate::{Failure, Level, Options, SECOND_US, TargetKind, connections};
 use drift::{Drift, LOGINS, ROLES};
 use vitrine_core::sim::scenario::show_name;
-use vitrine_files::numbers::{count, names, time};
+use vitrine_data::numbers::{count, names, time};
 
 /// A failure detection that takes longer than Sentinel's default is a flaw.
 const DETECTION_US_MAX: u64 = 30 * SECOND_US;

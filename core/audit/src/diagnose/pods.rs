@@ -12,7 +12,7 @@ use crate::redact::redacted;
 use crate::trial::Trial;
 use crate::{Failure, Level, SECOND_US};
 use vitrine_core::sim::World;
-use vitrine_files::numbers::{names, time};
+use vitrine_data::numbers::{names, time};
 use vitrine_kubernetes::manifest::Source;
 
 /// A cause, its sentence, and a condition for `expect`.

@@ -8,7 +8,7 @@ use crate::measurement::{Harm, Symptom};
 use crate::shard_failures::BREAK_US;
 use crate::trial::Trial;
 use crate::{Failure, SECOND_US};
-use vitrine_files::numbers::{bytes, time};
+use vitrine_data::numbers::{bytes, time};
 use vitrine_files::scale::restarts_after_kill;
 
 /// A shorter full sync is no reason to enlarge the backlog.

@@ -9,7 +9,7 @@ use crate::trial::{TICK_US, Trial};
 use crate::{Failure, SECOND_US};
 use vitrine_core::sim::kubernetes::{Kind, PodStatus, ShellResult, UNSUPPORTED};
 use vitrine_core::sim::{Action, Target};
-use vitrine_files::numbers::{names, time};
+use vitrine_data::numbers::{names, time};
 use vitrine_kubernetes::manifest::Update;
 
 /// Longer than the kubelet's longest back-off.

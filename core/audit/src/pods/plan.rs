@@ -6,7 +6,7 @@ use crate::plan::Plan;
 use crate::{Failure as F, Target};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
-use vitrine_files::numbers::{count, names};
+use vitrine_data::numbers::{count, names};
 use vitrine_kubernetes::manifest::Update;
 
 /// Returns a sentence on the workloads with a pod that may share a machine with another pod.

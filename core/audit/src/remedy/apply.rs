@@ -12,10 +12,10 @@ use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::startup::ADOPTED;
 use vitrine_core::sim::{Action, World};
 use vitrine_core::version::Version;
-use vitrine_files::incoming::redacted_line;
+use vitrine_data::numbers::names;
+use vitrine_data::secrets::{Secret, secrets};
 use vitrine_files::login::logins_of;
-use vitrine_files::numbers::names;
-use vitrine_files::secrets::{Secret, secrets};
+use vitrine_files::redact::redacted_line;
 
 /// What stands for a password in a diff.
 const MASK: &str = "********";

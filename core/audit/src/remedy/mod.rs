@@ -15,7 +15,7 @@ use advisor::Advisor;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::MachineChange;
-use vitrine_files::numbers::names;
+use vitrine_data::numbers::names;
 
 /// One change to a running setup.
 #[derive(Clone, Debug)]

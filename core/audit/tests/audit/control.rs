@@ -1,8 +1,10 @@
 //! Threads, stopping, limits and the forms of a report.
 
 use super::*;
-use vitrine_audit::{NODES_MAX, Outcome, Verdict, audit_in_parallel, regressions};
+use vitrine_audit::compare::regressions;
+use vitrine_audit::{NODES_MAX, audit_in_parallel};
 use vitrine_core::sim::Setup;
+use vitrine_data::audit::{Outcome, Verdict};
 
 #[test]
 fn threads_give_the_same_report() {

@@ -8,9 +8,10 @@ mod pods;
 mod worlds;
 
 use std::path::PathBuf;
-use vitrine_audit::{Audit, Cell, Failure, Finding, Level, Options, Report};
+use vitrine_audit::Audit;
 use vitrine_core::sim::scenario::Command;
 use vitrine_core::sim::{Scenario, World};
+use vitrine_data::audit::{Cell, Failure, Finding, Level, Options, Report};
 
 /// The passwords and secret command names in the tests' setups.
 const SECRETS: [&str; 3] = ["hunter2", "swordfish", "abc123"];

@@ -1,8 +1,9 @@
 //! Audits of manifests.
 
 use super::{audit, cell, finding, flaws, quick, replay_scenarios, world};
-use vitrine_audit::{Failure, Options, Outcome, Report, Verdict, retest};
+use vitrine_audit::retest;
 use vitrine_core::sim::World;
+use vitrine_data::audit::{Failure, Options, Outcome, Report, Verdict};
 
 /// One server that nothing is wrong with, except that it is alone.
 const SINGLE: &str = r#"apiVersion: v1

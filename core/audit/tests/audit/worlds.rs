@@ -1,7 +1,7 @@
 //! Worlds that are not one healthy cluster or Sentinel group.
 
 use super::*;
-use vitrine_audit::{Outcome, Verdict};
+use vitrine_data::audit::{Outcome, Verdict};
 
 #[test]
 fn a_master_and_a_replica_with_snapshots() {

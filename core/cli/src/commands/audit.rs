@@ -6,7 +6,8 @@ use crate::files::Host;
 use crate::request::Request;
 use crate::setup::Setup;
 use crate::task::{Progress, Running, Task, Work, name_of};
-use vitrine_audit::{Audit, Cell, Level, Options, Outcome, Report};
+use vitrine_audit::Audit;
+use vitrine_data::audit::{Cell, Level, Options, Outcome, Report};
 
 pub fn task(request: &Request, host: &dyn Host) -> Task {
     let (remarks, work) = match Setup::open(host, &request.operands, request) {
@@ -26,7 +27,7 @@ pub fn task(request: &Request, host: &dyn Host) -> Task {
     Task { name: name_of(&request.operands), work, remarks }
 }
 
-fn progress(of: vitrine_audit::Progress) -> Progress {
+fn progress(of: vitrine_data::audit::Progress) -> Progress {
     let phase = if of.testing_fixes { "Testing fixes" } else { "Trying failures" };
     Progress { phase, done: of.done.into(), total: of.total.into() }
 }
@@ -96,8 +97,8 @@ fn test(report: &Report, cell: &Cell) -> Test {
 
 pub fn checked(name: &str, report: &Report) -> Checked {
     let verdict = match report.verdict {
-        vitrine_audit::Verdict::Passed if report.ok => Verdict::Passed,
-        vitrine_audit::Verdict::Failed => Verdict::Failed,
+        vitrine_data::audit::Verdict::Passed if report.ok => Verdict::Passed,
+        vitrine_data::audit::Verdict::Failed => Verdict::Failed,
         _ => Verdict::Incomplete,
     };
     Checked {

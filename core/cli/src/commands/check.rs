@@ -8,12 +8,12 @@ use crate::setup::Setup;
 use crate::task::{Progress, Running, Task, Work, name_of};
 use serde_json::json;
 use std::sync::Arc;
-use vitrine_audit::runbook::Check;
 use vitrine_core::sim::World;
+use vitrine_data::runbook::{self, Inputs, NeedKind, Report};
 use vitrine_files::incoming::{Brought, Kind, recognise};
 use vitrine_files::path::file_name;
-use vitrine_files::runbook::{self, Inputs, NeedKind, Report};
-use vitrine_oncall::incident::is_incident;
+use vitrine_protocol::on_call::incident::is_incident;
+use vitrine_runbook::Check;
 use vitrine_session::engine::lesson_check::{LessonCheck, LessonVerdict};
 
 pub fn tasks(request: &Request, host: &dyn Host) -> Vec<Task> {

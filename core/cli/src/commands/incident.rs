@@ -5,7 +5,7 @@ use crate::checked::{Checked, Verdict};
 use crate::task::{Progress, Running};
 use serde_json::json;
 use std::rc::Rc;
-use vitrine_audit::Report;
+use vitrine_data::audit::Report;
 use vitrine_oncall::check::problems_task;
 use vitrine_oncall::finding::incident_task;
 use vitrine_oncall::task::Task;

@@ -5,7 +5,7 @@ pub mod check;
 pub mod incident;
 pub mod scenario;
 
-use vitrine_files::numbers::NBSP;
+use vitrine_data::numbers::NBSP;
 use vitrine_protocol::shared::words;
 
 // The page's no-break spaces would defeat grep.

@@ -1,6 +1,40 @@
-//! The report of an audit. Its sentences put commands and directives in backticks, and contain no secrets.
+//! The options and the report of an audit. Its sentences put commands and directives in backticks, and contain no secrets.
+
+mod text;
 
 use serde::{Deserialize, Serialize};
+
+/// What an audit tries, and which results fail it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Options {
+    /// The number of runs of each failure.
+    pub seeds: u32,
+    /// Also tries pairs of failures.
+    pub pairs: bool,
+    /// Tests a fix for each finding.
+    pub fixes: bool,
+    /// The longest acceptable outage, in microseconds.
+    pub max_outage_us: Option<u64>,
+    /// The most acknowledged writes that one failure may lose.
+    pub max_lost: Option<u64>,
+    /// What the pods do that is not simulated does not prevent a pass.
+    #[serde(skip)]
+    pub accepts_gaps: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Options {
+            seeds: 3,
+            pairs: false,
+            fixes: true,
+            max_outage_us: None,
+            max_lost: None,
+            accepts_gaps: false,
+        }
+    }
+}
 
 /// The result of an audit, or of its runs so far.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -31,9 +65,9 @@ pub struct Report {
     pub not_tried: Vec<String>,
     /// The load, the seeds, and whatever had to be assumed.
     pub remarks: Vec<String>,
-    /// The audit's [`crate::Options::max_outage_us`].
+    /// The audit's [`Options::max_outage_us`].
     pub max_outage_us: Option<u64>,
-    /// The audit's [`crate::Options::max_lost`].
+    /// The audit's [`Options::max_lost`].
     pub max_lost: Option<u64>,
 }
 
@@ -153,7 +187,7 @@ impl Failure {
     ];
 
     /// Returns whether an operator causes it with kubectl.
-    pub(crate) fn is_planned(self) -> bool {
+    pub fn is_planned(self) -> bool {
         matches!(self, Failure::PodDeletion | Failure::Drain | Failure::RollingUpdate | Failure::RecreateAll)
     }
 
@@ -176,7 +210,7 @@ impl Failure {
     }
 
     /// Returns its name in the middle of a sentence.
-    pub(crate) fn phrase(self) -> String {
+    pub fn phrase(self) -> String {
         if self == Failure::DnsHang { self.label().into() } else { self.label().to_lowercase() }
     }
 
@@ -253,7 +287,7 @@ pub enum Outcome {
 pub enum Level {
     /// This setup gets something wrong. The audit fails.
     Flaw,
-    /// A result exceeds a limit in [`crate::Options`]. The audit fails.
+    /// A result exceeds a limit in [`Options`]. The audit fails.
     Limit,
     /// Any Redis suffers this.
     Inherent,

@@ -1,9 +1,9 @@
 //! A report as terminal text and as Markdown.
 
-use crate::{Cell, Failure, Finding, Fix, Level, Outcome, Report};
+use super::{Cell, Failure, Finding, Fix, Level, Outcome, Report};
+use crate::numbers::{NBSP, thousands, time};
 use std::fmt;
 use vitrine_collections::OrdSet;
-use vitrine_files::numbers::{NBSP, thousands, time};
 
 /// The headings of the findings.
 const SECTIONS: [(Level, &str); 3] =

@@ -1,8 +1,18 @@
-//! The report of a check. Its messages put commands in backticks.
+//! The report of a runbook check. Its messages put commands in backticks.
 
-use super::words::{count, time};
+mod inputs;
+
+pub use inputs::{AuditPhase, AuditProgress, Inputs, Pace, Progress, split_arguments};
+
+use crate::SECOND_US;
+use crate::numbers::{count, time};
 use serde::{Deserialize, Serialize};
 use std::fmt;
+
+/// The maximum length of a runbook, in bytes.
+pub const TEXT_LEN_MAX: usize = 256 << 10;
+/// A wait of at least this many microseconds is a finding.
+pub const LONG_WAIT_US: u64 = SECOND_US;
 
 /// The result of a check. Its `Display` is the report as plain text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -53,7 +63,7 @@ pub struct Commands {
     pub total: u32,
 }
 
-/// Which of the [`super::Inputs`] a runbook takes.
+/// Which of the [`Inputs`] a runbook takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NeedKind {
@@ -83,7 +93,8 @@ pub struct Need {
 }
 
 impl Need {
-    pub(super) fn new(kind: NeedKind, name: &str, line: u32, missing: bool) -> Need {
+    /// Returns a need without a hint.
+    pub fn new(kind: NeedKind, name: &str, line: u32, missing: bool) -> Need {
         Need { kind, name: name.to_owned(), line, missing, hint: String::new() }
     }
 }
@@ -270,7 +281,7 @@ pub struct Clients {
 impl Clients {
     /// Returns whether an application would have noticed anything.
     pub fn were_affected(&self) -> bool {
-        self.errors > 0 || self.lost > 0 || self.longest_wait_us >= super::judge::LONG_WAIT_US
+        self.errors > 0 || self.lost > 0 || self.longest_wait_us >= LONG_WAIT_US
     }
 }
 

@@ -27,7 +27,7 @@ const LEN_MAX: usize = 1 << 20;
 pub(super) const LEFT_OUT: &str = "# not here: ";
 
 /// Whether a word, in small letters, begins a line of some redis.conf.
-pub(crate) fn is_directive(word: &str) -> bool {
+pub fn is_directive(word: &str) -> bool {
     const OTHERS: [&str; 5] = ["include", "user", "loadmodule", "rename-command", "sentinel"];
     let is_known = lookup(word.as_bytes()).is_some() || newer::is_simulated(word);
     is_known || OTHERS.contains(&word) || newer::version_of(word).is_some()

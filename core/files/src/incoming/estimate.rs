@@ -5,13 +5,12 @@
 //! masters, 3.0 GB with a replica for each.
 
 use super::choice::Layout;
-use super::device::Device;
 use super::survey::Report;
 use super::words;
 use std::fmt;
+use vitrine_data::device::Device;
+use vitrine_data::device::TAB_MEMORY_BYTES;
 
-/// The maximum memory of a tab: the address space of 32-bit WebAssembly.
-pub const TAB_MEMORY_BYTES: u64 = 4 << 30;
 /// What the page's engine takes without data.
 const EMPTY_BYTES: u64 = 100 << 20;
 

@@ -9,8 +9,9 @@ use super::survey::Product;
 use super::text::{self, Encoding, TEXT_LEN_MAX};
 use super::version::{self, Chosen};
 use super::{archive, conf, deployment_files, kubernetes, nodes_conf, pasted, words};
-use crate::runbook;
+use crate::transcript::uses_redis_cli;
 use std::fmt;
+use vitrine_data::runbook;
 
 /// How many bytes tell what a file is. The comment at the top of the self-documented redis.conf is shorter.
 const HEAD_LEN: usize = 16 << 10;
@@ -179,7 +180,7 @@ fn find_runbooks(all: &mut [Found]) {
             _ => return false,
         };
         let text = text::decode(&found.file.head(runbook::TEXT_LEN_MAX).unwrap_or_default()).0;
-        text::is_text(&text) && text.lines().filter(|line| runbook::uses_redis_cli(line)).count() >= needed
+        text::is_text(&text) && text.lines().filter(|line| uses_redis_cli(line)).count() >= needed
     };
     if all.len() <= RUNBOOK_FILES_MAX
         && all.iter().all(|found| matches!(found.kind, Kind::Unusable(_)) || is_runbook(found))

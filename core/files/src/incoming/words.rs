@@ -1,7 +1,7 @@
 //! Numbers and lists as sentences have them.
 
-pub(crate) use crate::numbers::bytes;
 pub(crate) use crate::path::file_name;
+pub(crate) use vitrine_data::numbers::bytes;
 
 /// `1 key`, `2 keys`.
 pub(crate) fn count(n: u64, one: &str, many: &str) -> String {

@@ -3,9 +3,9 @@
 use super::server::Server;
 use crate::gaps::{ACCEPT, Gaps};
 use crate::labels::Label;
-use crate::numbers::names;
 use crate::release::Release;
 use vitrine_core::sim::World;
+use vitrine_data::numbers::names;
 
 /// Records a world's gaps in the first server's configuration. Returns a remark for each omission.
 pub fn record(world: &World, servers: &mut [Server]) -> Vec<String> {

@@ -15,7 +15,6 @@ mod story;
 mod text;
 
 use crate::check::problems;
-use crate::incident::Incident;
 use crate::run::Run;
 use crate::task::Task;
 use repair::{Plan, Repair};
@@ -23,9 +22,10 @@ use std::rc::Rc;
 use story::Story;
 use text::Draft;
 use vitrine_audit::retest::{flaws, remedies};
-use vitrine_audit::{Failure, Finding, Level, Options, Report};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::Scenario;
+use vitrine_data::audit::{Failure, Finding, Level, Options, Report};
+use vitrine_protocol::on_call::incident::Incident;
 
 /// The most failures that the judge's audit tries. Each costs the learner time at every verdict.
 const FAILURES_MAX: usize = 2;

@@ -5,12 +5,12 @@ use super::story::Story;
 use crate::SECOND_US;
 use crate::moves::{Effect, Operator};
 use crate::run::Run;
-use vitrine_audit::Options;
 use vitrine_audit::retest::{Remedy, remedies};
 use vitrine_audit::survey::Survey;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{Command, Whom, parse_line};
+use vitrine_data::audit::Options;
 use vitrine_files::login::logins_of;
 use vitrine_protocol::TermKind;
 

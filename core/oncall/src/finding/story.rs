@@ -1,11 +1,11 @@
 //! Splits a finding's scenario into a setup and a trigger, with an application in place of the audit's clients.
 
 use crate::SECOND_US;
-use vitrine_audit::Failure;
 use vitrine_audit::survey::{Shard, client_of, shards};
 use vitrine_core::sim::scenario::{Command, Condition, Expect, TimeCommand, TimedCommand, When, Whom};
 use vitrine_core::sim::workload::{Distribution, Pace};
 use vitrine_core::sim::{Action, Fault, Scenario, Scope, Shape, Target, Workload, World};
+use vitrine_data::audit::Failure;
 use vitrine_files::yielding::yield_now;
 
 /// How long the application works before the trigger.

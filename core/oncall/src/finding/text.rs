@@ -7,12 +7,12 @@ use super::{Subject, clues};
 use crate::SECOND_US;
 use crate::run::Run;
 use vitrine_audit::survey::{Survey, shards};
-use vitrine_audit::{Failure, Level};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{Command, TimeCommand};
+use vitrine_data::audit::{Failure, Level};
+use vitrine_data::numbers::{names, time};
 use vitrine_files::login::logins_of;
-use vitrine_files::numbers::{names, time};
 use vitrine_protocol::lesson::text::PLAYED;
 
 /// The most commands that the last hint quotes.

@@ -6,76 +6,21 @@ mod retest;
 mod service;
 
 use crate::SECOND_US;
-use crate::incident::{Lines, commands, with_roles};
 use crate::moves::{Effect, Operator};
 use crate::run::Run;
 use crate::run::data::Loss;
-use serde::{Deserialize, Serialize};
 use service::Scope;
 use vitrine_core::sim::scenario::{Command, parse_line};
-use vitrine_files::numbers::count;
+use vitrine_data::numbers::count;
 use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_protocol::on_call::incident::{Lines, commands, with_roles};
+use vitrine_protocol::on_call::{Check, Figures, Verdict};
 
 /// If the reference loses writes from after the alert, a learner may take this much longer to stop that.
 const GRACE_US: u64 = 60 * SECOND_US;
 
 /// The longest wait of an `expect` line in a solution.
 const WITHIN_US_MAX: u64 = 3_600 * SECOND_US;
-
-/// The result of one of the three checks.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Check {
-    /// `None` if it was not tested, because an earlier check failed.
-    pub passed: Option<bool>,
-    pub text: String,
-}
-
-impl Check {
-    fn of(result: Result<String, String>) -> Check {
-        Check { passed: Some(result.is_ok()), text: result.unwrap_or_else(|why| why) }
-    }
-
-    fn untested() -> Check {
-        Check { passed: None, text: "Not tested yet.".into() }
-    }
-}
-
-/// What an incident has cost.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Figures {
-    /// The seconds since the alert in which requests failed or were too slow.
-    pub outage_s: u64,
-    /// Whether the service came back. If not, `outage_s` is a lower bound, and `lost` includes unreachable keys.
-    pub is_restored: bool,
-    pub lost: u64,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Verdict {
-    pub service: Check,
-    pub data: Check,
-    pub retest: Check,
-    pub figures: Figures,
-}
-
-impl Verdict {
-    pub fn checks(&self) -> [(&'static str, &Check); 3] {
-        [
-            ("Service is back", &self.service),
-            ("No avoidable loss", &self.data),
-            ("The repair lasts", &self.retest),
-        ]
-    }
-
-    pub fn is_passed(&self) -> bool {
-        self.checks().iter().all(|(_, check)| check.passed == Some(true))
-    }
-
-    /// Returns the text of the first check that did not pass.
-    pub fn why_not(&self) -> Option<&str> {
-        self.checks().into_iter().find(|it| it.1.passed != Some(true)).map(|it| it.1.text.as_str())
-    }
-}
 
 /// The outcome of the incident's own solution, which defines what was unavoidable.
 #[derive(Clone, Debug)]

@@ -3,12 +3,12 @@
 use super::service::{Scope, settle};
 use super::{pods, restart};
 use crate::SECOND_US;
-use crate::incident::{Step, commands};
 use crate::moves::Operator;
 use crate::run::Run;
 use vitrine_audit::retest::Retest;
 use vitrine_core::sim::scenario::Command;
-use vitrine_files::numbers::{count, names};
+use vitrine_data::numbers::{count, names};
+use vitrine_protocol::on_call::incident::{Step, commands};
 
 /// The audit reports any setting that a restart changes. A second test, with those settings, shows whether that matters.
 const UNSAVED: &str = "unsaved-config";

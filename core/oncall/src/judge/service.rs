@@ -2,11 +2,11 @@
 
 use super::pods;
 use crate::SECOND_US;
-use crate::incident::{commands, with_roles};
 use crate::run::Run;
 use vitrine_audit::survey::Survey;
 use vitrine_core::sim::scenario::{Command, comment, parse_line};
-use vitrine_files::numbers::count;
+use vitrine_data::numbers::count;
+use vitrine_protocol::on_call::incident::{commands, with_roles};
 use vitrine_protocol::shared::words::shortened;
 
 /// How long a setup may take to recover, apart from loads, full syncs and rollouts.

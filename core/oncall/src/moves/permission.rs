@@ -1,11 +1,11 @@
 //! Which actions an operator has. Faults are not among them, and a fault that lasts for a fixed time is someone
 //! else's to repair.
 
-use crate::incident::Resource;
 use crate::run::Run;
 use vitrine_core::sim::files::FileBody;
 use vitrine_core::sim::machine::{ALL_NODES, MachineChange, MachinePart};
 use vitrine_core::sim::{Action, Fault, Scope, World, marks, startup};
+use vitrine_protocol::on_call::incident::Resource;
 
 pub const NOT_AN_OPERATOR: &str = "An operator cannot do that. `:help` lists your commands.";
 

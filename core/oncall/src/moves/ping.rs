@@ -2,7 +2,7 @@
 
 use crate::run::Run;
 use vitrine_core::sim::{Delay, Life, World};
-use vitrine_files::numbers::time;
+use vitrine_data::numbers::time;
 
 const PACKETS: u64 = 100;
 

@@ -1,12 +1,12 @@
 //! What the application experiences: its errors, and the seconds in which it did not work.
 
 use crate::SECOND_US;
-use crate::screen::AppError;
 use std::collections::VecDeque;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
-use vitrine_files::numbers::time;
+use vitrine_data::numbers::time;
+use vitrine_protocol::on_call::screen::AppError;
 
 const ERRORS_MAX: usize = 100;
 /// An error that returns after a longer pause gets a new entry.

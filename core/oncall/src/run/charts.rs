@@ -2,10 +2,10 @@
 
 use super::application::Traffic;
 use crate::SECOND_US;
-use crate::screen::{Chart, Series, Unit};
 use std::rc::Rc;
 use vitrine_core::sim::World;
 use vitrine_core::sim::chunks::Chunks;
+use vitrine_protocol::on_call::screen::{Chart, Series, Unit};
 
 /// Longer runs are drawn with one point for several seconds.
 const POINTS_MAX: usize = 150;

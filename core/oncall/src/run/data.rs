@@ -4,7 +4,6 @@
 //! at all. So this looks up every key where the application would.
 
 use super::Run;
-use crate::incident::Rules;
 use std::rc::Rc;
 use vitrine_audit::survey::shards;
 use vitrine_collections::{OrdMap, OrdSet};
@@ -14,6 +13,7 @@ use vitrine_core::sim::workload::history::{OpRecord, Outcome, WriteId};
 use vitrine_core::sim::{Action, World};
 use vitrine_core::store::Db;
 use vitrine_core::store::slot::key_slot;
+use vitrine_protocol::on_call::incident::Rules;
 
 /// A larger database is sampled evenly.
 const SAMPLE_MAX: usize = 50_000;

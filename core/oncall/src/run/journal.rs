@@ -1,36 +1,17 @@
 //! The servers' logs, and the events for the debrief's timeline.
 
-use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
 use std::rc::Rc;
 use vitrine_core::config::Verbosity;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::World;
 use vitrine_core::sim::process::LogLine;
+use vitrine_protocol::on_call::{Event, Source};
 
 /// A full log keeps its first lines, so that a flood cannot hide how the incident began.
 const FIRST_LINES: usize = 400;
 const LINES_MAX: usize = 1_000;
 const EVENTS_MAX: usize = 400;
-
-/// Where an event comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Source {
-    /// A comment in the incident's text.
-    Trigger,
-    /// A change of a process or a role.
-    Server,
-    /// The start or end of an outage.
-    Application,
-    Alert,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Event {
-    pub at_us: u64,
-    pub source: Source,
-    pub text: String,
-}
 
 #[derive(Clone, Default)]
 pub struct Log {

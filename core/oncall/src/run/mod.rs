@@ -8,12 +8,11 @@ pub mod journal;
 pub mod roles;
 
 use crate::SECOND_US;
-use crate::incident::{Incident, Step};
 use application::Application;
 use charts::Charts;
 use data::Dataset;
 use jobs::Jobs;
-use journal::{Journal, Source};
+use journal::Journal;
 use roles::Roles;
 use std::rc::Rc;
 use vitrine_core::sim::machine::MachinePart;
@@ -23,6 +22,8 @@ use vitrine_core::sim::scenario::{
 use vitrine_core::sim::{Life, World};
 use vitrine_files::yielding::yield_now;
 use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_protocol::on_call::Source;
+use vitrine_protocol::on_call::incident::{Incident, Step};
 
 /// The interval at which a run is observed.
 const TICK_US: u64 = SECOND_US / 2;

@@ -1,10 +1,10 @@
 //! Results are verified by replay, whatever their links claim.
 
 use super::{FIX, INCIDENT, attempt};
-use vitrine_oncall::attempt::{Attempt, GIVE_UP, HINT, RESOLVE};
-use vitrine_oncall::class::table::{RESULT, Rejection, Row, admit, attempts_in, to_csv};
-use vitrine_oncall::class::{replay, seed_of};
+use vitrine_oncall::class::replay;
 use vitrine_oncall::task::finish;
+use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, HINT, RESOLVE};
+use vitrine_protocol::on_call::table::{RESULT, Rejection, Row, admit, attempts_in, seed_of, to_csv};
 
 const SOLVED: [&str; 4] = [HINT, "each> CONFIG SET maxmemory 0", "each> CONFIG REWRITE", RESOLVE];
 

@@ -2,8 +2,8 @@
 
 use super::{INCIDENT, SEED, with_rule};
 use vitrine_oncall::check::problems;
-use vitrine_oncall::incident::{Incident, is_incident};
 use vitrine_oncall::task::finish;
+use vitrine_protocol::on_call::incident::{Incident, is_incident};
 
 #[test]
 fn mistakes_have_a_line_and_a_remedy() {

@@ -8,11 +8,11 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 use vitrine_launch::server::spawn;
 use vitrine_launch::{Server, redis, wait_until_ready};
-use vitrine_oncall::attempt::{Attempt, GIVE_UP};
-use vitrine_oncall::debrief::Clue;
-use vitrine_oncall::screen::AppError;
 use vitrine_oncall::shift::Shift;
 use vitrine_oncall::task::finish;
+use vitrine_protocol::on_call::Clue;
+use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP};
+use vitrine_protocol::on_call::screen::AppError;
 
 /// Only a failing test waits this long.
 const PATIENCE: Duration = Duration::from_secs(60);

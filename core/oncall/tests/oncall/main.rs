@@ -9,10 +9,10 @@ mod pods;
 mod released;
 mod site;
 
-use vitrine_oncall::attempt::{Attempt, RESOLVE};
-use vitrine_oncall::judge::Verdict;
 use vitrine_oncall::shift::Shift;
 use vitrine_oncall::task::finish;
+use vitrine_protocol::on_call::Verdict;
+use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
 
 /// A master whose `maxmemory` was lowered, with a replica. It has 50 keys from a file.
 const INCIDENT: &str = r#"# Checkout fails

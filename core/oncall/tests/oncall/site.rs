@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vitrine_oncall::check::problems;
-use vitrine_oncall::incident::Incident;
 use vitrine_oncall::task::finish;
+use vitrine_protocol::on_call::incident::Incident;
 
 fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../static/incidents")

@@ -1,9 +1,12 @@
-//! The teacher's table of results, and its CSV.
+//! Classes: each student's variant, the teacher's table of results, and its CSV.
 
-use super::{Outcome, Replayed, is_same_text, seed_of};
-use crate::attempt::Attempt;
+use super::Figures;
+use super::attempt::Attempt;
+use crate::lesson::text::as_saved;
+use serde::{Deserialize, Serialize};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::scenario::text_from_link;
+use vitrine_core::sim::trace::TraceHash;
 
 /// The start of a link's fragment with a result, and with the text of an incident.
 pub const RESULT: &str = "#result=";
@@ -27,6 +30,47 @@ pub const COLUMNS: [&str; 14] = [
 ];
 /// The columns whose cells are numbers.
 const NUMBERS: [usize; 9] = [2, 3, 4, 5, 6, 7, 8, 9, 12];
+
+fn hash(text: &str) -> u64 {
+    let mut hash = TraceHash::new(0);
+    text.bytes().for_each(|byte| hash.word(byte.into()));
+    hash.value()
+}
+
+/// Returns the seed of a student's variant. Case and spacing of the name do not matter.
+pub fn seed_of(class: &str, learner: &str) -> u64 {
+    let name = learner.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase();
+    hash(&format!("{class}\n{name}")) % 1_000_000_000
+}
+
+/// Returns whether two texts are the same incident, however they were saved.
+pub fn is_same_text(a: &str, b: &str) -> bool {
+    as_saved(a).trim_end() == as_saved(b).trim_end()
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    Resolved,
+    GaveUp,
+    /// The last report was rejected, or there was none.
+    NotResolved,
+}
+
+/// What the replay of an attempt showed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Replayed {
+    pub title: String,
+    pub outcome: Outcome,
+    /// The first check that failed; empty if none did.
+    pub why_not: String,
+    pub figures: Figures,
+    pub reference: Figures,
+    pub hints: usize,
+    pub changes: usize,
+    /// How often the learner reported the incident as resolved.
+    pub reports: usize,
+    pub is_other_engine: bool,
+}
 
 /// Returns the packed text after each `start` in pasted text.
 fn packed<'a>(text: &'a str, start: &'a str) -> impl Iterator<Item = &'a str> {

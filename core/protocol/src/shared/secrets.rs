@@ -2,7 +2,7 @@
 
 use super::words::split_args;
 use vitrine_core::resp::{encode_command, show_requests};
-use vitrine_files::secrets::{Secret, command_at, secrets};
+use vitrine_data::secrets::{Secret, command_at, secrets};
 
 /// The replacement for a password.
 pub const MASK: &str = "***";

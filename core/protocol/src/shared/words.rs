@@ -1,8 +1,8 @@
 //! Formats numbers and times for the page. Thousands are separated by commas, and units attached by a no-break space.
 
 use vitrine_core::resp::quoting::{self, quote};
-use vitrine_files::numbers::NBSP;
-pub use vitrine_files::numbers::{bytes, thousands};
+use vitrine_data::numbers::NBSP;
+pub use vitrine_data::numbers::{bytes, thousands};
 
 /// `1 key`, `12,000 keys`: for counts that can be large.
 pub fn amount(n: u64, one: &str, many: &str) -> String {

@@ -1,14 +1,13 @@
 //! Outages and losses that a runbook makes larger without causing a flaw.
 
-use super::survey::Survey;
-use crate::compare::{Slot, is_longer, loses_more, slot};
-use crate::lab::Step;
-use crate::layout::Layout;
-use crate::{Failure, Report, TargetKind};
+use vitrine_audit::Layout;
+use vitrine_audit::compare::{Slot, is_longer, loses_more, slot};
+use vitrine_audit::retest::PartialAudit;
 use vitrine_collections::OrdSet;
 use vitrine_core::config;
 use vitrine_core::sim::World;
-use vitrine_files::numbers::{thousands, time};
+use vitrine_data::audit::{Failure, Report, TargetKind};
+use vitrine_data::numbers::{thousands, time};
 
 /// The failures that show the time for a failover and the writes that are not on disk.
 const SLOTS: [(Slot, &str); 3] = [
@@ -31,16 +30,16 @@ fn worst(report: &Report, wanted: Slot) -> Option<((bool, u64), u64)> {
 }
 
 /// Returns a sentence for the outage and for the loss, if it has grown. `after` is the audit of `end`.
-pub async fn grown(start: &World, end: &World, after: &Report) -> Step<Vec<String>> {
+pub async fn grown(start: &World, end: &World, after: &Report) -> Result<Vec<String>, String> {
     // With the same settings, the figures differ only by chance.
     if governing_settings(start) == governing_settings(end) {
         return Ok(Vec::new());
     }
-    let mut survey = Survey::of(start).await?;
-    for at in SLOTS.map(|(slot, _)| survey.cases_of(slot)).concat() {
-        survey.add(at, 0).await;
+    let mut partial = PartialAudit::of(start, Default::default()).await?;
+    for at in SLOTS.map(|(slot, _)| partial.cases_of(slot)).concat() {
+        partial.add(at, 0).await;
     }
-    let before = survey.report();
+    let before = partial.report();
     let pairs =
         || SLOTS.iter().filter_map(|&(at, when)| Some((worst(&before, at)?, worst(after, at)?, when)));
     let outage = pairs().find(|(old, new, _)| !new.0.0 && is_longer(new.0, old.0)).map(|(old, new, when)| {

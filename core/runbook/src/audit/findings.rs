@@ -1,12 +1,14 @@
 //! The findings and remarks that the audits add to a runbook's report.
 
 use super::worse::{flaws, has_flaw};
-use crate::cause::Cause;
-use crate::compare::Slot;
-use crate::{Outcome, TargetKind};
+use crate::verdict::add_findings;
+use vitrine_audit::cause::Cause;
+use vitrine_audit::compare::Slot;
 use vitrine_collections::OrdSet;
-use vitrine_files::numbers::{count, names};
-use vitrine_files::runbook::{Finding, Level, Report, Topic};
+use vitrine_data::audit;
+use vitrine_data::audit::{Outcome, TargetKind};
+use vitrine_data::numbers::{count, names};
+use vitrine_data::runbook::{Finding, Level, Report, Topic};
 
 const SAVE: &str =
     "Save a running value with `CONFIG REWRITE` or `ACL SAVE`. Apply an edited one with a restart.";
@@ -38,16 +40,16 @@ fn finding(line: u32, level: Level, text: String, advice: &str) -> Finding {
     Finding { line, level, topic: Topic::Audit, text, advice: advice.into() }
 }
 
-fn describe(flaw: &crate::Finding) -> String {
+fn describe(flaw: &audit::Finding) -> String {
     format!("{}. {} {}", flaw.title, flaw.cause, flaw.effect)
 }
 
-fn advice(flaw: &crate::Finding) -> &'static str {
+fn advice(flaw: &audit::Finding) -> &'static str {
     let advice = ADVICE.iter().find(|it| it.0.id() == flaw.id);
     advice.map_or("To get a tested fix, save this run as a scenario and audit it.", |it| it.1)
 }
 
-fn titles<'a>(flaws: impl Iterator<Item = &'a crate::Finding>) -> Option<String> {
+fn titles<'a>(flaws: impl Iterator<Item = &'a audit::Finding>) -> Option<String> {
     let titles: Vec<String> = flaws.map(|flaw| format!("“{}”", flaw.title)).collect();
     (!titles.is_empty()).then(|| names(&titles))
 }
@@ -73,7 +75,7 @@ impl Conclusion {
     }
 
     /// Reports what an audit could not measure. Nodes that are not running are no gap: they cannot fail.
-    pub fn add_gap(&mut self, obstacle: Option<&str>, audit: &crate::Report) {
+    pub fn add_gap(&mut self, obstacle: Option<&str>, audit: &audit::Report) {
         let has_failed_run = audit.cells.iter().any(|cell| cell.runs > 0 && cell.outcome == Outcome::Unknown);
         let why = obstacle.or(audit.not_tried.first().filter(|_| has_failed_run).map(String::as_str));
         if self.findings.is_empty() {
@@ -82,7 +84,7 @@ impl Conclusion {
     }
 
     /// Reports a flaw that the runbook has caused, and that shows in the failures `slots`.
-    pub fn add_regression(&mut self, flaw: &crate::Finding, slots: &OrdSet<Slot>, line: u32) {
+    pub fn add_regression(&mut self, flaw: &audit::Finding, slots: &OrdSet<Slot>, line: u32) {
         // Any failover can put two masters into one zone, also one that nobody asked for.
         let needs_zone_loss = !slots.is_empty() && slots.iter().all(|slot| slot.0 == TargetKind::Zone);
         let level = if needs_zone_loss { Level::Warning } else { Level::Error };
@@ -98,7 +100,7 @@ impl Conclusion {
     }
 
     /// Reports a flaw of which it is unknown whether the runbook caused it.
-    pub fn add_uncompared(&mut self, flaw: &crate::Finding, why: &str) {
+    pub fn add_uncompared(&mut self, flaw: &audit::Finding, why: &str) {
         let text = format!("This flaw may be new ({why}): {}", describe(flaw));
         self.findings.push(finding(0, Level::Warning, text, advice(flaw)));
     }
@@ -109,7 +111,7 @@ impl Conclusion {
 
     /// Adds one remark on what was tried and on the flaws that are not among `new_ids`. `before` exists only if
     /// `after` has flaws.
-    pub fn summarize(&mut self, before: Option<&crate::Report>, after: &crate::Report, new_ids: &[String]) {
+    pub fn summarize(&mut self, before: Option<&audit::Report>, after: &audit::Report, new_ids: &[String]) {
         let tried = after.cells.iter().filter(|cell| cell.runs > 0).count() as u64;
         let tried = format!("The audit tried {} after the runbook", count(tried, "failure", "failures"));
         let Some(before) = before else {
@@ -128,7 +130,7 @@ impl Conclusion {
         if report.findings.iter().any(|it| it.topic == Topic::Config) {
             self.findings.retain(|it| it.level != Level::Note || it.advice != SAVE);
         }
-        report.add_findings(self.findings);
+        add_findings(report, self.findings);
         report.remarks.extend(self.remarks);
     }
 }

@@ -1,92 +1,181 @@
-//! The runbook check with failure audits before and after (docs/RUNBOOK.md).
+//! Audits the servers after and before a runbook, confirms what got worse, and finds the line that caused it.
 //!
-//! `review` decides which failures to run, `survey` runs them on one world, `worse` and `figures` compare two
-//! audits, and `findings` turns the result into findings and remarks of the runbook's report.
+//! A runbook can succeed and still leave servers that no longer survive a failure. `worse` and `figures` compare
+//! the two audits, and `findings` adds the result to the report.
 
 mod figures;
 mod findings;
-mod review;
-mod survey;
 mod worse;
 
-use findings::Conclusion;
-use std::cell::Cell;
-use std::pin::Pin;
+pub use findings::Conclusion;
+
+use crate::rehearsal::Control;
+use crate::snapshots::{History, Snapshot};
 use std::rc::Rc;
-use std::task::{Context, Poll, Waker};
+use vitrine_audit::cause::Cause;
+use vitrine_audit::compare::Slot;
+use vitrine_audit::retest::PartialAudit;
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
-use vitrine_files::runbook::{self, AuditProgress, Inputs, Progress, Report};
+use vitrine_data::audit::{Failure, Finding, Report, TargetKind};
+use vitrine_data::runbook::{AuditPhase, AuditProgress, Progress};
+use worse::{flaws, has_flaw};
 
-/// The progress of the audits, shared between a check and its future.
-type SharedProgress = Rc<Cell<Option<AuditProgress>>>;
+/// The further seeds with which a regression must not show before the runbook.
+const CONFIRMING_SEEDS: [u32; 2] = [1, 2];
 
-/// The audits that follow the runbook's last run.
-struct Auditing {
-    report: Report,
-    conclusion: Pin<Box<dyn Future<Output = Conclusion>>>,
+/// Returns what the audits add to the runbook's report.
+pub async fn review(history: Box<History>, control: Rc<Control>) -> Conclusion {
+    if history.end.nodes().flatten().next().is_none() {
+        return Conclusion::without_servers();
+    }
+    compare(&history, &control).await.unwrap_or_else(|why| Conclusion::incomplete(&why))
 }
 
-/// A running check of a runbook, including what it does to the servers' ability to survive failures.
-pub struct Check {
-    runbook: runbook::Check,
-    wants_audit: bool,
-    auditing: Option<Auditing>,
-    progress: SharedProgress,
-    is_stopped: Cell<bool>,
+fn show(control: &Control, phase: AuditPhase, done: usize, total: usize) {
+    let audit = Some(AuditProgress { phase, done: done as u32, total: total as u32 });
+    control.progress.set(Progress { audit, ..control.progress.get() });
 }
 
-impl Check {
-    /// Starts checking a runbook on a copy of a world.
-    ///
-    /// # Errors
-    /// The text is too long or has no command, or the inputs are invalid for it.
-    pub fn new(world: &World, text: &str, inputs: impl Into<Inputs>) -> Result<Check, String> {
-        let inputs = inputs.into();
-        Ok(Check {
-            wants_audit: inputs.audit,
-            runbook: runbook::Check::new(world, text, inputs)?,
-            auditing: None,
-            progress: SharedProgress::default(),
-            is_stopped: Cell::new(false),
-        })
+/// Runs each failure once. Before the runbook, only those matter that show a flaw `after` it.
+async fn audit(world: &World, after: Option<&Report>, control: &Control) -> Result<PartialAudit, String> {
+    let phase = if after.is_some() { AuditPhase::Before } else { AuditPhase::After };
+    show(control, phase, 0, 1);
+    let mut partial = PartialAudit::of(world, Default::default()).await?;
+    let cases: Vec<usize> = match after {
+        Some(after) => {
+            worse::slots(after, flaws(after)).into_iter().flat_map(|it| partial.cases_of(it)).collect()
+        }
+        None => partial.grid.cases_to_run().collect(),
+    };
+    for (done, &at) in cases.iter().enumerate() {
+        partial.add(at, 0).await;
+        show(control, phase, done + 1, cases.len());
+    }
+    Ok(partial)
+}
+
+async fn compare(history: &History, control: &Control) -> Result<Conclusion, String> {
+    let start = &history.snapshots.first().ok_or("the runbook has no step")?.world;
+    let after = audit(&history.end, None, control).await?;
+    let mut conclusion = compare_flaws(&history.snapshots, &after, control).await?;
+    for text in figures::grown(start, &history.end, &after.report()).await? {
+        conclusion.add_note(text);
+    }
+    Ok(conclusion)
+}
+
+/// Audits the first snapshot in which writes work, or the first of all if they do not work `after` the runbook
+/// either. Returns its index too; `None` if only the runbook's last step makes them work.
+async fn first_working(
+    snapshots: &[Snapshot],
+    after: &PartialAudit,
+    control: &Control,
+) -> Result<Option<(usize, PartialAudit)>, String> {
+    for (at, snapshot) in snapshots.iter().enumerate() {
+        let partial = audit(&snapshot.world, Some(&after.report()), control).await?;
+        if !has_flaw(&partial.report(), Cause::WritesFail.id()) || after.grid.plan.obstacle.is_some() {
+            return Ok(Some((at, partial)));
+        }
+    }
+    Ok(None)
+}
+
+async fn compare_flaws(
+    snapshots: &[Snapshot],
+    after: &PartialAudit,
+    control: &Control,
+) -> Result<Conclusion, String> {
+    let mut conclusion = Conclusion::default();
+    let report = after.report();
+    conclusion.add_gap(after.grid.plan.obstacle.as_deref(), &report);
+    if flaws(&report).next().is_none() {
+        conclusion.summarize(None, &report, &[]);
+        return Ok(conclusion);
+    }
+    let (mut new_ids, mut before) = (Vec::new(), first_working(snapshots, after, control).await?);
+    if let Some((first, before)) = &mut before {
+        let suspects = confirmed(before, after).await;
+        conclusion.add_gap(before.grid.plan.obstacle.as_deref(), &before.report());
+        let mut search = LineSearch { snapshots: &snapshots[*first..], partials: OrdMap::new() };
+        for (done, flaw) in suspects.iter().enumerate() {
+            show(control, AuditPhase::Cause, done, suspects.len());
+            let slots = worse::slots(&report, [flaw]);
+            let line = search.line(before, &flaw.id, slots.first().copied()).await;
+            conclusion.add_regression(flaw, &slots, line);
+            new_ids.push(flaw.id.clone());
+        }
+    }
+    if before.as_ref().is_none_or(|(first, _)| *first > 0) {
+        for flaw in flaws(&report).filter(|flaw| !new_ids.contains(&flaw.id)) {
+            conclusion.add_uncompared(flaw, "writes failed before the runbook, so nothing could be compared");
+        }
+        new_ids = flaws(&report).map(|flaw| flaw.id.clone()).collect();
+    }
+    conclusion.summarize(Some(&before.map(|it| it.1.report()).unwrap_or_default()), &report, &new_ids);
+    Ok(conclusion)
+}
+
+/// Returns the regressions that further seeds do not show before the runbook either.
+async fn confirmed(before: &mut PartialAudit, after: &PartialAudit) -> Vec<Finding> {
+    for slot in worse::slots(&after.report(), &worse::between(before, after)) {
+        for at in before.cases_of(slot) {
+            for seed in CONFIRMING_SEEDS {
+                before.add(at, seed).await;
+            }
+        }
+    }
+    worse::between(before, after)
+}
+
+/// Repeats a failure on the snapshots between the runbook's steps.
+struct LineSearch<'a> {
+    snapshots: &'a [Snapshot],
+    /// By the index of the snapshot.
+    partials: OrdMap<usize, Result<PartialAudit, String>>,
+}
+
+impl LineSearch<'_> {
+    /// Returns the line from which on the servers have a flaw; 0 if the snapshots do not show it. The search
+    /// runs backward, because a runbook may cause the same flaw earlier and repair it.
+    async fn line(&mut self, before: &PartialAudit, id: &str, slot: Option<Slot>) -> u32 {
+        let mut is_next_flawed = true;
+        for at in (0..self.snapshots.len()).rev() {
+            let is_flawed = if at == 0 { Some(false) } else { self.is_flawed(at, before, id, slot).await };
+            if is_flawed == Some(false) {
+                return if is_next_flawed { self.snapshots[at].line } else { 0 };
+            }
+            is_next_flawed = is_flawed.is_some();
+        }
+        0
     }
 
-    /// Advances the check by a few events. Returns the report once, when the check finishes.
-    pub fn poll(&mut self) -> Option<Report> {
-        let Some(auditing) = &mut self.auditing else { return self.poll_runbook() };
-        let polled = match self.is_stopped.get() {
-            true => Poll::Ready(Conclusion::stopped()),
-            false => auditing.conclusion.as_mut().poll(&mut Context::from_waker(Waker::noop())),
+    /// Returns whether a snapshot has a flaw; `None` if a node that is down may hide it.
+    async fn is_flawed(
+        &mut self,
+        at: usize,
+        before: &PartialAudit,
+        id: &str,
+        slot: Option<Slot>,
+    ) -> Option<bool> {
+        let partial = match self.partials.remove(&at) {
+            Some(partial) => partial,
+            None => PartialAudit::of(&self.snapshots[at].world, Default::default()).await,
         };
-        let Poll::Ready(conclusion) = polled else { return None };
-        let mut report = self.auditing.take()?.report;
-        conclusion.add_to(&mut report);
-        Some(report)
-    }
-
-    /// Advances the runbook itself. Returns its report if no audit follows.
-    fn poll_runbook(&mut self) -> Option<Report> {
-        let mut report = self.runbook.poll()?;
-        if let Some(history) = self.runbook.take_history() {
-            let conclusion = Box::pin(review::review(history, self.progress.clone()));
-            self.auditing = Some(Auditing { report, conclusion });
-            return None;
+        let partial = self.partials.entry(at).or_insert(partial).as_mut().ok()?;
+        // Restarting all nodes would undo a change that is not saved yet, and put the blame on `CONFIG REWRITE`.
+        let slots = slot.into_iter().flat_map(|slot| [slot, (TargetKind::Node, Failure::Kill)]);
+        let mut cases = slots.flat_map(|slot| partial.cases_of(slot)).collect::<Vec<_>>().into_iter();
+        loop {
+            let found = worse::between(before, partial);
+            let has = |id: &str| found.iter().any(|it| it.id == id);
+            if has(id) {
+                return Some(true);
+            }
+            let Some(case) = cases.next() else {
+                return (partial.grid.plan.obstacle.is_none() && !has(Cause::Degraded.id())).then_some(false);
+            };
+            partial.add(case, 0).await;
         }
-        if report.commands.ran > 0 {
-            let why = if self.wants_audit { "the runbook did not finish" } else { "it is turned off" };
-            report.remarks.push(format!("The failure audit did not run, because {why}."));
-        }
-        Some(report)
-    }
-
-    /// Stops the check early. The report follows, and covers the lines that have run.
-    pub fn stop(&self) {
-        self.is_stopped.set(true);
-        self.runbook.stop();
-    }
-
-    /// Returns the current progress.
-    pub fn progress(&self) -> Progress {
-        Progress { audit: self.progress.get(), ..self.runbook.progress() }
     }
 }

@@ -3,14 +3,12 @@
 //! Not every new flaw is: a first replica turns "no replica" into "nothing promotes it", and a new shard
 //! repeats the flaws of the others. A flaw counts only where the same failure used to do less harm.
 
-use super::survey::Survey;
-use crate::cause::Cause;
-use crate::compare::{Slot, slot};
-use crate::grid::WITHOUT_FAILURE;
-use crate::measurement::Symptom;
-use crate::plan::AS_MASTER;
-use crate::{Cell, Finding, Level, Report, TargetKind, regressions};
+use vitrine_audit::cause::Cause;
+use vitrine_audit::compare::{Slot, regressions, slot};
+use vitrine_audit::retest::PartialAudit;
+use vitrine_audit::{AS_MASTER, WITHOUT_FAILURE};
 use vitrine_collections::OrdSet;
+use vitrine_data::audit::{Cell, Finding, Level, Report, TargetKind};
 
 /// Missing safeguards that show only once a more basic one is in place.
 const NEXT_STEPS: [Cause; 5] =
@@ -80,7 +78,7 @@ fn without_inherited(before: &Report, mut after: Report) -> Report {
 
 /// Returns the flaws that are new or worse, each with only the cells that got worse. A flaw without cells shows
 /// without any failure.
-pub fn between(old: &Survey, new: &Survey) -> Vec<Finding> {
+pub fn between(old: &PartialAudit, new: &PartialAudit) -> Vec<Finding> {
     let before = &old.report();
     let after = &without_inherited(before, new.report());
     let mut all = regressions(before, after);
@@ -90,10 +88,10 @@ pub fn between(old: &Survey, new: &Survey) -> Vec<Finding> {
         !needs_failure || !flaw.cells.is_empty()
     });
     // A finding merges all nodes with its cause, so an old one would hide another node.
-    let is_old = |new: &Symptom| {
-        old.grid.plan.symptoms.iter().any(|old| (old.cause, old.node) == (new.cause, new.node))
-    };
-    for symptom in new.grid.plan.symptoms.iter().filter(|new| new.node.is_some() && !is_old(new)) {
+    let is_old = |key| old.grid.plan.symptoms.iter().any(|old| (old.cause, old.node) == key);
+    for symptom in
+        new.grid.plan.symptoms.iter().filter(|new| new.node.is_some() && !is_old((new.cause, new.node)))
+    {
         let is_listed = all.iter().any(|it| it.id == symptom.cause.id());
         if let Some(flaw) = flaws(after).find(|flaw| !is_listed && flaw.id == symptom.cause.id()) {
             let (cause, effect) = (symptom.why.clone(), WITHOUT_FAILURE.into());

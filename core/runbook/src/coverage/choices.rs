@@ -2,8 +2,8 @@
 //! alternative that the user did not select.
 
 use super::tree::{self, ScopedCommand, is_positional, only_command, render_words};
-use crate::shell::syntax::{Command, Kind, Part, Statement, Word};
 use vitrine_collections::OrdSet;
+use vitrine_shell::syntax::{Command, Kind, Part, Statement, Word};
 
 /// The maximum number of assignments and calls through which an input is traced.
 const ROUNDS: usize = 5;

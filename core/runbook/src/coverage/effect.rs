@@ -1,14 +1,14 @@
 //! Decides from its text whether a command changes a server. This is needed only for commands that do not run.
 
 use super::tree::{self, ScopedCommand, render_word, render_words};
-use crate::runbook::read::{is_redis_command, parse_nested};
-use crate::runbook::tools::{HELM_READERS, is_program, overcommit_in, package_change};
-use crate::runbook::words::file_name;
-use crate::shell::options::Options;
-use crate::shell::syntax::{Command, Kind, Redirect};
-use crate::word_list::is_in;
+use crate::read::{is_redis_command, parse_nested};
+use crate::tools::{HELM_READERS, is_program, overcommit_in, package_change};
+use crate::words::file_name;
 use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{self, Resolved, flags};
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
+use vitrine_shell::syntax::{Command, Kind, Redirect};
 
 /// The maximum nesting depth to which scripts inside `ssh` or `sh -c` are analysed.
 const DEPTH_MAX: u32 = 6;

@@ -14,12 +14,12 @@ use super::read::Runbook;
 use super::rehearsal::Rehearsal;
 use super::words::{count, ranges};
 use super::{Commands, Level, Topic};
-use crate::shell::syntax::{Command, Kind, Statement};
 use choices::Choices;
 use effect::{Effect, Effects};
 use skipped::Walk;
 use std::rc::Rc;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
+use vitrine_shell::syntax::{Command, Kind, Statement};
 
 /// The maximum number of distinct commands tracked inside `ssh`, `sh -c` and `eval`.
 const NESTED_MAX: usize = 2_000;

@@ -4,8 +4,8 @@ use super::choices::Choices;
 use super::effect::{Effect, Effects};
 use super::tree::{self, only_command, render_words};
 use super::{Outline, Reason, Skipped};
-use crate::shell::syntax::{Command, Kind, List, Pipeline, Statement};
 use vitrine_collections::OrdSet;
+use vitrine_shell::syntax::{Command, Kind, List, Pipeline, Statement};
 
 /// Returns whether a command is `exit` or `return` with a status that means failure; `None` for other commands.
 fn exits_with_failure(command: &Command) -> Option<bool> {

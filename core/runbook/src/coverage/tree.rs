@@ -1,6 +1,6 @@
 //! Walks a parsed script without running it.
 
-use crate::shell::syntax::{Command, Kind, Part, Pipeline, Redirect, Statement, Variable, Word};
+use vitrine_shell::syntax::{Command, Kind, Part, Pipeline, Redirect, Statement, Variable, Word};
 
 /// Returns the pipelines of a statement, in order.
 pub fn pipelines(statement: &Statement) -> impl Iterator<Item = &Pipeline> {

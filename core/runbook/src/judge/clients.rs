@@ -2,16 +2,14 @@
 
 use super::advice;
 use super::logins::REFUSALS;
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::{count, time};
-use crate::runbook::{Level, SECOND_US, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::words::{count, time};
+use crate::{LONG_WAIT_US, Level, SECOND_US, Topic};
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::workload::history::Outcome;
 
-/// A wait of at least this many microseconds is a finding.
-pub const LONG_WAIT_US: u64 = SECOND_US;
 /// Failures that last this long are an outage, which is an error. A planned Sentinel failover is shorter.
 const OUTAGE_US: u64 = 3 * SECOND_US;
 

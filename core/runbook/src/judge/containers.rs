@@ -1,13 +1,13 @@
 //! What Docker does differently from the simulation: a health check keeps its password, and a stopped container
 //! loses its name.
 
-use crate::labels::Label;
-use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::runbook::{Finding, Level, SECOND_US, Topic};
-use crate::scale::machine;
+use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::{Finding, Level, SECOND_US, Topic};
 use std::net::IpAddr;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::world::World;
+use vitrine_files::labels::Label;
+use vitrine_files::scale::machine;
 
 /// Sentinels look up the name of a server that is down once a second, so a shorter stop goes unnoticed.
 const UNNOTICED_US: u64 = SECOND_US;
@@ -144,7 +144,7 @@ impl Rehearsal {
         if self.world.node_at(node).is_some_and(|server| server.config().maxmemory >= limit) {
             let text = format!(
                 "The new `maxmemory` is not below the {} that {} can use, so the OOM killer acts before eviction.",
-                crate::numbers::bytes(limit),
+                vitrine_data::numbers::bytes(limit),
                 self.name(node)
             );
             let advice = "Leave room for buffers and forks, or raise the memory limit first.";

@@ -7,9 +7,9 @@
 
 use super::Aspect;
 use super::node_state::NodeState;
-use crate::runbook::rehearsal::{Rehearsal, WARM_UP_US};
-use crate::runbook::words::{count, names, ranges, verb};
-use crate::runbook::{Level, Topic};
+use crate::rehearsal::{Rehearsal, WARM_UP_US};
+use crate::words::{count, names, ranges, verb};
+use crate::{Level, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::world::World;
 use vitrine_core::store::Db;

@@ -3,13 +3,13 @@
 use super::node_state::NodeState;
 use super::pod_settings::{self, USER, value_of};
 use super::{Aspect, Failover, Forget, NewId};
-use crate::numbers::thousands;
-use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::runbook::words::{clipped, count, names, short_id, verb};
-use crate::runbook::{Finding, Level, SECOND_US, Topic};
+use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::words::{clipped, count, names, short_id, verb};
+use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::Life;
+use vitrine_data::numbers::thousands;
 
 /// The maximum interval between observations, in virtual microseconds. Large clusters are observed less
 /// often.

@@ -1,11 +1,11 @@
 //! Detects the eviction of declared data. It takes minutes, so the sample of keys sees no bulk deletion.
 
 use super::node_state::NodeState;
-use crate::numbers::{bytes, thousands};
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::{Level, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::{Level, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
+use vitrine_data::numbers::{bytes, thousands};
 
 /// Evicting fewer than one key in this many is what a full cache does anyway.
 const REPORTED_ONE_IN: u64 = 10;
@@ -38,7 +38,7 @@ fn exceeded_limit(world: &World, node: u32) -> Option<u64> {
     if config.maxmemory == 0 || !config.maxmemory_policy.is_allkeys() {
         return None;
     }
-    let size = crate::scale::size(world, node)?;
+    let size = vitrine_files::scale::size(world, node)?;
     Some(config.maxmemory).filter(|&limit| size.used_memory.saturating_sub(size.replica_buffer_bytes) > limit)
 }
 

@@ -4,9 +4,9 @@
 use super::inherited::served_slots;
 use super::node_state::{NodeState, setting};
 use super::{Aspect, NewId};
-use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::runbook::words::{count, names, ranges, short_id, time, verb};
-use crate::runbook::{Finding, Level, Topic};
+use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::words::{count, names, ranges, short_id, time, verb};
+use crate::{Finding, Level, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;

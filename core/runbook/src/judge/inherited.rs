@@ -1,7 +1,7 @@
 //! Determines which complaints of `redis-cli --cluster check` predate the runbook.
 
 use super::node_state::NodeState;
-use crate::runbook::rehearsal::Rehearsal;
+use crate::rehearsal::Rehearsal;
 use vitrine_collections::OrdSet;
 
 /// Returns the number of slots that have a running master.

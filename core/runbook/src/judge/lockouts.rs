@@ -4,17 +4,16 @@
 //! copy of each node is probed with a new connection. The application may get new credentials outside the
 //! runbook, so a lockout makes the check incomplete rather than failed.
 
-use super::clients::LONG_WAIT_US;
-use crate::login::Login;
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::runs::PEAK;
-use crate::runbook::words::{names, time};
-use crate::runbook::{Level, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::runs::PEAK;
+use crate::words::{names, time};
+use crate::{LONG_WAIT_US, Level, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
+use vitrine_data::login::Login;
 
 /// With more nodes than this, there is no probe after each step, because the cost is nodes times steps.
 const NODES_MAX: usize = 30;

@@ -1,8 +1,8 @@
 //! Workloads that the servers reject before the first line. Their errors are unrelated to the runbook, so the
 //! check stops them.
 
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::{Level, Run, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::{Level, Run, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::show_name;

@@ -1,8 +1,8 @@
 //! Atomic slot migrations. Their commands return at once, so only the owner of the slots shows the result.
 
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::{clipped, ranges};
-use crate::runbook::{Level, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::words::{clipped, ranges};
+use crate::{Level, Topic};
 
 /// What precedes the reason in the log line of a failed migration.
 const FAILED: &str = "State: failed, Message: ";

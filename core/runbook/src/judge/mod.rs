@@ -34,8 +34,6 @@ mod services;
 mod versions;
 mod waits;
 
-pub use clients::LONG_WAIT_US;
-
 use super::rehearsal::Rehearsal;
 use super::{Clients, Finding, Run, SECOND_US};
 use node_state::NodeState;
@@ -176,7 +174,7 @@ impl Rehearsal {
         let gaps = std::mem::take(&mut self.judge.pods.gaps);
         let recovery = recovery::Recovery::new(clients_failed_before);
         self.judge = Judge { initial: nodes.clone(), nodes, recovery, ..Judge::default() };
-        self.judge.waits.scale = crate::scale::Scale::of(&self.world);
+        self.judge.waits.scale = vitrine_files::scale::Scale::of(&self.world);
         self.judge.data = data::KeySample::of(&self.world, &self.judge.nodes, before.operations);
         self.judge.load = self.running_workloads().first().map_or("NAME".into(), |name| show_name(name));
         self.judge.evictions = evictions::Evictions::of(&self.world);
@@ -222,7 +220,8 @@ impl Rehearsal {
         let began_us = self.now_us();
         loop {
             self.observe();
-            let is_forming = self.judge.initial.is_empty() && crate::readiness::is_forming(&self.world);
+            let is_forming =
+                self.judge.initial.is_empty() && vitrine_files::readiness::is_forming(&self.world);
             // Sentinels demote a replaced master only some seconds after it answers again.
             let is_replaced = |(node, state): (u32, &NodeState)| {
                 state.is_running()

@@ -1,11 +1,11 @@
 //! Finds out why clients failed or waited, so that the advice fits the cause.
 
 use super::Aspect;
-use super::clients::LONG_WAIT_US;
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::time;
-use crate::word_list::is_in;
+use crate::LONG_WAIT_US;
+use crate::rehearsal::Rehearsal;
+use crate::words::time;
 use std::ops::Range;
+use vitrine_files::word_list::is_in;
 
 /// Commands that can block a server for long, and the alternative.
 const SLOW_COMMANDS: [(&str, &str); 7] = [

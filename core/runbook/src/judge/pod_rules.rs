@@ -3,9 +3,9 @@
 use super::Aspect;
 use super::node_state::NodeState;
 use super::pods::{is_unready, trouble_of};
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::{count, names, verb};
-use crate::runbook::{Finding, Level, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::words::{count, names, verb};
+use crate::{Finding, Level, Topic};
 use vitrine_core::sim::Life;
 use vitrine_core::sim::kubernetes::Kind;
 

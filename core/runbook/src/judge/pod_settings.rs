@@ -4,8 +4,8 @@
 //! again. So the check does not read the file: it replaces the pod in a copy of the world.
 
 use super::node_state::setting;
-use crate::runbook::rehearsal::{EVENTS_PER_POLL, NODE_NAMES, Rehearsal};
-use crate::runbook::{Finding, Level, Run, SECOND_US, Topic};
+use crate::rehearsal::{EVENTS_PER_POLL, NODE_NAMES, Rehearsal};
+use crate::{Finding, Level, Run, SECOND_US, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::scenario::Host;
 use vitrine_core::sim::world::World;

@@ -1,13 +1,13 @@
 //! Follows the pods: how long to wait for them, why one is not ready, and which line has changed it.
 
 use super::services::Entrance;
-use crate::release::Release;
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::clipped;
-use crate::runbook::{Level, Run, SECOND_US, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::words::clipped;
+use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
 use vitrine_core::sim::world::World;
+use vitrine_files::release::Release;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::fields::kind;
 use vitrine_kubernetes::manifest::{Value, Workload};

@@ -4,7 +4,7 @@
 use super::data::KeySample;
 use super::final_state::SLOTS;
 use super::inherited::served_slots;
-use crate::runbook::rehearsal::{Rehearsal, WARM_UP_US};
+use crate::rehearsal::{Rehearsal, WARM_UP_US};
 
 /// What the clients have experienced since they failed before the first line. Times are in virtual microseconds.
 #[derive(Default)]

@@ -1,12 +1,12 @@
 //! The real releases behind the simulated versions. Where their RDB formats or features decide differently, a check is incomplete.
 
-use crate::labels::Label;
-use crate::release::Release;
-use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::runbook::{Finding, Level, Topic};
+use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::{Finding, Level, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{Resolved, flags, resolve_any};
 use vitrine_core::version::Version;
+use vitrine_files::labels::Label;
+use vitrine_files::release::Release;
 
 /// What a replica logs after a full sync.
 const FULL_SYNC: &str = "sync: Finished with success";

@@ -1,8 +1,8 @@
 //! Follows the saves and AOF rewrites that the runbook asks for, and finds files that are copied too early.
 
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::time;
-use crate::runbook::{Finding, Level, SECOND_US, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::words::time;
+use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_core::persist::aof::AofState;
 use vitrine_core::sim::World;
 use vitrine_core::sim::size::SizeTask;
@@ -97,7 +97,7 @@ impl Rehearsal {
                 "Wait until `INFO persistence` says `aof_rewrite_in_progress:0` and `aof_rewrite_scheduled:0`. If the wait times out, exit without copying.",
             ),
         };
-        if let Some(size) = crate::scale::size(&self.world, node) {
+        if let Some(size) = vitrine_files::scale::size(&self.world, node) {
             text += &format!(" It takes about {}.", time(size.estimate.save_us));
         }
         let (line, text) = (self.line, self.with_location(text));

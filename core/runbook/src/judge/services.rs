@@ -1,11 +1,10 @@
 //! Finds Services that no longer lead new clients to their servers. The workload cannot reveal that, because its open
 //! connections stay.
 
-use super::clients::LONG_WAIT_US;
 use super::node_state::NodeState;
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::{names, time};
-use crate::runbook::{Level, Topic};
+use crate::rehearsal::Rehearsal;
+use crate::words::{names, time};
+use crate::{LONG_WAIT_US, Level, Topic};
 use vitrine_collections::OrdSet;
 use vitrine_kubernetes::manifest::Service;
 

@@ -2,8 +2,8 @@
 
 use super::Aspect;
 use super::node_state::NodeState;
-use crate::runbook::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::runbook::{Finding, Level, SECOND_US, Topic};
+use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_core::command_table::{lookup_full_in, lookup_in};
 use vitrine_core::config;
 use vitrine_core::sim::Life;

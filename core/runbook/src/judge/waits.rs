@@ -1,12 +1,12 @@
 //! What a declared size does to a runbook: waits that are too short, work that needs more time than the check's
 //! usual limits, and a lack of memory.
 
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::words::time;
-use crate::runbook::{Finding, Level, SECOND_US, Topic};
-use crate::scale::{self, Scale};
+use crate::rehearsal::Rehearsal;
+use crate::words::time;
+use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::size::SizeTask;
+use vitrine_files::scale::{self, Scale};
 
 /// A `sleep` that ended while a node was still at work.
 struct ShortSleep {
@@ -184,7 +184,7 @@ impl Rehearsal {
                 ("in a full sync", scale.estimate.sync_us, "`INFO replication` says `master_link_status:up`")
             }
         };
-        let size = crate::numbers::bytes(scale.bytes);
+        let size = vitrine_data::numbers::bytes(scale.bytes);
         (
             format!("{name} is still {work}, which takes about {} at {size}.", time(us)),
             format!("Instead of a fixed time, wait in a loop until {field} on {name}."),

@@ -1,10 +1,10 @@
 //! Finds state-changing commands in text that is not run: prose, pasted output, and blocks of other languages.
 
 use super::is_redis_command;
-use crate::runbook::coverage::Skipped;
-use crate::runbook::coverage::effect::{Effect, Effects};
-use crate::runbook::words::file_name;
-use crate::word_list::is_in;
+use crate::coverage::Skipped;
+use crate::coverage::effect::{Effect, Effects};
+use crate::words::file_name;
+use vitrine_files::word_list::is_in;
 
 /// The maximum number of words searched per line.
 const WORDS_MAX: usize = 200;

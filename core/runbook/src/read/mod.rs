@@ -7,17 +7,16 @@ mod mentions;
 mod sections;
 mod text;
 
-pub use crate::shell::placeholder_in;
-pub use text::{SourceLine, is_redis_command, uses_redis_cli};
+pub use text::{SourceLine, is_redis_command};
 
 use super::coverage::{Outline, Skipped};
-use super::inputs::ScriptInputs;
+use super::inputs::{ScriptInputs, replace_placeholders};
 use super::words::ranges;
 use super::{Inputs, LINES_MAX, Need, Section, TEXT_LEN_MAX};
-use crate::numbers::thousands;
-use crate::shell::syntax::{Kind, List};
-use crate::shell::{Dialect, parse};
 use vitrine_collections::OrdSet;
+use vitrine_data::numbers::thousands;
+use vitrine_shell::syntax::{Kind, List};
+use vitrine_shell::{Dialect, parse};
 
 /// The parser's dialect for runbooks.
 pub const DIALECT: Dialect = Dialect::Runbook(foreign_line);
@@ -63,7 +62,7 @@ pub fn read(text: &str, inputs: &Inputs) -> Result<Runbook, String> {
             "Sections that you did not select were not run. They start at these lines: {left_out}."
         ));
     }
-    let placeholders = inputs.replace_placeholders(&mut source)?;
+    let placeholders = replace_placeholders(inputs, &mut source)?;
     let code: Vec<&str> = source.iter().map(|line| line.code.as_str()).collect();
     let (statements, starts) = parse(&code.join("\n"), DIALECT, None);
     if statements.is_empty() {

@@ -1,9 +1,9 @@
 //! Finds and selects the sections of a Markdown runbook.
 
 use super::SourceLine;
-use crate::runbook::Section;
-use crate::runbook::coverage::Skipped;
-use crate::runbook::words::{clipped, names};
+use crate::Section;
+use crate::coverage::Skipped;
+use crate::words::{clipped, names};
 
 /// Separates the titles in the name of a section.
 const SEPARATOR: &str = " > ";

@@ -3,12 +3,13 @@
 
 use super::mentions;
 use super::sections::Heading;
-use crate::runbook::coverage::{Reason, Skipped};
-use crate::runbook::tools::is_program;
-use crate::runbook::words::{clipped, file_name, ranges};
-use crate::shell::syntax::is_name;
+use crate::coverage::{Reason, Skipped};
+use crate::tools::is_program;
+use crate::words::{clipped, file_name, ranges};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::command_table;
+use vitrine_files::transcript::{split_prompt, uses_redis_cli};
+use vitrine_shell::syntax::is_name;
 
 /// The languages of code blocks that have commands.
 const LANGUAGES: [&str; 12] = [
@@ -128,28 +129,9 @@ pub fn classify_lines(text: &str) -> Classified {
     Classified { source, remarks, unread, headings }
 }
 
-/// Returns whether a line runs redis-cli or starts with its prompt.
-pub fn uses_redis_cli(line: &str) -> bool {
-    let line = line.trim();
-    let has_port =
-        |address: &str| address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-    let is_comment = line.starts_with('#') && !line.starts_with("# redis-cli -");
-    (!is_comment && (line.contains("redis-cli") || line.contains("valkey-cli")))
-        || redis_prompt(line).is_some_and(|(address, _)| has_port(address))
-}
-
-/// Splits a redis-cli prompt line into the address and the command: `10.0.0.1:7001[2](TX)> GET a`, or
-/// `A1> GET a`.
+/// Splits a redis-cli prompt line into the address and the command, unless its `>` is a redirection.
 pub fn redis_prompt(line: &str) -> Option<(&str, &str)> {
-    let (prompt, text) = line.split_once('>')?;
-    let prompt = prompt.strip_prefix("redis ").unwrap_or(prompt);
-    let address = prompt.trim_end_matches("(TX)").split('[').next()?;
-    let is_address = address.starts_with(char::is_alphanumeric)
-        && address.chars().all(|c| c.is_alphanumeric() || "-_.:".contains(c));
-    // Pasted output such as `Master[0] -> Slots` has more after the database.
-    let is_address = is_address && (!prompt.contains('[') || prompt.trim_end_matches("(TX)").ends_with(']'));
-    let is_redirect = is_program(address) || matches!(address, "1" | "2");
-    (is_address && !is_redirect && (text.is_empty() || text.starts_with(' '))).then(|| (address, text.trim()))
+    split_prompt(line).filter(|&(address, _)| !is_program(address) && !matches!(address, "1" | "2"))
 }
 
 /// Splits a shell prompt line into the host and the command: `$ ls`, `me@web1:~$ ls`, `[root@web1 ~]# ls`.

@@ -1,14 +1,14 @@
 //! Shell builtins and small utilities that do not touch a server.
 
 use super::Shell;
-use crate::runbook::read::parse_nested;
-use crate::runbook::tools::is_program;
-use crate::runbook::words::clipped;
-use crate::runbook::{Halt, Level, Run, Topic};
-use crate::shell::options::Options;
-use crate::shell::streams::Reader;
-use crate::shell::{Flow, Host, boxed};
-use crate::word_list::is_in;
+use crate::read::parse_nested;
+use crate::tools::is_program;
+use crate::words::clipped;
+use crate::{Halt, Level, Run, Topic};
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
+use vitrine_shell::streams::Reader;
+use vitrine_shell::{Flow, Host, boxed};
 
 /// The names of these commands, separated by spaces.
 const NAMES: &str = "alias bash cd command env exit logout mktemp nohup printenv pwd readlink realpath sh sleep sudo time \
@@ -27,7 +27,7 @@ const BROKEN_PIPE: i32 = 141;
 /// Returns whether a name is in [`NAMES`] or is a shell builtin. `let` is excluded, because sentences begin
 /// with it too.
 pub fn is_builtin(name: &str) -> bool {
-    is_in(NAMES, name) || (name != "let" && crate::shell::is_builtin(name))
+    is_in(NAMES, name) || (name != "let" && vitrine_shell::is_builtin(name))
 }
 
 /// Returns whether [`Shell::runbook_builtin`] implements a command.

@@ -5,8 +5,8 @@
 //! everything it calls, go to the calling line. So do the results of a wrapper, which is a function with only
 //! one line that does any work.
 
-use crate::shell::syntax::{Command, Kind, Part, Redirect, Statement, Word};
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_shell::syntax::{Command, Kind, Part, Redirect, Statement, Word};
 
 /// Commands that only set up a function or return from it.
 const BOOKKEEPING: [&str; 7] = ["local", "declare", "typeset", "readonly", "export", "shift", "return"];

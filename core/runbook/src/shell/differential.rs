@@ -5,23 +5,23 @@
 //! recorded results from the `.expected` files, so that the comparison runs on every machine.
 
 use super::Shell;
-use crate::runbook::read::{Runbook, read};
-use crate::runbook::rehearsal::Rehearsal;
-use crate::runbook::{Halt, Pace, Topic};
-use crate::shell::{Flow, Host};
+use crate::read::{Runbook, read};
+use crate::rehearsal::Rehearsal;
+use crate::{Halt, Pace, Topic};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::scenario::Scenario;
 use vitrine_core::sim::world::World;
+use vitrine_shell::{Flow, Host};
 
 /// Marks a one-liner that the shell must refuse.
 const REFUSED: &str = "refused: ";
 
 macro_rules! samples {
     ($($name:literal),*) => {
-        [$(($name, include_str!(concat!("../../../../../tests/corpus/shell/samples/", $name)))),*]
+        [$(($name, include_str!(concat!("../../../../tests/corpus/shell/samples/", $name)))),*]
     };
 }
 
@@ -38,7 +38,7 @@ fn world() -> World {
 
 /// Runs a one-liner in the runbook's shell. An error is the reason for refusing it.
 fn ours(world: &World, case: &str) -> Result<Outcome, String> {
-    let inputs: Rc<crate::runbook::Inputs> = Rc::new(Pace::Script.into());
+    let inputs: Rc<crate::Inputs> = Rc::new(Pace::Script.into());
     let runbook: Rc<Runbook> = Rc::new(read(&format!("#!/bin/bash\n{case}\n"), &inputs)?);
     let rehearsal = Rehearsal::new(world, runbook.clone(), Default::default(), Rc::default());
     let mut shell = Shell::new(rehearsal, runbook.clone(), inputs);

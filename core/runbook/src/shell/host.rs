@@ -1,16 +1,16 @@
 //! The shell's [`Host`] for runbooks: programs, files, time and findings.
 
-use super::{FILTERS, NAMES_MAX, Shell, TIMED_OUT, is_runbook_builtin};
-use crate::numbers::thousands;
-use crate::runbook::read::DIALECT;
-use crate::runbook::tools::{HOME, Place};
-use crate::runbook::words::{clipped, file_name, time};
-use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
-use crate::shell::filters::filter;
-use crate::shell::options::Options;
-use crate::shell::syntax::{Command, Kind, Statement, is_name_char};
-use crate::shell::{Builtins, Dialect, Host, boxed, within_limit};
+use super::{NAMES_MAX, Shell, TIMED_OUT, is_runbook_builtin};
+use crate::read::DIALECT;
+use crate::tools::{HOME, Place};
+use crate::words::{clipped, file_name, time};
+use crate::{Halt, Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::scenario::expand;
+use vitrine_data::numbers::thousands;
+use vitrine_shell::filters::{FILTERS, filter};
+use vitrine_shell::options::Options;
+use vitrine_shell::syntax::{Command, Kind, Statement, is_name_char};
+use vitrine_shell::{Builtins, Dialect, Host, boxed, within_limit};
 
 /// The maximum number of commands in a run, counting every loop iteration.
 const COMMANDS_MAX: u32 = 100_000;

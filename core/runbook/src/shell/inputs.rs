@@ -1,13 +1,13 @@
 //! Passes the user's inputs to a script, and records the missing ones.
 
 use super::Shell;
-use crate::runbook::inputs::VALUES_MAX;
-use crate::runbook::words::clipped;
-use crate::runbook::{Halt, Level, Need, NeedKind, Run, Topic};
-use crate::shell::Builtins;
-use crate::shell::options::Options;
-use crate::shell::syntax::{Statement, is_name, is_name_char};
+use crate::inputs::VALUES_MAX;
+use crate::words::clipped;
+use crate::{Halt, Level, Need, NeedKind, Run, Topic};
 use vitrine_core::sim::scenario::expand;
+use vitrine_shell::Builtins;
+use vitrine_shell::options::Options;
+use vitrine_shell::syntax::{Statement, is_name, is_name_char};
 
 /// After this many unanswered prompts, the script is assumed to prompt forever, as a menu does.
 const UNANSWERED_MAX: usize = 12;

@@ -1,4 +1,4 @@
-//! Runs a runbook in [`crate::shell`], with the programs of [`super::tools`] in place of real ones.
+//! Runs a runbook in [`vitrine_shell`], with the programs of [`super::tools`] in place of real ones.
 
 mod builtins;
 mod calls;
@@ -8,8 +8,6 @@ mod host;
 mod inputs;
 mod wrappers;
 
-pub use crate::shell::filters::FILTERS;
-pub use crate::shell::{backup_path, matches_glob, options, sed};
 pub use builtins::{is_builtin, is_runbook_builtin};
 pub use wrappers::TIMED_OUT;
 
@@ -17,13 +15,13 @@ use super::read::Runbook;
 use super::rehearsal::Rehearsal;
 use super::tools::{Connections, Files, Kubectl, Place};
 use super::{Halt, Inputs, Level, Need, Pace, Report, Run, SECOND_US};
-use crate::shell::syntax::Statement;
-use crate::shell::{Configure, Flow, Host, State};
 use calls::Calls;
 use std::cell::RefCell;
 use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 use vitrine_core::rng::Rng;
+use vitrine_shell::syntax::Statement;
+use vitrine_shell::{Configure, Flow, Host, State};
 
 /// An operator's pause between two lines, in virtual microseconds.
 const PAUSE_US: u64 = 3 * SECOND_US;
@@ -31,7 +29,7 @@ const PAUSE_US: u64 = 3 * SECOND_US;
 pub const NAMES_MAX: usize = 200;
 
 /// The variables of a shell, and the machine that it runs on.
-pub type Scope = crate::shell::Scope<Place>;
+pub type Scope = vitrine_shell::Scope<Place>;
 
 /// A running script.
 pub struct Shell {

@@ -2,11 +2,11 @@
 
 use super::builtins::duration_us;
 use super::{Scope, Shell};
-use crate::runbook::read::parse_nested;
-use crate::runbook::words::time;
-use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
-use crate::shell::options::Options;
-use crate::shell::{Configure, Flow, Host, boxed, refuse_builtin};
+use crate::read::parse_nested;
+use crate::words::time;
+use crate::{Halt, Level, Run, SECOND_US, Topic};
+use vitrine_shell::options::Options;
+use vitrine_shell::{Configure, Flow, Host, boxed, refuse_builtin};
 
 /// The exit status of a command that `timeout` has interrupted.
 pub const TIMED_OUT: i32 = 124;

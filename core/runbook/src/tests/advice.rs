@@ -2,10 +2,10 @@
 //! `tests/corpus/runbooks/advice*.txt`.
 
 use super::*;
-use crate::runbook::judge::advice;
+use crate::judge::advice;
 
-const CASES: &str = include_str!("../../../../../tests/corpus/runbooks/advice.txt");
-const SHELL_CASES: &str = include_str!("../../../../../tests/corpus/runbooks/advice-shell.txt");
+const CASES: &str = include_str!("../../../../tests/corpus/runbooks/advice.txt");
+const SHELL_CASES: &str = include_str!("../../../../tests/corpus/runbooks/advice-shell.txt");
 const PAIR: &str =
     "nodes M R\nconf all add \"repl-diskless-sync-delay 0\"\nconf R add \"replicaof 10.0.0.1 7001\"";
 const SENTINELS: &str = "sentinels S1 S2 S3 of mymaster quorum 2 down-after 2s";

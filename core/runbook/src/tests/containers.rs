@@ -1,7 +1,7 @@
 //! The names of containers and services.
 
 use super::*;
-use crate::incoming::{Brought, Build, Offer, recognise};
+use vitrine_files::incoming::{Brought, Build, Offer, recognise};
 
 /// Returns the world of a Compose file with one service, `cache`, that has this extra line.
 fn compose_world(line: &str) -> World {

@@ -1,6 +1,7 @@
 //! Arguments, variables, answers and sections.
 
 use super::*;
+use vitrine_data::runbook::split_arguments;
 
 fn strings(texts: &[&str]) -> Vec<String> {
     texts.iter().map(|text| (*text).to_owned()).collect()

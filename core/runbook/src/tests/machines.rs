@@ -102,7 +102,7 @@ fn the_cluster_manager_gets_its_answers() {
 
 #[test]
 fn a_rolling_restart_with_functions_is_clean() {
-    let report = check_script(SIX, include_str!("../../../../../tests/corpus/runbooks/rolling-restart.sh"));
+    let report = check_script(SIX, include_str!("../../../../tests/corpus/runbooks/rolling-restart.sh"));
     assert_eq!((report.verdict, report.clients.errors), (Verdict::Clean, 0));
     let changes: Vec<&String> = report.lines.iter().flat_map(|line| &line.changes).collect();
     assert_eq!(changes.iter().filter(|change| change.ends_with("started.")).count(), 6);

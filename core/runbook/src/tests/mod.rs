@@ -28,7 +28,7 @@ mod versions;
 
 use super::*;
 
-const DISK_CHANGE: &str = include_str!("../../../../../tests/corpus/runbooks/disk-change.sh");
+const DISK_CHANGE: &str = include_str!("../../../../tests/corpus/runbooks/disk-change.sh");
 /// The cluster that [`DISK_CHANGE`] is written for.
 const SHOP: &str = "nodes A1 A2 B1 B2 C1 C2\nconf all <<END\nappendonly yes\ncluster-enabled yes\ncluster-node-timeout 5000\n\
     cluster-require-full-coverage no\nrequirepass s3cret\nmasterauth s3cret\nmaxmemory 256mb\nmaxmemory-policy volatile-lru\nEND\n\
@@ -50,9 +50,14 @@ fn finish(mut check: Check) -> Report {
     report
 }
 
+/// tests/runbook_audit.rs covers the failure audit.
+fn without_audit(pace: Pace) -> Inputs {
+    Inputs { audit: false, ..pace.into() }
+}
+
 /// One run is enough for most tests, and three times as fast.
 fn single_run(pace: Pace) -> Inputs {
-    Inputs { runs: 1, ..pace.into() }
+    Inputs { runs: 1, ..without_audit(pace) }
 }
 
 fn check_at_pace(lines: &str, text: &str, pace: Pace) -> Report {
@@ -143,8 +148,9 @@ fn the_example_logs_in_as_a_named_user_if_the_default_user_is_off() {
 fn a_check_leaves_the_world_unchanged_and_replays_as_a_scenario() {
     let mut own = world(&format!("{SIX}\nrun for 3s\ncluster> SET a 1\nexpect ok"));
     let mut untouched = own.clone();
-    let report =
-        finish(Check::new(&own, "redis-cli -h A2 cluster failover\n:kill B2", Pace::Person).unwrap());
+    let report = finish(
+        Check::new(&own, "redis-cli -h A2 cluster failover\n:kill B2", without_audit(Pace::Person)).unwrap(),
+    );
     assert_eq!((own.run_for(SECOND_US), own.hash()), (untouched.run_for(SECOND_US), untouched.hash()));
     let scenario = Scenario::parse(&report.scenario).unwrap();
     assert!(start_time_us(&scenario).is_some_and(|start_us| start_us > 5 * SECOND_US));
@@ -155,8 +161,12 @@ fn a_check_leaves_the_world_unchanged_and_replays_as_a_scenario() {
 
 #[test]
 fn a_check_reports_progress_and_can_be_stopped() {
-    let mut check =
-        Check::new(&world(ONE), "redis-cli -p 7001 PING\nsleep 3000\necho never", Pace::Script).unwrap();
+    let mut check = Check::new(
+        &world(ONE),
+        "redis-cli -p 7001 PING\nsleep 3000\necho never",
+        without_audit(Pace::Script),
+    )
+    .unwrap();
     while check.progress().seconds < 2 {
         assert!(check.poll().is_none());
     }
@@ -181,7 +191,7 @@ fn every_limit_has_an_error_message() {
     ] {
         assert_finding(&check_script(ONE, text), 1, Topic::Unchecked, words);
     }
-    let refused = |text: &str| Check::new(&world(ONE), text, Pace::Script).err().unwrap();
+    let refused = |text: &str| Check::new(&world(ONE), text, without_audit(Pace::Script)).err().unwrap();
     assert!(refused(&"echo\n".repeat(LINES_MAX + 1)).contains("in parts"));
     assert!(refused("# Title\n\nOnly words here.\n").contains("no command"));
 }

@@ -84,7 +84,7 @@ fn no_text_makes_the_check_panic() {
                     + &" ".repeat(rng.next_u64() as usize % 2)
             })
             .collect();
-        if let Ok(mut check) = Check::new(&one, &text, Pace::Script) {
+        if let Ok(mut check) = Check::new(&one, &text, without_audit(Pace::Script)) {
             finished += usize::from((0..10_000).any(|_| check.poll().is_some()));
         }
     }
@@ -93,7 +93,7 @@ fn no_text_makes_the_check_panic() {
 
 #[test]
 fn a_dropped_text_is_a_runbook_unless_it_belongs_to_servers() {
-    use crate::incoming::{Brought, Kind, recognise};
+    use vitrine_files::incoming::{Brought, Kind, recognise};
     let kinds = |files: &[(&str, &str)]| {
         let files = files.iter().map(|(name, text)| Brought::new(name, text.as_bytes().to_vec()));
         recognise(files.collect())

@@ -3,7 +3,7 @@
 use super::*;
 
 fn in_all_runs(lines: &str, text: &str) -> Report {
-    finish(Check::new(&world(lines), text, Pace::Script).unwrap())
+    finish(Check::new(&world(lines), text, without_audit(Pace::Script)).unwrap())
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn clients_that_the_runbook_stops_get_no_peak() {
 
 #[test]
 fn a_check_that_is_stopped_in_a_later_run_is_incomplete() {
-    let mut check = Check::new(&world(ONE), "redis-cli -h A1 set a 1", Pace::Script).unwrap();
+    let mut check = Check::new(&world(ONE), "redis-cli -h A1 set a 1", without_audit(Pace::Script)).unwrap();
     while check.progress().run == 0 {
         assert!(check.poll().is_none());
     }

@@ -149,7 +149,7 @@ fn an_alias_and_a_variable_can_stand_for_redis_cli() {
 #[test]
 #[cfg(not(target_family = "wasm"))]
 fn unbounded_nesting_is_refused_within_a_worker_stack() {
-    use crate::shell::endless;
+    use vitrine_shell::endless;
     endless::on_small_stack(|| {
         for text in endless::too_deep() {
             assert_finding(&check_script(ONE, &text), 1, Topic::Unchecked, "levels deep");

@@ -3,13 +3,14 @@
 use super::files::{FileContent, Location};
 use super::folders::Entry;
 use super::session::Session;
-use crate::login::{Login, logins_of};
-use crate::runbook::Run;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::{clipped, file_name};
-use crate::shell::streams::Reader;
+use crate::Run;
+use crate::shell::Shell;
+use crate::words::{clipped, file_name};
 use vitrine_core::sim::World;
+use vitrine_data::login::Login;
+use vitrine_files::login::logins_of;
+use vitrine_shell::options::Options;
+use vitrine_shell::streams::Reader;
 
 /// The hint shown in the input field for a backup.
 const HINT: &str = "the node whose dump this is";

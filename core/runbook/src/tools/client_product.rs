@@ -1,10 +1,10 @@
 //! Tells redis-cli from valkey-cli. Valkey also installs its client as `redis-cli`, so the name is not enough.
 
-use crate::conf_mount::ConfMount;
-use crate::release::is_valkey;
-use crate::runbook::Run;
-use crate::runbook::shell::Shell;
+use crate::Run;
+use crate::shell::Shell;
 use vitrine_core::version::Version;
+use vitrine_files::conf_mount::ConfMount;
+use vitrine_files::release::is_valkey;
 
 /// valkey-cli's aliases, each with the option of redis-cli.
 const ALIASES: [(&str, &str); 5] = [

@@ -3,11 +3,11 @@
 use super::kubectl::Route;
 use super::redis_cli::port_of;
 use super::session::{Session, command_line};
-use crate::runbook::coverage::effect::{Effect, of_redis_cli};
-use crate::runbook::judge::advice;
-use crate::runbook::shell::Shell;
-use crate::runbook::words::clipped;
-use crate::runbook::{Level, Pace, Run, SECOND_US, Topic};
+use crate::coverage::effect::{Effect, of_redis_cli};
+use crate::judge::advice;
+use crate::shell::Shell;
+use crate::words::clipped;
+use crate::{Level, Pace, Run, SECOND_US, Topic};
 use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Action, TermKind};
 use vitrine_kubernetes::image::Image;

@@ -1,10 +1,10 @@
 //! What can make `docker compose up` create other containers than those that were opened.
 
-use crate::labels::Label;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::{clipped, file_name};
-use crate::word_list::is_in;
+use crate::shell::Shell;
+use crate::words::{clipped, file_name};
+use vitrine_files::labels::Label;
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
 
 /// The files that Compose reads without `-f`.
 const USUAL_FILES: &str = "compose.yaml compose.yml docker-compose.yaml docker-compose.yml";

@@ -1,11 +1,11 @@
 //! Edits of a container's configuration file, whose effect depends on how the file is mounted.
 
 use super::files::Location;
-use crate::conf_mount::{ConfMount, Storage};
-use crate::runbook::shell::Shell;
-use crate::runbook::words::clipped;
-use crate::runbook::{Level, Run, Topic};
+use crate::shell::Shell;
+use crate::words::clipped;
+use crate::{Level, Run, Topic};
 use vitrine_core::sim::{Action, marks};
+use vitrine_files::conf_mount::{ConfMount, Storage};
 
 const MOUNT_IT: &str = "Mount the file's folder from the host, and edit the file there.";
 

@@ -4,12 +4,13 @@ use super::files::{DataPath, FileContent, Location};
 use super::folders::Entry;
 use super::hosts::Place;
 use super::machines::has_process;
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{Shell, matches_glob};
-use crate::runbook::words::{clipped, file_name, names};
-use crate::runbook::{Level, Run, Topic};
+use crate::shell::Shell;
+use crate::words::{clipped, file_name, names};
+use crate::{Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::Action;
+use vitrine_shell::matches_glob;
+use vitrine_shell::options::Options;
 
 /// The folder on a node's disk that holds the script's copies.
 const COPIES: &str = "/copies";

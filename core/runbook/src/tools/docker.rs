@@ -5,18 +5,18 @@ use super::hosts::Place;
 use super::remote::{Attached, Remote};
 use super::supervisors::Grace;
 use super::upgrades::RUN_VALUED;
-use crate::labels::Label;
-use crate::release::{Release, image_of};
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{Scope, Shell};
-use crate::runbook::words::clipped;
-use crate::runbook::{Run, SECOND_US};
-use crate::shell::boxed;
+use crate::shell::{Scope, Shell};
+use crate::words::clipped;
+use crate::{Run, SECOND_US};
 use sha2::{Digest, Sha256};
 use vitrine_core::sim::supervisor::{Health, SupervisorView};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
+use vitrine_files::labels::Label;
+use vitrine_files::release::{Release, image_of};
+use vitrine_shell::boxed;
+use vitrine_shell::options::Options;
 
 /// How long `docker stop` waits before SIGKILL, in microseconds.
 const STOP_US: u64 = 10 * SECOND_US;

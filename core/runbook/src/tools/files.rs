@@ -8,17 +8,18 @@ use super::hosts::{Place, resolve_nodes};
 use super::kernel::Kernels;
 use super::restores::Restores;
 use super::upgrades::Upgrades;
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{NAMES_MAX, Shell, backup_path, matches_glob, sed};
-use crate::runbook::words::{clipped, file_name};
-use crate::runbook::{Level, Run, Topic};
-use crate::word_list::is_in;
+use crate::shell::{NAMES_MAX, Shell};
+use crate::words::{clipped, file_name};
+use crate::{Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::Config;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::setup::Setup;
 use vitrine_core::sim::world::World;
+use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::container::File;
+use vitrine_shell::options::Options;
+use vitrine_shell::{backup_path, matches_glob, sed};
 
 /// The operator's home directory, in which a script starts.
 pub const HOME: &str = "/root";

@@ -4,13 +4,14 @@
 //! does not guess about any other path.
 
 use super::files::{FileContent, HOME, Location};
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{NAMES_MAX, Shell, matches_glob};
-use crate::runbook::words::{clipped, file_name};
-use crate::runbook::{Pace, Run};
-use crate::shell::streams::{Reader, Sink};
+use crate::shell::{NAMES_MAX, Shell};
+use crate::words::{clipped, file_name};
+use crate::{Pace, Run};
 use vitrine_collections::OrdSet;
 use vitrine_kubernetes::container::File;
+use vitrine_shell::matches_glob;
+use vitrine_shell::options::Options;
+use vitrine_shell::streams::{Reader, Sink};
 
 /// Folders that every machine has.
 const STANDARD_FOLDERS: &str =
@@ -68,7 +69,7 @@ impl Shell {
         Some(names.into_iter().map(str::to_owned).collect())
     }
 
-    /// Expands a pattern. See [`crate::shell::Host::files_like`].
+    /// Expands a pattern. See [`vitrine_shell::Host::files_like`].
     pub fn expand_pattern(
         &mut self,
         pattern: &str,

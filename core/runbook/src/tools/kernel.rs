@@ -2,15 +2,15 @@
 
 use super::files::{FileContent, Location};
 use super::machines::has_process;
-use crate::conf_mount::ConfMount;
-use crate::runbook::Run;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::clipped;
-use crate::scale::machine;
+use crate::Run;
+use crate::shell::Shell;
+use crate::words::clipped;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
 use vitrine_core::sim::{Action, Life};
+use vitrine_files::conf_mount::ConfMount;
+use vitrine_files::scale::machine;
+use vitrine_shell::options::Options;
 
 const OVERCOMMIT: &str = "vm.overcommit_memory";
 const OVERCOMMIT_PATH: &str = "/proc/sys/vm/overcommit_memory";

@@ -3,13 +3,13 @@
 use super::binaries::RESTART_AS;
 use super::hosts::resolve_nodes;
 use super::supervisors::Grace;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::{clipped, time};
-use crate::runbook::{Level, Run, SECOND_US, Topic};
+use crate::shell::Shell;
+use crate::words::{clipped, time};
+use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::machine::RestartPolicy;
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{Action, Fault, Life};
+use vitrine_shell::options::Options;
 
 /// How long systemd waits for a start, and for a stop before SIGKILL, in microseconds.
 pub const SYSTEMD_US: u64 = 90 * SECOND_US;
@@ -207,7 +207,7 @@ impl Shell {
             return Err("A reboot after the server's package was removed is not simulated. Install and start the new server first.".into());
         }
         self.stop(&nodes, Grace::Usual(SYSTEMD_US)).await?;
-        let supervisor = |&node: &u32| crate::scale::machine(&self.rehearsal.world, node).supervisor;
+        let supervisor = |&node: &u32| vitrine_files::scale::machine(&self.rehearsal.world, node).supervisor;
         let then = match nodes.iter().filter_map(supervisor).all(|it| it.restart == RestartPolicy::Always) {
             true => "starts its servers",
             false => "starts no container that lacks `restart: always` or `unless-stopped`",

@@ -36,14 +36,15 @@ pub use packages::package_change;
 pub use session::Connections;
 
 use super::Run;
-use super::shell::options::Options;
-use super::shell::{FILTERS, Shell, is_builtin};
+use super::shell::{Shell, is_builtin};
 use super::words::clipped;
-use crate::shell::boxed;
-use crate::word_list::is_in;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use vitrine_core::sim::scenario::nearest;
+use vitrine_files::word_list::is_in;
+use vitrine_shell::boxed;
+use vitrine_shell::filters::FILTERS;
+use vitrine_shell::options::Options;
 
 /// The programs that [`Shell::tool`] runs.
 const TOOLS: [&str; 40] = [

@@ -1,7 +1,7 @@
 //! Node IDs that a transcript copies from its pasted `CLUSTER NODES` output into later commands.
 
-use crate::runbook::shell::Shell;
-use crate::runbook::words::short_id;
+use crate::shell::Shell;
+use crate::words::short_id;
 
 /// The length of a node ID.
 const ID_LEN: usize = 40;

@@ -1,13 +1,13 @@
 //! Package managers and other system programs, in the few cases where they affect a server.
 
-use crate::labels::Label;
-use crate::release::Release;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::{clipped, file_name};
-use crate::runbook::{Level, Run, SECOND_US, Topic};
-use crate::word_list::is_in;
+use crate::shell::Shell;
+use crate::words::{clipped, file_name};
+use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::ProgramKind;
+use vitrine_files::labels::Label;
+use vitrine_files::release::Release;
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
 
 /// How long systemd waits for a stop before SIGKILL, in microseconds.
 const STOP_US: u64 = 90 * SECOND_US;

@@ -1,18 +1,18 @@
 //! Whether a recreated container gets the settings and the data of the old one.
 
 use super::hosts::Place;
-use crate::incoming::{command_line_conf, image_family};
-use crate::labels::Label;
-use crate::release::Release;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::{clipped, file_name, names};
-use crate::runbook::{Level, Topic};
-use crate::word_list::is_in;
+use crate::shell::Shell;
+use crate::words::{clipped, file_name, names};
+use crate::{Level, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::split_args;
 use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::version::Version;
+use vitrine_files::incoming::{command_line_conf, image_family};
+use vitrine_files::labels::Label;
+use vitrine_files::release::Release;
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
 
 /// Directives that do not change a simulated server.
 const IGNORED: &str = "dir bind logfile pidfile daemonize supervised protected-mode loglevel";
@@ -88,7 +88,7 @@ impl Shell {
         };
         let all: OrdSet<&String> = old.keys().filter(must_repeat).chain(new.keys()).collect();
         // A word that is no directive may be a stray password.
-        let shown = |name: &String| match crate::incoming::is_directive(name) {
+        let shown = |name: &String| match vitrine_files::incoming::is_directive(name) {
             true => format!("`{name}`"),
             false => "an unknown option".to_owned(),
         };

@@ -3,12 +3,12 @@
 use super::hosts::{is_loopback, node_at};
 use super::kubectl::Route;
 use super::session::{Reply, Session};
-use crate::runbook::read::placeholder_in;
-use crate::runbook::shell::{Shell, TIMED_OUT};
-use crate::runbook::words::clipped;
-use crate::runbook::{Halt, Run};
-use crate::shell::streams::Reader;
+use crate::shell::{Shell, TIMED_OUT};
+use crate::words::clipped;
+use crate::{Halt, Run};
 use vitrine_kubernetes::container::redis_cli::{self, Invocation, Refusal, csv, is_verbatim, raw};
+use vitrine_shell::placeholder_in;
+use vitrine_shell::streams::Reader;
 
 /// The maximum count for `-r`.
 const REPEATS_MAX: u32 = 1000;

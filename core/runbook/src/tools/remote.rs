@@ -4,13 +4,12 @@ use super::hosts::{Place, is_loopback, unknown_machine};
 use super::kubectl::Route;
 use super::redis_cli::port_of;
 use super::supervisors::Grace;
-use crate::runbook::read::placeholder_in;
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{Scope, Shell};
-use crate::runbook::{Level, Run, SECOND_US, Topic};
-use crate::shell::boxed;
-use crate::shell::streams::Reader;
+use crate::shell::{Scope, Shell};
+use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::Life;
+use vitrine_shell::options::Options;
+use vitrine_shell::streams::Reader;
+use vitrine_shell::{boxed, placeholder_in};
 
 /// How long a pod gets to stop before SIGKILL, in microseconds.
 const POD_STOP_US: u64 = 30 * SECOND_US;

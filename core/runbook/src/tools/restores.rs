@@ -2,8 +2,8 @@
 //! complete.
 
 use super::machines::has_process;
-use crate::runbook::shell::Shell;
-use crate::runbook::{Level, SECOND_US, Topic};
+use crate::shell::Shell;
+use crate::{Level, SECOND_US, Topic};
 use sha2::{Digest, Sha256};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::size::SizeTask;

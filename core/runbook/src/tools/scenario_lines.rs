@@ -1,7 +1,7 @@
 //! Scenario commands in a runbook: `:crash A1`, `:expect whole within 60s`.
 
-use crate::runbook::shell::Shell;
-use crate::runbook::{Level, Run, Topic};
+use crate::shell::Shell;
+use crate::{Level, Run, Topic};
 use vitrine_core::sim::Action;
 use vitrine_core::sim::scenario::{Command, Expect, TimeCommand, Whom, parse_line, with_exact_names};
 

@@ -2,18 +2,19 @@
 //! reply.
 
 use super::hosts::{is_loopback, node_at};
-use crate::runbook::coverage::effect::changes_server;
-use crate::runbook::judge::advice;
-use crate::runbook::read::{is_redis_command, placeholder_in};
-use crate::runbook::rehearsal::NODE_NAMES;
-use crate::runbook::shell::{Shell, TIMED_OUT, is_runbook_builtin};
-use crate::runbook::words::{clipped, time};
-use crate::runbook::{Finding, Halt, Level, Run, SECOND_US, Topic};
+use crate::coverage::effect::changes_server;
+use crate::judge::advice;
+use crate::read::is_redis_command;
+use crate::rehearsal::NODE_NAMES;
+use crate::shell::{Shell, TIMED_OUT, is_runbook_builtin};
+use crate::words::{clipped, time};
+use crate::{Finding, Halt, Level, Run, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::scenario::{expand, quote};
 use vitrine_core::sim::terminal::Answer;
 use vitrine_core::sim::{Action, Target, TermKind, TermLine};
+use vitrine_shell::placeholder_in;
 
 /// The maximum time that a command may block, in virtual microseconds.
 const BLOCK_US_MAX: u64 = 120 * SECOND_US;

@@ -1,12 +1,12 @@
 //! Stops and signals, as a node's supervisor handles them.
 
 use super::machines::has_process;
-use crate::runbook::shell::Shell;
-use crate::runbook::words::time;
-use crate::runbook::{Level, Run, SECOND_US, Topic};
-use crate::scale::{machine, size};
+use crate::shell::Shell;
+use crate::words::time;
+use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::machine::{Machine, MachineChange, MachinePart, RestartPolicy, Supervisor};
 use vitrine_core::sim::{Action, Fault, Life, World};
+use vitrine_files::scale::{machine, size};
 
 /// The longest stop timeout that a supervisor can have, in microseconds.
 const NEVER_US: u64 = 86_400 * SECOND_US;

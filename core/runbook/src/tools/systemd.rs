@@ -2,10 +2,10 @@
 
 use super::machines::SYSTEMD_US;
 use super::supervisors::Grace;
-use crate::runbook::Run;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
+use crate::Run;
+use crate::shell::Shell;
 use vitrine_core::sim::Life;
+use vitrine_shell::options::Options;
 
 /// The status of `is-active` and `status` for a unit that does not run.
 const NOT_RUNNING: i32 = 3;

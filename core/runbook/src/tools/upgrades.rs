@@ -5,19 +5,20 @@ use super::client_product::Product;
 use super::compose::is_compose_file;
 use super::machines::has_process;
 use super::supervisors::Grace;
-use crate::labels::Label;
-use crate::path::file_name;
-use crate::release::Release;
-use crate::runbook::rehearsal::NODE_NAMES;
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{Shell, sed};
-use crate::runbook::words::clipped;
-use crate::runbook::{Finding, Level, Run, Topic};
+use crate::rehearsal::NODE_NAMES;
+use crate::shell::Shell;
+use crate::words::clipped;
+use crate::{Finding, Level, Run, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::Action;
 use vitrine_core::sim::startup::{ADOPTED, WHOLE_FILE};
 use vitrine_core::sim::versions::without_marks;
 use vitrine_core::version::{Behavior, Version};
+use vitrine_files::labels::Label;
+use vitrine_files::path::file_name;
+use vitrine_files::release::Release;
+use vitrine_shell::options::Options;
+use vitrine_shell::sed;
 
 /// The options of `docker run` that take a value.
 pub const RUN_VALUED: &str =

@@ -1,8 +1,8 @@
 //! The options that the simpler programs accept. Each is either implemented or has no effect on the
 //! simulation.
 
-use crate::runbook::Run;
-use crate::runbook::shell::options::Options;
+use crate::Run;
+use vitrine_shell::options::Options;
 
 /// Each row has program names, their options that take a value, and all their options.
 const USAGE: [(&str, &str, &str); 9] = [

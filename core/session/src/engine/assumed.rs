@@ -1,7 +1,7 @@
 //! What the import of a world had to assume. An audit judges the world, so its report has to say how far that is
 //! from the user's servers.
 
-use vitrine_audit::{Report, Verdict};
+use vitrine_data::audit::{Report, Verdict};
 use vitrine_files::gaps::Gaps;
 
 /// The assumptions behind a world; empty if it was not imported.

@@ -163,7 +163,7 @@ pub fn refused_file(world: &World) -> Option<String> {
         nodes.find(|node| !node.process.has_process() && node.starts > 0 && !is_pod(&node.name))?;
     let said = world.log_after(&node.name, 0).filter(|line| line.level == LogLevel::Warning);
     let redacted = |text: &str| match text.strip_prefix(">>> ") {
-        Some(line) => format!(">>> '{}'", vitrine_files::incoming::redacted_line(line.trim_matches('\''))),
+        Some(line) => format!(">>> '{}'", vitrine_files::redact::redacted_line(line.trim_matches('\''))),
         None => text.to_owned(),
     };
     let said: Vec<String> = said.map(|line| redacted(line.text.trim_end_matches('.'))).collect();

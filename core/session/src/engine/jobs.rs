@@ -5,13 +5,13 @@ use super::lesson::trial::{Strategy, Trial};
 use super::pace::EVENTS_PER_BATCH;
 use super::{Engine, begin};
 use crate::code;
-use vitrine_audit::runbook::Check;
 use vitrine_core::sim::scenario::Player;
+use vitrine_data::runbook::{self, Progress};
 use vitrine_files::gaps::Gaps;
-use vitrine_files::runbook::{self, Progress};
 use vitrine_protocol::lesson::mistakes;
 use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
+use vitrine_runbook::Check;
 
 /// The maximum number of events for validating a lesson.
 const LESSON_EVENTS_MAX: u64 = 20_000_000;
@@ -69,7 +69,7 @@ impl Job {
                 let report = check.poll();
                 if report.is_some() || !has_time() {
                     let mut report = report?;
-                    report.qualify(gaps);
+                    vitrine_runbook::qualify(&mut report, gaps);
                     return Some(Ok(Answer::Runbook(Box::new(report))));
                 }
             },
@@ -156,7 +156,7 @@ impl Engine {
     }
 
     pub(super) fn runbook_example(&mut self, id: u32) {
-        self.answer(id, Ok(Answer::Text(runbook::example(self.world()))));
+        self.answer(id, Ok(Answer::Text(vitrine_runbook::example(self.world()))));
     }
 
     /// Moves scenario jobs to the engine that replaces this one. Runbook checks depend on this world, so it

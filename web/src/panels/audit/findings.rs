@@ -8,7 +8,7 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::state::lessons::act::LessonAct;
 use crate::widgets::markup::{icon, with_code};
-use vitrine_audit::{Diff, Finding, Fix, Level, Report, Verdict};
+use vitrine_data::audit::{Diff, Finding, Fix, Level, Report, Verdict};
 use yew::prelude::*;
 
 fn id_of(finding: u32) -> String {

@@ -3,7 +3,7 @@
 use super::findings;
 use super::layout::{Row, Table, brief, is_flawed, seconds, tables};
 use crate::widgets::markup::icon;
-use vitrine_audit::{Cell, Failure, Outcome, Report, TargetKind};
+use vitrine_data::audit::{Cell, Failure, Outcome, Report, TargetKind};
 use yew::prelude::*;
 
 pub fn view(report: &Report) -> Html {

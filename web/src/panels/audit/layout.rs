@@ -1,7 +1,7 @@
 //! Arranges a report's cells in tables, and shortens their text.
 
-use vitrine_audit::{Cell, Failure, Level, Outcome, Report, Target, TargetKind};
 use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_data::audit::{Cell, Failure, Level, Outcome, Report, Target, TargetKind};
 
 /// A table with more targets than this shows equivalent ones as one row.
 const ROWS_MAX: usize = 9;

@@ -1,4 +1,4 @@
-//! "What breaks this setup?": the dialog with the report of a failure audit. The audit itself is [`vitrine_audit`].
+//! "What breaks this setup?": the dialog with the report of a failure audit. The audit itself is `vitrine_audit`.
 
 mod findings;
 mod grid;

@@ -4,7 +4,7 @@ use crate::browser::address;
 use crate::state::act::Act;
 use crate::state::asking::ask;
 use crate::state::audit::{Audit, AuditAct};
-use vitrine_audit::{Options, Report};
+use vitrine_data::audit::{Options, Report};
 use vitrine_protocol::audit::AuditRequest;
 use vitrine_protocol::{Answer, ToEngine, ToHost};
 use yew::Callback;

@@ -2,7 +2,7 @@
 
 use js_sys::{Array, Object, Reflect};
 use serde::Serialize;
-use vitrine_audit::Options;
+use vitrine_data::audit::Options;
 use vitrine_protocol::Answer;
 use wasm_bindgen::{JsCast, JsValue};
 

@@ -10,7 +10,7 @@ use crate::state::audit::{Audit, AuditAct};
 use crate::widgets::card::focus_when_drawn;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::markup::{icon, with_code};
-use vitrine_audit::{Progress, Report, Verdict};
+use vitrine_data::audit::{Progress, Report, Verdict};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]

@@ -13,7 +13,7 @@ use crate::state::time_controls::play_pause;
 use crate::state::tools::Tool;
 use crate::widgets::card::{NEXT, large_button};
 use crate::widgets::markup::{icon, shard_class};
-use vitrine_files::numbers::NBSP;
+use vitrine_data::numbers::NBSP;
 use vitrine_protocol::lesson::markdown::plain;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::obstacles::{Obstacle, obstacles};

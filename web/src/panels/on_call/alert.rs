@@ -7,9 +7,9 @@ use crate::browser::events::single_click;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::widgets::markup::{icon, with_code};
-use vitrine_oncall::attempt::{GIVE_UP, HINT, RESOLVE};
-use vitrine_oncall::judge::{Check, Verdict};
-use vitrine_oncall::screen::{Screen, time_of_day};
+use vitrine_protocol::on_call::attempt::{GIVE_UP, HINT, RESOLVE};
+use vitrine_protocol::on_call::screen::{Screen, time_of_day};
+use vitrine_protocol::on_call::{Check, Verdict};
 use yew::prelude::*;
 
 fn heading(screen: &Screen) -> Html {

@@ -1,7 +1,7 @@
 //! Monitoring charts. The selected server's line stands out, and a mark shows the alert.
 
-use vitrine_oncall::SECOND_US;
-use vitrine_oncall::screen::{Chart, Screen, Series, Unit, time_of_day};
+use vitrine_data::SECOND_US;
+use vitrine_protocol::on_call::screen::{Chart, Screen, Series, Unit, time_of_day};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 

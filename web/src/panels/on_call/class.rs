@@ -5,7 +5,7 @@ use super::route::{self, Listed};
 use crate::browser::events::value_of;
 use crate::panels::invite::view::{CopyButton, reach_note};
 use crate::widgets::select::Select;
-use vitrine_oncall::attempt::{Attempt, NAME_LEN_MAX};
+use vitrine_protocol::on_call::attempt::{Attempt, NAME_LEN_MAX};
 use yew::prelude::*;
 
 fn offer(id: &'static str, label: &'static str, link: Result<String, String>) -> Html {

@@ -8,11 +8,9 @@ use crate::shared::page_url::RUN;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::widgets::markup::with_code;
-use vitrine_oncall::attempt::Attempt;
-use vitrine_oncall::debrief::{Clue, Debrief, Event, Move, Source};
-use vitrine_oncall::desk::Request;
-use vitrine_oncall::judge::Figures;
-use vitrine_oncall::screen::{Screen, time_of_day};
+use vitrine_protocol::on_call::attempt::Attempt;
+use vitrine_protocol::on_call::screen::{Screen, time_of_day};
+use vitrine_protocol::on_call::{Clue, Debrief, Event, Figures, Move, Request, Source};
 use vitrine_protocol::shared::words::thousands;
 use yew::prelude::*;
 

@@ -1,9 +1,9 @@
-//! Sends requests to the worker's [`vitrine_oncall::desk`].
+//! Sends requests to the worker's `vitrine_oncall::desk`.
 
 use crate::state::act::Act;
 use crate::state::asking::ask;
 use serde::de::DeserializeOwned;
-use vitrine_oncall::desk::Request;
+use vitrine_protocol::on_call::Request;
 use vitrine_protocol::{Answer, ToEngine, wire};
 use yew::Callback;
 

@@ -4,8 +4,8 @@ use super::desk;
 use crate::browser::download;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
-use vitrine_audit::Report;
-use vitrine_oncall::desk::Request;
+use vitrine_data::audit::Report;
+use vitrine_protocol::on_call::Request;
 use yew::prelude::*;
 
 const WORKING: &str = "Writing and testing the incident …";

@@ -8,9 +8,9 @@ use crate::state::act::Act;
 use crate::widgets::markup::icon;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::scenario::{quote, show_name};
-use vitrine_oncall::desk::Request;
-use vitrine_oncall::incident::Resource;
-use vitrine_oncall::screen::{Host, Screen, Server};
+use vitrine_protocol::on_call::Request;
+use vitrine_protocol::on_call::incident::Resource;
+use vitrine_protocol::on_call::screen::{Host, Screen, Server};
 use vitrine_protocol::shared::words::bytes;
 use yew::prelude::*;
 

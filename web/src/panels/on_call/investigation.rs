@@ -10,8 +10,8 @@ use crate::browser::window;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::widgets::markup::icon;
-use vitrine_oncall::screen::{Screen, Server, time_of_day};
 use vitrine_protocol::TermKind;
+use vitrine_protocol::on_call::screen::{Screen, Server, time_of_day};
 use wasm_bindgen::prelude::*;
 use yew::prelude::*;
 

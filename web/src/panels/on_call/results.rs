@@ -6,11 +6,11 @@ use crate::browser::focus::focus;
 use crate::browser::{address, download};
 use crate::state::act::Act;
 use std::collections::VecDeque;
-use vitrine_oncall::attempt::Attempt;
-use vitrine_oncall::class::table::{
+use vitrine_protocol::on_call::Request;
+use vitrine_protocol::on_call::attempt::Attempt;
+use vitrine_protocol::on_call::table::{
     COLUMNS, RESULT, Rejection, Row, admit, attempts_in, incident_in, to_csv,
 };
-use vitrine_oncall::desk::Request;
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

@@ -5,11 +5,11 @@ use crate::browser::{address, fetch, preferences, tab};
 use crate::shared::page_url::{ON_CALL, PageUrl};
 use crate::state::act::Act;
 use vitrine_core::sim::scenario::text_to_link;
-use vitrine_oncall::attempt::{Attempt, RESOLVE};
-use vitrine_oncall::class::table::{INCIDENT, RESULT};
-use vitrine_oncall::incident::{Incident, is_incident};
 use vitrine_protocol::lesson::markdown::{Block, blocks, plain};
 use vitrine_protocol::lesson::text::TEXT_LEN_MAX;
+use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
+use vitrine_protocol::on_call::incident::{Incident, is_incident};
+use vitrine_protocol::on_call::table::{INCIDENT, RESULT};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
 use yew::Callback;
 

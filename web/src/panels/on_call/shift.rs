@@ -5,9 +5,9 @@ use super::investigation::Investigation;
 use super::{alert, bar, desk, problem, route};
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
-use vitrine_oncall::attempt::{Attempt, GIVE_UP, RESOLVE};
-use vitrine_oncall::desk::Request;
-use vitrine_oncall::screen::Screen;
+use vitrine_protocol::on_call::Request;
+use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, RESOLVE};
+use vitrine_protocol::on_call::screen::Screen;
 use yew::html::Scope;
 use yew::prelude::*;
 

@@ -8,9 +8,8 @@ use crate::browser::address;
 use crate::shared::page_url::ON_CALL;
 use crate::state::act::Act;
 use vitrine_core::sim::scenario::text_from_link;
-use vitrine_oncall::attempt::Attempt;
-use vitrine_oncall::class::seed_of;
-use vitrine_oncall::class::table::INCIDENT;
+use vitrine_protocol::on_call::attempt::Attempt;
+use vitrine_protocol::on_call::table::{INCIDENT, seed_of};
 use wasm_bindgen_futures::spawn_local;
 use yew::prelude::*;
 

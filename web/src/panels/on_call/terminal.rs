@@ -5,7 +5,7 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use std::rc::Rc;
 use vitrine_core::sim::scenario::{PREFIX, show_name};
-use vitrine_oncall::screen::{Screen, Server};
+use vitrine_protocol::on_call::screen::{Screen, Server};
 use vitrine_protocol::{TermEntry, TermKind};
 use yew::prelude::*;
 

@@ -2,7 +2,7 @@
 
 use crate::browser::events::value_of;
 use crate::state::runbook::form::{Field, Form, FormAct};
-use vitrine_files::runbook::{Need, NeedKind, Section};
+use vitrine_data::runbook::{Need, NeedKind, Section};
 use yew::prelude::*;
 
 fn text_field((need, field, value): (&Need, Field, &str), change: &Callback<FormAct>) -> Html {

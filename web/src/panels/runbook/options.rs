@@ -2,7 +2,7 @@
 
 use js_sys::Reflect;
 use serde::de::DeserializeOwned;
-use vitrine_files::runbook::{Inputs, Pace};
+use vitrine_data::runbook::{Inputs, Pace};
 use wasm_bindgen::JsValue;
 
 /// Returns an option, or `None` if it is missing. `form` says what it must be.

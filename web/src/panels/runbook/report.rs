@@ -1,7 +1,7 @@
 //! The report: the verdict, the findings, and then each line.
 
 use crate::widgets::markup::{icon, with_code};
-use vitrine_files::runbook::{Finding, Level, Line, LineState, Report, Verdict};
+use vitrine_data::runbook::{Finding, Level, Line, LineState, Report, Verdict};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 

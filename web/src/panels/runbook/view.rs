@@ -14,7 +14,7 @@ use crate::state::runbook::{Runbook, RunbookAct};
 use crate::widgets::card::focus_when_drawn;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::markup::{icon, with_code};
-use vitrine_files::runbook::{Inputs, Pace, Progress, Report};
+use vitrine_data::runbook::{Inputs, Pace, Progress, Report};
 use vitrine_protocol::shared::words;
 use vitrine_protocol::{Answer, ToEngine, ToHost};
 use wasm_bindgen::JsCast;

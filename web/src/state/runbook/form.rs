@@ -1,7 +1,7 @@
 //! The inputs that the last report asks for, and what the user has entered for them.
 
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_files::runbook::{Inputs, Need, NeedKind, Pace, Report, Section, split_arguments};
+use vitrine_data::runbook::{Inputs, Need, NeedKind, Pace, Report, Section, split_arguments};
 
 /// Identifies a text field across checks: its kind, its name, and how many fields before it have both.
 pub type Field = (NeedKind, String, usize);
@@ -103,11 +103,11 @@ impl Form {
 mod tests {
     use super::*;
     use vitrine_core::sim::scenario::Scenario;
-    use vitrine_files::runbook::Check;
+    use vitrine_runbook::Check;
 
     fn check(form: &mut Form, text: &str) -> Report {
         let (world, _) = Scenario::parse("vitrine 1\nnodes A1\n").unwrap().run(u64::MAX).unwrap();
-        let inputs = Inputs { runs: 1, ..form.inputs(Pace::Script).unwrap() };
+        let inputs = Inputs { runs: 1, audit: false, ..form.inputs(Pace::Script).unwrap() };
         let mut check = Check::new(&world, text, inputs).unwrap();
         let report = std::iter::repeat_with(|| check.poll()).flatten().next().unwrap();
         form.follow(&report);

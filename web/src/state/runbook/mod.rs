@@ -4,7 +4,7 @@ pub mod form;
 
 use crate::shared::snapshot::Shared;
 use form::{Form, FormAct};
-use vitrine_files::runbook::{Pace, Progress, Report};
+use vitrine_data::runbook::{Pace, Progress, Report};
 use yew::AttrValue;
 
 /// The text, and how far its check is.

@@ -112,7 +112,7 @@ pub(super) fn words_of(command: &Yaml) -> Option<Vec<String>> {
 }
 
 /// `--port 7000 --save 60 1` as lines of a redis.conf.
-pub(crate) fn options(args: &[String]) -> String {
+pub fn options(args: &[String]) -> String {
     let mut lines = String::new();
     for arg in args {
         match arg.strip_prefix("--") {

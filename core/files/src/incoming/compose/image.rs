@@ -65,7 +65,7 @@ pub(super) fn chosen_by(image: &str) -> Option<Chosen> {
 }
 
 /// Returns a value that is equal for images that read the same variables and paths.
-pub(crate) fn family(image: &str) -> (u8, bool) {
+pub fn family(image: &str) -> (u8, bool) {
     let kind = Image::of(image);
     (kind as u8, kind.is_bitnami() && image.contains("valkey"))
 }

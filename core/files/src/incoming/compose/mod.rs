@@ -35,8 +35,8 @@ mod unmodeled;
 mod variables;
 pub(super) mod yaml;
 
-pub(crate) use command::options as command_line_conf;
-pub(crate) use image::family as image_family;
+pub use command::options as command_line_conf;
+pub use image::family as image_family;
 
 use super::brought::Brought;
 use super::keys::folder_of;

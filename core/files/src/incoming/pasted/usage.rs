@@ -1,9 +1,9 @@
 //! The size, key count and write rate of each shard, and each host's memory, from `INFO`.
 
 use super::layout::Layout;
-use crate::numbers::{bytes, count};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::machine::{BYTES_MAX, KEYS_MAX, Size};
+use vitrine_data::numbers::{bytes, count};
 
 /// Less data than this forks, saves and syncs in well under a second, in bytes.
 const SIZE_MIN: u64 = 100_000_000;

@@ -5,9 +5,9 @@
 use super::passwords::Passwords;
 use super::places::{may_be_password, places, value_at};
 use super::script::Variables;
-use crate::secrets::COMMANDS;
 use crate::word_list::is_in;
 use std::ops::Range;
+use vitrine_data::secrets::COMMANDS;
 
 /// The programs that can have a password among their arguments.
 const PROGRAMS: &str = "redis-cli valkey-cli kubectl echo printf";

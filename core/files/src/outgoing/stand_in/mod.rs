@@ -72,17 +72,17 @@ impl Secrets {
     }
 
     /// The same for a world with pods, but never empty, so that it can learn more.
-    pub(crate) fn of_pods(world: &World) -> Secrets {
+    pub fn of_pods(world: &World) -> Secrets {
         Secrets(Some(Box::new(StandIn::new(world).passwords)))
     }
 
     /// Adds those that a world has got since.
-    pub(crate) fn learn_from_world(&mut self, world: &World) {
+    pub fn learn_from_world(&mut self, world: &World) {
         self.0.iter_mut().for_each(|it| it.learn_from_run(world));
     }
 
     /// Adds those in shell text, and in the variables that it starts with.
-    pub(crate) fn learn_from_script(&mut self, script: &str, variables: &OrdMap<String, String>) {
+    pub fn learn_from_script(&mut self, script: &str, variables: &OrdMap<String, String>) {
         let Some(passwords) = &mut self.0 else { return };
         for (name, value) in variables {
             if passwords.holds_password(name.trim_matches(['<', '>'])) && places::may_be_password(value) {
@@ -93,7 +93,7 @@ impl Secrets {
     }
 
     /// Adds those in the words of a command.
-    pub(crate) fn learn_from_words(&mut self, words: &[String]) {
+    pub fn learn_from_words(&mut self, words: &[String]) {
         self.0.iter_mut().for_each(|it| it.learn_from_words(words, 0));
     }
 
@@ -108,7 +108,7 @@ impl Secrets {
     }
 
     /// The same for a sentence that quotes commands.
-    pub(crate) fn hide_in_prose(&self, text: &str) -> String {
+    pub fn hide_in_prose(&self, text: &str) -> String {
         self.0.as_ref().map_or_else(|| text.to_owned(), |it| it.hidden_with(text, it.in_prose(text)))
     }
 

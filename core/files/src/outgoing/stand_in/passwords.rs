@@ -3,13 +3,14 @@
 use super::command_names::CommandNames;
 use super::pods::Needles;
 use crate::gaps::is_marked;
+use crate::login::hash_of;
 use crate::release::Release;
-use crate::secrets::{Secret, hash_of, secrets};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::config::text::{quote, split_args};
 use vitrine_core::resp::{encode_command, split_requests};
 use vitrine_core::sim::marks;
 use vitrine_core::version::Version;
+use vitrine_data::secrets::{Secret, secrets};
 
 #[derive(Clone, Default)]
 pub(super) struct Passwords {

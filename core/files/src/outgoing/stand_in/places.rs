@@ -1,7 +1,7 @@
 //! Finds passwords in text whose syntax is not known: scripts, configuration inside scripts, and kubectl lines with JSON or YAML.
 
-use crate::secrets::{OPTIONS, SETTINGS};
 use std::ops::Range;
+use vitrine_data::secrets::{OPTIONS, SETTINGS};
 
 const QUOTES: [char; 2] = ['"', '\''];
 /// How much of a line before a word is looked at, in bytes.

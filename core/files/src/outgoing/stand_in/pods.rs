@@ -10,7 +10,7 @@ use super::places::{
 use super::script::{UNKNOWN, Variables};
 use crate::gaps::ACCEPT;
 use crate::incoming::is_directive;
-use crate::secrets::hash_of;
+use crate::login::hash_of;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::ops::Range;

@@ -7,13 +7,13 @@ mod variant;
 pub use rules::{Resource, Rules};
 pub use sections::Lines;
 
-use crate::SECOND_US;
+use crate::lesson::markdown::Problem;
+use crate::lesson::mistakes::error_text;
+use crate::lesson::text::{LINES_MAX, PLAYED, TEXT_LEN_MAX, as_saved};
 use sections::{ALERT, CAUSE, CLUES, GOALS, HINTS, RETEST, SOLUTION, Sections, TRIGGER, WRONG_MOVES};
 use vitrine_core::sim::Action;
 use vitrine_core::sim::scenario::{Command, Scenario, TimedCommand, comment, parse_line, show_name};
-use vitrine_protocol::lesson::markdown::Problem;
-use vitrine_protocol::lesson::mistakes::error_text;
-use vitrine_protocol::lesson::text::{LINES_MAX, PLAYED, TEXT_LEN_MAX, as_saved};
+use vitrine_data::SECOND_US;
 
 /// The language tag of the block with the rules.
 const RULES: &str = "incident";
@@ -64,16 +64,13 @@ pub fn is_incident(text: &str) -> bool {
 }
 
 /// Returns the lines that are neither empty nor comments.
-pub(crate) fn commands(lines: &Lines) -> impl Iterator<Item = (u32, &str)> {
+pub fn commands(lines: &Lines) -> impl Iterator<Item = (u32, &str)> {
     let trimmed = lines.iter().map(|(line, text)| (*line, text.trim()));
     trimmed.filter(|(_, text)| !text.is_empty() && !text.starts_with('#'))
 }
 
 /// Replaces `$master(A1)` and `$replica(A1)` by the name that `find` returns for the role and the node.
-pub(crate) fn with_roles(
-    text: &str,
-    find: &dyn Fn(&str, &str) -> Result<String, String>,
-) -> Result<String, String> {
+pub fn with_roles(text: &str, find: &dyn Fn(&str, &str) -> Result<String, String>) -> Result<String, String> {
     let mut text = text.to_owned();
     for role in ROLES {
         let (start, mut out) = (format!("${role}("), String::new());
@@ -193,14 +190,14 @@ impl Incident {
     }
 
     /// Returns whether the setup or the trigger has a node of this name.
-    pub(crate) fn has_node(&self, name: &str) -> bool {
+    pub fn has_node(&self, name: &str) -> bool {
         let adds = |step: &Step| matches!(&step.timed.what, Command::Act(Action::AddNode { node }) if node.name == name);
         self.world.setup.nodes.iter().any(|node| node.name == name)
             || self.setup.iter().chain(&self.trigger).any(adds)
     }
 
     /// Parses the retest for a world in which the learner has added these nodes.
-    pub(crate) fn retest_steps(
+    pub fn retest_steps(
         &self,
         added: &[String],
         find: &dyn Fn(&str, &str) -> Result<String, String>,

@@ -1,9 +1,9 @@
 //! The `incident` block: the level, the learner's means, and the judge's limits.
 
-use crate::SECOND_US;
-use vitrine_audit::{Failure, Options};
+use crate::lesson::markdown::Problem;
 use vitrine_core::sim::scenario::{Command, TimeCommand, parse_line};
-use vitrine_protocol::lesson::markdown::Problem;
+use vitrine_data::SECOND_US;
+use vitrine_data::audit::{Failure, Options};
 
 const TIME_US_MAX: u64 = 3_600 * SECOND_US;
 const KNOWN: &str = "level, vary, seed, watch, slow, limit, replicas, ignore, cache, deny, audit and allow";

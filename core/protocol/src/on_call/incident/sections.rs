@@ -1,6 +1,6 @@
 //! Splits an incident's Markdown into its title and sections.
 
-use vitrine_protocol::lesson::markdown::{Block, Placed, Problem, blocks, each_block, plain};
+use crate::lesson::markdown::{Block, Placed, Problem, blocks, each_block, plain};
 
 pub const TRIGGER: &str = "Trigger";
 pub const CLUES: &str = "Clues";

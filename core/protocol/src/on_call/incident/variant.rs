@@ -1,8 +1,8 @@
 //! The `vary` lines of an incident, which turn its text and a seed into one variant.
 
+use crate::lesson::markdown::Problem;
+use crate::lesson::text::TEXT_LEN_MAX;
 use vitrine_core::rng::Rng;
-use vitrine_protocol::lesson::markdown::Problem;
-use vitrine_protocol::lesson::text::TEXT_LEN_MAX;
 
 const VARY: &str = "vary ";
 const NAMES_MAX: usize = 100;

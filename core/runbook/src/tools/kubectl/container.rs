@@ -2,21 +2,22 @@
 //! the simulated `kubectl exec`, which has the container's files and scripts.
 
 use super::{GLOBAL_OPTIONS, NO_HOST_FILES, as_sentences};
-use crate::runbook::Run;
-use crate::runbook::coverage::effect::{Effect, Effects};
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{FILTERS, Scope, Shell, matches_glob};
-use crate::runbook::tools::Place;
-use crate::runbook::tools::remote::{Attached, Remote};
-use crate::runbook::words::{clipped, file_name};
-use crate::shell::boxed;
-use crate::word_list::is_in;
+use crate::Run;
+use crate::coverage::effect::{Effect, Effects};
+use crate::shell::{Scope, Shell};
+use crate::tools::Place;
+use crate::tools::remote::{Attached, Remote};
+use crate::words::{clipped, file_name};
 use std::rc::Rc;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::kubernetes::PodStatus;
+use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::container::{Environment, File, Files};
 use vitrine_kubernetes::image::{Family, Image};
 use vitrine_kubernetes::kubectl::{Exec, Next, resolve_exec};
+use vitrine_shell::filters::FILTERS;
+use vitrine_shell::options::Options;
+use vitrine_shell::{boxed, matches_glob};
 
 /// The programs that the runbook's shell runs itself, besides its builtins and text tools.
 const OWN_PROGRAMS: &str = ". alias base64 cd clear command df du env exec exit free logout printenv pwd sleep source time \
@@ -170,7 +171,7 @@ impl Shell {
             // The simulated container reports that Alpine has no bash.
             "bash" if image.tag.contains("alpine") => false,
             "sh" | "bash" => !has_script(),
-            _ => is_in(OWN_PROGRAMS, name) || FILTERS.contains(&name) || crate::shell::is_builtin(name),
+            _ => is_in(OWN_PROGRAMS, name) || FILTERS.contains(&name) || vitrine_shell::is_builtin(name),
         })
     }
 
@@ -187,7 +188,7 @@ impl Shell {
         if is_in("cp mv ln", name) && args.last().is_some_and(|path| self.location(path).is_conf()) {
             return Err(NO_HOST_FILES.into());
         }
-        let is_known = crate::runbook::tools::is_program(name) && !is_in("sh bash", name);
+        let is_known = crate::tools::is_program(name) && !is_in("sh bash", name);
         let is_script = !is_known && (args[0].contains('/') || is_in("sh bash", name));
         if is_script {
             self.assume(
@@ -213,7 +214,7 @@ impl Shell {
             words.extend(["sh", "-c", "cd \"$0\" && exec \"$@\"", &self.scope.folder].map(str::to_owned));
         }
         words.extend_from_slice(args);
-        self.rehearsal.advance(crate::runbook::tools::START_US).await?;
+        self.rehearsal.advance(crate::tools::START_US).await?;
         boxed(|| self.run_kubectl(&words, input.as_deref(), is_step)).await
     }
 

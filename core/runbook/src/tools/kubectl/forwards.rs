@@ -2,10 +2,10 @@
 
 use super::GLOBAL_OPTIONS;
 use super::network::{REFUSED, Route};
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::{Pace, Run};
-use crate::word_list::is_in;
+use crate::shell::Shell;
+use crate::{Pace, Run};
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
 
 /// The maximum number of forwarded ports.
 const FORWARDS_MAX: usize = 200;
@@ -70,7 +70,7 @@ impl Shell {
     }
 
     /// Ends the forwarding if this command kills it. It is the only process that a runbook can have on this machine.
-    pub(in crate::runbook::tools) fn kill_forwards(&mut self, name: &str, args: &[String]) -> Run<bool> {
+    pub(in crate::tools) fn kill_forwards(&mut self, name: &str, args: &[String]) -> Run<bool> {
         let targets = Options::of(args, "").rest;
         let is_own = |target: &String| match name {
             "kill" => target.starts_with('%') || target == "1",

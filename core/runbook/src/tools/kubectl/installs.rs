@@ -4,11 +4,11 @@
 //! open manifest only if the user says so, and only before the first change.
 
 use super::GLOBAL_OPTIONS;
-use crate::runbook::Run;
-use crate::runbook::shell::Shell;
-use crate::runbook::shell::options::Options;
-use crate::runbook::words::clipped;
-use crate::word_list::is_in;
+use crate::Run;
+use crate::shell::Shell;
+use crate::words::clipped;
+use vitrine_files::word_list::is_in;
+use vitrine_shell::options::Options;
 
 /// The input with which the user confirms that a file or a release is the open manifest.
 const OPEN: &str = "open";
@@ -110,7 +110,7 @@ impl Shell {
         Ok(Some((kept, Some(texts.join("\n---\n")))))
     }
 
-    pub(in crate::runbook::tools) fn helm(&mut self, args: &[String]) -> Run {
+    pub(in crate::tools) fn helm(&mut self, args: &[String]) -> Run {
         let options =
             Options::of(args, "n namespace f values set set-string version kube-context timeout repo");
         let words: Vec<&str> = options.rest.iter().map(String::as_str).collect();
@@ -127,7 +127,7 @@ impl Shell {
     }
 
     /// Skips `--cluster create` if the setup has already formed this cluster from the pods. Returns whether it has.
-    pub(in crate::runbook::tools) fn skips_creation(&mut self, nodes: &[u32], args: &[String]) -> bool {
+    pub(in crate::tools) fn skips_creation(&mut self, nodes: &[u32], args: &[String]) -> bool {
         let world = &self.rehearsal.world;
         let formation = world.setup().formation.as_ref().filter(|_| world.has_pods());
         let Some(formation) = formation.filter(|_| self.rehearsal.last_step().1 == 0) else { return false };

@@ -11,20 +11,19 @@ pub use container::PodShell;
 pub use installs::HELM_READERS;
 pub use network::Route;
 
-use crate::runbook::read::placeholder_in;
-use crate::runbook::shell::options::Options;
-use crate::runbook::shell::{Shell, TIMED_OUT};
-use crate::runbook::words::{clipped, file_name, time};
-use crate::runbook::{Halt, Level, Run, SECOND_US, Topic};
-use crate::shell::boxed;
-use crate::word_list::is_in;
+use crate::shell::{Shell, TIMED_OUT};
+use crate::words::{clipped, file_name, time};
+use crate::{Halt, Level, Run, SECOND_US, Topic};
 use forwards::Forward;
 use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::kubernetes::{ShellResult, UNSUPPORTED};
 use vitrine_core::sim::terminal::{ANSWER_LEN_MAX, Answer};
 use vitrine_core::sim::{Action, Target};
+use vitrine_files::word_list::is_in;
 use vitrine_kubernetes::kubectl::{Effect, HINT, effect, rejection};
+use vitrine_shell::options::Options;
+use vitrine_shell::{boxed, placeholder_in};
 
 /// The options that take a value and can precede the command.
 const GLOBAL_OPTIONS: &str = "n namespace context kubeconfig request-timeout";

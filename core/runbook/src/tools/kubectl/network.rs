@@ -1,9 +1,9 @@
 //! Which node redis-cli reaches among pods: DNS and Services follow readiness, and a new pod has a new address.
 
-use crate::runbook::shell::{Shell, TIMED_OUT};
-use crate::runbook::tools::hosts::{is_loopback, node_at};
-use crate::runbook::words::{clipped, names};
-use crate::runbook::{Halt, Run};
+use crate::shell::{Shell, TIMED_OUT};
+use crate::tools::hosts::{is_loopback, node_at};
+use crate::words::{clipped, names};
+use crate::{Halt, Run};
 use std::net::IpAddr;
 use vitrine_core::host::resolver::{LookupError, TIMEOUT_US};
 

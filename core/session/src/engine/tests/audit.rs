@@ -4,7 +4,7 @@ use super::*;
 use crate::engine::testing::{bring, open, started};
 use crate::testing::{hash, world};
 use std::cell::Cell;
-use vitrine_audit::{Options, Report, Verdict};
+use vitrine_data::audit::{Options, Report, Verdict};
 use vitrine_protocol::audit::AuditRequest;
 use vitrine_protocol::cover::{Happening, LEAD_US};
 
@@ -151,6 +151,6 @@ fn a_finding_plays_from_shortly_before_its_failure_whatever_the_user_did_earlier
 #[test]
 fn a_diff_without_a_patch_reaches_the_page() {
     use vitrine_protocol::wire::{from_bytes, to_bytes};
-    let diff = vitrine_audit::Diff::default();
+    let diff = vitrine_data::audit::Diff::default();
     assert_eq!(from_bytes(&to_bytes(&diff).unwrap()), Ok(diff));
 }

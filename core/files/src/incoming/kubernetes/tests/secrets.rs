@@ -41,13 +41,13 @@ data:
 {SERVICE}---
 {}",
         STANDARD.encode("Zq9own"),
-        crate::secrets::hash_of(b"Zq9probe"),
+        crate::login::hash_of(b"Zq9probe"),
         stateful_set(2, container)
     )
 }
 
 fn assert_has_no_secret(text: &str) {
-    for secret in ["Zq9", &STANDARD.encode("Zq9"), &crate::secrets::hash_of(b"Zq9probe")] {
+    for secret in ["Zq9", &STANDARD.encode("Zq9"), &crate::login::hash_of(b"Zq9probe")] {
         assert!(!text.contains(secret), "{secret} in\n{text}");
     }
 }

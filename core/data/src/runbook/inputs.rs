@@ -1,0 +1,117 @@
+//! The options and the progress of a check.
+
+use serde::{Deserialize, Serialize};
+use vitrine_collections::OrdMap;
+
+/// The options of a check.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inputs {
+    /// How quickly the lines are entered.
+    pub pace: Pace,
+    /// `$1`, `$2` and so on. An empty list means that the script is meant to run without arguments.
+    pub arguments: Option<Vec<String>>,
+    /// Environment variables, and the values of placeholders such as `<host>`.
+    pub variables: OrdMap<String, String>,
+    /// The answers to prompts, in order.
+    pub answers: Vec<String>,
+    /// The Markdown sections to run; empty for all.
+    pub sections: Vec<String>,
+    /// Lines that the check does not need to reach.
+    pub optional: Vec<u32>,
+    /// The maximum number of runs.
+    pub runs: u32,
+    /// Compares failure audits before and after the runbook.
+    pub audit: bool,
+    /// Replaces the data and the passwords in the report's scenario.
+    pub hides_secrets: bool,
+}
+
+impl Default for Inputs {
+    fn default() -> Inputs {
+        Pace::default().into()
+    }
+}
+
+impl From<Pace> for Inputs {
+    fn from(pace: Pace) -> Inputs {
+        Inputs {
+            pace,
+            arguments: None,
+            variables: OrdMap::new(),
+            answers: Vec::new(),
+            sections: Vec::new(),
+            optional: Vec::new(),
+            runs: 3,
+            audit: true,
+            hides_secrets: false,
+        }
+    }
+}
+
+/// Splits a line into arguments at spaces, except inside quotes.
+///
+/// # Errors
+/// A quote is not closed.
+pub fn split_arguments(line: &str) -> Result<Vec<String>, String> {
+    let args = vitrine_core::config::text::split_args(line.as_bytes())
+        .ok_or("A quote in the arguments is not closed, or no space follows it.")?;
+    Ok(args.iter().map(|arg| String::from_utf8_lossy(arg).into_owned()).collect())
+}
+
+/// How quickly the lines are entered.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Pace {
+    /// An operator pastes the lines one by one and reads each reply.
+    #[default]
+    Person,
+    /// Each line runs immediately after the previous one.
+    Script,
+}
+
+/// The progress of a check.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    /// The current line, from 1; 0 before the first line and after the last.
+    pub line: u32,
+    /// The furthest line reached.
+    pub reached: u32,
+    /// Virtual seconds since the first line.
+    pub seconds: u32,
+    /// The number of the run, from 0.
+    pub run: u32,
+    /// The progress of the failure audit, which follows the last run.
+    pub audit: Option<AuditProgress>,
+}
+
+/// The progress of the failure audits of a check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditProgress {
+    /// What is being audited.
+    pub phase: AuditPhase,
+    /// The finished runs of the current audit.
+    pub done: u32,
+    /// All runs of the current audit.
+    pub total: u32,
+}
+
+/// The phases of a check's failure audit, in order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum AuditPhase {
+    /// The servers as the runbook left them.
+    After,
+    /// The servers before the runbook.
+    Before,
+    /// Confirming what got worse, and finding the line that caused it.
+    Cause,
+}
+
+impl AuditPhase {
+    /// Returns the text for a progress bar.
+    pub fn label(self) -> &'static str {
+        match self {
+            AuditPhase::After => "Trying failures after the runbook",
+            AuditPhase::Before => "Trying failures before the runbook",
+            AuditPhase::Cause => "Confirming what got worse",
+        }
+    }
+}
