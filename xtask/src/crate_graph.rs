@@ -7,7 +7,7 @@ const BROWSER: &[&str] = &["yew", "web-sys", "js-sys", "wasm-bindgen"];
 /// A crate's folder, the workspace crates that it may use, and prefixes of the libraries that it must not use.
 type Rule = (&'static str, &'static [&'static str], &'static [&'static str]);
 
-const RULES: [Rule; 16] = [
+const RULES: [Rule; 17] = [
     ("core/collections", &[], BROWSER),
     ("core/node", &[], BROWSER),
     ("core/server", &["node"], BROWSER),
@@ -17,13 +17,14 @@ const RULES: [Rule; 16] = [
     ("core/data", &["core"], BROWSER),
     ("core/protocol", &["core", "data"], BROWSER),
     ("core/files", &["shell", "kubernetes", "core", "data"], BROWSER),
-    ("core/audit", &["kubernetes", "core", "data", "files"], BROWSER),
-    ("core/runbook", &["shell", "kubernetes", "core", "data", "files", "audit"], BROWSER),
-    ("core/oncall", &["core", "data", "files", "audit", "protocol"], BROWSER),
+    ("core/lab", &["kubernetes", "core", "data"], BROWSER),
+    ("core/audit", &["kubernetes", "core", "data", "files", "lab"], BROWSER),
+    ("core/runbook", &["shell", "kubernetes", "core", "data", "files", "lab", "audit"], BROWSER),
+    ("core/oncall", &["core", "data", "files", "lab", "audit", "protocol"], BROWSER),
     ("core/session", &["core", "data", "files", "audit", "runbook", "protocol", "oncall"], BROWSER),
     (
         "core/cli",
-        &["core", "data", "files", "audit", "runbook", "protocol", "oncall", "session", "servers"],
+        &["core", "data", "files", "lab", "audit", "runbook", "protocol", "oncall", "session", "servers"],
         BROWSER,
     ),
     ("web/worker", &["core", "files", "protocol", "session", "cli"], &["yew"]),

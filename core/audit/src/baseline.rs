@@ -1,13 +1,10 @@
 //! The state from which every run starts: a settled copy of the world, under load and without a failure.
 
 use crate::cause::Cause;
-use crate::health::{Aspect, Problem, is_about_auth};
 use crate::incidents::{Incidents, memory_symptom};
 use crate::lab::{Lab, Step};
-use crate::layout::{Layout, TIMEOUT_US_MAX, settings_of};
 use crate::measurement::Symptom;
-use crate::pods::START_US_MAX;
-use crate::pods::health::{explain, problems, unready};
+use crate::pods::health::explain;
 use crate::probe::{Probe, Session};
 use crate::{SECOND_US, connections, idle};
 use std::cell::RefCell;
@@ -20,8 +17,11 @@ use vitrine_core::sim::kubernetes::Kind;
 use vitrine_core::sim::scenario::Condition;
 use vitrine_core::sim::{Action, Life, World};
 use vitrine_data::numbers::time;
-use vitrine_files::scale::{has_lost_its_data, is_catching_up, last_memory_event};
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::health::pods::{problems, unready};
+use vitrine_lab::health::{self, Aspect, Problem, is_about_auth};
+use vitrine_lab::layout::{Layout, START_US_MAX, TIMEOUT_US_MAX, state_of};
+use vitrine_lab::scale::{has_lost_its_data, is_catching_up, last_memory_event};
+use vitrine_lab::task::yield_now;
 
 /// How long the nodes may take to connect, unless they are loading or syncing.
 const SETTLE_US: u64 = 30 * SECOND_US;
@@ -51,19 +51,6 @@ impl Dataset {
         });
         Some(Dataset { keys, persistent: keys.saturating_sub(expiring) })
     }
-}
-
-/// The name of the entry of [`state_of`] that holds the ACL.
-pub const ACL: &str = "user";
-
-/// Returns the settings of a running node, including its ACL.
-pub fn state_of(world: &World, node: u32) -> Vec<(String, String)> {
-    let mut settings = settings_of(world, node);
-    let users = world.users(world.name_of_host(node)).map(|users| users.into_iter().map(|user| user.line));
-    // CONFIG REWRITE adds this flag to users, and it changes nothing by default.
-    settings
-        .extend(users.map(|lines| (ACL.into(), lines.collect::<String>().replace(" sanitize-payload", ""))));
-    settings
 }
 
 /// A world that is ready for failures.
@@ -131,7 +118,7 @@ pub async fn settle(lab: &mut Lab) -> Step {
             return Ok(());
         }
         let is_stuck = formation.is_some_and(|it| it.obstacle.is_some());
-        let is_busy = (is_changing && !is_stuck) || problems.iter().any(|problem| problem.is_transient);
+        let is_busy = (is_changing && !is_stuck) || problems.iter().any(Problem::is_transient);
         let is_busy = is_busy && !incidents.is_hopeless();
         if lab.now_us() - began_us >= if is_busy { 5 * TIMEOUT_US_MAX + layout.work_us() } else { settle_us }
         {
@@ -180,7 +167,7 @@ impl Baseline {
             session.advance(SECOND_US).await?;
         }
         for probe in &mut session.probes {
-            probe.forget_gaps();
+            probe.meter.clear();
             probe.could_read = probe.read_back(&session.lab.world).is_none();
         }
         let world = &session.lab.world;
@@ -235,8 +222,9 @@ impl Baseline {
     fn judge_nodes(&mut self) {
         let now_us = self.world().now_us();
         // A finding quotes the first symptom, and a node that is down explains those of the others.
-        self.problems
-            .order_by_key(|problem| (problem.aspect != Aspect::Process, problem.aspect == Aspect::Cluster));
+        self.problems.order_by_key(|problem| {
+            (problem.aspect() != Aspect::Process, problem.aspect() == Aspect::Cluster)
+        });
         for problem in &self.problems {
             let (world, node) = (&self.session.lab.world, problem.node);
             // Under a supervisor, a server that runs out of memory in every load is loading most of the time.
@@ -245,12 +233,9 @@ impl Baseline {
                 self.symptoms.push(memory_symptom(world, node, &event));
                 continue;
             }
-            let has_exited = problem.cause == Cause::DoesNotStart && problem.proof.ends_with("ended");
-            let cause = if problem.cause == Cause::NoRecovery || has_exited {
-                Cause::Degraded
-            } else {
-                problem.cause
-            };
+            let is_degraded =
+                Cause::of(problem) == Cause::NoRecovery || problem.kind == health::Kind::ExitedWithError;
+            let cause = if is_degraded { Cause::Degraded } else { Cause::of(problem) };
             let symptom = Symptom::new(cause, format!("{}.", problem.text), now_us);
             self.symptoms.push(Symptom {
                 node: Some(problem.node),
@@ -280,7 +265,7 @@ impl Baseline {
         {
             symptom.why += &format!(" The Job `{}` has failed; see `kubectl logs {}`.", job.owner, job.name);
         }
-        let pods = self.problems.iter().filter(|problem| problem.aspect == Aspect::Pod);
+        let pods = self.problems.iter().filter(|problem| problem.aspect() == Aspect::Pod);
         let Some(problem) = pods.min_by_key(|it| self.world().pod_of(it.node).is_none()) else { return };
         let symptom = Symptom::new(Cause::PodNotReady, explain(self.world(), problem), self.world().now_us());
         let symptom = Symptom { proof: vec![problem.proof.clone()], ..symptom };

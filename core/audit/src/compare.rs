@@ -1,8 +1,7 @@
 //! Compares two reports: what got worse, and what a fix gains and costs.
 
 use crate::cause::Cause;
-use crate::plan::AS_MASTER;
-use crate::{Cell, Failure, Finding, Level, Outcome, Report, SECOND_US, TargetKind};
+use crate::{Cell, Failure, Finding, Outcome, Report, Role, SECOND_US, Target, TargetKind};
 use vitrine_data::numbers::{count, thousands, time};
 
 /// A cell without the name of its target, which a failover changes.
@@ -22,8 +21,7 @@ const NODE_BOUND: [Cause; 3] = [Cause::DoesNotStart, Cause::MasterAuth, Cause::S
 
 /// Returns the name of the node that fails in a cell; `None` for other targets.
 fn node<'a>(report: &'a Report, cell: &Cell) -> Option<&'a str> {
-    let target = &report.targets[cell.target as usize];
-    (target.kind == TargetKind::Node).then(|| target.name.strip_suffix(AS_MASTER).unwrap_or(&target.name))
+    report.targets[cell.target as usize].node.as_ref().map(|(name, _)| &**name)
 }
 
 /// Returns whether a flaw of single nodes affects a node that was measured before and did not have it.
@@ -56,13 +54,7 @@ pub fn regressions(before: &Report, after: &Report) -> Vec<Finding> {
             || old.is_some_and(|old| has_moved(before, old, after, finding))
             || slots.any(|it| reach(after, finding, it) > old.map_or(0, |old| reach(before, old, it)))
     };
-    after
-        .findings
-        .iter()
-        .filter(|finding| finding.level != Level::Inherent)
-        .filter(is_worse)
-        .cloned()
-        .collect()
+    after.flaws().filter(is_worse).cloned().collect()
 }
 
 /// Returns the cell of `after` for the same target and failure as a cell of `before`.
@@ -162,13 +154,8 @@ pub fn costs(before: &Report, after: &Report) -> Vec<String> {
     costs.extend(
         more_lost.map(|(old, new)| format!("lost writes after {}: {} → {}", name(old), old.lost, new.lost)),
     );
-    let nodes = |report: &Report| {
-        report
-            .targets
-            .iter()
-            .filter(|it| it.kind == TargetKind::Node && !it.name.ends_with(AS_MASTER))
-            .count()
-    };
+    let is_own = |target: &&Target| target.role().is_some_and(|role| role != Role::PromotedReplica);
+    let nodes = |report: &Report| report.targets.iter().filter(is_own).count();
     let added = nodes(after).saturating_sub(nodes(before)) as u64;
     costs.extend((added > 0).then(|| count(added, "more node", "more nodes")));
     costs

@@ -1,10 +1,10 @@
 //! Nodes that refuse connections because of `maxclients`.
 
 use crate::cause::Cause;
-use crate::layout::{Layout, config_of};
 use crate::measurement::{Harm, Symptom};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::show_name;
+use vitrine_lab::layout::{Layout, config_of};
 
 /// The nodes and the audit's clients cannot fill a higher `maxclients`.
 const REACHABLE_MAX: u32 = 1024;

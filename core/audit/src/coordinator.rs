@@ -145,7 +145,7 @@ impl Coordinator {
                 self.grid_progress.done += 1;
                 self.grid_progress.total = self.grid_progress.done;
                 let causes = self.grid.evidence().into_iter().map(|evidence| evidence.cause);
-                let fixable = causes.filter(|cause| self.options.fixes && cause.level() != Level::Inherent);
+                let fixable = causes.filter(|cause| self.options.fixes && cause.level().fails());
                 self.candidates =
                     fixable.take(FIXED_FINDINGS_MAX).map(|cause| Candidate { cause, number: 0 }).collect();
                 self.plan_fix()
@@ -218,14 +218,11 @@ impl Coordinator {
             finding.scenario = self.scenarios.get(&evidence.cause).cloned().unwrap_or_default();
             finding.fix = self.fixes.get(&evidence.cause).cloned();
         }
+        let has_gap = self.is_stopped || !self.grid.is_conclusive() || !report.gaps.is_empty();
         report.verdict = match () {
             () if !self.is_finished() => Verdict::Running,
             () if !self.grid.plan.accepts_gaps && !self.grid.script_gaps().is_empty() => Verdict::Incomplete,
-            () if report.findings.iter().any(|finding| finding.level != Level::Inherent) => Verdict::Failed,
-            () if self.is_stopped || !self.grid.is_conclusive() || !report.gaps.is_empty() => {
-                Verdict::Incomplete
-            }
-            () => Verdict::Passed,
+            () => Verdict::of(report.flaws().map(|it| it.level).chain(has_gap.then_some(Level::Unchecked))),
         };
         if self.is_stopped {
             report.not_tried.insert(0, "The remaining runs: the audit was stopped.".into());

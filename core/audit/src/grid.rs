@@ -95,7 +95,7 @@ impl Grid {
             evidence.examples.order_by_key(|(it, run)| run.map(|_| (it.harm == Harm::default(), it.at_us)));
         }
         all.order_by_key(|it| {
-            let is_flaw = it.cause.level() == Level::Flaw;
+            let is_flaw = it.cause.level() == Level::Error;
             (it.cause.level(), it.examples[0].1.is_some(), Reverse(is_flaw.then(|| it.harm().outcome())))
         });
         all
@@ -229,17 +229,17 @@ pub fn headline(report: &Report) -> String {
     let findings = |level| report.findings.iter().filter(|finding| finding.level == level).count() as u64;
     match report.verdict {
         Verdict::Running => format!("Tried {tried} of {all} failures."),
-        Verdict::Incomplete if !report.gaps.is_empty() => match findings(Level::Flaw) {
+        Verdict::Incomplete if !report.gaps.is_empty() => match findings(Level::Error) {
             0 => "Incomplete. No flaw was found, but some of what the pods do is not simulated.".into(),
             n => format!(
                 "Incomplete. Some of what the pods do is not simulated, which may explain the {}.",
                 count(n, "flaw", "flaws")
             ),
         },
-        Verdict::Incomplete => {
+        Verdict::Incomplete | Verdict::Invalid => {
             format!("Incomplete: {tried} of {all} failures were measured, and showed no flaw.")
         }
-        Verdict::Passed => {
+        Verdict::Passed | Verdict::Warnings => {
             let losing = cells(&|cell| cell.lost > 0);
             let parts = [
                 (with(Outcome::NeedsOperator), "needs an operator", "need an operator"),
@@ -256,15 +256,12 @@ pub fn headline(report: &Report) -> String {
         }
         Verdict::Failed => {
             let found = [
-                (findings(Level::Flaw), "flaw", "flaws"),
+                (findings(Level::Error), "flaw", "flaws"),
                 (findings(Level::Limit), "exceeded limit", "exceeded limits"),
             ];
             let found: Vec<String> =
                 found.iter().filter(|it| it.0 > 0).map(|&(n, one, many)| count(n, one, many)).collect();
-            let is_flawed = |cell: &Cell| {
-                cell.findings.iter().any(|&at| report.findings[at as usize].level != Level::Inherent)
-            };
-            let place = match cells(&is_flawed) {
+            let place = match cells(&|cell| report.is_flawed(cell)) {
                 0 => "before any failure".to_owned(),
                 flawed => format!("in {flawed} of {tried} failures"),
             };

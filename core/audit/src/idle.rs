@@ -3,11 +3,11 @@
 use crate::SECOND_US;
 use crate::cause::Cause;
 use crate::lab::Step;
-use crate::layout::{Layout, config_of};
 use crate::measurement::Symptom;
 use crate::probe::Session;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::show_name;
+use vitrine_lab::layout::{Layout, config_of};
 
 /// The longest `repl-timeout` that is waited for, in seconds.
 const TIMEOUT_S_MAX: i32 = 300;

@@ -2,11 +2,9 @@
 //! started again, by the time the run is judged, so it is recorded as it happens.
 
 use crate::cause::Cause;
-use crate::layout::config_of;
 use crate::measurement::Symptom;
 use crate::pods::container_of;
 use crate::pods::watch::{GRACE_OVER, Watch, fatal_probe};
-use crate::redact::redacted;
 use vitrine_collections::OrdMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::memory::{MemoryEvent, MemoryEventKind};
@@ -15,7 +13,9 @@ use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_core::sim::{Life, World};
 use vitrine_data::numbers::time;
-use vitrine_files::scale::{self, Scale};
+use vitrine_data::secrets::redacted;
+use vitrine_lab::layout::config_of;
+use vitrine_lab::scale::{self, Scale};
 
 /// What a replica logs when a full sync begins.
 pub const FULL_SYNC: &str = "Full resync from master";

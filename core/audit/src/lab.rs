@@ -1,17 +1,20 @@
-//! A copy of a world whose time advances in slices, so that the caller stays responsive.
+//! The audit's experiment. It acts only between instants, so that each run can be written as a scenario.
 
 use crate::SECOND_US;
-use crate::health::is_looping;
-use vitrine_core::sim::scenario::Host;
 use vitrine_core::sim::{Action, Delay, Fault, Link, Target, Workload, World};
 use vitrine_files::login::logins_of;
-use vitrine_files::scale::restarts_after_kill;
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
+use vitrine_lab::health::is_looping;
+use vitrine_lab::scale::restarts_after_kill;
 
 /// The number of events after which a job yields to its caller.
 pub const EVENTS_PER_POLL: u64 = 192;
-/// The number of events after which a run is abandoned.
-const EVENTS_MAX: u64 = 100_000_000;
+const BUDGET: Budget = Budget {
+    events_per_poll: EVENTS_PER_POLL,
+    events_max: 100_000_000,
+    us_max: u64::MAX,
+    exceeded: "the simulation is too busy",
+};
 /// More events than any one instant has.
 const INSTANT_EVENTS_MAX: u64 = 100_000;
 /// The number of events between two searches for replicas that reconnect in a loop.
@@ -26,28 +29,37 @@ const DOWN_US: u64 = 86_400 * SECOND_US;
 /// The result of a step. The error says why the run cannot measure anything.
 pub type Step<T = ()> = Result<T, String>;
 
-/// A world, and the work that was spent on it.
 #[derive(Clone)]
 pub struct Lab {
-    pub world: World,
-    /// The events since the last yield.
-    work: u64,
-    events: u64,
+    pub experiment: Experiment,
     /// The faults that [`Lab::throttle`] has added.
     throttles: Vec<Fault>,
 }
 
+vitrine_lab::deref_to_experiment!(Lab);
+
+impl Tool for Lab {
+    type Error = String;
+
+    fn next_observation_us(&self) -> u64 {
+        u64::MAX
+    }
+
+    fn after_slice(&mut self, events: u64, _: bool) -> Step {
+        if self.events % EVENTS_PER_SEARCH < events { self.throttle() } else { Ok(()) }
+    }
+}
+
 impl Lab {
     pub fn new(world: World) -> Lab {
-        Lab { world, work: 0, events: 0, throttles: Vec::new() }
+        Lab { experiment: Experiment::new(world, &BUDGET), throttles: Vec::new() }
     }
 
-    pub fn now_us(&self) -> u64 {
-        self.world.now_us()
-    }
-
-    pub fn name(&self, node: u32) -> String {
-        self.world.name_of_host(node).to_owned()
+    /// Advances virtual time.
+    pub async fn advance(&mut self, us: u64) -> Step {
+        // The caller inspects every node between two calls.
+        self.work += self.world.setup().nodes.len() as u64;
+        advance(self, us).await
     }
 
     /// Runs the events that are due now. A scenario's `at` does so before each command, so a run replays exactly only
@@ -120,30 +132,5 @@ impl Lab {
         let (faults, throttles) = (self.world.active_faults(), std::mem::take(&mut self.throttles));
         let mut own = faults.iter().filter(|active| throttles.contains(&active.fault));
         own.try_for_each(|active| self.act(Action::EndFault { fault: active.number }).map(drop))
-    }
-
-    /// Advances virtual time.
-    pub async fn advance(&mut self, us: u64) -> Step {
-        let until_us = self.now_us() + us;
-        // The caller inspects every node between two calls.
-        self.work += self.world.setup().nodes.len() as u64;
-        loop {
-            if self.work >= EVENTS_PER_POLL {
-                self.work = 0;
-                yield_now().await;
-            }
-            let progress = Host::run_until_or_events(&mut self.world, until_us, EVENTS_PER_POLL - self.work);
-            self.work += progress.events.max(1);
-            self.events += progress.events.max(1);
-            if self.events % EVENTS_PER_SEARCH < progress.events {
-                self.throttle()?;
-            }
-            if self.events > EVENTS_MAX {
-                return Err("the simulation is too busy".into());
-            }
-            if progress.reached {
-                return Ok(());
-            }
-        }
     }
 }

@@ -16,11 +16,9 @@ mod connections;
 mod coordinator;
 mod diagnose;
 mod grid;
-mod health;
 mod idle;
 mod incidents;
 mod lab;
-mod layout;
 mod measurement;
 mod names;
 #[cfg(not(target_family = "wasm"))]
@@ -38,27 +36,24 @@ mod scenario;
 #[cfg(test)]
 mod scenario_tests;
 mod shard_failures;
-pub mod survey;
 mod symmetry;
 mod trial;
 
 pub use grid::WITHOUT_FAILURE;
-pub use layout::Layout;
 #[cfg(not(target_family = "wasm"))]
 pub use parallel::audit_in_parallel;
-pub use plan::AS_MASTER;
+pub use probe::client_of;
 pub use scenario::start_time_us;
 
 use coordinator::Coordinator;
 use runner::{Output, Runner};
-use std::pin::Pin;
-use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::world::World;
-use vitrine_data::SECOND_US;
 use vitrine_data::audit::{
-    Cell, Diff, Failure, Finding, Fix, Level, Options, Outcome, Progress, Report, Target, TargetKind, Verdict,
+    Cell, Diff, Failure, Finding, Fix, Options, Outcome, Progress, Report, Role, Target, TargetKind,
 };
-use vitrine_files::redact;
+use vitrine_data::{Level, SECOND_US, Verdict};
+use vitrine_lab::layout::Layout;
+use vitrine_lab::task::Task;
 
 /// The maximum number of nodes, including Sentinels.
 pub const NODES_MAX: usize = 128;
@@ -67,15 +62,13 @@ pub const PAIR_NODES_MAX: usize = 24;
 /// The maximum for [`Options::seeds`].
 pub const SEEDS_MAX: u32 = 20;
 
-/// A job in progress. It returns the runner and its output.
-type Task = Pin<Box<dyn Future<Output = (Runner, Output)>>>;
-
 /// A running audit on one thread.
 pub struct Audit {
     coordinator: Coordinator,
     /// The runner, unless `task` has it.
     runner: Option<Runner>,
-    task: Option<Task>,
+    /// The job in progress.
+    task: Option<Task<'static, (Runner, Output)>>,
 }
 
 impl Audit {
@@ -85,7 +78,7 @@ impl Audit {
     /// The options are invalid, or the world is too large.
     pub fn new(world: &World, options: Options) -> Result<Audit, String> {
         let runner = Runner::new(world, options.clone())?;
-        let outline = plan::Plan::outline(world, &layout::Layout::of(world), &options);
+        let outline = plan::Plan::outline(world, &Layout::of(world), &options);
         Ok(Audit { coordinator: Coordinator::new(outline, options), runner: Some(runner), task: None })
     }
 
@@ -94,14 +87,12 @@ impl Audit {
         if let Some(mut runner) = self.runner.take()
             && let Some(job) = self.coordinator.next_job()
         {
-            self.task = Some(Box::pin(async move {
+            self.task = Some(Task::new(async move {
                 let output = runner.run(job).await;
                 (runner, output)
             }));
         }
-        let polled =
-            self.task.as_mut().map(|task| task.as_mut().poll(&mut Context::from_waker(Waker::noop())));
-        if let Some(Poll::Ready((runner, output))) = polled {
+        if let Some((runner, output)) = self.task.as_mut().and_then(Task::poll) {
             (self.runner, self.task) = (Some(runner), None);
             self.coordinator.finish_job(output);
         }

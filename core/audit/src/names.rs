@@ -1,7 +1,7 @@
 //! The host names in configurations, which a node has to look up.
 
-use crate::layout::Shard;
 use vitrine_core::sim::World;
+use vitrine_lab::layout::Shard;
 
 /// Returns a line with an IP address in place of the node that it names; `None` if it names none.
 pub fn with_address(world: &World, line: &str) -> Option<String> {

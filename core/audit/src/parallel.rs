@@ -1,15 +1,15 @@
 //! Runs an audit on several threads.
 
 use crate::coordinator::Coordinator;
-use crate::layout::Layout;
 use crate::plan::Plan;
 use crate::runner::{Job, Output, Runner};
 use crate::{Options, Progress, Report};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::World;
+use vitrine_lab::layout::Layout;
+use vitrine_lab::task::finish;
 
 /// The maximum number of threads. Each holds its own copy of the data.
 const THREADS_MAX: usize = 32;
@@ -39,12 +39,7 @@ fn work(
     while messages.send(message).is_ok()
         && let Some(job) = jobs.lock().ok().and_then(|jobs| jobs.recv().ok())
     {
-        let mut task = Box::pin(runner.run(job));
-        message = loop {
-            if let Poll::Ready(output) = task.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-                break Message::Finished(output);
-            }
-        };
+        message = Message::Finished(finish(runner.run(job)));
     }
     Ok(())
 }

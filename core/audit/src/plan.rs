@@ -1,12 +1,11 @@
 //! Which failures an audit tries.
 
 use crate::baseline::Baseline;
-use crate::layout::{Layout, Shard, config_of, is_loopback, is_sentinel};
 use crate::measurement::Symptom;
 use crate::promotion::differing_replicas;
 use crate::shard_failures::save_command;
 use crate::symmetry::{classes, signature};
-use crate::{Failure, Options, Target, TargetKind};
+use crate::{Failure, Options, Role, Target, TargetKind};
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::{Machine, RestartPolicy};
@@ -14,10 +13,9 @@ use vitrine_core::sim::versions::phrase;
 use vitrine_core::sim::workload::Pace;
 use vitrine_data::numbers::{bytes, count, names, time};
 use vitrine_files::outgoing::Secrets;
-use vitrine_files::scale;
+use vitrine_lab::layout::{Layout, Shard, config_of, is_loopback, is_sentinel};
+use vitrine_lab::scale;
 
-/// The end of the name of a target that is a promoted replica.
-pub const AS_MASTER: &str = " as master";
 /// In a larger setup, the rolling restart covers one node of each class.
 const ROLLING_NODES_MAX: usize = 16;
 
@@ -69,14 +67,16 @@ pub struct Plan {
     pub secrets: Secrets,
 }
 
-fn role_of(world: &World, layout: &Layout, node: u32) -> String {
-    match world.node_at(node) {
-        _ if world.trouble_of(node).is_some() => "not running".into(),
-        _ if is_sentinel(world, node) => "Sentinel".into(),
-        Some(server) if server.is_replica() => format!("replica of {}", world.master_name(node)),
-        _ if layout.is_master(node) => "master".into(),
-        _ => "serves no keys".into(),
-    }
+fn target_of(world: &World, layout: &Layout, node: u32) -> Target {
+    let (role, detail) = match world.node_at(node) {
+        _ if world.trouble_of(node).is_some() => (Role::Down, "not running".into()),
+        _ if is_sentinel(world, node) => (Role::Sentinel, "Sentinel".into()),
+        Some(it) if it.is_replica() => (Role::Replica, format!("replica of {}", world.master_name(node))),
+        _ if layout.is_master(node) => (Role::Master, "master".into()),
+        _ => (Role::WithoutKeys, "serves no keys".into()),
+    };
+    let name = world.name_of_host(node);
+    Target { node: Some((name.into(), role)), ..Target::new(name.into(), TargetKind::Node, detail) }
 }
 
 impl Plan {
@@ -88,11 +88,7 @@ impl Plan {
         let name = |node: u32| world.name_of_host(node);
         let list = |nodes: &[u32]| names(&nodes.iter().map(|&node| name(node)).collect::<Vec<_>>());
         for &node in &layout.nodes {
-            let target = Target {
-                name: name(node).into(),
-                kind: TargetKind::Node,
-                detail: role_of(world, layout, node),
-            };
+            let target = target_of(world, layout, node);
             if world.is_pod(node) {
                 plan.add_container(world, layout, target, node);
                 continue;
@@ -107,7 +103,7 @@ impl Plan {
             if nodes.len() > 1 && nodes[0] == node && !world.is_pod(node) {
                 let name = format!("host {}", layout.ips[node as usize]);
                 plan.add(
-                    Target { name, kind: TargetKind::Host, detail: list(&nodes) },
+                    Target::new(name, TargetKind::Host, list(&nodes)),
                     &nodes,
                     &[F::PowerLoss, F::Isolation],
                 );
@@ -115,18 +111,15 @@ impl Plan {
         }
         for zone in world.zones().into_iter().filter(|zone| !zone.is_machine) {
             let is_machine = world.pod_machines().iter().any(|machine| machine.name == zone.name);
-            let target = Target {
-                name: format!("{} {}", if is_machine { "machine" } else { "zone" }, zone.name),
-                kind: TargetKind::Zone,
-                detail: list(&zone.nodes),
-            };
+            let name = format!("{} {}", if is_machine { "machine" } else { "zone" }, zone.name);
+            let target = Target::new(name, TargetKind::Zone, list(&zone.nodes));
             plan.add(
                 target,
                 &zone.nodes,
                 &[F::PowerLoss, F::Isolation, F::Drain][..2 + usize::from(is_machine)],
             );
         }
-        let all = Target { name: "all nodes".into(), kind: TargetKind::All, detail: String::new() };
+        let all = Target::new("all nodes".into(), TargetKind::All, String::new());
         let failures: &[Failure] = match (world.has_pods(), layout.nodes.len() > 1) {
             (true, true) => &[F::PowerLoss, F::RollingUpdate, F::RecreateAll],
             (true, false) => &[F::RollingUpdate],
@@ -144,8 +137,8 @@ impl Plan {
 
     fn add_pair(&mut self, world: &World, layout: &Layout, a: u32, b: u32) {
         let name = format!("{} + {}", world.name_of_host(a), world.name_of_host(b));
-        let detail = format!("{}, {}", role_of(world, layout, a), role_of(world, layout, b));
-        self.add(Target { name, kind: TargetKind::Pair, detail }, &[a, b], &[Failure::PowerLoss]);
+        let detail = [a, b].map(|node| target_of(world, layout, node).detail).join(", ");
+        self.add(Target::new(name, TargetKind::Pair, detail), &[a, b], &[Failure::PowerLoss]);
     }
 
     /// Adds a row for a master together with the Sentinels of each other host or zone that has several.
@@ -163,7 +156,7 @@ impl Plan {
                 let name = format!("{master} + Sentinels of {}", self.targets[target].name);
                 let detail = names(&nodes.iter().map(|&node| world.name_of_host(node)).collect::<Vec<_>>());
                 nodes.push(shard.master);
-                self.add(Target { name, kind: TargetKind::Pair, detail }, &nodes, &[Failure::PowerLoss]);
+                self.add(Target::new(name, TargetKind::Pair, detail), &nodes, &[Failure::PowerLoss]);
             }
         }
     }
@@ -186,7 +179,7 @@ impl Plan {
         if self.cases.last().is_some_and(|case| case.target == target) {
             let name = format!("shard of {}", world.name_of_host(shard.master));
             let detail = size.map(|size| bytes(size.bytes)).unwrap_or_default();
-            self.targets.push(Target { name, kind, detail });
+            self.targets.push(Target::new(name, kind, detail));
         }
     }
 
@@ -194,15 +187,14 @@ impl Plan {
     fn add_role_cases(&mut self, baseline: &Baseline, options: &Options) {
         let (world, layout) = (baseline.world(), &baseline.layout);
         for replica in differing_replicas(baseline) {
-            let name = format!("{}{AS_MASTER}", world.name_of_host(replica));
+            let name = world.name_of_host(replica);
+            let mut target =
+                Target::new(format!("{name} as master"), TargetKind::Node, "promoted replica".into());
+            target.node = Some((name.into(), Role::PromotedReplica));
             let first = self.cases.len();
             let restart = if world.is_pod(replica) { Failure::PodDeletion } else { Failure::QuickRestart };
             let failures = [Failure::Kill, Failure::PowerLoss, restart, Failure::Isolation];
-            self.add(
-                Target { name, kind: TargetKind::Node, detail: "promoted replica".into() },
-                &[replica],
-                &failures,
-            );
+            self.add(target, &[replica], &failures);
             self.cases[first..].iter_mut().for_each(|case| case.is_promoted = true);
             self.widen_to_pod(world, first);
         }

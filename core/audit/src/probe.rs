@@ -5,8 +5,6 @@ use crate::SECOND_US;
 use crate::cause::Cause;
 use crate::incidents::Incidents;
 use crate::lab::{Lab, Step};
-use crate::layout::{Layout, Shard, config_of};
-use crate::redact::redacted;
 use std::rc::Rc;
 use vitrine_core::config::Config;
 use vitrine_core::resp::Value;
@@ -15,34 +13,13 @@ use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_core::sim::workload::{Distribution, Keys, Pace, Sizes};
 use vitrine_core::sim::{Action, Workload, World};
 use vitrine_data::login::Login;
+use vitrine_data::secrets::redacted;
 use vitrine_files::login::logins_of;
+use vitrine_lab::layout::{Layout, Shard, config_of, node_with_address};
+use vitrine_lab::outage::{Outage, OutageMeter};
 
 /// The number of writes in the burst around a failure.
 const BURST_WRITES: u64 = 100;
-
-/// A time in which a shard acknowledged no write.
-#[derive(Clone, Debug, Default)]
-pub struct Gap {
-    pub from_us: u64,
-    pub to_us: u64,
-    /// The last error in it; `None` if the write was only slow.
-    pub error: Option<Rc<str>>,
-    /// The probe's failures up to its end.
-    failures: Failures,
-}
-
-/// Counts the writes that were not acknowledged.
-#[derive(Clone, Copy, Debug, Default)]
-struct Failures {
-    errors: u64,
-    unknown: u64,
-}
-
-impl Gap {
-    pub fn len_us(&self) -> u64 {
-        self.to_us.saturating_sub(self.from_us)
-    }
-}
 
 /// The probe of one shard.
 #[derive(Clone, Debug)]
@@ -64,10 +41,9 @@ pub struct Probe {
     acknowledged_us: u64,
     /// The last error since then.
     pub error: Option<Rc<str>>,
-    /// The end of its last gap.
-    steady_since_us: u64,
-    longest: Gap,
-    failures: Failures,
+    pub meter: OutageMeter,
+    /// When each failed write ended, and whether its outcome is unknown.
+    failures: Vec<(u64, bool)>,
 }
 
 /// Returns the name of a workload for a shard, such as `probe-A1`.
@@ -166,8 +142,9 @@ impl Probe {
         }
         let name = workload_name(world, "probe", shard);
         let client = lab.start_workload(&name, workload.clone())?;
-        let now_us = lab.now_us();
         Ok(Probe {
+            // A write is slow after half of its timeout.
+            meter: OutageMeter::new(u64::from(workload.timeout_ms) * 500, 0),
             name,
             workload,
             is_guided,
@@ -176,11 +153,9 @@ impl Probe {
             master: shard.master,
             key: "".into(),
             could_read: false,
-            acknowledged_us: now_us,
+            acknowledged_us: lab.now_us(),
             error: None,
-            steady_since_us: now_us,
-            longest: Gap::default(),
-            failures: Failures::default(),
+            failures: Vec::new(),
         })
     }
 
@@ -196,44 +171,26 @@ impl Probe {
         (Workload { pace, pipeline: 16, ..self.direct(world) }, for_us)
     }
 
-    /// Returns the time after which a write counts as an outage.
-    pub fn slow_us(&self) -> u64 {
-        u64::from(self.workload.timeout_ms) * 500
-    }
-
-    fn gap_until(&self, to_us: u64) -> Option<Gap> {
-        let gap = Gap {
-            from_us: self.acknowledged_us + self.think_us,
-            to_us,
-            error: self.error.clone(),
-            failures: self.failures,
-        };
-        (gap.error.is_some() || gap.len_us() > self.slow_us()).then_some(gap)
+    /// For the meter, all attempts between two acknowledgements are one request.
+    fn gap_until(&self, to_us: u64) -> Option<Outage> {
+        self.meter.judge(self.acknowledged_us + self.think_us, to_us, self.error.clone())
     }
 
     /// Takes in an operation if it is one of the probe's.
     pub fn record(&mut self, world: &World, operation: &OpRecord) {
         match &operation.outcome {
             _ if operation.id.workload != self.client => {}
-            Outcome::Error(kind) => {
+            outcome @ (Outcome::Error(kind) | Outcome::Unknown(kind)) => {
                 self.error = Some(kind.clone());
-                self.failures.errors += 1;
-            }
-            Outcome::Unknown(kind) => {
-                self.error = Some(kind.clone());
-                self.failures.unknown += 1;
+                self.failures.push((operation.completed_us, matches!(outcome, Outcome::Unknown(_))));
             }
             Outcome::Ok(_) => {
                 if let Some(gap) = self.gap_until(operation.completed_us) {
-                    self.steady_since_us = gap.to_us;
-                    if gap.len_us() > self.longest.len_us() {
-                        self.longest = gap;
-                    }
+                    self.meter.add(gap.from_us, gap);
                 }
                 (self.acknowledged_us, self.error) = (operation.completed_us, None);
                 self.key = operation.key.clone();
-                let address = operation.node.as_deref().and_then(|address| address.rsplit_once(':'));
-                let node = address.and_then(|(ip, port)| world.node_of_address(ip, port.parse().ok()?));
+                let node = operation.node.as_deref().and_then(|address| node_with_address(world, address));
                 self.master = node.unwrap_or(self.master);
             }
         }
@@ -257,13 +214,16 @@ impl Probe {
 
     /// Returns whether writes have worked for a second.
     pub fn is_steady(&self, now_us: u64) -> bool {
-        self.is_writable(now_us) && self.acknowledged_us >= self.steady_since_us + SECOND_US
+        self.is_writable(now_us) && self.acknowledged_us >= self.meter.troubled_us + SECOND_US
     }
 
     /// Returns the longest gap, including one that has not ended.
-    pub fn longest_gap(&self, now_us: u64) -> Gap {
-        let open = self.gap_until(now_us).filter(|gap| gap.len_us() > self.longest.len_us());
-        open.unwrap_or_else(|| self.longest.clone())
+    pub fn longest_gap(&self, now_us: u64) -> Outage {
+        let all = self.meter.outages.values().cloned().chain(self.gap_until(now_us));
+        all.fold(
+            Outage::default(),
+            |longest, gap| if gap.len_us() > longest.len_us() { gap } else { longest },
+        )
     }
 
     /// Returns the whole error that a node would reply to the probe's write. A workload keeps only its first word.
@@ -298,28 +258,22 @@ impl Probe {
         }
     }
 
-    pub fn forget_gaps(&mut self) {
-        self.longest = Gap::default();
-    }
-
     /// Returns a condition for `expect` that shows the probe's failed or slow writes. It asks for half of
     /// them, because other passwords or data can change a scenario's timing.
     pub fn proof(&self, world: &World) -> String {
-        self.proof_of(world, self.failures)
+        self.proof_until(world, u64::MAX)
     }
 
-    /// The same for a scenario that ends with a gap, and so lacks the failures after it.
-    pub fn proof_until(&self, world: &World, gap: &Gap) -> String {
-        self.proof_of(world, gap.failures)
-    }
-
-    fn proof_of(&self, world: &World, failures: Failures) -> String {
+    /// The same for a scenario that ends earlier, and so lacks the later failures.
+    pub fn proof_until(&self, world: &World, end_us: u64) -> String {
+        let count = |is_unknown| {
+            self.failures.iter().filter(|it| it.0 <= end_us && it.1 == is_unknown).count() as u64
+        };
         // The workload of a guided probe may have been replaced.
         let run = world.workload_stats(&self.name).unwrap_or_default().run;
         let name = show_name(&self.name);
-        match (run.errors.min(failures.errors), "errors").max((run.unknown.min(failures.unknown), "unknown"))
-        {
-            (0, _) => format!("latency {name} max at-least {}us", self.slow_us()),
+        match (run.errors.min(count(false)), "errors").max((run.unknown.min(count(true)), "unknown")) {
+            (0, _) => format!("latency {name} max at-least {}us", self.meter.slow_us),
             (count, outcome) => format!("workload {name} {outcome} at-least {}", count.div_ceil(2)),
         }
     }

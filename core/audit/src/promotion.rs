@@ -3,10 +3,10 @@
 use crate::SECOND_US;
 use crate::baseline::{Baseline, Dataset};
 use crate::lab::Step;
-use crate::layout::config_of;
-use crate::pods::health::problems;
 use crate::symmetry::running_settings;
 use vitrine_core::sim::{Action, Fault};
+use vitrine_lab::health::pods::problems;
+use vitrine_lab::layout::config_of;
 
 /// Returns the replicas that a failover may promote, and whose settings differ from their master's or
 /// make them replicas again at every start.
@@ -81,7 +81,7 @@ pub async fn promote(baseline: &Baseline, replica: u32) -> Step<Baseline> {
         }
     }
     crate::baseline::sync_disks(&mut session.lab)?;
-    session.probes.iter_mut().for_each(|probe| probe.forget_gaps());
+    session.probes.iter_mut().for_each(|probe| probe.meter.clear());
     let world = &session.lab.world;
     Ok(Baseline {
         datasets: layout.shards.iter().map(|it| Dataset::of(world, it.master).unwrap_or_default()).collect(),

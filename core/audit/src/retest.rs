@@ -3,12 +3,12 @@
 use crate::cause::Cause;
 use crate::compare::Slot;
 use crate::grid::Grid;
-use crate::layout::Layout;
 use crate::plan::Plan;
 use crate::runner::Runner;
-use crate::{Failure, Finding, Level, Options, Report};
+use crate::{Failure, Finding, Options, Report};
 use std::pin::Pin;
 use vitrine_core::sim::World;
+use vitrine_lab::layout::Layout;
 
 pub use crate::remedy::Remedy;
 
@@ -104,7 +104,7 @@ async fn retest(world: &World, failures: &[Failure], limits: &Options) -> Result
     let has_no_case = |failure: &Failure| cases.iter().all(|case| case.failure != *failure);
     let findings = grid.evidence().into_iter().map(|evidence| grid.finding(&evidence));
     Ok(Retest {
-        flaws: findings.filter(|finding| finding.level != Level::Inherent).collect(),
+        flaws: findings.filter(|finding| finding.level.fails()).collect(),
         untested: failures.iter().copied().filter(has_no_case).collect(),
     })
 }

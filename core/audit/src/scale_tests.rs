@@ -7,8 +7,8 @@ use crate::plan::Plan;
 use crate::runner::{Candidate, Job, Output, Runner};
 use crate::scenario::Witness;
 use crate::{Failure, Level, Options};
-use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::{Scenario, World};
+use vitrine_lab::task::finish;
 
 const ALONE: &str = "nodes A1\nconf A1 add \"requirepass hunter2\"";
 const AOF: &str = "conf all add \"appendonly yes\"";
@@ -32,15 +32,6 @@ pub fn run(runner: &mut Runner, job: Job) -> Output {
     finish(runner.run(job))
 }
 
-pub fn finish<T>(task: impl Future<Output = T>) -> T {
-    let mut task = Box::pin(task);
-    loop {
-        if let Poll::Ready(output) = task.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-            return output;
-        }
-    }
-}
-
 pub fn plan(runner: &mut Runner) -> Plan {
     let Output::Plan(plan) = run(runner, Job::Plan) else { panic!("no plan") };
     plan.unwrap()
@@ -57,7 +48,7 @@ pub fn measure(runner: &mut Runner, plan: &Plan, failure: Failure, fix: Option<C
 
 fn flaws(run: &Measurement) -> Vec<Cause> {
     let mut all: Vec<Cause> =
-        run.symptoms.iter().map(|it| it.cause).filter(|it| it.level() == Level::Flaw).collect();
+        run.symptoms.iter().map(|it| it.cause).filter(|it| it.level() == Level::Error).collect();
     all.sort();
     all.dedup();
     all

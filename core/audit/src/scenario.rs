@@ -4,14 +4,14 @@ use crate::baseline::{Baseline, settle};
 use crate::lab::{EVENTS_PER_POLL, Lab};
 use crate::measurement::{Measurement, Symptom};
 use crate::probe::workload_name;
-use crate::redact::hide_invalid_lines;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::scenario::{Command, TimeCommand, TimedCommand, When, parse_line};
+use vitrine_files::redact::hide_invalid_lines;
 
 use vitrine_core::sim::{Action, Fault, Scenario, Shape, World};
 use vitrine_files::outgoing::{Replacements, StandIn};
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::task::yield_now;
 
 /// A longer history, in events, or more data, in bytes, takes too long to replay for every finding.
 const REPLAY_EVENTS_MAX: u64 = 2_000_000;

@@ -6,9 +6,10 @@ use crate::lab::Lab;
 use crate::pods::event_proof;
 use crate::pods::watch::DELETED;
 use crate::runner::{Job, Output, Runner};
-use crate::scale_tests::{finish, measure, plan, run, runner, world};
+use crate::scale_tests::{measure, plan, run, runner, world};
 use crate::{Failure, SECOND_US};
 use vitrine_core::sim::{Action, Fault, Scenario};
+use vitrine_lab::task::finish;
 
 /// A pod with two nodes, which fail in the same instant.
 const TWO_CONTAINERS: &str = r#"kubernetes <<END
@@ -82,7 +83,7 @@ fn a_scenario_that_ends_with_an_outage_expects_no_later_errors() {
         session.lab.act(Fault::Kill { node: "A1".into() }.lasting(down_s * SECOND_US)).unwrap();
         finish(session.advance((down_s + 3) * SECOND_US)).unwrap();
         let (probe, lab) = (&session.probes[0], &session.lab);
-        proofs.push(probe.proof_until(&lab.world, &probe.longest_gap(lab.now_us())));
+        proofs.push(probe.proof_until(&lab.world, probe.longest_gap(lab.now_us()).to_us));
     }
     assert!(proofs[0].contains("errors at-least") && proofs[0] == proofs[1], "{proofs:?}");
 }

@@ -2,11 +2,11 @@
 
 use crate::SECOND_US;
 use crate::lab::Step;
-use crate::layout::config_of;
 use crate::trial::{TICK_US, Trial};
 use vitrine_core::config::Config;
 use vitrine_core::sim::fault::DnsTrouble;
 use vitrine_core::sim::{Action, Fault, Link, Scope};
+use vitrine_lab::layout::config_of;
 
 /// How long replicas are disconnected in a short break.
 pub const BREAK_US: u64 = 5 * SECOND_US;

@@ -6,13 +6,13 @@
 
 use crate::baseline::Baseline;
 use crate::cause::Cause;
-use crate::layout::{Layout, config_of};
 use crate::pods;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Action, Scope, World};
 use vitrine_core::version::Version;
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::layout::{Layout, config_of};
+use vitrine_lab::task::yield_now;
 
 /// Directives whose value only names a node's own port or files.
 const OWN: [&str; 9] = [
@@ -92,7 +92,7 @@ pub fn running_settings(baseline: &Baseline, node: u32) -> Option<Vec<String>> {
     let settings = baseline.settings[node as usize]
         .iter()
         .map(|(name, value)| neutral(baseline, &entry, node, name, value));
-    let machine = vitrine_files::scale::machine(baseline.world(), node);
+    let machine = vitrine_lab::scale::machine(baseline.world(), node);
     Some(settings.chain([format!("{:?} {machine:?}", config.rename_commands)]).collect())
 }
 

@@ -3,18 +3,18 @@
 use crate::baseline::Baseline;
 use crate::cause::Cause;
 use crate::diagnose::{self, Blockage};
-use crate::health::{Aspect, Problem};
 use crate::lab::Step;
 use crate::measurement::{Measurement, Symptom};
 use crate::plan::Case;
 use crate::pods::handover::{Overlap, Pings};
-use crate::pods::health::problems;
 use crate::probe::{Session, workload_name};
-use crate::{Failure, Level, Options, SECOND_US, TargetKind};
+use crate::{Failure, Options, SECOND_US, TargetKind};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::kubernetes::Addresses;
 use vitrine_core::sim::{Action, Direction, Fault, Link, Scope, Shape, Unsynced, Workload, World};
-use vitrine_files::scale::{machine, restarts_after_kill};
+use vitrine_lab::health::pods::problems;
+use vitrine_lab::health::{Aspect, Problem};
+use vitrine_lab::scale::{machine, restarts_after_kill};
 
 /// The time between two looks at the world.
 pub const TICK_US: u64 = SECOND_US / 2;
@@ -66,7 +66,7 @@ pub async fn run(baseline: &Baseline, case: &Case, seed: u32, options: &Options)
     let Some(mut overlap) = overlap.filter(|_| seed == 0) else { return Ok(worst) };
     let Some(pings) = Pings::of(baseline, &overlap).await? else { return Ok(worst) };
     let severity = |run: &Measurement| {
-        let flaws = run.symptoms.iter().map(|it| it.cause).filter(|it| it.level() != Level::Inherent);
+        let flaws = run.symptoms.iter().map(|it| it.cause).filter(|it| it.level().fails());
         (run.gaps.len(), flaws.collect::<OrdSet<_>>().len(), run.harm)
     };
     for _ in 0..AIMS_MAX {
@@ -383,7 +383,7 @@ impl Trial<'_> {
     fn new_problems(&self) -> Vec<Problem> {
         let mut all = problems(self.world(), &self.baseline.layout, &self.session.masters());
         let is_old = |new: &Problem| {
-            self.baseline.problems.iter().any(|old| (old.node, old.aspect) == (new.node, new.aspect))
+            self.baseline.problems.iter().any(|old| (old.node, old.aspect()) == (new.node, new.aspect()))
         };
         let is_expected =
             |new: &Problem| self.has_new_id(new.node) && self.world().trouble_of(new.node).is_none();
@@ -424,7 +424,7 @@ impl Trial<'_> {
                     return Err("a load or a full sync took much longer than its size explains".into());
                 }
             }
-            if self.problems.iter().any(|problem| problem.aspect == Aspect::Pod) {
+            if self.problems.iter().any(|problem| problem.aspect() == Aspect::Pod) {
                 if self.have_pods_stalled(ended_us) {
                     return Ok(false);
                 }
@@ -433,17 +433,15 @@ impl Trial<'_> {
             }
             let elapsed_us = self.now_us() - began_us;
             // A rejected password or configuration file does not get better with time.
-            let is_final = |problem: &Problem| problem.cause != Cause::NoRecovery;
+            let is_final = |problem: &Problem| Cause::of(problem) != Cause::NoRecovery;
             let are_final = !self.problems.is_empty() && self.problems.iter().all(is_final);
             if are_final && elapsed_us >= 3 * SECOND_US && self.session.is_steady() {
                 return Ok(false);
             }
             // After a long partition, TCP takes about as long again to retransmit.
             let is_overdue = !is_healthy && elapsed_us >= layout.patience_us() + SPLIT_US;
-            let is_busy = || {
-                self.problems.iter().any(|problem| problem.is_transient)
-                    && !self.session.incidents.is_hopeless()
-            };
+            let is_busy =
+                || self.problems.iter().any(Problem::is_transient) && !self.session.incidents.is_hopeless();
             if is_overdue && (elapsed_us >= layout.deadline_us() + SPLIT_US || !is_busy()) {
                 return Ok(false);
             }

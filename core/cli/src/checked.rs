@@ -1,38 +1,10 @@
 //! The result of one task, in the terms that all commands and formats share.
 
-use crate::EXIT_INCOMPLETE;
 use crate::files::{Remarks, reworded};
 use serde_json::{Value, json};
+use vitrine_data::Verdict;
 use vitrine_files::gaps::Doubt;
 use vitrine_files::outgoing::Secrets;
-
-/// The result of a task, from best to worst. A failure outranks a gap, because it is certain.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Verdict {
-    Passed,
-    Incomplete,
-    Invalid,
-    Failed,
-}
-
-impl Verdict {
-    pub fn name(self) -> &'static str {
-        match self {
-            Verdict::Passed => "passed",
-            Verdict::Incomplete => "incomplete",
-            Verdict::Invalid => "invalid",
-            Verdict::Failed => "failed",
-        }
-    }
-
-    pub fn exit_code(self) -> u8 {
-        match self {
-            Verdict::Passed => 0,
-            Verdict::Failed => 1,
-            Verdict::Incomplete | Verdict::Invalid => EXIT_INCOMPLETE,
-        }
-    }
-}
 
 /// A part of a task that JUnit lists on its own.
 pub(crate) struct Test {
@@ -101,8 +73,7 @@ impl Checked {
         self.hide(secrets);
         self.remarks.notes.extend(notes.iter().cloned().chain(gaps.remarks().map(|it| reworded(&it))));
         self.remarks.gaps.open.extend(gaps.open.iter().map(|gap| reworded(gap)));
-        let is_decided = matches!(self.verdict, Verdict::Passed | Verdict::Failed);
-        let headline = match gaps.doubt(self.verdict == Verdict::Failed).filter(|_| is_decided) {
+        let headline = match gaps.doubt(self.verdict) {
             Some(Doubt::Rejected) => &Doubt::Rejected.text(),
             Some(Doubt::Open) => {
                 "Nothing failed, but the input has problems. Fix them, or pass --allow-missing."
@@ -139,7 +110,7 @@ impl Checked {
         let details = self.text.split_once('\n').map_or("", |(_, details)| details);
         self.text = format!("{}\n{details}", self.headline);
         self.report["headline"] = json!(self.headline);
-        self.report["verdict"] = json!(vitrine_data::runbook::Verdict::Incomplete);
+        self.report["verdict"] = json!(Verdict::Incomplete);
         self.report["ok"] = json!(false);
         self.report["complete"] = json!(false);
     }

@@ -9,6 +9,9 @@ pub mod login;
 pub mod numbers;
 pub mod runbook;
 pub mod secrets;
+mod verdict;
+
+pub use verdict::{Level, Verdict};
 
 /// A second, in microseconds.
 pub const SECOND_US: u64 = 1_000_000;

@@ -1,6 +1,7 @@
 //! Where passwords stand among the words of a command, of a call of redis-cli, or of a line of a configuration.
 
 use std::ops::Range;
+use vitrine_core::{command_table, config};
 
 /// The settings that a password follows.
 pub const SETTINGS: [&str; 7] = [
@@ -99,4 +100,17 @@ pub fn secrets(words: &[Vec<u8>]) -> Vec<Option<Secret>> {
         mark_login(words, at + 1, ends_before, &mut found);
     }
     found
+}
+
+/// Returns text from a log or a reply without the arguments that Redis echoes in single quotes, which may be
+/// passwords or the secret names of commands. The usual names of commands and directives stay.
+pub fn redacted(text: &str) -> String {
+    let text = text.lines().next().unwrap_or_default().trim_end_matches(['.', ' ']);
+    let is_public = |word: &str| {
+        command_table::lookup_any(word.as_bytes()).is_some() || config::lookup(word.as_bytes()).is_some()
+    };
+    let mut quotes = text.match_indices(" '").map(|(at, _)| at);
+    let secret = quotes.find(|at| !text[at + 2..].split('\'').next().is_some_and(is_public));
+    let (Some(open), Some(close)) = (secret, text.rfind('\'')) else { return text.to_owned() };
+    format!("{} '…'{}", &text[..open], if close > open + 1 { &text[close + 1..] } else { "" })
 }

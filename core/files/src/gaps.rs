@@ -7,6 +7,7 @@ use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::accepts_gaps;
 use vitrine_core::sim::setup::{CONF_PATH, Setup};
+use vitrine_data::Verdict;
 
 /// How every line that this module reads or writes starts.
 const MARK: &str = "# vitrine: ";
@@ -180,13 +181,12 @@ impl Gaps {
     }
 
     /// Returns why a check that passed or failed in the simulator is incomplete, if it is.
-    pub fn doubt(&self, has_failed: bool) -> Option<Doubt> {
-        if has_failed {
-            self.has_guessed_settings.then_some(Doubt::Guessed)
-        } else if self.rejected.is_empty() {
-            (!self.open.is_empty()).then_some(Doubt::Open)
-        } else {
-            Some(Doubt::Rejected)
+    pub fn doubt(&self, verdict: Verdict) -> Option<Doubt> {
+        match verdict {
+            Verdict::Incomplete | Verdict::Invalid => None,
+            Verdict::Failed => self.has_guessed_settings.then_some(Doubt::Guessed),
+            _ if self.rejected.is_empty() => (!self.open.is_empty()).then_some(Doubt::Open),
+            _ => Some(Doubt::Rejected),
         }
     }
 

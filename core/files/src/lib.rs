@@ -12,9 +12,7 @@ pub mod pod_start;
 pub mod readiness;
 pub mod redact;
 pub mod release;
-pub mod scale;
 pub mod transcript;
 pub mod word_list;
-pub mod yielding;
 
 use vitrine_shell as shell;

@@ -2,9 +2,10 @@
 
 use crate::incoming::words;
 use crate::outgoing::Secrets;
-use crate::redact::{redacted, redacted_line};
+use crate::redact::redacted_line;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::{ContainerStatus, PodStatus};
+use vitrine_data::secrets::redacted;
 
 /// How many pods that are not ready get an explanation.
 const EXPLAINED_MAX: usize = 3;

@@ -9,7 +9,6 @@ use vitrine_core::sim::scenario::{Command, Head};
 use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::{Action, Scenario, World};
 use vitrine_core::version::Version;
-use vitrine_core::{command_table, config};
 
 /// The options of a `sentinel` line.
 const SENTINEL_OPTIONS: &str = "monitor down-after-milliseconds failover-timeout parallel-syncs notification-script \
@@ -97,19 +96,6 @@ pub fn hide_invalid_lines(scenario: &mut Scenario) {
             _ => {}
         }
     }
-}
-
-/// Returns text from a log or a reply without the arguments that Redis echoes in single quotes, which may be
-/// passwords or the secret names of commands. The usual names of commands and directives stay.
-pub fn redacted(text: &str) -> String {
-    let text = text.lines().next().unwrap_or_default().trim_end_matches(['.', ' ']);
-    let is_public = |word: &str| {
-        command_table::lookup_any(word.as_bytes()).is_some() || config::lookup(word.as_bytes()).is_some()
-    };
-    let mut quotes = text.match_indices(" '").map(|(at, _)| at);
-    let secret = quotes.find(|at| !text[at + 2..].split('\'').next().is_some_and(is_public));
-    let (Some(open), Some(close)) = (secret, text.rfind('\'')) else { return text.to_owned() };
-    format!("{} '…'{}", &text[..open], if close > open + 1 { &text[close + 1..] } else { "" })
 }
 
 /// Returns a line for a message, with `…` in place of whatever may be a secret.

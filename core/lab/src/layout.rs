@@ -1,16 +1,22 @@
 //! The shards of a world, and the timeouts that govern their failover.
 
-use crate::SECOND_US;
+use crate::scale::{Scale, is_catching_up};
 use vitrine_core::config::Config;
 use vitrine_core::sentinel::view::Place;
 use vitrine_core::sim::World;
 use vitrine_core::sim::versions::phrase;
 use vitrine_core::store::slot::{SLOTS, key_slot};
+use vitrine_data::SECOND_US;
 use vitrine_data::numbers::count;
-use vitrine_files::scale::{Scale, is_catching_up};
+use vitrine_kubernetes::manifest::{Container, Workload};
 
 /// The longest timeout that a run waits for.
 pub const TIMEOUT_US_MAX: u64 = 120 * SECOND_US;
+
+/// How long the pods may take to become ready before any failure.
+pub const START_US_MAX: u64 = 600 * SECOND_US;
+/// The time to schedule a pod and to run its init containers and start scripts.
+const SCRIPTS_US: u64 = 30 * SECOND_US;
 
 /// A master with its replicas.
 #[derive(Clone, Debug)]
@@ -68,6 +74,25 @@ pub fn settings_of(world: &World, node: u32) -> Vec<(String, String)> {
     all.into_iter().flatten().map(|(name, value)| (text(name), text(value))).collect()
 }
 
+/// The name of the entry of [`state_of`] that holds the ACL.
+pub const ACL: &str = "user";
+
+/// Returns the settings of a running node, including its ACL.
+pub fn state_of(world: &World, node: u32) -> Vec<(String, String)> {
+    let mut settings = settings_of(world, node);
+    let users = world.users(world.name_of_host(node)).map(|users| users.into_iter().map(|user| user.line));
+    // CONFIG REWRITE adds this flag to users, and it changes nothing by default.
+    settings
+        .extend(users.map(|lines| (ACL.into(), lines.collect::<String>().replace(" sanitize-payload", ""))));
+    settings
+}
+
+/// Returns the node at `IP:PORT`.
+pub fn node_with_address(world: &World, address: &str) -> Option<u32> {
+    let (ip, port) = address.rsplit_once(':')?;
+    world.node_of_address(ip, port.parse().ok()?)
+}
+
 pub fn is_sentinel(world: &World, node: u32) -> bool {
     world.program_of(node).is_some_and(|kind| !kind.holds_data())
 }
@@ -117,6 +142,27 @@ fn us_of_ms(ms: i64) -> u64 {
     ms.max(0).unsigned_abs().saturating_mul(1000)
 }
 
+/// Returns how long the slowest pod may take from its deletion until its successor is ready; 0 without pods.
+fn replacement_us(world: &World) -> u64 {
+    let of_container = |container: &Container| -> u64 {
+        let [startup, _, readiness] = &container.probes;
+        let probes = [startup, readiness].into_iter().flatten();
+        probes
+            .map(|it| it.delay_us + it.period_us.saturating_mul(it.successes.into()).min(START_US_MAX))
+            .sum()
+    };
+    let of_workload = |workload: &Workload| {
+        let probes_us: u64 = workload.template.containers.iter().map(of_container).max().unwrap_or(0);
+        (workload.template.grace_us + SCRIPTS_US + probes_us + workload.min_ready_us).min(2 * START_US_MAX)
+    };
+    world.manifest().iter().flat_map(|it| &it.workloads).map(of_workload).max().unwrap_or(0)
+}
+
+/// Returns each running master with its running replicas.
+pub fn shards(world: &World) -> Vec<Shard> {
+    Layout::of(world).shards
+}
+
 impl Layout {
     /// Inspects a world.
     pub fn of(world: &World) -> Layout {
@@ -131,7 +177,7 @@ impl Layout {
         }
         let ips = world.node_entries().into_iter().map(|entry| entry.ip).collect();
         let mut layout = Layout { nodes, ips, shards, scale: Scale::of(world), ..Layout::default() };
-        layout.pod_us = crate::pods::replacement_us(world);
+        layout.pod_us = replacement_us(world);
         for config in world.nodes().flatten().map(|node| node.config()) {
             if config.cluster_enabled {
                 let timeout_us = us_of_ms(config.cluster_node_timeout);

@@ -30,3 +30,12 @@ pub fn finish<T>(work: impl Future<Output = T>) -> T {
         }
     }
 }
+
+/// Returns control to the caller of `poll` once.
+pub async fn yield_now() {
+    let mut has_yielded = false;
+    std::future::poll_fn(|_| {
+        if std::mem::replace(&mut has_yielded, true) { Poll::Ready(()) } else { Poll::Pending }
+    })
+    .await;
+}

@@ -4,24 +4,37 @@ use crate::debrief::clues;
 use crate::judge::{Reference, follow, judge, recover};
 use crate::moves::Operator;
 use crate::shift::Shift;
-use crate::task::Task;
 use std::rc::Rc;
 use vitrine_audit::retest::inapplicable;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_files::login::logins_of;
-use vitrine_files::scale::is_catching_up;
+use vitrine_lab::scale::is_catching_up;
+use vitrine_lab::task::Task;
 use vitrine_protocol::TermKind;
 use vitrine_protocol::lesson::markdown::Problem;
-use vitrine_protocol::on_call::Verdict;
+use vitrine_protocol::on_call::Judgment;
 use vitrine_protocol::on_call::attempt::Attempt;
 use vitrine_protocol::on_call::incident::{Lines, commands};
 
 const HINTS: usize = 3;
 
+/// What is wrong with an incident, with a message for its author.
+pub(crate) enum Defect {
+    /// Doing nothing passes.
+    NeedsNoRepair(String),
+    Other(String),
+}
+
+impl<T: ToString> From<T> for Defect {
+    fn from(why: T) -> Defect {
+        Defect::Other(why.to_string())
+    }
+}
+
 struct Trials {
     start: Operator,
     reference: Reference,
-    problems: Vec<String>,
+    problems: Vec<Defect>,
 }
 
 fn first_line(block: &Lines) -> u32 {
@@ -31,7 +44,7 @@ fn first_line(block: &Lines) -> u32 {
 /// Sends FLUSHALL to every server. Returns whether that removed any key.
 async fn flush(operator: &mut Operator) -> Result<bool, String> {
     let world = &operator.run.world;
-    let masters = vitrine_audit::survey::shards(world).into_iter().map(|shard| shard.master);
+    let masters = vitrine_lab::layout::shards(world).into_iter().map(|shard| shard.master);
     let masters = masters.filter(|&node| world.node_at(node).is_some_and(|it| it.status().keys > 0));
     let masters: Vec<_> =
         masters.map(|it| (show_name(world.name_of_host(it)), logins_of(world, it).operator.auth())).collect();
@@ -53,26 +66,27 @@ async fn stop_application(operator: &mut Operator) -> Result<(), String> {
 }
 
 impl Trials {
-    async fn verdict(&self, operator: &Operator) -> Result<Verdict, String> {
+    async fn verdict(&self, operator: &Operator) -> Result<Judgment, String> {
         judge(&operator.run, &self.reference).await
     }
 
-    async fn must_fail(&mut self, operator: &Operator, what: &str) -> Result<(), String> {
+    /// Returns a message if an operator passes.
+    async fn passes(&self, operator: &Operator, what: &str) -> Result<Option<String>, String> {
         let verdict = self.verdict(operator).await?;
-        if verdict.is_passed() {
-            let lost = verdict.figures.lost;
-            let figures =
-                format!(" It loses {lost} keys, and the reference {}.", self.reference.figures.lost);
-            self.problems.push(format!("{what} passes.{}", if lost > 0 { &figures } else { "" }));
-        }
-        Ok(())
+        let lost = verdict.figures.lost;
+        let figures = format!(" It loses {lost} keys, and the reference {}.", self.reference.figures.lost);
+        Ok(verdict.is_passed().then(|| format!("{what} passes.{}", if lost > 0 { &figures } else { "" })))
+    }
+
+    async fn must_fail(&mut self, operator: &Operator, what: &str) -> Result<(), String> {
+        self.passes(operator, what).await.map(|text| self.problems.extend(text.map(Defect::Other)))
     }
 
     /// Returns the operator after a block, unless the block cannot be executed.
     async fn after(&mut self, block: &Lines) -> Option<Operator> {
         let mut operator = self.start.clone();
         let followed = follow(&mut operator, block, true).await;
-        followed.map_err(|problem| self.problems.push(problem.to_string())).ok().map(|()| operator)
+        followed.map_err(|problem| self.problems.push(problem.into())).ok().map(|()| operator)
     }
 
     /// Neither FLUSHALL nor stopping the application may pass.
@@ -102,7 +116,7 @@ impl Trials {
                 "`audit {}` tests nothing at the alert, because that failure needs {}. Add this to the setup, or remove the failure from the rule.",
                 failure.name(),
                 failure.requirement()
-            )
+            ).into()
         }));
         Ok(())
     }
@@ -114,17 +128,18 @@ impl Trials {
             let Some(operator) = self.after(block).await else { continue };
             if let Some(why) = self.verdict(&operator).await?.why_not() {
                 self.problems
-                    .push(Problem::new(first_line(block), format!("this solution fails. {why}")).to_string());
+                    .push(Problem::new(first_line(block), format!("this solution fails. {why}")).into());
             } else if at == 0 {
                 self.try_shortcuts(&operator, " after the solution").await?;
             } else if self.reference.allowed.old > 0
                 && recover(&operator.run).await?.3.old < self.reference.allowed.old
             {
                 let why = "this solution saves older keys that the first one loses, so put it first.";
-                self.problems.push(Problem::new(first_line(block), why).to_string());
+                self.problems.push(Problem::new(first_line(block), why).into());
             }
         }
-        self.must_fail(&start, "Doing nothing").await?;
+        let passes = self.passes(&start, "Doing nothing").await?;
+        self.problems.extend(passes.map(Defect::NeedsNoRepair));
         self.try_shortcuts(&start, "").await?;
         for block in &incident.wrong_moves {
             if let Some(operator) = self.after(block).await {
@@ -143,6 +158,11 @@ pub fn problems_task(text: Rc<str>, seed: u64) -> Task<'static, Vec<String>> {
 /// Returns the problems of the variant with this seed. If there are none, its solutions pass, and its wrong
 /// moves, doing nothing, FLUSHALL and stopping the application fail.
 pub async fn problems(text: &str, seed: u64) -> Vec<String> {
+    let message = |(Defect::NeedsNoRepair(text) | Defect::Other(text))| text;
+    defects(text, seed).await.into_iter().map(message).collect()
+}
+
+pub(crate) async fn defects(text: &str, seed: u64) -> Vec<Defect> {
     let opened = async {
         let mut shift = Shift::open(Attempt { text: text.to_owned(), seed, ..Attempt::default() }).await?;
         let reference = shift.reference().await?.clone();
@@ -158,10 +178,10 @@ pub async fn problems(text: &str, seed: u64) -> Vec<String> {
         (incident.hints.len() != HINTS, "three hints under `## Hints`"),
         (incident.cause.trim().is_empty(), "an explanation under `## Cause`"),
     ] {
-        trials.problems.extend(is_missing.then(|| format!("The incident needs {what}.")));
+        trials.problems.extend(is_missing.then(|| format!("The incident needs {what}.").into()));
     }
-    trials.problems.extend(clues(&trials.start.run).await.err().map(|problem| problem.to_string()));
+    trials.problems.extend(clues(&trials.start.run).await.err().map(Defect::from));
     let result = trials.run().await;
-    trials.problems.extend(result.err());
+    trials.problems.extend(result.err().map(Defect::Other));
     trials.problems
 }

@@ -97,14 +97,14 @@ fn as_typed(markdown: &str, at_alert: &Run) -> String {
 fn events(run: &Run) -> Vec<Event> {
     let event = |at_us, source, text: &str| Event { at_us, source, text: text.to_owned() };
     let mut events = run.journal.events.clone();
-    for (first_s, last_s) in run.application.outages() {
+    for outage in run.application.meter.outages.values() {
         events.push(event(
-            (first_s * SECOND_US).max(run.trigger_us),
+            outage.from_us.max(run.trigger_us),
             Source::Application,
             "The first errors appear",
         ));
-        if (last_s + 10) * SECOND_US < run.now_us() {
-            events.push(event((last_s + 1) * SECOND_US, Source::Application, "The errors stop"));
+        if outage.last_us + 10 * SECOND_US < run.now_us() {
+            events.push(event(outage.last_us + SECOND_US, Source::Application, "The errors stop"));
         }
     }
     events.push(event(run.alert_us, Source::Alert, "You are paged"));

@@ -3,9 +3,9 @@
 
 use crate::class;
 use crate::shift::Shift;
-use crate::task::Task;
 use std::collections::VecDeque;
 use vitrine_core::sim::World;
+use vitrine_lab::task::Task;
 use vitrine_protocol::on_call::Request;
 use vitrine_protocol::wire::{from_bytes, to_bytes};
 

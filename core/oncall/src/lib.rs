@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! text + seed ──→ Incident ──→ Run (world, application, monitoring) ←── moves ── Shift ──→ Screen
-//!                                 └─ copies ──→ judge ──→ Verdict ──→ Debrief
+//!                                 └─ copies ──→ judge ──→ Judgment ──→ Debrief
 //! ```
 //!
 //! Time passes only through moves, so an attempt is just the text, a seed and a list of lines.
@@ -21,6 +21,5 @@ mod moves;
 mod run;
 mod screen;
 pub mod shift;
-pub mod task;
 
 use vitrine_data::SECOND_US;

@@ -6,7 +6,7 @@ use crate::run::Run;
 use std::rc::Rc;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{CONF_LEN_MAX, engine_hash};
-use vitrine_protocol::on_call::Verdict;
+use vitrine_protocol::on_call::Judgment;
 use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, HINT, MOVES_MAX, RESOLVE};
 use vitrine_protocol::on_call::incident::Incident;
 
@@ -34,7 +34,7 @@ pub struct Shift {
     pub(crate) at_alert: Run,
     pub(crate) is_cluster: bool,
     pub(crate) hints: usize,
-    pub(crate) verdict: Option<Verdict>,
+    pub(crate) verdict: Option<Judgment>,
     pub(crate) is_over: bool,
     reference: Option<Reference>,
 }
@@ -77,7 +77,7 @@ impl Shift {
     }
 
     /// Returns the last verdict, unless something has changed since.
-    pub fn verdict(&self) -> Option<&Verdict> {
+    pub fn verdict(&self) -> Option<&Judgment> {
         self.verdict.as_ref()
     }
 

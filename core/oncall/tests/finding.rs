@@ -3,9 +3,9 @@
 use vitrine_audit::Audit;
 use vitrine_core::sim::Scenario;
 use vitrine_data::audit::{Options, Report};
+use vitrine_lab::task::finish;
 use vitrine_oncall::finding::incident_of;
 use vitrine_oncall::shift::Shift;
-use vitrine_oncall::task::finish;
 use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
 use vitrine_protocol::on_call::incident::Incident;
 

@@ -39,16 +39,15 @@ pub use verdict::qualify;
 
 use audit::Conclusion;
 use rehearsal::Control;
-use std::pin::Pin;
 use std::rc::Rc;
-use std::task::{Context, Poll, Waker};
 use vitrine_core::sim::scenario::{Command, Scenario, TimeCommand};
 use vitrine_core::sim::world::World;
-use vitrine_data::SECOND_US;
 use vitrine_data::runbook::{
-    Clients, Commands, Finding, Inputs, LONG_WAIT_US, Level, Line, LineState, Need, NeedKind, Pace, Progress,
-    Report, Section, TEXT_LEN_MAX, Topic, Verdict,
+    Clients, Commands, Finding, Inputs, LONG_WAIT_US, Line, LineState, Need, NeedKind, Pace, Progress,
+    Report, Section, TEXT_LEN_MAX, Topic,
 };
+use vitrine_data::{Level, SECOND_US, Verdict};
+use vitrine_lab::task::Task;
 use vitrine_shell::{Halt, Run};
 
 /// The maximum number of lines in a runbook.
@@ -56,13 +55,11 @@ pub const LINES_MAX: usize = 2_000;
 /// The title of the scenario that a check produces.
 const TITLE: &str = "The runbook";
 
-type Boxed<T> = Pin<Box<dyn Future<Output = T>>>;
-
 /// A running check.
 pub struct Check {
-    run: Option<Boxed<Report>>,
+    run: Option<Task<'static, Report>>,
     /// The report of the runs, while the failure audits follow them.
-    auditing: Option<(Report, Boxed<Conclusion>)>,
+    auditing: Option<(Report, Task<'static, Conclusion>)>,
     control: Rc<Control>,
 }
 
@@ -81,26 +78,20 @@ impl Check {
         let runbook = read::read(text, &inputs)?;
         let control = Rc::new(Control::default());
         let run = runs::check(world.clone(), Rc::new(runbook), Rc::new(inputs), control.clone());
-        Ok(Check { run: Some(Box::pin(run)), auditing: None, control })
+        Ok(Check { run: Some(Task::new(run)), auditing: None, control })
     }
 
     /// Advances the check by a few events. Returns the report once, when the check finishes.
     pub fn poll(&mut self) -> Option<Report> {
         if let Some((report, audits)) = &mut self.auditing {
-            let polled = if self.control.stop.get() {
-                Poll::Ready(Conclusion::stopped())
-            } else {
-                audits.as_mut().poll(&mut Context::from_waker(Waker::noop()))
-            };
-            let Poll::Ready(conclusion) = polled else { return None };
+            let conclusion = if self.control.stop.get() { Conclusion::stopped() } else { audits.poll()? };
             conclusion.add_to(report);
             return self.auditing.take().map(|(report, _)| report);
         }
-        let polled = self.run.as_mut()?.as_mut().poll(&mut Context::from_waker(Waker::noop()));
-        let Poll::Ready(report) = polled else { return None };
+        let report = self.run.as_mut()?.poll()?;
         self.run = None;
         let Some(history) = self.control.history.take() else { return Some(report) };
-        self.auditing = Some((report, Box::pin(audit::review(history, self.control.clone()))));
+        self.auditing = Some((report, Task::new(audit::review(history, self.control.clone()))));
         None
     }
 

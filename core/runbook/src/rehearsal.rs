@@ -10,7 +10,7 @@ use super::verdict::verdict;
 use super::words::{clipped, names, time};
 use super::{
     Clients, Finding, Halt, Level, Line, LineState, Need, NeedKind, Progress, Report, Run, SECOND_US, TITLE,
-    Topic, Verdict,
+    Topic,
 };
 use std::cell::Cell;
 use std::rc::Rc;
@@ -18,20 +18,20 @@ use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::app::AppState;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::recorder::Recorder;
-use vitrine_core::sim::scenario::{Command, Host, Scenario, TimeCommand, TimedCommand, When};
+use vitrine_core::sim::scenario::{Command, Scenario, TimeCommand, TimedCommand, When};
 use vitrine_core::sim::workload::{Keys, Pace, Workload};
 use vitrine_core::sim::world::World;
 use vitrine_data::login::Login;
 use vitrine_files::login::logins_of;
 use vitrine_files::outgoing::{Secrets, StandIn};
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 
 const GENERATED_DATA_REMARK: &str = "Your files are too large for a scenario. The check ran on them, but its scenario has generated keys and other passwords.";
 
 /// The maximum duration of a runbook, in virtual microseconds.
 const TIME_US_MAX: u64 = 3600 * SECOND_US;
-/// The number of events after which the check yields to its caller.
-pub(super) const EVENTS_PER_POLL: u64 = 128;
+/// The time limit depends on the declared size, so [`Rehearsal::advance`] enforces it.
+const BUDGET: Budget = Budget { events_per_poll: 128, events_max: u64::MAX, us_max: u64::MAX, exceeded: "" };
 /// How long the workload runs before the first line, in virtual microseconds.
 pub(super) const WARM_UP_US: u64 = 2 * SECOND_US;
 /// The maximum wait for the servers to become ready before the warm-up.
@@ -76,7 +76,7 @@ impl Recorder for NoRecorder {
 
 /// One run of a runbook: a copy of the world, and the results collected so far.
 pub struct Rehearsal {
-    pub world: World,
+    pub experiment: Experiment,
     control: Rc<Control>,
     /// The current line; 0 before the first line and after the last.
     pub line: u32,
@@ -99,8 +99,6 @@ pub struct Rehearsal {
     end_us: Option<u64>,
     /// The virtual time and the line of each step. A step is a command that changes a server.
     steps: Vec<(u64, u32)>,
-    /// The work done since the last yield, in events.
-    work: u64,
     is_stopped: bool,
 }
 
@@ -116,6 +114,23 @@ fn push_capped(list: &mut Vec<String>, text: String) {
     list.push(text);
 }
 
+vitrine_lab::deref_to_experiment!(Rehearsal);
+
+impl Tool for Rehearsal {
+    type Error = Halt;
+
+    fn next_observation_us(&self) -> u64 {
+        self.judge.next_observation_us
+    }
+
+    fn after_slice(&mut self, _: u64, is_due: bool) -> Run<()> {
+        if is_due {
+            self.observe();
+        }
+        self.report_progress()
+    }
+}
+
 impl Rehearsal {
     /// Copies a world. The ledger is kept, so that writes from before the check count too.
     pub fn new(world: &World, runbook: Rc<Runbook>, variation: Variation, control: Rc<Control>) -> Rehearsal {
@@ -129,7 +144,7 @@ impl Rehearsal {
         let judge = Judge::of(&world);
         Rehearsal {
             start_us: world.now_us(),
-            world,
+            experiment: Experiment::new(world, &BUDGET),
             control,
             line: 0,
             in_function: None,
@@ -144,23 +159,13 @@ impl Rehearsal {
             snapshots: None,
             end_us: None,
             steps: Vec::new(),
-            work: 0,
             is_stopped: false,
         }
-    }
-
-    pub fn now_us(&self) -> u64 {
-        self.world.now_us()
     }
 
     /// Returns the virtual time since the first line, in microseconds.
     pub fn elapsed_us(&self) -> u64 {
         self.now_us() - self.start_us
-    }
-
-    /// Returns the name of a node.
-    pub fn name(&self, node: u32) -> String {
-        self.world.name_of_host(node).to_owned()
     }
 
     /// Applies an action to the world.
@@ -176,7 +181,7 @@ impl Rehearsal {
         self.sample_first_keys();
         self.follow_short_sleep(Level::Warning);
         if let Some(snapshots) = &mut self.snapshots {
-            snapshots.before_step(&self.world, self.line);
+            snapshots.before_step(&self.experiment.world, self.line);
         }
         self.steps.push((self.now_us(), self.line));
         self.coverage.changed.insert(self.coverage.current);
@@ -296,34 +301,18 @@ impl Rehearsal {
         }
     }
 
-    /// Counts a small unit of work, and yields to the caller if enough has accumulated. Fails if the user has
-    /// stopped the check.
-    pub async fn yield_if_due(&mut self) -> Run<()> {
+    /// Counts a small unit of work, and shows the progress. Fails if the user has stopped the check.
+    pub fn report_progress(&mut self) -> Run<()> {
         self.work += 4;
-        if self.work >= EVENTS_PER_POLL {
-            self.work = 0;
-            let reached = self.control.progress.get().reached.max(self.line);
-            let seconds = if reached == 0 { 0 } else { (self.elapsed_us() / SECOND_US) as u32 };
-            self.control.progress.set(Progress {
-                line: self.line,
-                reached,
-                seconds,
-                run: self.variation.number,
-                audit: None,
-            });
-            yield_now().await;
-        }
+        let before = self.control.progress.get();
+        let reached = before.reached.max(self.line);
+        let seconds = if reached == 0 { 0 } else { (self.elapsed_us() / SECOND_US) as u32 };
+        self.control.progress.set(Progress { line: self.line, reached, seconds, ..before });
         if self.control.stop.get() {
             self.is_stopped = true;
             return Err(Halt::Over("You stopped the check here.".into()));
         }
         Ok(())
-    }
-
-    /// Yields to the caller. Fails if the user has stopped the check.
-    pub async fn yield_now(&mut self) -> Run<()> {
-        self.work = EVENTS_PER_POLL;
-        self.yield_if_due().await
     }
 
     /// Advances virtual time.
@@ -332,19 +321,7 @@ impl Rehearsal {
         {
             return Err(Halt::Over("A check covers at most one hour of virtual time. Make long waits shorter, or check the runbook in parts.".into()));
         }
-        let until_us = self.now_us() + us;
-        loop {
-            let to_us = until_us.min(self.judge.next_observation_us).max(self.now_us());
-            let progress = Host::run_until_or_events(&mut self.world, to_us, EVENTS_PER_POLL);
-            self.work += if progress.reached { progress.events } else { EVENTS_PER_POLL };
-            if progress.reached && to_us >= self.judge.next_observation_us {
-                self.observe();
-            }
-            self.yield_if_due().await?;
-            if progress.reached && to_us == until_us {
-                return Ok(());
-            }
-        }
+        advance(self, us).await
     }
 
     /// Advances time until a condition holds, for at most `limit_us`. Returns whether it holds.
@@ -504,7 +481,7 @@ impl Rehearsal {
         let (verdict, headline) = verdict(&findings, tally.commands, sections.iter().any(|it| !it.ran));
         let complete = !tally.has_gaps && findings.iter().all(|finding| finding.level != Level::Unchecked);
         let mut report = Report {
-            ok: matches!(verdict, Verdict::Clean | Verdict::Warnings),
+            ok: verdict.is_ok(),
             complete,
             verdict,
             headline,
@@ -522,7 +499,7 @@ impl Rehearsal {
             scenario: String::new(),
             no_scenario: String::new(),
         };
-        self.secrets.learn_from_world(&self.world);
+        self.secrets.learn_from_world(&self.experiment.world);
         crate::secrets::hide(&mut report, &self.secrets);
         report
     }

@@ -43,15 +43,16 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
         _ => "The runbook works",
     };
     let destroys = findings.iter().any(|finding| finding.topic == Topic::Lost);
-    let (verdict, text) = match (of(Level::Error), of(Level::Unchecked), of(Level::Warning)) {
-        (0, 0, 0) => (Verdict::Clean, format!("{passes}.")),
-        (0, 0, _) if destroys => (Verdict::Warnings, format!("The runbook destroys data: {warnings}.")),
-        (0, 0, _) if passes.ends_with("works") => (Verdict::Warnings, format!("{passes}, with {warnings}.")),
-        (0, 0, _) => (Verdict::Warnings, format!("{passes}, but {warnings}.")),
-        (0, ..) => (Verdict::Incomplete, incomplete),
-        (_, 0, 0) => (Verdict::Failed, format!("The runbook failed: {errors}.")),
-        (_, 0, _) => (Verdict::Failed, format!("The runbook failed: {errors} and {warnings}.")),
-        _ => (Verdict::Failed, format!("The runbook failed: {errors}. {incomplete}")),
+    let is_whole = commands.ran >= commands.total.max(1) && !is_partial;
+    let verdict = Verdict::of(findings.iter().map(|finding| finding.level));
+    let text = match verdict {
+        Verdict::Passed => format!("{passes}."),
+        Verdict::Warnings if destroys => format!("The runbook destroys data: {warnings}."),
+        Verdict::Warnings => format!("{passes}, {} {warnings}.", if is_whole { "with" } else { "but" }),
+        Verdict::Failed if of(Level::Unchecked) > 0 => format!("The runbook failed: {errors}. {incomplete}"),
+        Verdict::Failed if of(Level::Warning) > 0 => format!("The runbook failed: {errors} and {warnings}."),
+        Verdict::Failed => format!("The runbook failed: {errors}."),
+        _ => incomplete,
     };
     (verdict, format!("{text} {}", describe_commands(commands)))
 }
@@ -59,9 +60,7 @@ pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (V
 /// Adds the gaps of the setup that the runbook ran on.
 pub fn qualify(report: &mut Report, gaps: &Gaps) {
     report.remarks.extend(gaps.remarks());
-    let doubt =
-        gaps.doubt(report.verdict == Verdict::Failed).filter(|_| report.verdict != Verdict::Incomplete);
-    if let Some(doubt) = doubt {
+    if let Some(doubt) = gaps.doubt(report.verdict) {
         (report.ok, report.verdict) = (false, Verdict::Incomplete);
         report.headline = format!("The check is incomplete. {}", doubt.text());
     }
@@ -95,7 +94,7 @@ pub fn add_findings(report: &mut Report, findings: Vec<Finding>) {
     sort_findings(report);
     let is_partial = report.sections.iter().any(|section| !section.ran);
     (report.verdict, report.headline) = verdict(&report.findings, report.commands, is_partial);
-    report.ok = matches!(report.verdict, Verdict::Clean | Verdict::Warnings);
+    report.ok = report.verdict.is_ok();
 }
 
 #[cfg(test)]

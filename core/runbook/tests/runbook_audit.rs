@@ -2,7 +2,8 @@
 
 use std::path::Path;
 use vitrine_core::sim::{Scenario, World};
-use vitrine_data::runbook::{AuditPhase, Inputs, Level, LineState, Pace, Report, Topic, Verdict};
+use vitrine_data::runbook::{AuditPhase, Inputs, LineState, Pace, Report, Topic};
+use vitrine_data::{Level, Verdict};
 use vitrine_files::incoming::{Brought, Build, Offer, recognise};
 use vitrine_runbook::Check;
 
@@ -236,7 +237,7 @@ fn an_edit_for_the_next_start_and_a_running_snapshot_are_no_flaws() {
     let slow = world("nodes A1\nconf all add \"rdb-key-save-delay 30000\"");
     assert_sound(&slow, "sleep 15\nredis-cli -h A1 bgsave");
     let report = check(&world(ONE), "ssh A1 'echo hz 20 >> /etc/redis/redis.conf'");
-    assert_eq!(report.verdict, Verdict::Clean);
+    assert_eq!(report.verdict, Verdict::Passed);
 }
 
 fn has_finding(report: &Report, level: Level, words: &str) -> bool {

@@ -25,13 +25,14 @@ const ENGINE: &[Part] = &[
         name: "audit",
         paths: &[
             "vitrine_audit::",
+            "vitrine_lab::",
             AUDIT_DATA,
             "vitrine_runbook::audit::",
             "vitrine_cli::",
             "vitrine_engine::cli::",
             "vitrine_session::engine::lesson_check::",
         ],
-        except: &[],
+        except: &["vitrine_lab::scale::"],
     },
     Part {
         name: "kubernetes",
@@ -67,7 +68,13 @@ const ENGINE: &[Part] = &[
     Part { name: "runbook", paths: &["vitrine_runbook::", RUNBOOK_DATA], except: &[] },
     Part {
         name: "files",
-        paths: &["vitrine_files::", "vitrine_session::files::", "vitrine_core::sim::handover::", "zip::"],
+        paths: &[
+            "vitrine_files::",
+            "vitrine_lab::scale::",
+            "vitrine_session::files::",
+            "vitrine_core::sim::handover::",
+            "zip::",
+        ],
         except: &["vitrine_files::login::", "vitrine_files::readiness::"],
     },
     Part {

@@ -16,6 +16,7 @@ const PAGE: &[&str] = &[
     "web/worker/",
     "core/data/",
     "core/files/",
+    "core/lab/",
     "core/runbook/",
     "core/audit/",
     "core/oncall/",

@@ -2,14 +2,14 @@
 
 use super::failover::no_failover;
 use crate::cause::Cause;
-use crate::health::{Problem, is_about_auth, load_failure};
-use crate::layout::{Shard, config_of};
 use crate::measurement::Symptom;
-use crate::redact::redacted;
 use crate::trial::Trial;
 use crate::{Failure, TargetKind};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::scenario::show_name;
+use vitrine_data::secrets::redacted;
+use vitrine_lab::health::{Problem, is_about_auth, load_failure};
+use vitrine_lab::layout::{Shard, config_of};
 
 /// What blocks the writes of a shard.
 pub struct Blockage {
@@ -81,7 +81,7 @@ pub fn too_few_replicas(trial: &Trial, at: usize, master: u32) -> (Cause, String
     let left: Vec<u32> = shard.members().filter(|&node| node != master && !trial.hits(node)).collect();
     // The setting is not at fault if a replica that would satisfy it was broken from the start.
     if let Some(problem) = broken(trial, &left).filter(|_| left.len() >= required) {
-        return (problem.cause, format!("{}.", problem.text));
+        return (Cause::of(problem), format!("{}.", problem.text));
     }
     if let Some(text) = left.iter().find_map(|&node| load_failure(trial.world(), node)) {
         return (Cause::SyncFails, format!("{text}."));
@@ -96,7 +96,7 @@ pub fn too_few_replicas(trial: &Trial, at: usize, master: u32) -> (Cause, String
 
 /// Returns a problem with a known cause that one of some nodes had before the failure.
 pub fn broken<'a>(trial: &'a Trial, nodes: &[u32]) -> Option<&'a Problem> {
-    trial.baseline.problems.iter().find(|it| nodes.contains(&it.about) && it.cause != Cause::NoRecovery)
+    trial.baseline.problems.iter().find(|it| nodes.contains(&it.about) && Cause::of(it) != Cause::NoRecovery)
 }
 
 /// Explains failing writes by the error that the shard's probe receives.

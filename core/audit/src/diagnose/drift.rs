@@ -1,6 +1,5 @@
 //! Settings that a restart changes, because a node was running with other values than its files have.
 
-use crate::baseline::{ACL, state_of};
 use crate::cause::Cause;
 use crate::measurement::{Harm, Symptom};
 use crate::pods::without_identity;
@@ -10,7 +9,8 @@ use vitrine_core::config::{lookup, lookup_in};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{quote, show_name};
 use vitrine_data::numbers::names;
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::layout::{ACL, state_of};
+use vitrine_lab::task::yield_now;
 
 /// The settings that decide who can log in.
 pub const LOGINS: [&str; 4] = ["masterauth", "masteruser", "requirepass", ACL];

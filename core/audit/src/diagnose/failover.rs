@@ -4,14 +4,14 @@ use super::blockage::broken;
 use super::timeout_of;
 use crate::TargetKind;
 use crate::cause::Cause;
-use crate::health::is_about_auth;
-use crate::layout::{Shard, TIMEOUT_US_MAX};
-use crate::redact::redacted;
 use crate::trial::Trial;
 use vitrine_core::cluster::waits::TakeoverWait;
 use vitrine_core::sentinel::Unfit;
 use vitrine_core::sim::obstacle::sentinel::FailoverWait;
 use vitrine_data::numbers::names;
+use vitrine_data::secrets::redacted;
+use vitrine_lab::health::is_about_auth;
+use vitrine_lab::layout::{Shard, TIMEOUT_US_MAX};
 
 /// A cause, its sentence, and whether it is transient.
 type Reason = (Cause, String, bool);
@@ -48,7 +48,7 @@ pub fn no_failover(trial: &Trial, shard: &Shard) -> Option<Reason> {
         };
         // A replica that was broken from the start has its own finding.
         return Some(match broken(trial, &left).filter(|_| cause == Cause::NoEligibleReplica) {
-            Some(problem) => (problem.cause, format!("{}.", problem.text), false),
+            Some(problem) => (Cause::of(problem), format!("{}.", problem.text), false),
             None => (cause, why, is_transient),
         });
     };

@@ -2,7 +2,6 @@
 
 use crate::baseline::Dataset;
 use crate::cause::Cause;
-use crate::layout::{config_of, settings_of};
 use crate::measurement::{Harm, Symptom};
 use crate::trial::Trial;
 use crate::{Failure, SECOND_US};
@@ -10,6 +9,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::ledger::{CauseKind, Loss, Risk};
 use vitrine_core::sim::scenario::show_name;
+use vitrine_lab::layout::{config_of, settings_of};
 
 /// Asynchronous replication and `appendfsync everysec` lose the writes of at most this long.
 const WINDOW_US: u64 = 5 * SECOND_US / 2;

@@ -13,8 +13,6 @@ mod scale;
 pub use blockage::{Blockage, blockages};
 
 use crate::cause::Cause;
-use crate::health::{Aspect, is_about_auth};
-use crate::layout::Shard;
 use crate::measurement::{Harm, Measurement, Symptom};
 use crate::pods::health::explain;
 use crate::trial::Trial;
@@ -22,6 +20,8 @@ use crate::{Failure, Level, Options, SECOND_US, TargetKind, connections};
 use drift::{Drift, LOGINS, ROLES};
 use vitrine_core::sim::scenario::show_name;
 use vitrine_data::numbers::{count, names, time};
+use vitrine_lab::health::{Aspect, is_about_auth};
+use vitrine_lab::layout::Shard;
 
 /// A failure detection that takes longer than Sentinel's default is a flaw.
 const DETECTION_US_MAX: u64 = 30 * SECOND_US;
@@ -98,15 +98,15 @@ fn recovery(trial: &Trial, drift: &Drift) -> Vec<Symptom> {
         return Vec::new();
     }
     // Problems with a known cause come first. The others are usually their consequences.
-    let is_any_explained = trial.problems.iter().any(|problem| problem.cause != Cause::NoRecovery);
-    let problems = trial.problems.iter().filter(|it| !is_any_explained || it.cause != Cause::NoRecovery);
+    let is_any_explained = trial.problems.iter().any(|problem| Cause::of(problem) != Cause::NoRecovery);
+    let problems = trial.problems.iter().filter(|it| !is_any_explained || Cause::of(it) != Cause::NoRecovery);
     let symptoms = problems.filter_map(|problem| {
-        let is_drift = match problem.cause {
+        let is_drift = match Cause::of(problem) {
             Cause::MasterAuth | Cause::SentinelAuth => drift.has_any(&LOGINS),
-            _ => problem.aspect != Aspect::Process && drift.has_any(&ROLES),
+            _ => problem.aspect() != Aspect::Process && drift.has_any(&ROLES),
         };
         let harm = Harm { needs_operator: true, ..Harm::default() };
-        let symptom = Symptom::new(problem.cause, explain(trial.world(), problem), trial.now_us());
+        let symptom = Symptom::new(Cause::of(problem), explain(trial.world(), problem), trial.now_us());
         (!is_drift).then(|| Symptom { harm, proof: vec![problem.proof.clone()], ..symptom })
     });
     symptoms.collect()
@@ -151,18 +151,18 @@ fn outages(trial: &Trial, trouble: Option<&Symptom>) -> Vec<Symptom> {
     let is_blocked_for_good = trial.case.failure == Failure::LostDisk && !symptoms.is_empty();
     if let Some(shard) = failing.filter(|_| !is_blocked_for_good) {
         let mut symptom = trouble.cloned().unwrap_or_else(|| blockage::by_error(trial, shard));
-        if symptom.cause.level() == Level::Inherent {
+        if symptom.cause.level() == Level::Note {
             symptom = blockage::unexplained(trial, shard);
         }
         symptoms.push(Symptom { harm: open, ..symptom });
     } else if symptoms.is_empty() {
-        let (cause, why) = closed_outage(trial, shard, gap.len_us(), gap.error.as_deref());
+        let (cause, why) = closed_outage(trial, shard, gap.len_us(), gap.error());
         let probe = &session.probes[shard];
         let (at_us, proof) =
             if trial.case.failure == Failure::RollingRestart || trial.case.failure.is_planned() {
                 (now_us, probe.proof(trial.world()))
             } else {
-                (gap.to_us + SECOND_US, probe.proof_until(trial.world(), &gap))
+                (gap.to_us + SECOND_US, probe.proof_until(trial.world(), gap.to_us))
             };
         symptoms.push(Symptom {
             harm: Harm { outage_us: gap.len_us(), ..Harm::default() },
@@ -244,7 +244,7 @@ fn outage_limit(trial: &Trial, outages: &[Symptom], options: &Options) -> Option
     let ends = trial.session.probes.iter().map(|probe| probe.longest_gap(trial.now_us()).to_us);
     let recovery_us = ends.max().unwrap_or(0).saturating_sub(trial.end_us);
     let counted_us = |symptom: &&Symptom| match symptom.harm.is_open {
-        true if symptom.cause.level() == Level::Inherent && trial.session.is_steady() => recovery_us,
+        true if symptom.cause.level() == Level::Note && trial.session.is_steady() => recovery_us,
         true => u64::MAX,
         false => symptom.harm.outage_us,
     };

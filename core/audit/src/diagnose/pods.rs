@@ -3,17 +3,17 @@
 use super::STALL_US_MAX;
 use super::blockage::has_spare_replica;
 use crate::cause::Cause;
-use crate::layout::is_sentinel;
 use crate::measurement::{Harm, Symptom};
 use crate::pods::health::stale_address;
 use crate::pods::watch::{DELETED, Deletion, SIGTERM_IGNORED};
 use crate::pods::{can_fail_over, container_of, data_volume, event_proof, nodes_beside};
-use crate::redact::redacted;
 use crate::trial::Trial;
 use crate::{Failure, Level, SECOND_US};
 use vitrine_core::sim::World;
 use vitrine_data::numbers::{names, time};
+use vitrine_data::secrets::redacted;
 use vitrine_kubernetes::manifest::Source;
+use vitrine_lab::layout::is_sentinel;
 
 /// A cause, its sentence, and a condition for `expect`.
 type Reason = (Cause, String, Option<String>);
@@ -66,7 +66,7 @@ pub fn blame(trial: &Trial, symptoms: &mut [Symptom]) {
 /// Returns what has contributed to the harm of a run, without being its direct cause.
 pub fn symptoms(trial: &Trial, known: &[Symptom]) -> Vec<Symptom> {
     let is_noticed = |it: &&Symptom| is_loss(it.harm) || it.harm.outage_us > STALL_US_MAX;
-    let flaws = known.iter().filter(is_noticed).filter(|it| it.cause.level() == Level::Flaw);
+    let flaws = known.iter().filter(is_noticed).filter(|it| it.cause.level() == Level::Error);
     let worst = flaws.clone().max_by_key(|it| it.harm);
     // Without any preStop hook, a synced replica would not have helped.
     let has_hook =
@@ -215,7 +215,7 @@ fn full_sync(trial: &Trial, outage: &Symptom) -> Option<Reason> {
         "After {name} is promoted, the old master still feeds the other replicas for a moment, with writes or with \
          its periodic PING. They then need a full sync, and `min-replicas-to-write` blocks writes until it ends."
     );
-    let is_blocked = gap.error.as_deref() == Some("NOREPLICAS") && gap.len_us() > STALL_US_MAX;
+    let is_blocked = gap.error() == Some("NOREPLICAS") && gap.len_us() > STALL_US_MAX;
     is_blocked.then_some((Cause::HandoverSync, why, None))
 }
 

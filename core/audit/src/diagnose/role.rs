@@ -21,7 +21,7 @@ pub fn blame(trial: &Trial, symptoms: &mut [Symptom]) {
     let is_explained = |symptom: &&mut Symptom| match symptom.cause {
         Cause::DoesNotStart | Cause::MasterAuth | Cause::SentinelAuth => false,
         Cause::Restart => symptom.harm.outage_us > trial.baseline.layout.detection_us + ROLE_WAIT_US,
-        cause => cause == Cause::NoRecovery || trial.is_restart() && cause.level() == Level::Flaw,
+        cause => cause == Cause::NoRecovery || trial.is_restart() && cause.level() == Level::Error,
     };
     for symptom in symptoms.iter_mut().filter(is_explained) {
         symptom.cause = Cause::RoleReturns;

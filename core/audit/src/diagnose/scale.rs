@@ -3,13 +3,13 @@
 use super::timeout_of;
 use crate::cause::Cause;
 use crate::incidents::{FULL_SYNC, logged};
-use crate::layout::{Shard, config_of};
 use crate::measurement::{Harm, Symptom};
 use crate::shard_failures::BREAK_US;
 use crate::trial::Trial;
 use crate::{Failure, SECOND_US};
 use vitrine_data::numbers::{bytes, time};
-use vitrine_files::scale::restarts_after_kill;
+use vitrine_lab::layout::{Shard, config_of};
+use vitrine_lab::scale::restarts_after_kill;
 
 /// A shorter full sync is no reason to enlarge the backlog.
 const SYNC_US_MIN: u64 = 10 * SECOND_US;

@@ -1,7 +1,6 @@
 //! The failures that an operator causes with kubectl.
 
 use super::event_proof;
-use super::health::unready;
 use crate::cause::Cause;
 use crate::lab::Step;
 use crate::measurement::{Harm, Symptom};
@@ -11,6 +10,7 @@ use vitrine_core::sim::kubernetes::{Kind, PodStatus, ShellResult, UNSUPPORTED};
 use vitrine_core::sim::{Action, Target};
 use vitrine_data::numbers::{names, time};
 use vitrine_kubernetes::manifest::Update;
+use vitrine_lab::health::pods::unready;
 
 /// Longer than the kubelet's longest back-off.
 const STALL_US_MIN: u64 = 330 * SECOND_US;

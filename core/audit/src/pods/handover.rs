@@ -7,11 +7,11 @@
 use crate::SECOND_US;
 use crate::baseline::Baseline;
 use crate::lab::Step;
-use crate::layout::config_of;
 use crate::trial::Trial;
 use vitrine_core::sim::Action;
 use vitrine_core::sim::machine::{MachineChange, MachinePart};
-use vitrine_files::scale::machine;
+use vitrine_lab::layout::config_of;
+use vitrine_lab::scale::machine;
 
 /// The bytes of a PING in the replication stream.
 const PING_LEN: i64 = 14;

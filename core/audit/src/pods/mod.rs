@@ -7,18 +7,12 @@ mod plan;
 mod services;
 pub mod watch;
 
-use crate::SECOND_US;
-use crate::layout::Layout;
 use vitrine_core::config::text::split_args;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::LOG_PREFIX;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_kubernetes::manifest::{Container, Source, Workload};
-
-/// How long the pods may take to become ready before any failure.
-pub const START_US_MAX: u64 = 600 * SECOND_US;
-/// The time to schedule a pod and to run its init containers and start scripts.
-const SCRIPTS_US: u64 = 30 * SECOND_US;
+use vitrine_lab::layout::Layout;
 
 /// Returns the workload and the container of a node.
 pub fn container_of(world: &World, node: u32) -> Option<(&Workload, &Container)> {
@@ -32,22 +26,6 @@ pub fn nodes_beside(world: &World, node: u32) -> Vec<u32> {
     let mut nodes: Vec<u32> = containers.iter().filter_map(|it| it.node).collect();
     nodes.sort_unstable();
     if nodes.is_empty() { vec![node] } else { nodes }
-}
-
-/// Returns how long the slowest pod may take from its deletion until its successor is ready; 0 without pods.
-pub fn replacement_us(world: &World) -> u64 {
-    let of_container = |container: &Container| -> u64 {
-        let [startup, _, readiness] = &container.probes;
-        let probes = [startup, readiness].into_iter().flatten();
-        probes
-            .map(|it| it.delay_us + it.period_us.saturating_mul(it.successes.into()).min(START_US_MAX))
-            .sum()
-    };
-    let of_workload = |workload: &Workload| {
-        let probes_us: u64 = workload.template.containers.iter().map(of_container).max().unwrap_or(0);
-        (workload.template.grace_us + SCRIPTS_US + probes_us + workload.min_ready_us).min(2 * START_US_MAX)
-    };
-    world.manifest().iter().flat_map(|it| &it.workloads).map(of_workload).max().unwrap_or(0)
 }
 
 /// Returns the folder of a server's data files, and the volume that holds it, if any.

@@ -1,13 +1,13 @@
 //! The rows and cells of a world with pods.
 
 use super::nodes_beside;
-use crate::layout::Layout;
 use crate::plan::Plan;
 use crate::{Failure as F, Target};
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_data::numbers::{count, names};
 use vitrine_kubernetes::manifest::Update;
+use vitrine_lab::layout::Layout;
 
 /// Returns a sentence on the workloads with a pod that may share a machine with another pod.
 fn other_placements(world: &World, layout: &Layout) -> Option<String> {

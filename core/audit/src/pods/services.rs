@@ -1,12 +1,12 @@
 //! Services that send writes to replicas. The probes look for the master themselves, so no failure shows this.
 
 use crate::cause::Cause;
-use crate::layout::{Layout, Shard, config_of};
 use crate::measurement::Symptom;
 use crate::plan::Plan;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_kubernetes::manifest::Service;
+use vitrine_lab::layout::{Layout, Shard, config_of};
 
 /// Returns the nodes at which a connection to a Service's name can end.
 fn nodes_behind(world: &World, layout: &Layout, service: &Service) -> Vec<u32> {

@@ -2,6 +2,7 @@
 
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::LOG_PREFIX;
+use vitrine_lab::health::pods::is_in_service;
 
 /// Parts of the kubelet's events.
 pub const DELETED: &str = "The pod is being deleted";
@@ -77,7 +78,7 @@ impl Watch {
         }
         if event == DELETED {
             let is_early = |&other: &u32| {
-                let is_ready = || world.pod_of(other).is_some_and(|pod| pod.is_ready && !pod.is_terminating);
+                let is_ready = || world.pod_of(other).is_some_and(|pod| is_in_service(&pod));
                 !self.nodes[other as usize].has_synced && !is_synced(world, other) && is_ready()
             };
             let unsynced = (0..self.nodes.len() as u32).filter(is_early).collect();

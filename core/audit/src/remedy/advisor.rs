@@ -1,12 +1,11 @@
 //! Builds the remedies for one world.
 
 use super::{Edit, Remedy};
-use crate::baseline::state_of;
-use crate::health::conf_error;
-use crate::layout::{Layout, Shard, config_of};
 use vitrine_core::config::{Config, VersionedConfig};
 use vitrine_core::sim::World;
 use vitrine_files::login::logins_of;
+use vitrine_lab::health::conf_error;
+use vitrine_lab::layout::{Layout, Shard, config_of, state_of};
 
 /// The world that needs a remedy.
 pub struct Advisor<'a> {

@@ -2,7 +2,6 @@
 
 use super::{Edit, Remedy, manifest};
 use crate::lab::{Lab, Step};
-use crate::layout::{is_loopback, is_sentinel};
 use crate::names::{lines_with_names, with_address};
 use crate::{Diff, Fix, SECOND_US};
 use vitrine_core::config::lookup_in;
@@ -16,6 +15,7 @@ use vitrine_data::numbers::names;
 use vitrine_data::secrets::{Secret, secrets};
 use vitrine_files::login::logins_of;
 use vitrine_files::redact::redacted_line;
+use vitrine_lab::layout::{is_loopback, is_sentinel};
 
 /// What stands for a password in a diff.
 const MASK: &str = "********";

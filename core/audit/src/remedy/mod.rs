@@ -10,12 +10,12 @@ pub use apply::apply;
 
 use crate::Options;
 use crate::cause::Cause;
-use crate::layout::Layout;
 use advisor::Advisor;
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::World;
 use vitrine_core::sim::machine::MachineChange;
 use vitrine_data::numbers::names;
+use vitrine_lab::layout::Layout;
 
 /// One change to a running setup.
 #[derive(Clone, Debug)]

@@ -8,7 +8,7 @@ use vitrine_collections::OrdSet;
 use vitrine_core::sim::machine::{
     BYTES_MAX, Host, Machine, MachineChange, MachinePart, Overcommit, RestartPolicy,
 };
-use vitrine_files::scale;
+use vitrine_lab::scale;
 
 /// How many seconds of writes a backlog should hold.
 const BACKLOG_S: u64 = 60;

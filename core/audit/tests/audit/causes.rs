@@ -75,7 +75,7 @@ fn a_user_with_more_rights_on_the_successor_is_no_flaw() {
         + &on("replica1 replica2", "user app on >hunter2 ~a:* ~b:* +get +set");
     let report = audit_group(&lines);
     let is_flawed =
-        |cell: &Cell| cell.findings.iter().any(|&at| report.findings[at as usize].level == Level::Flaw);
+        |cell: &Cell| cell.findings.iter().any(|&at| report.findings[at as usize].level == Level::Error);
     assert!(!is_flawed(cell(&report, "master", Failure::Kill)));
 }
 

@@ -11,7 +11,8 @@ use std::path::PathBuf;
 use vitrine_audit::Audit;
 use vitrine_core::sim::scenario::Command;
 use vitrine_core::sim::{Scenario, World};
-use vitrine_data::audit::{Cell, Failure, Finding, Level, Options, Report};
+use vitrine_data::Level;
+use vitrine_data::audit::{Cell, Failure, Finding, Options, Report};
 
 /// The passwords and secret command names in the tests' setups.
 const SECRETS: [&str; 3] = ["hunter2", "swordfish", "abc123"];
@@ -66,7 +67,7 @@ fn replay_scenarios(report: &Report) {
 
 /// Returns the IDs of the flaws and exceeded limits.
 fn flaws(report: &Report) -> Vec<&str> {
-    report.findings.iter().filter(|it| it.level != Level::Inherent).map(|it| &*it.id).collect()
+    report.findings.iter().filter(|it| it.level.fails()).map(|it| &*it.id).collect()
 }
 
 fn finding<'a>(report: &'a Report, id: &str) -> &'a Finding {

@@ -3,7 +3,8 @@
 use super::{audit, cell, finding, flaws, quick, replay_scenarios, world};
 use vitrine_audit::retest;
 use vitrine_core::sim::World;
-use vitrine_data::audit::{Failure, Options, Outcome, Report, Verdict};
+use vitrine_data::Verdict;
+use vitrine_data::audit::{Failure, Options, Outcome, Report};
 
 /// One server that nothing is wrong with, except that it is alone.
 const SINGLE: &str = r#"apiVersion: v1
@@ -68,14 +69,8 @@ fn patch<'a>(report: &'a Report, id: &str) -> &'a str {
 
 /// Returns the IDs and causes of the flaws that one failure shows.
 fn flaws_after(world: &World, failure: Failure) -> String {
-    let options = quick();
-    let mut task = Box::pin(retest::flaws(world, std::slice::from_ref(&failure), &options));
-    loop {
-        let mut context = std::task::Context::from_waker(std::task::Waker::noop());
-        if let std::task::Poll::Ready(result) = task.as_mut().poll(&mut context) {
-            return result.unwrap().flaws.iter().map(|it| format!("{}: {}\n", it.id, it.cause)).collect();
-        }
-    }
+    let retest = vitrine_lab::task::finish(retest::flaws(world, &[failure], &quick())).unwrap();
+    retest.flaws.iter().map(|it| format!("{}: {}\n", it.id, it.cause)).collect()
 }
 
 #[test]

@@ -1,13 +1,14 @@
 //! `vitrine audit`.
 
 use super::incident::Writer;
-use crate::checked::{Checked, Test, Verdict};
+use crate::checked::{Checked, Test};
 use crate::files::Host;
 use crate::request::Request;
 use crate::setup::Setup;
 use crate::task::{Progress, Running, Task, Work, name_of};
 use vitrine_audit::Audit;
-use vitrine_data::audit::{Cell, Level, Options, Outcome, Report};
+use vitrine_data::Verdict;
+use vitrine_data::audit::{Cell, Options, Outcome, Report};
 
 pub fn task(request: &Request, host: &dyn Host) -> Task {
     let (remarks, work) = match Setup::open(host, &request.operands, request) {
@@ -82,10 +83,8 @@ pub fn in_parallel(
 
 fn test(report: &Report, cell: &Cell) -> Test {
     let findings = cell.findings.iter().filter_map(|&at| report.findings.get(at as usize));
-    let flaws: Vec<String> = findings
-        .filter(|it| it.level != Level::Inherent)
-        .map(|it| format!("{}\n{}", it.title, it.cause))
-        .collect();
+    let flaws: Vec<String> =
+        findings.filter(|it| it.level.fails()).map(|it| format!("{}\n{}", it.title, it.cause)).collect();
     let (verdict, message) = match cell.outcome {
         _ if !flaws.is_empty() => (Verdict::Failed, flaws.join("\n")),
         Outcome::Pending | Outcome::Unknown => (Verdict::Incomplete, "Not measured.".into()),
@@ -96,11 +95,6 @@ fn test(report: &Report, cell: &Cell) -> Test {
 }
 
 pub fn checked(name: &str, report: &Report) -> Checked {
-    let verdict = match report.verdict {
-        vitrine_data::audit::Verdict::Passed if report.ok => Verdict::Passed,
-        vitrine_data::audit::Verdict::Failed => Verdict::Failed,
-        _ => Verdict::Incomplete,
-    };
     Checked {
         version: report.version.clone(),
         text: report.to_string(),
@@ -108,6 +102,6 @@ pub fn checked(name: &str, report: &Report) -> Checked {
         report: serde_json::to_value(report).unwrap_or_default(),
         tests: report.cells.iter().map(|cell| test(report, cell)).collect(),
         scenarios: report.findings.iter().map(|it| (it.id.clone(), it.scenario.clone())).collect(),
-        ..Checked::new("audit", name, verdict, report.headline.clone())
+        ..Checked::new("audit", name, report.verdict, report.headline.clone())
     }
 }

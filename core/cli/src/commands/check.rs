@@ -1,7 +1,7 @@
 //! `vitrine check`, for runbooks, lessons and incidents.
 
 use super::{count, incident};
-use crate::checked::{Checked, Verdict};
+use crate::checked::Checked;
 use crate::files::{Host, label, read_text};
 use crate::request::Request;
 use crate::setup::Setup;
@@ -9,6 +9,7 @@ use crate::task::{Progress, Running, Task, Work, name_of};
 use serde_json::json;
 use std::sync::Arc;
 use vitrine_core::sim::World;
+use vitrine_data::Verdict;
 use vitrine_data::runbook::{self, Inputs, NeedKind, Report};
 use vitrine_files::incoming::{Brought, Kind, recognise};
 use vitrine_files::path::file_name;
@@ -101,10 +102,9 @@ impl Running for Runbook {
     fn poll(&mut self, name: &str) -> Option<Checked> {
         let mut report = self.check.poll()?;
         let (verdict, reason) = match report.verdict {
-            runbook::Verdict::Failed => (Verdict::Failed, ""),
-            runbook::Verdict::Warnings if self.fail_on_warning => (Verdict::Failed, "--fail-on-warning: "),
-            runbook::Verdict::Clean | runbook::Verdict::Warnings if report.ok => (Verdict::Passed, ""),
-            _ => (Verdict::Incomplete, ""),
+            Verdict::Warnings if self.fail_on_warning => (Verdict::Failed, "--fail-on-warning: "),
+            Verdict::Warnings => (Verdict::Passed, ""),
+            verdict => (verdict, ""),
         };
         let mut checked = Checked::new("runbook", name, verdict, format!("{reason}{}", report.headline));
         checked.text = report.to_string();

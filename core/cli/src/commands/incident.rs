@@ -1,14 +1,15 @@
 //! `vitrine check` for incidents, and `vitrine audit --incidents`.
 
 use super::{audit, count};
-use crate::checked::{Checked, Verdict};
+use crate::checked::Checked;
 use crate::task::{Progress, Running};
 use serde_json::json;
 use std::rc::Rc;
+use vitrine_data::Verdict;
 use vitrine_data::audit::Report;
+use vitrine_lab::task::Task;
 use vitrine_oncall::check::problems_task;
 use vitrine_oncall::finding::incident_task;
-use vitrine_oncall::task::Task;
 
 /// The default number of variants to test.
 pub const VARIANTS: u32 = 3;

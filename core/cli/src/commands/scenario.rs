@@ -1,7 +1,7 @@
 //! `vitrine run`.
 
 use super::{count, duration};
-use crate::checked::{Checked, Verdict};
+use crate::checked::Checked;
 use crate::files::{Collected, Host, label, reworded};
 use crate::request::Request;
 use crate::task::{Progress, Running, Task, Work};
@@ -12,6 +12,7 @@ use vitrine_core::sim::Action;
 use vitrine_core::sim::app::{Runner, Turn};
 use vitrine_core::sim::scenario::{Command, Condition, Player, Remark, Scenario, text_from_link};
 use vitrine_core::version::Version;
+use vitrine_data::Verdict;
 use vitrine_files::incoming::{Kind, Offer, PageFile, recognise};
 use vitrine_files::outgoing::Secrets;
 use vitrine_protocol::shared::words::thousands;

@@ -2,7 +2,8 @@
 //! problem whenever the exit code is not 0.
 
 use super::details;
-use crate::checked::{Checked, Verdict};
+use crate::checked::Checked;
+use vitrine_data::Verdict;
 
 /// Escapes markup. The caller replaces control characters in the whole document.
 fn escape(text: &str) -> String {
@@ -25,7 +26,7 @@ fn test_case(kind: &str, name: &str, verdict: Verdict, message: &str, text: &str
     let tag = match verdict {
         Verdict::Passed => return format!("{start}/>\n"),
         Verdict::Failed => "failure",
-        Verdict::Incomplete | Verdict::Invalid => "error",
+        _ => "error",
     };
     let message = escape(message.lines().next().unwrap_or_default());
     format!("{start}>\n      <{tag} message=\"{message}\">{}</{tag}>\n    </testcase>\n", escape(text))

@@ -3,9 +3,10 @@
 mod junit;
 
 use crate::EXIT_INCOMPLETE;
-use crate::checked::{Checked, Verdict};
+use crate::checked::Checked;
 use crate::request::{Format, Request};
 use serde_json::json;
+use vitrine_data::Verdict;
 
 /// Everything that a front end has to print and write.
 #[derive(Debug, Default)]
@@ -160,7 +161,14 @@ impl Request {
             Format::Junit => junit::report(results),
             Format::Markdown => results.iter().map(markdown).collect(),
         });
-        let mut output = Output { exit_code: verdict.exit_code(), ..Output::default() };
+        let mut output = Output {
+            exit_code: match verdict {
+                Verdict::Passed => 0,
+                Verdict::Failed => 1,
+                _ => crate::EXIT_INCOMPLETE,
+            },
+            ..Output::default()
+        };
         if let Some(folder) = &self.scenarios {
             output.add("Scenario", files(folder, "vitrine", results.iter().flat_map(|it| &it.scenarios)));
         }

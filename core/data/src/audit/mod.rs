@@ -2,6 +2,7 @@
 
 mod text;
 
+use crate::{Level, Verdict};
 use serde::{Deserialize, Serialize};
 
 /// What an audit tries, and which results fail it.
@@ -71,21 +72,6 @@ pub struct Report {
     pub max_lost: Option<u64>,
 }
 
-/// The overall result of an audit.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Verdict {
-    /// The audit has not finished.
-    #[default]
-    Running,
-    /// Every failure was measured, and no finding is a flaw or exceeds a limit.
-    Passed,
-    /// A finding is a flaw, or exceeds a limit.
-    Failed,
-    /// Nothing failed, but the audit was stopped or could not measure a failure.
-    Incomplete,
-}
-
 /// Counts of an audit's runs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -107,6 +93,33 @@ pub struct Target {
     pub kind: TargetKind,
     /// "master", "replica of A1", or the nodes of a host or zone.
     pub detail: String,
+    /// A single node's name and role, by which two audits are compared. The released JSON lacks it.
+    #[serde(skip)]
+    pub node: Option<(String, Role)>,
+}
+
+/// What a node is when it fails.
+#[allow(missing_docs)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Down,
+    Sentinel,
+    Replica,
+    Master,
+    PromotedReplica,
+    WithoutKeys,
+}
+
+impl Target {
+    /// Returns a target that is not a single node.
+    pub fn new(name: String, kind: TargetKind, detail: String) -> Target {
+        Target { name, kind, detail, node: None }
+    }
+
+    /// Returns the role of a single node.
+    pub fn role(&self) -> Option<Role> {
+        self.node.as_ref().map(|(_, role)| *role)
+    }
 }
 
 /// The sorts of targets, in the order of the grid.
@@ -281,25 +294,14 @@ pub enum Outcome {
     DataLost,
 }
 
-/// Who is responsible for a finding, worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Level {
-    /// This setup gets something wrong. The audit fails.
-    Flaw,
-    /// A result exceeds a limit in [`Options`]. The audit fails.
-    Limit,
-    /// Any Redis suffers this.
-    Inherent,
-}
-
 /// One cause, with all failures that showed it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Finding {
     /// A stable name of the cause, such as `no-promotable-replica`.
     pub id: String,
-    /// Who is responsible.
+    /// [`Level::Error`] for a flaw of this setup, and [`Level::Note`] for what any Redis suffers.
+    #[serde(serialize_with = "Level::in_audit")]
     pub level: Level,
     /// What happens, in a few words.
     pub title: String,

@@ -7,7 +7,7 @@ use vitrine_collections::OrdSet;
 
 /// The headings of the findings.
 const SECTIONS: [(Level, &str); 3] =
-    [(Level::Flaw, "Flaws"), (Level::Limit, "Exceeded limits"), (Level::Inherent, "What any Redis suffers")];
+    [(Level::Error, "Flaws"), (Level::Limit, "Exceeded limits"), (Level::Note, "What any Redis suffers")];
 /// The legend of the grid.
 const LEGEND: &str = "A time is an outage that ended without help. ! marks a flaw or an exceeded limit.";
 
@@ -52,6 +52,16 @@ fn balance(fix: &Fix) -> [String; 2] {
 }
 
 impl Report {
+    /// Returns the flaws and the exceeded limits.
+    pub fn flaws(&self) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(|it| it.level.fails())
+    }
+
+    /// Returns whether a cell shows one of them.
+    pub fn is_flawed(&self, cell: &Cell) -> bool {
+        cell.findings.iter().any(|&at| self.findings[at as usize].level.fails())
+    }
+
     /// Returns the short text of a cell: "ok", "8.1 s", "12 lost", "operator" or "data lost".
     pub fn cell_text(&self, cell: &Cell) -> String {
         match cell.outcome {
@@ -80,8 +90,7 @@ impl Report {
             rows.push(row);
         }
         for cell in &self.cells {
-            let is_flawed =
-                cell.findings.iter().any(|&at| self.findings[at as usize].level != Level::Inherent);
+            let is_flawed = self.is_flawed(cell);
             let column = failures.range(..=cell.failure).count();
             rows[cell.target as usize + 1][column] = self.cell_text(cell) + if is_flawed { " !" } else { "" };
         }
@@ -122,7 +131,7 @@ impl Report {
                     blocks.push(fenced("diff", &diff_lines(fix).join("\n")));
                     blocks.push(balance(fix).map(|line| format!("- {}", escaped(&line))).join("\n"));
                 }
-                if finding.level != Level::Inherent && !finding.scenario.is_empty() {
+                if finding.level.fails() && !finding.scenario.is_empty() {
                     blocks.extend(["This scenario shows it:".into(), fenced("vitrine", &finding.scenario)]);
                 }
             }

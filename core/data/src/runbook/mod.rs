@@ -4,8 +4,8 @@ mod inputs;
 
 pub use inputs::{AuditPhase, AuditProgress, Inputs, Pace, Progress, split_arguments};
 
-use crate::SECOND_US;
 use crate::numbers::{count, time};
+use crate::{Level, SECOND_US, Verdict};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -23,6 +23,7 @@ pub struct Report {
     /// Every line was checked.
     pub complete: bool,
     /// The overall result.
+    #[serde(serialize_with = "Verdict::in_runbook")]
     pub verdict: Verdict,
     /// A short summary of the result.
     pub headline: String,
@@ -126,46 +127,6 @@ pub struct Section {
     pub line: u32,
     /// Whether its own commands were part of the check.
     pub ran: bool,
-}
-
-/// The overall result of a check, ordered from best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Verdict {
-    /// Nothing went wrong.
-    Clean,
-    /// It works, with risks.
-    Warnings,
-    /// Nothing went wrong in the lines that were checked, but some were not.
-    Incomplete,
-    /// Something went wrong.
-    Failed,
-}
-
-/// The severity of a finding, ordered from worst to least severe.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Level {
-    /// The check could not run this line, which may be the cause of other findings.
-    Unchecked,
-    /// A failure.
-    Error,
-    /// A risk.
-    Warning,
-    /// Information only.
-    Note,
-}
-
-impl Level {
-    /// Returns the name shown in the report.
-    pub fn name(self) -> &'static str {
-        match self {
-            Level::Unchecked => "Not checked",
-            Level::Error => "Error",
-            Level::Warning => "Warning",
-            Level::Note => "Note",
-        }
-    }
 }
 
 /// What a finding is about.

@@ -1,9 +1,11 @@
-//! What is wrong with the nodes at one instant. The baseline and every recovery are checked with this.
+//! The health survey: what is wrong with the nodes at one instant.
+//!
+//! A problem is identified by its kind and its node. Its text quotes evidence that is gone later, such as a log
+//! line, and decides nothing. A tool chooses which kinds count, and which of them it may reveal.
 
-use crate::SECOND_US;
-use crate::cause::Cause;
+pub mod pods;
+
 use crate::layout::{Layout, Shard, is_sentinel, node_at};
-use crate::redact::redacted;
 use vitrine_core::config::{Config, ConfigError};
 use vitrine_core::host::LogLevel;
 use vitrine_core::sentinel::view::MasterView;
@@ -11,6 +13,8 @@ use vitrine_core::sim::process::LogLine;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::store::slot::SLOTS;
+use vitrine_data::SECOND_US;
+use vitrine_data::secrets::redacted;
 
 /// A replica that is further behind than this many bytes is not in sync.
 const LAG_BYTES_MAX: i64 = 1024;
@@ -34,28 +38,90 @@ pub enum Aspect {
     Pod,
 }
 
+/// What is wrong, in the order of the aspects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Stopped,
+    ExitedWithError,
+    RefusedToStart,
+    Loading,
+    ClusterDown,
+    OpenSlot,
+    UnassignedSlots,
+    Syncing,
+    LinkDown,
+    MasterAuth,
+    SyncFails,
+    SecondMaster,
+    /// A second master rejects the Sentinels' `REPLICAOF`.
+    OrderRejected,
+    ProtectedMode,
+    SentinelAuth,
+    FailingOver,
+    /// A Sentinel reports a master that is down, or is no master.
+    WrongMaster,
+    PeerDown,
+    FormerSentinels,
+    PodNotReady,
+    /// A pod waits for its turn, or for its server's own problem to end.
+    PodWaits,
+}
+
 /// Something that keeps a node from doing its job.
 #[derive(Clone, Debug)]
 pub struct Problem {
+    pub kind: Kind,
     pub node: u32,
     /// The node that is out of service: `node`, or the server that rejects it.
     pub about: u32,
-    pub aspect: Aspect,
-    pub cause: Cause,
     /// A clause that describes it.
     pub text: String,
     /// A condition for `expect`.
     pub proof: String,
-    /// The node is working on it: it loads, syncs or fails over.
-    pub is_transient: bool,
-    /// A Sentinel only lacks contact with another Sentinel.
-    pub is_about_peer: bool,
 }
 
 impl Problem {
-    pub fn new(node: u32, aspect: Aspect, text: String, proof: String) -> Problem {
-        let cause = Cause::NoRecovery;
-        Problem { node, about: node, aspect, cause, text, proof, is_transient: false, is_about_peer: false }
+    fn new(node: u32, kind: Kind, text: String, proof: String) -> Problem {
+        Problem { kind, node, about: node, text, proof }
+    }
+
+    pub fn aspect(&self) -> Aspect {
+        use Kind::*;
+        match self.kind {
+            Stopped | ExitedWithError | RefusedToStart | Loading => Aspect::Process,
+            ClusterDown | OpenSlot | UnassignedSlots => Aspect::Cluster,
+            Syncing | LinkDown | MasterAuth | SyncFails => Aspect::Link,
+            SecondMaster | OrderRejected => Aspect::Role,
+            ProtectedMode | SentinelAuth | FailingOver | WrongMaster | PeerDown | FormerSentinels => {
+                Aspect::Monitoring
+            }
+            PodNotReady | PodWaits => Aspect::Pod,
+        }
+    }
+
+    /// Returns whether the node is working on it.
+    pub fn is_transient(&self) -> bool {
+        matches!(self.kind, Kind::Loading | Kind::Syncing | Kind::FailingOver)
+    }
+}
+
+/// The shards of a world, and the problems of its nodes in their present roles.
+pub struct Survey {
+    pub shards: Vec<Shard>,
+    pub problems: Vec<Problem>,
+    /// How long the loads and full syncs that are in progress may take, in microseconds; 0 if there are none.
+    pub work_us: u64,
+}
+
+impl Survey {
+    pub fn of(world: &World) -> Survey {
+        let layout = Layout::of(world);
+        let mut problems =
+            problems(world, &layout, &Vec::from_iter(layout.shards.iter().map(|it| it.master)));
+        // A Sentinel that is down has a problem of its own.
+        problems.retain(|problem| problem.kind != Kind::PeerDown);
+        let work_us = if layout.is_catching_up(world) { layout.work_us() } else { 0 };
+        Survey { shards: layout.shards, problems, work_us }
     }
 }
 
@@ -115,37 +181,44 @@ pub fn is_looping(world: &World, replica: u32) -> bool {
     is_down && (rejection(world, replica).is_some() || recent().count() > LOOP_LINES_MIN)
 }
 
-/// Returns the problems of all nodes. `masters` has the node that serves each shard.
-pub fn problems(world: &World, layout: &Layout, masters: &[u32]) -> Vec<Problem> {
-    let of_node = |&node: &u32| {
-        if let Some(trouble) = world.trouble_of(node) {
-            return Some(process_problem(world, node, trouble));
-        }
-        if let Some(view) = world.sentinel_view(node) {
-            return view.masters.iter().find_map(|master| sentinel_problem(world, node, master));
-        }
-        let shard = layout.shard_of(node).map(|at| (&layout.shards[at], masters[at]));
-        server_problem(world, layout, node, shard)
+/// Returns the most basic problem of each node. `masters` has the node that serves each shard.
+fn problems(world: &World, layout: &Layout, masters: &[u32]) -> Vec<Problem> {
+    debug_assert_eq!(masters.len(), layout.shards.len());
+    // The declared writes of a second travel together.
+    let lag_max = LAG_BYTES_MAX + 3 * layout.scale.write_bytes_per_s as i64;
+    let first = |&node: &u32| {
+        let at = layout.shard_of(node);
+        let own = of_node(world, node, lag_max).find(|it| at.is_some() || it.aspect() != Aspect::Cluster);
+        own.or_else(|| role_problem(world, node, &layout.shards[at?], masters[at?]))
     };
-    layout.nodes.iter().filter_map(of_node).collect()
+    layout.nodes.iter().filter_map(first).collect()
+}
+
+/// Returns a node's problems in any role, the most basic first. A replica may be `lag_max` bytes behind.
+pub fn of_node(world: &World, node: u32, lag_max: i64) -> impl Iterator<Item = Problem> {
+    let monitored = world.sentinel_view(node).into_iter().flat_map(|view| view.masters);
+    let process = world.trouble_of(node).map(|trouble| process_problem(world, node, trouble));
+    (process.into_iter())
+        .chain(monitored.filter_map(move |master| sentinel_problem(world, node, &master)))
+        .chain(server_problems(world, node))
+        .chain(std::iter::once_with(move || link_problem(world, node, lag_max)).flatten())
 }
 
 fn process_problem(world: &World, node: u32, trouble: String) -> Problem {
     let life = world.node_entry(node).map_or(Life::Killed, |entry| entry.process);
-    let (state, has_failed) = match life {
-        Life::Refused { .. } => ("refused", true),
-        Life::Exited { code } => ("ended", code != 0),
-        Life::Paused => ("paused", false),
-        Life::PowerLost => ("no-power", false),
-        Life::Killed | Life::Running => ("killed", false),
+    let (state, kind) = match life {
+        Life::Refused { .. } => ("refused", Kind::RefusedToStart),
+        Life::Exited { code: 0 } => ("ended", Kind::Stopped),
+        Life::Exited { .. } => ("ended", Kind::ExitedWithError),
+        Life::Paused => ("paused", Kind::Stopped),
+        Life::PowerLost => ("no-power", Kind::Stopped),
+        Life::Killed | Life::Running => ("killed", Kind::Stopped),
     };
     let proof = format!("process {} {state}", show_name(world.name_of_host(node)));
-    if !has_failed {
-        return Problem::new(node, Aspect::Process, trouble, proof);
-    }
     // The line itself is not quoted: a misspelled directive may be followed by a password.
-    let text = match conf_error(world, node) {
-        Some(ConfigError { line: Some(line), reason, .. }) => {
+    let text = match (kind != Kind::Stopped).then(|| conf_error(world, node)) {
+        None => trouble,
+        Some(Some(ConfigError { line: Some(line), reason, .. })) => {
             format!("{trouble}: line {} of its configuration is invalid ({})", line.number, redacted(&reason))
         }
         _ => match warnings(world, node).into_iter().find(|line| !line.text.starts_with(">>>")) {
@@ -153,49 +226,48 @@ fn process_problem(world: &World, node: u32, trouble: String) -> Problem {
             None => trouble,
         },
     };
-    Problem { cause: Cause::DoesNotStart, ..Problem::new(node, Aspect::Process, text, proof) }
+    Problem::new(node, kind, text, proof)
 }
 
-fn server_problem(
-    world: &World,
-    layout: &Layout,
-    node: u32,
-    shard: Option<(&Shard, u32)>,
-) -> Option<Problem> {
-    let (server, name) = (world.node_at(node)?, world.name_of_host(node));
-    let shown = show_name(name);
+fn server_problems(world: &World, node: u32) -> Vec<Problem> {
+    let (Some(server), name) = (world.node_at(node), world.name_of_host(node)) else { return Vec::new() };
+    let (shown, mut found) = (show_name(name), Vec::new());
+    let mut add = |kind, text, proof| found.push(Problem::new(node, kind, text, proof));
     if server.loading() || (server.config().cluster_enabled && server.cluster().is_none()) {
-        let problem = Problem::new(
-            node,
-            Aspect::Process,
-            format!("{name} is loading"),
-            format!("process {shown} running"),
-        );
-        return Some(Problem { is_transient: true, ..problem });
-    }
-    if let Some(cluster) = server.cluster().filter(|_| shard.is_some()) {
-        let unassigned = u64::from(SLOTS).saturating_sub(cluster.slots().assigned() as u64);
+        add(Kind::Loading, format!("{name} is loading"), format!("process {shown} running"));
+    } else if let Some(cluster) = server.cluster() {
         if !cluster.is_ok() {
             let text = format!("{name} reports that the cluster is down");
-            return Some(Problem::new(node, Aspect::Cluster, text, format!("cluster fail on {shown}")));
-        } else if let Some(slot) = cluster.importing().chain(cluster.migrating().map(|it| it.0)).next() {
+            add(Kind::ClusterDown, text, format!("cluster fail on {shown}"));
+        }
+        if let Some(slot) = open_slots(world, node).next() {
             let text = format!("{name} has an unfinished migration of slot {slot}");
-            return Some(Problem::new(node, Aspect::Cluster, text, format!("process {shown} running")));
-        } else if unassigned > 0 {
+            add(Kind::OpenSlot, text, format!("process {shown} running"));
+        }
+        if let unassigned @ 1.. = u64::from(SLOTS).saturating_sub(cluster.slots().assigned() as u64) {
             let text = format!("{name} knows no master for {unassigned} slots");
-            return Some(Problem::new(node, Aspect::Cluster, text, format!("slots {shown} at-most 16383")));
+            add(Kind::UnassignedSlots, text, format!("slots {shown} at-most 16383"));
         }
     }
-    if server.is_replica() {
-        return link_problem(world, layout, node);
-    }
-    let master = shard.map(|(_, master)| master).filter(|&master| master != node)?;
+    found
+}
+
+/// Returns the slots that a server is importing or migrating, once it has loaded its data.
+pub fn open_slots(world: &World, node: u32) -> impl Iterator<Item = u16> {
+    let cluster = world.node_at(node).filter(|server| !server.loading()).and_then(|server| server.cluster());
+    cluster.into_iter().flat_map(|cluster| cluster.importing().chain(cluster.migrating().map(|it| it.0)))
+}
+
+fn role_problem(world: &World, node: u32, shard: &Shard, master: u32) -> Option<Problem> {
+    world.node_at(node).filter(|server| master != node && !server.is_replica())?;
+    let name = world.name_of_host(node);
     // If the shard's last master has stepped down, this node has replaced it.
     world.node_at(master).filter(|server| !server.is_replica())?;
     let text = format!("{name} is a master, and does not replicate {}", world.name_of_host(master));
-    let mut problem = Problem::new(node, Aspect::Role, text, format!("role {shown} master"));
-    if let Some(rejection) = shard.and_then(|(shard, _)| rejected_order(world, shard, node)) {
-        problem.cause = Cause::SentinelRejected;
+    let mut problem =
+        Problem::new(node, Kind::SecondMaster, text, format!("role {} master", show_name(name)));
+    if let Some(rejection) = rejected_order(world, shard, node) {
+        problem.kind = Kind::OrderRejected;
         problem.text = format!("The Sentinels cannot make {name} a replica: {}", redacted(&rejection));
     }
     Some(problem)
@@ -211,13 +283,12 @@ fn rejected_order(world: &World, shard: &Shard, node: u32) -> Option<String> {
     })
 }
 
-fn link_problem(world: &World, layout: &Layout, node: u32) -> Option<Problem> {
-    let (status, name) = (world.node_at(node)?.status(), world.name_of_host(node));
+fn link_problem(world: &World, node: u32, lag_max: i64) -> Option<Problem> {
+    let (status, name) =
+        (world.node_at(node).filter(|it| it.is_replica())?.status(), world.name_of_host(node));
     let link = status.master.as_ref()?;
     let master =
         world.master_followed_by(node).and_then(|master| world.node_at(master)).map(|it| it.status());
-    // The declared writes of a second travel together.
-    let lag_max = LAG_BYTES_MAX + 3 * layout.scale.write_bytes_per_s as i64;
     // A link looks up until the replica notices that its master has restarted.
     let is_current =
         master.is_none_or(|it| it.replid == status.replid && it.offset - status.offset <= lag_max);
@@ -225,7 +296,7 @@ fn link_problem(world: &World, layout: &Layout, node: u32) -> Option<Problem> {
         return None;
     }
     let text = format!("{name} is not in sync with {}", world.master_name(node));
-    let mut problem = Problem::new(node, Aspect::Link, text, format!("link {} down", show_name(name)));
+    let mut problem = Problem::new(node, Kind::LinkDown, text, format!("link {} down", show_name(name)));
     let (source, followed) = (world.node_of_address(&link.host, link.port), world.master_followed_by(node));
     if let Some(source) = source.filter(|&it| link.up && followed != Some(it)) {
         // A cluster's replica syncs with whichever server now has its master's address, so its link is up.
@@ -233,11 +304,11 @@ fn link_problem(world: &World, layout: &Layout, node: u32) -> Option<Problem> {
             &format!(", but with {}, which has taken over its address", world.name_of_host(source));
         problem.proof =
             format!("link {0} up\nlog {0} \"*ing to * {1}:{2}*\"", show_name(name), link.host, link.port);
-        problem.is_transient = true;
+        problem.kind = Kind::Syncing;
     } else if source == Some(node) {
         problem.text = format!("{name} is a replica of itself");
     } else if let Some(line) = rejection(world, node) {
-        problem.cause = Cause::MasterAuth;
+        problem.kind = Kind::MasterAuth;
         let reason = match world.node_at(node)?.config().masteruser {
             _ if line.contains("NOPERM") => "whose ACL does not permit that",
             // Without a password, a replica sends no `AUTH` at all.
@@ -247,12 +318,12 @@ fn link_problem(world: &World, layout: &Layout, node: u32) -> Option<Problem> {
         };
         problem.text += &format!(", {reason}: “{}”", redacted(line));
     } else if let Some(text) = load_failure(world, node) {
-        (problem.cause, problem.text) = (Cause::SyncFails, text);
+        (problem.kind, problem.text) = (Kind::SyncFails, text);
     } else if !link.up && is_sync_unknown(world, node) {
-        problem.cause = Cause::SyncFails;
+        problem.kind = Kind::SyncFails;
         problem.text += ", where `PSYNC` and `SYNC` are disabled";
     } else if link.up || link.syncing || world.awaits_snapshot(node) {
-        problem.is_transient = true;
+        problem.kind = Kind::Syncing;
     } else if let Some(line) = warnings(world, node).first() {
         problem.text += &format!(": “{}”", redacted(&line.text));
     }
@@ -261,10 +332,6 @@ fn link_problem(world: &World, layout: &Layout, node: u32) -> Option<Problem> {
 
 fn sentinel_problem(world: &World, sentinel: u32, view: &MasterView) -> Option<Problem> {
     let (name, master) = (world.name_of_host(sentinel), world.name_at_place(&view.address));
-    let problem = |text: String, state: &str| {
-        let proof = format!("sentinel {} {state} of {}", show_name(name), show_name(&view.name));
-        Problem::new(sentinel, Aspect::Monitoring, text, proof)
-    };
     let state = if view.is_objectively_down {
         "odown"
     } else if view.is_subjectively_down {
@@ -272,29 +339,30 @@ fn sentinel_problem(world: &World, sentinel: u32, view: &MasterView) -> Option<P
     } else {
         "ok"
     };
+    let problem = |kind, text| {
+        let proof = format!("sentinel {} {state} of {}", show_name(name), show_name(&view.name));
+        Problem::new(sentinel, kind, text, proof)
+    };
     let peers = view.sentinels.iter().map(|peer| &peer.address);
     let places = [&view.watched].into_iter().chain(view.replicas.iter().map(|it| &it.address)).chain(peers);
     for place in places {
         let Some(error) = world.ping_error(sentinel, view, place) else { continue };
         let other = world.name_at_place(place);
-        let (cause, text) = match () {
+        let (kind, text) = match () {
             () if error.starts_with("DENIED") => (
-                Cause::SentinelRejected,
+                Kind::ProtectedMode,
                 format!("{other} rejects {name} because of `protected-mode yes` without a password"),
             ),
             () if is_about_auth(&error) => {
-                (Cause::SentinelAuth, format!("{other} replies to {name} with “{}”", redacted(&error)))
+                (Kind::SentinelAuth, format!("{other} replies to {name} with “{}”", redacted(&error)))
             }
             () => continue,
         };
         let about = node_at(world, sentinel, place).unwrap_or(sentinel);
-        return Some(Problem { cause, about, ..problem(text, state) });
+        return Some(Problem { about, ..problem(kind, text) });
     }
     if view.failover.is_some() {
-        return Some(Problem {
-            is_transient: true,
-            ..problem(format!("{name} is replacing {master}"), state)
-        });
+        return Some(problem(Kind::FailingOver, format!("{name} is replacing {master}")));
     }
     let node = node_at(world, sentinel, &view.address);
     let is_master = node.and_then(|node| world.node_at(node)).is_some_and(|server| !server.is_replica());
@@ -306,7 +374,7 @@ fn sentinel_problem(world: &World, sentinel: u32, view: &MasterView) -> Option<P
     } else {
         let peer = view.sentinels.iter().find(|peer| peer.is_down)?;
         let text = format!("{name} does not reach the Sentinel {}", world.name_at_place(&peer.address));
-        return Some(Problem { is_about_peer: true, ..problem(text, state) });
+        return Some(problem(Kind::PeerDown, text));
     };
-    Some(problem(text, state))
+    Some(problem(Kind::WrongMaster, text))
 }

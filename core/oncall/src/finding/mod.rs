@@ -5,7 +5,7 @@
 //! ```
 //!
 //! Only the scenario is played, so no secret of the real setup can get into the text. Each candidate for a
-//! solution is tried on the run, and only a text that passes [`problems`] is returned.
+//! solution is tried on the run, and only a text that has no [`defects`] is returned.
 
 mod clues;
 mod markdown;
@@ -14,9 +14,8 @@ mod steps;
 mod story;
 mod text;
 
-use crate::check::problems;
+use crate::check::{Defect, defects};
 use crate::run::Run;
-use crate::task::Task;
 use repair::{Plan, Repair};
 use std::rc::Rc;
 use story::Story;
@@ -24,7 +23,9 @@ use text::Draft;
 use vitrine_audit::retest::{flaws, remedies};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::Scenario;
-use vitrine_data::audit::{Failure, Finding, Level, Options, Report};
+use vitrine_data::Level;
+use vitrine_data::audit::{Failure, Finding, Options, Report};
+use vitrine_lab::task::Task;
 use vitrine_protocol::on_call::incident::Incident;
 
 /// The most failures that the judge's audit tries. Each costs the learner time at every verdict.
@@ -55,7 +56,7 @@ impl Subject<'_> {
     async fn choose_audit(&self, repair: &Repair, bare: Option<&Repair>, draft: &mut Draft<'_>) -> bool {
         let (id, is_fixed) = (&self.finding.id, repair.fix.is_some());
         let has_finding = |found: &[Finding]| found.iter().any(|flaw| flaw.id == *id);
-        let known = self.report.findings.iter().filter(|it| it.level == Level::Flaw);
+        let known = self.report.findings.iter().filter(|it| it.level == Level::Error);
         draft.allowed = known.map(|it| it.id.clone()).collect();
         // The learner expects a retest of the failure that they saw.
         let mut failures = self.failures();
@@ -112,17 +113,17 @@ impl Subject<'_> {
         run: &Run,
         repair: &Repair,
         bare: Option<&Repair>,
-    ) -> Result<String, String> {
+    ) -> Result<String, Defect> {
         let mut draft = Draft::new(self, story);
         // The judge's audit ignores lost settings, so their goals tell the repairs apart.
         if !self.choose_audit(repair, bare.filter(|_| repair.goals.is_empty()), &mut draft).await {
             return Err("The fix does not help.".into());
         }
         let text = draft.complete(run, repair, bare).await;
-        problems(&text, 0).await.into_iter().next().map_or(Ok(text), Err)
+        defects(&text, 0).await.into_iter().next().map_or(Ok(text), Err)
     }
 
-    async fn with_story(&self, story: &Story) -> Result<String, String> {
+    async fn with_story(&self, story: &Story) -> Result<String, Defect> {
         let incident = Incident::parse(&Draft::new(self, story).outline(), 0).map_err(|it| it.text)?;
         let run = Run::until_alert(Rc::new(incident)).await.map_err(|it| it.text)?;
         let (blockers, mut bare_repairs) = (repair::blockers(self), Vec::new());
@@ -147,7 +148,7 @@ impl Subject<'_> {
         result
     }
 
-    async fn incident(&self) -> Result<String, String> {
+    async fn incident(&self) -> Result<String, Defect> {
         if self.finding.scenario.is_empty() {
             return Err(
                 "The finding has no scenario to build on. Let the audit finish, or choose another.".into()
@@ -159,15 +160,16 @@ impl Subject<'_> {
     }
 
     /// Returns the message for a finding without an incident.
-    fn refusal(&self, why: &str) -> String {
-        let why = match why {
-            _ if why.starts_with("Doing nothing passes.") => {
+    fn refusal(&self, defect: &Defect) -> String {
+        let why = match defect {
+            Defect::NeedsNoRepair(_) => {
                 "The setup recovers without help, so there is nothing to repair.".into()
             }
-            _ if self.finding.scenario.is_empty() => return why.into(),
-            _ => {
+            Defect::Other(why) if self.finding.scenario.is_empty() => return why.into(),
+            Defect::Other(why) => {
                 // The user never sees the draft that the line number refers to.
-                let why = why.strip_prefix("Line ").and_then(|it| it.split_once(": ")).map_or(why, |it| it.1);
+                let why =
+                    why.strip_prefix("Line ").and_then(|it| it.split_once(": ")).map_or(&**why, |it| it.1);
                 format!("No solution for this finding passes the check ({}).", why.trim_end_matches('.'))
             }
         };

@@ -6,12 +6,12 @@ use crate::SECOND_US;
 use crate::moves::{Effect, Operator};
 use crate::run::Run;
 use vitrine_audit::retest::{Remedy, remedies};
-use vitrine_audit::survey::Survey;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{Command, Whom, parse_line};
 use vitrine_data::audit::Options;
 use vitrine_files::login::logins_of;
+use vitrine_lab::health::Survey;
 use vitrine_protocol::TermKind;
 
 /// The interval at which a waiting operator looks at the nodes, in seconds.
@@ -136,12 +136,12 @@ impl Repair {
             let before_us = run.now_us();
             run.advance(LOOK_S * SECOND_US).await?;
             let survey = Survey::of(&run.world);
-            if survey.troubles.is_empty() && run.application.troubled_us <= before_us {
+            if survey.problems.is_empty() && run.application.meter.troubled_us <= before_us {
                 break;
             }
             waited_s += LOOK_S;
             let is_saving =
-                run.world.nodes().flatten().any(|node| node.snapshot_running() && survey.troubles.is_empty());
+                run.world.nodes().flatten().any(|node| node.snapshot_running() && survey.problems.is_empty());
             if waited_s < WORK_S_MAX && (is_saving || waited_s < survey.work_us / SECOND_US) {
                 limit_s = waited_s + PATIENCE_S;
             } else if waited_s >= limit_s {

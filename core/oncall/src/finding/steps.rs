@@ -1,11 +1,11 @@
 //! What an operator does to end a failure, whatever its cause. `before` is the world before the trigger.
 
 use super::repair::{Repair, present};
-use vitrine_audit::survey::{ACL, shards, state_of};
 use vitrine_core::config::VersionedConfig;
 use vitrine_core::config::text::quote;
 use vitrine_core::sim::scenario::{line_of, show_name};
 use vitrine_core::sim::{Action, Life, Scope, World};
+use vitrine_lab::layout::{ACL, shards, state_of};
 
 fn cluster_id(world: &World, node: u32) -> Option<String> {
     Some(world.node_at(node)?.cluster()?.myself().name.to_string())

@@ -1,12 +1,13 @@
 //! Splits a finding's scenario into a setup and a trigger, with an application in place of the audit's clients.
 
 use crate::SECOND_US;
-use vitrine_audit::survey::{Shard, client_of, shards};
+use vitrine_audit::client_of;
 use vitrine_core::sim::scenario::{Command, Condition, Expect, TimeCommand, TimedCommand, When, Whom};
 use vitrine_core::sim::workload::{Distribution, Pace};
 use vitrine_core::sim::{Action, Fault, Scenario, Scope, Shape, Target, Workload, World};
 use vitrine_data::audit::Failure;
-use vitrine_files::yielding::yield_now;
+use vitrine_lab::layout::{Shard, shards};
+use vitrine_lab::task::yield_now;
 
 /// How long the application works before the trigger.
 const HEALTHY_US: u64 = 30 * SECOND_US;

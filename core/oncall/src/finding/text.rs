@@ -6,13 +6,15 @@ use super::story::Story;
 use super::{Subject, clues};
 use crate::SECOND_US;
 use crate::run::Run;
-use vitrine_audit::survey::{Survey, shards};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::World;
 use vitrine_core::sim::scenario::{Command, TimeCommand};
-use vitrine_data::audit::{Failure, Level};
+use vitrine_data::Level;
+use vitrine_data::audit::Failure;
 use vitrine_data::numbers::{names, time};
 use vitrine_files::login::logins_of;
+use vitrine_lab::health::Survey;
+use vitrine_lab::layout::shards;
 use vitrine_protocol::lesson::text::PLAYED;
 
 /// The most commands that the last hint quotes.
@@ -38,15 +40,15 @@ pub struct Draft<'a> {
 
 /// Returns the title, which states only what the application or the monitoring has noticed.
 fn symptom(run: &Run) -> String {
-    let troubles = Survey::of(&run.world).troubles;
-    prose(if run.application.troubled_us + 2 * SECOND_US > run.alert_us {
+    let problem = Survey::of(&run.world).problems.first().map(|it| crate::judge::service::symptom(run, it));
+    prose(if run.application.meter.troubled_us + 2 * SECOND_US > run.alert_us {
         "Writes fail"
     } else if run.clone().loss().total() > 0 {
         "Data is missing"
-    } else if run.application.outage_s(run.trigger_us) > 0 {
+    } else if run.application.meter.outage_s(run.trigger_us) > 0 {
         "Writes failed for a while"
     } else {
-        troubles.first().map_or("Monitoring reports a problem", |it| &it.symptom)
+        problem.as_deref().unwrap_or("Monitoring reports a problem")
     })
 }
 
@@ -160,10 +162,10 @@ impl<'a> Draft<'a> {
         let finding = self.subject.finding;
         match &repair.fix {
             Some((title, _)) => prose(title),
-            None if finding.level == Level::Inherent => {
+            None if finding.level == Level::Note => {
                 "Restore the service. No setting prevents this failure.".into()
             }
-            None if finding.level == Level::Flaw && !self.allowed.contains(&finding.id) => {
+            None if finding.level == Level::Error && !self.allowed.contains(&finding.id) => {
                 "Restore the service.".into()
             }
             None => match &finding.fix {

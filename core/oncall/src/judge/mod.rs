@@ -3,7 +3,7 @@
 mod pods;
 mod restart;
 mod retest;
-mod service;
+pub mod service;
 
 use crate::SECOND_US;
 use crate::moves::{Effect, Operator};
@@ -11,10 +11,11 @@ use crate::run::Run;
 use crate::run::data::Loss;
 use service::Scope;
 use vitrine_core::sim::scenario::{Command, parse_line};
+use vitrine_data::Verdict;
 use vitrine_data::numbers::count;
 use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::on_call::incident::{Lines, commands, with_roles};
-use vitrine_protocol::on_call::{Check, Figures, Verdict};
+use vitrine_protocol::on_call::{Check, Figures, Judgment};
 
 /// If the reference loses writes from after the alert, a learner may take this much longer to stop that.
 const GRACE_US: u64 = 60 * SECOND_US;
@@ -57,7 +58,7 @@ pub(crate) async fn recover(run: &Run) -> Result<(Run, Result<(), String>, Figur
     copy.charts.is_off = true;
     let result = service::settle(&mut copy, Scope::Everything).await?;
     let loss = copy.loss();
-    let outage_s = copy.application.outage_s(copy.alert_us);
+    let outage_s = copy.application.meter.outage_s(copy.alert_us);
     let figures = Figures { outage_s, is_restored: result.is_ok(), lost: loss.total() };
     Ok((copy, result, figures, loss))
 }
@@ -101,18 +102,18 @@ impl Reference {
 }
 
 /// Judges a run as it is now.
-pub(crate) async fn judge(run: &Run, reference: &Reference) -> Result<Verdict, String> {
+pub(crate) async fn judge(run: &Run, reference: &Reference) -> Result<Judgment, String> {
     let (recovered, result, figures, loss) = recover(run).await?;
     let result = pods::gap(&recovered.world).map_or(result, Err);
     let watch_s = run.incident.rules.watch_us / SECOND_US;
     let service = Check::of(
         result.map(|()| format!("The application worked for {watch_s} s, and all nodes are healthy.")),
     );
-    let mut verdict = Verdict { service, data: Check::untested(), retest: Check::untested(), figures };
-    if verdict.service.passed == Some(true) {
+    let mut verdict = Judgment { service, data: Check::untested(), retest: Check::untested(), figures };
+    if verdict.service.verdict == Verdict::Passed {
         verdict.data = Check::of(reference.judge(loss));
     }
-    if verdict.data.passed == Some(true) {
+    if verdict.data.verdict == Verdict::Passed {
         verdict.retest = Check::of(retest::judge(recovered).await?);
     }
     Ok(verdict)

@@ -4,9 +4,10 @@ use super::service::counts;
 use crate::SECOND_US;
 use crate::moves::Operator;
 use crate::run::Run;
-use vitrine_audit::survey::Survey;
 use vitrine_core::sim::World;
 use vitrine_core::sim::kubernetes::{Kind, PodStatus};
+use vitrine_lab::health::Survey;
+use vitrine_lab::health::pods::is_in_service;
 
 /// How long a recreated pod may take to become healthy, apart from loads and full syncs.
 const RETURN_US: u64 = 300 * SECOND_US;
@@ -30,7 +31,7 @@ fn judged(run: &Run) -> impl DoubleEndedIterator<Item = PodStatus> {
 
 /// Returns the first pod that is not in service.
 pub fn trouble(run: &Run) -> Option<String> {
-    let pod = judged(run).find(|pod| !pod.is_ready || pod.is_terminating)?;
+    let pod = judged(run).find(|pod| !is_in_service(pod))?;
     Some(format!("The pod {} is not ready.", pod.name))
 }
 
@@ -56,7 +57,7 @@ pub async fn recreate(operator: &mut Operator) -> Result<bool, String> {
         let began_us = operator.run.now_us();
         loop {
             let (survey, run) = (Survey::of(&operator.run.world), &mut operator.run);
-            let is_healthy = survey.troubles.iter().all(|it| !counts(run, it.node) || !counts(run, it.about));
+            let is_healthy = survey.problems.iter().all(|it| !counts(run, it.node) || !counts(run, it.about));
             if is_healthy && trouble(run).is_none() {
                 break;
             } else if run.now_us() > began_us + RETURN_US + survey.work_us {

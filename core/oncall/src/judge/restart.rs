@@ -4,11 +4,11 @@ use super::service::counts;
 use crate::SECOND_US;
 use crate::moves::Operator;
 use crate::run::Run;
-use vitrine_audit::survey::{ACL, state_of};
 use vitrine_core::config::text::quote;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::{Action, Fault, Life};
 use vitrine_files::login::logins_of;
+use vitrine_lab::layout::{ACL, state_of};
 use vitrine_protocol::TermKind;
 
 /// A server has read its configuration this soon after its start.

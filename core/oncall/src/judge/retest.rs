@@ -42,7 +42,7 @@ async fn repeat_trigger(mut run: Run) -> Result<Result<String, String>, String> 
     } else if recovery.is_err() {
         return Ok(Err("the application failed again, and did not recover".into()));
     }
-    let (outage_s, lost) = (run.application.outage_s(began_us), run.loss().total());
+    let (outage_s, lost) = (run.application.meter.outage_s(began_us), run.loss().total());
     let losses = if lost == 0 { "nothing was".into() } else { count(lost, "key was", "keys were") };
     let outage =
         if outage_s == 0 { "no request failed".into() } else { format!("requests failed for {outage_s} s") };

@@ -3,9 +3,9 @@
 use super::pods;
 use crate::SECOND_US;
 use crate::run::Run;
-use vitrine_audit::survey::Survey;
 use vitrine_core::sim::scenario::{Command, comment, parse_line};
 use vitrine_data::numbers::count;
+use vitrine_lab::health::{Aspect, Problem, Survey};
 use vitrine_protocol::on_call::incident::{commands, with_roles};
 use vitrine_protocol::shared::words::shortened;
 
@@ -32,9 +32,22 @@ pub fn counts(run: &Run, node: u32) -> bool {
     !is_ignored && !run.is_unreachable(node)
 }
 
+/// Returns a clause on a problem that does not reveal its cause.
+pub fn symptom(run: &Run, problem: &Problem) -> String {
+    let what = match problem.aspect() {
+        Aspect::Process if problem.is_transient() => "is loading",
+        Aspect::Process | Aspect::Pod => "is not running",
+        Aspect::Cluster => "does not report a healthy cluster",
+        Aspect::Link => "is not in sync with a master",
+        Aspect::Role => "has the wrong role",
+        Aspect::Monitoring => "does not monitor a healthy master and its replicas",
+    };
+    format!("{} {what}", run.name(problem.node))
+}
+
 fn node_trouble(run: &Run, survey: &Survey) -> Option<String> {
-    if let Some(trouble) = survey.troubles.iter().find(|it| counts(run, it.node) && counts(run, it.about)) {
-        return Some(format!("{}.", trouble.symptom));
+    if let Some(trouble) = survey.problems.iter().find(|it| counts(run, it.node) && counts(run, it.about)) {
+        return Some(format!("{}.", symptom(run, trouble)));
     }
     for shard in survey.shards.iter().filter(|shard| counts(run, shard.master)) {
         let replicas = shard.replicas.iter().filter(|&&replica| counts(run, replica)).count();
@@ -77,7 +90,7 @@ pub async fn settle(run: &mut Run, scope: Scope) -> Result<Result<(), String>, S
         }
         let is_over = now_us >= calm_us + watch_us;
         let is_idle = is_over && run.application.apps.values().any(|app| app.acknowledged_us < calm_us);
-        let trouble = if run.application.troubled_us > before_us || is_idle {
+        let trouble = if run.application.meter.troubled_us > before_us || is_idle {
             let last = run
                 .application
                 .errors

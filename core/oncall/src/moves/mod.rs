@@ -170,7 +170,7 @@ impl Operator {
         if effect == Ok(Effect::Change) {
             self.run.advance(CHANGE_US).await?;
         }
-        self.run.journal.observe(&self.run.world);
+        self.run.journal.observe(&self.run.experiment.world);
         Ok(effect.unwrap_or_else(|why| {
             self.print(TermEntry::own(TermKind::Error, why));
             Effect::Refused

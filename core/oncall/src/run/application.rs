@@ -2,10 +2,12 @@
 
 use crate::SECOND_US;
 use std::collections::VecDeque;
-use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_data::numbers::time;
+use vitrine_lab::layout::node_with_address;
+use vitrine_lab::outage::{Outage, OutageMeter};
 use vitrine_protocol::on_call::screen::AppError;
 
 const ERRORS_MAX: usize = 100;
@@ -33,26 +35,16 @@ pub struct App {
 
 #[derive(Clone)]
 pub struct Application {
-    slow_us: u64,
+    /// A workload that is stopped counts as failing.
+    pub meter: OutageMeter,
     pub apps: OrdMap<String, App>,
     /// Whether the setup is over. Workloads that start later are someone else's.
     is_complete: bool,
-    /// The seconds in which a request began that failed or was too slow, or in which a workload was stopped.
-    bad_seconds: OrdSet<u64>,
-    /// When the last such trouble was seen.
-    pub troubled_us: u64,
-    /// The time of the last regular observation.
-    pub observed_us: u64,
     /// Oldest first.
     pub errors: VecDeque<AppError>,
     /// The kind and the address of each entry of `errors`.
     kinds: VecDeque<(String, String)>,
     traffic: Traffic,
-}
-
-fn node_at(world: &World, address: &str) -> Option<u32> {
-    let (ip, port) = address.rsplit_once(':')?;
-    world.node_of_address(ip, port.parse().ok()?)
 }
 
 /// Returns the name of the workload with this client number. Clients' hosts follow those of the nodes.
@@ -63,7 +55,7 @@ fn name_of(world: &World, client: u32) -> &str {
 /// Returns an error as a client library would log it. A workload keeps only the first word of a reply, so a
 /// copy of the node is asked for the rest.
 fn message(world: &World, kind: &str, operation: &OpRecord) -> String {
-    let node = operation.node.as_deref().and_then(|address| node_at(world, address));
+    let node = operation.node.as_deref().and_then(|address| node_with_address(world, address));
     let asked =
         node.and_then(|node| world.peek(world.name_of_host(node), &[vec!["SET", &operation.key, "1"]]).ok());
     let reply =
@@ -90,12 +82,9 @@ fn message(world: &World, kind: &str, operation: &OpRecord) -> String {
 impl Application {
     pub fn new(slow_us: u64) -> Application {
         Application {
-            slow_us,
+            meter: OutageMeter::new(slow_us, GAP_US),
             apps: OrdMap::new(),
             is_complete: false,
-            bad_seconds: OrdSet::new(),
-            troubled_us: 0,
-            observed_us: 0,
             errors: VecDeque::new(),
             kinds: VecDeque::new(),
             traffic: Traffic::default(),
@@ -109,7 +98,7 @@ impl Application {
         self.apps = running.map(|name| (name.clone(), known.remove(&name).unwrap_or_default())).collect();
         self.is_complete = true;
         // A client that starts with its servers sees errors that are not part of the incident.
-        self.bad_seconds.clear();
+        self.meter.clear();
         self.errors.clear();
         self.kinds.clear();
         !self.apps.is_empty()
@@ -127,14 +116,14 @@ impl Application {
         self.traffic.slowest_us = self.traffic.slowest_us.max(took_us);
         let kind = match &operation.outcome {
             Outcome::Ok(_) => {
-                let node = node_at(world, address);
+                let node = node_with_address(world, address);
                 app.acknowledged_us = operation.completed_us;
                 if operation.op.writes_keys() {
                     app.master = node;
                 }
                 self.traffic.ok += 1;
                 node.into_iter().for_each(|node| *self.traffic.served.entry(node).or_default() += 1);
-                if took_us <= self.slow_us {
+                if self.meter.judge(operation.invoked_us, operation.completed_us, None).is_none() {
                     return Some(name);
                 }
                 "slow"
@@ -146,7 +135,7 @@ impl Application {
         };
         self.mark(operation.invoked_us, operation.completed_us);
         let example = format!("{} {}", operation.op.command(), operation.key);
-        let slow_us = self.slow_us;
+        let slow_us = self.meter.slow_us;
         self.log(operation.completed_us, name, (kind, address), &example, || match kind {
             "slow" => format!("Slow request: over {}", time(slow_us)),
             _ => message(world, kind, operation),
@@ -162,8 +151,9 @@ impl Application {
     }
 
     fn mark(&mut self, invoked_us: u64, seen_us: u64) {
-        self.bad_seconds.insert(invoked_us / SECOND_US);
-        self.troubled_us = self.troubled_us.max(seen_us);
+        // Monitoring knows an outage only to the second.
+        let from_us = invoked_us / SECOND_US * SECOND_US;
+        self.meter.add(from_us, Outage::of(from_us, seen_us, None));
     }
 
     fn log(
@@ -206,14 +196,15 @@ impl Application {
             self.mark(now_us, now_us);
         }
         for pending in world.pending_operations() {
-            if pending.invoked_us + self.slow_us < now_us
+            if self.meter.judge(pending.invoked_us, now_us, None).is_some()
                 && let Some(app) = self.apps.get(name_of(world, pending.id.workload))
             {
-                // While all clients are stuck, new requests queue up without being pending.
-                if app.acknowledged_us + SECOND_US < now_us {
-                    self.bad_seconds.insert(now_us / SECOND_US);
-                }
+                let is_stuck = app.acknowledged_us + SECOND_US < now_us;
                 self.mark(pending.invoked_us, now_us);
+                // While all clients are stuck, new requests queue up without being pending.
+                if is_stuck {
+                    self.mark(now_us, now_us);
+                }
             }
         }
     }
@@ -221,23 +212,6 @@ impl Application {
     /// Returns a workload of the application that does not run.
     pub fn stopped(&self, world: &World) -> Option<&str> {
         self.apps.keys().map(String::as_str).find(|name| !is_running(world, name))
-    }
-
-    /// Returns the number of seconds with trouble since an instant.
-    pub fn outage_s(&self, from_us: u64) -> u64 {
-        self.bad_seconds.range(from_us / SECOND_US..).count() as u64
-    }
-
-    /// Returns the first and last second of each outage. A pause of a few seconds does not end one.
-    pub fn outages(&self) -> Vec<(u64, u64)> {
-        let mut outages: Vec<(u64, u64)> = Vec::new();
-        for &second in &self.bad_seconds {
-            match outages.last_mut() {
-                Some((_, last)) if second <= *last + GAP_US / SECOND_US => *last = second,
-                _ => outages.push((second, second)),
-            }
-        }
-        outages
     }
 
     pub fn take_traffic(&mut self) -> Traffic {

@@ -5,7 +5,6 @@
 
 use super::Run;
 use std::rc::Rc;
-use vitrine_audit::survey::shards;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::workload::Sizes;
 use vitrine_core::sim::workload::draw::Op;
@@ -13,6 +12,7 @@ use vitrine_core::sim::workload::history::{OpRecord, Outcome, WriteId};
 use vitrine_core::sim::{Action, World};
 use vitrine_core::store::Db;
 use vitrine_core::store::slot::key_slot;
+use vitrine_lab::layout::shards;
 use vitrine_protocol::on_call::incident::Rules;
 
 /// A larger database is sampled evenly.

@@ -15,31 +15,29 @@ use jobs::Jobs;
 use journal::Journal;
 use roles::Roles;
 use std::rc::Rc;
+use vitrine_core::sim::Life;
 use vitrine_core::sim::machine::MachinePart;
-use vitrine_core::sim::scenario::{
-    Command, Console, Host, Scenario, Script, TimeCommand, TimedCommand, When,
-};
-use vitrine_core::sim::{Life, World};
-use vitrine_files::yielding::yield_now;
+use vitrine_core::sim::scenario::{Command, Console, Scenario, Script, TimeCommand, TimedCommand, When};
+use vitrine_lab::experiment::{Budget, Experiment, Tool, advance};
 use vitrine_protocol::lesson::markdown::Problem;
 use vitrine_protocol::on_call::Source;
 use vitrine_protocol::on_call::incident::{Incident, Step};
 
 /// The interval at which a run is observed.
 const TICK_US: u64 = SECOND_US / 2;
-/// The number of events after which a run yields to its caller.
-const EVENTS_PER_POLL: u64 = 256;
-/// A run with more events than this is abandoned.
-const EVENTS_MAX: u64 = 100_000_000;
 /// The longest time that a block of commands may take.
 const BLOCK_US_MAX: u64 = 6 * 3_600 * SECOND_US;
-const RUN_US_MAX: u64 = 4 * BLOCK_US_MAX;
-const TOO_LONG: &str = "the simulation exceeds 100 million events or a day";
+const BUDGET: Budget = Budget {
+    events_per_poll: 256,
+    events_max: 100_000_000,
+    us_max: 4 * BLOCK_US_MAX,
+    exceeded: "the simulation exceeds 100 million events or a day",
+};
 
 #[derive(Clone)]
 pub struct Run {
     pub incident: Rc<Incident>,
-    pub world: World,
+    pub experiment: Experiment,
     pub application: Application,
     pub data: Dataset,
     pub roles: Roles,
@@ -50,8 +48,27 @@ pub struct Run {
     /// When the learner was paged.
     pub alert_us: u64,
     jobs: Jobs,
-    /// The events since the last yield.
-    work: u64,
+    /// The time of the last regular observation.
+    observed_us: u64,
+}
+
+vitrine_lab::deref_to_experiment!(Run);
+
+impl Tool for Run {
+    type Error = String;
+
+    fn next_observation_us(&self) -> u64 {
+        self.observed_us.max(self.world.setup().start_us) / TICK_US * TICK_US + TICK_US
+    }
+
+    fn after_slice(&mut self, _: u64, is_due: bool) -> Result<(), String> {
+        // Observing costs about as much as a few events.
+        self.work += 8;
+        if is_due {
+            self.tick();
+        }
+        Ok(())
+    }
 }
 
 impl Run {
@@ -74,13 +91,13 @@ impl Run {
             trigger_us: 0,
             alert_us: 0,
             jobs: Jobs::default(),
-            work: 0,
+            observed_us: 0,
             incident: incident.clone(),
-            world,
+            experiment: Experiment::new(world, &BUDGET),
         };
         run.play(&incident.setup, true).await?;
         run.observe();
-        if !run.application.fix_names(&run.world) {
+        if !run.application.fix_names(&run.experiment.world) {
             return Err(Problem::new(
                 1,
                 "the setup leaves no workload running. Start one as the application.",
@@ -88,17 +105,13 @@ impl Run {
         }
         run.trigger_us = run.now_us();
         run.roles = Roles::of(&run.world, &run.application);
-        run.data.add_stored_keys(&run.world, &incident.rules);
+        run.data.add_stored_keys(&run.experiment.world, &incident.rules);
         run.journal.forget_events();
         run.play(&incident.trigger, false).await?;
         let busy = |why| Problem::new(1, why);
         run.advance(SECOND_US - run.now_us() % SECOND_US).await.map_err(busy)?;
         run.alert_us = run.now_us();
         Ok(run)
-    }
-
-    pub fn now_us(&self) -> u64 {
-        self.world.now_us()
     }
 
     /// Returns whether a node's host is down and out of the learner's hands: it lost power for a fixed time.
@@ -127,8 +140,8 @@ impl Run {
         let line = |step: usize| steps.get(step.saturating_sub(1)).or(steps.last()).map_or(1, |it| it.line);
         let connection = self.jobs.add_connection();
         while !script.is_over() {
-            let (tick_us, actions) = (self.next_tick_us(), self.world.actions().len());
-            let progress = script.go_on(&mut self.world, &mut console, tick_us, EVENTS_PER_POLL);
+            let (tick_us, actions) = (self.next_observation_us(), self.world.actions().len());
+            let progress = script.go_on(&mut self.world, &mut console, tick_us, BUDGET.events_per_poll);
             for step in &steps[noted..script.step().saturating_sub(1).min(steps.len())] {
                 if let Some(every_us) = period(step) {
                     self.jobs.add(step.timed.what.clone(), every_us, connection, is_application);
@@ -150,15 +163,14 @@ impl Run {
             if changes.into_iter().any(|(_, change)| change.part() == MachinePart::Size)
                 && self.trigger_us > 0
             {
-                self.data.replace_sample(&self.world, &self.incident.rules);
+                self.data.replace_sample(&self.experiment.world, &self.incident.rules);
             }
             if let Some(remark) = script.refused().or(script.failures().first()) {
                 return Err(Problem::new(line(remark.step), format!("`{}`: {}.", remark.line, remark.why)));
             }
-            if progress.reached && self.now_us() == tick_us {
-                self.tick();
-            }
-            let spent = self.spend(progress.events).await;
+            let ticked = self.after_slice(progress.events, progress.reached && self.now_us() == tick_us);
+            let spent = ticked.and_then(|()| Ok(self.spend(progress.events)?));
+            self.yield_if_due().await;
             spent.map_err(|why| Problem::new(line(script.step()), format!("{why}.")))?;
             if self.now_us() - began_us > BLOCK_US_MAX {
                 return Err(Problem::new(line(script.step()), "a block may take at most six hours."));
@@ -169,53 +181,26 @@ impl Run {
 
     /// Lets time pass.
     pub async fn advance(&mut self, us: u64) -> Result<(), String> {
-        let until_us = self.now_us() + us;
-        loop {
-            let to_us = until_us.min(self.next_tick_us());
-            let progress = Host::run_until_or_events(&mut self.world, to_us, EVENTS_PER_POLL);
-            if progress.reached && to_us == self.next_tick_us() {
-                self.tick();
-            }
-            self.spend(progress.events).await?;
-            if progress.reached && to_us == until_us {
-                return Ok(());
-            }
-        }
-    }
-
-    fn next_tick_us(&self) -> u64 {
-        self.application.observed_us.max(self.world.setup().start_us) / TICK_US * TICK_US + TICK_US
-    }
-
-    async fn spend(&mut self, events: u64) -> Result<(), String> {
-        // Observing costs about as much as a few events.
-        self.work += events + 8;
-        if self.work >= EVENTS_PER_POLL {
-            self.work = 0;
-            yield_now().await;
-        }
-        let is_too_long =
-            self.world.events() > EVENTS_MAX || self.now_us() - self.world.setup().start_us > RUN_US_MAX;
-        if is_too_long { Err(TOO_LONG.into()) } else { Ok(()) }
+        advance(self, us).await
     }
 
     fn tick(&mut self) {
         self.observe();
-        self.jobs.run(&mut self.world, &mut self.application);
-        self.application.observed_us = self.now_us();
+        self.jobs.run(&mut self.experiment.world, &mut self.application);
+        self.observed_us = self.now_us();
         if self.now_us().is_multiple_of(SECOND_US) {
-            self.charts.sample(&self.world, self.application.take_traffic());
+            self.charts.sample(&self.experiment.world, self.application.take_traffic());
         }
     }
 
     /// Takes in what has happened since the last call. This does not change what happens next.
     pub fn observe(&mut self) {
         for operation in self.world.take_history().operations {
-            if let Some(app) = self.application.record(&self.world, &operation) {
+            if let Some(app) = self.application.record(&self.experiment.world, &operation) {
                 self.data.record(app, &operation, &self.incident.rules);
             }
         }
-        self.application.check_progress(&self.world);
-        self.journal.observe(&self.world);
+        self.application.check_progress(&self.experiment.world);
+        self.journal.observe(&self.experiment.world);
     }
 }

@@ -2,9 +2,9 @@
 
 use super::Run;
 use super::application::Application;
-use vitrine_audit::survey::{Shard, shards};
 use vitrine_core::config::{AppendFsync, Config};
 use vitrine_core::sim::World;
+use vitrine_lab::layout::{Shard, shards};
 
 #[derive(Clone, Default)]
 pub struct Roles {

@@ -1,8 +1,8 @@
 //! Results are verified by replay, whatever their links claim.
 
 use super::{FIX, INCIDENT, attempt};
+use vitrine_lab::task::finish;
 use vitrine_oncall::class::replay;
-use vitrine_oncall::task::finish;
 use vitrine_protocol::on_call::attempt::{Attempt, GIVE_UP, HINT, RESOLVE};
 use vitrine_protocol::on_call::table::{RESULT, Rejection, Row, admit, attempts_in, seed_of, to_csv};
 

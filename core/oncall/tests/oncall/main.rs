@@ -9,9 +9,9 @@ mod pods;
 mod released;
 mod site;
 
+use vitrine_lab::task::finish;
 use vitrine_oncall::shift::Shift;
-use vitrine_oncall::task::finish;
-use vitrine_protocol::on_call::Verdict;
+use vitrine_protocol::on_call::Judgment;
 use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
 
 /// A master whose `maxmemory` was lowered, with a replica. It has 50 keys from a file.
@@ -92,7 +92,7 @@ fn played(text: &str, moves: &[&str]) -> Shift {
     finish(Shift::open(attempt(text, moves))).unwrap()
 }
 
-fn verdict(text: &str, moves: &[&str]) -> Verdict {
+fn verdict(text: &str, moves: &[&str]) -> Judgment {
     played(text, &[moves, &[RESOLVE]].concat()).verdict().unwrap().clone()
 }
 

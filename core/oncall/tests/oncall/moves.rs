@@ -1,8 +1,8 @@
 //! What the learner can and cannot do.
 
 use super::{INCIDENT, played, with_rule};
+use vitrine_lab::task::finish;
 use vitrine_oncall::shift::Shift;
-use vitrine_oncall::task::finish;
 use vitrine_protocol::TermKind;
 
 fn last_line(shift: &Shift) -> (TermKind, String) {

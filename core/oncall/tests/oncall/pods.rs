@@ -1,8 +1,8 @@
 //! Incidents on Kubernetes.
 
 use super::{played, verdict};
+use vitrine_lab::task::finish;
 use vitrine_oncall::shift::Shift;
-use vitrine_oncall::task::finish;
 use vitrine_protocol::TermKind;
 
 /// One pod, whose memory limit for Redis is too low.

@@ -1,7 +1,7 @@
 //! The result links and the stored attempt of a release keep their outcomes. See tests/released/README.md.
 
+use vitrine_lab::task::finish;
 use vitrine_oncall::class::replay;
-use vitrine_oncall::task::finish;
 use vitrine_protocol::on_call::attempt::{Attempt, RESOLVE};
 use vitrine_protocol::on_call::table::{Outcome, seed_of};
 

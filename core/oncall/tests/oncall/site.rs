@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use vitrine_lab::task::finish;
 use vitrine_oncall::check::problems;
-use vitrine_oncall::task::finish;
 use vitrine_protocol::on_call::incident::Incident;
 
 fn folder() -> PathBuf {

@@ -7,6 +7,7 @@ pub mod table;
 
 use attempt::Attempt;
 use serde::{Deserialize, Serialize};
+use vitrine_data::{Level, Verdict};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Request {
@@ -29,18 +30,19 @@ pub enum Request {
 /// The result of one of the three checks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
-    /// `None` if it was not tested, because an earlier check failed.
-    pub passed: Option<bool>,
+    /// Incomplete if it was not tested, because an earlier check failed.
+    pub verdict: Verdict,
     pub text: String,
 }
 
 impl Check {
     pub fn of(result: Result<String, String>) -> Check {
-        Check { passed: Some(result.is_ok()), text: result.unwrap_or_else(|why| why) }
+        let verdict = Verdict::of(result.is_err().then_some(Level::Error));
+        Check { verdict, text: result.unwrap_or_else(|why| why) }
     }
 
     pub fn untested() -> Check {
-        Check { passed: None, text: "Not tested yet.".into() }
+        Check { verdict: Verdict::Incomplete, text: "Not tested yet.".into() }
     }
 }
 
@@ -55,14 +57,14 @@ pub struct Figures {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Verdict {
+pub struct Judgment {
     pub service: Check,
     pub data: Check,
     pub retest: Check,
     pub figures: Figures,
 }
 
-impl Verdict {
+impl Judgment {
     pub fn checks(&self) -> [(&'static str, &Check); 3] {
         [
             ("Service is back", &self.service),
@@ -72,18 +74,18 @@ impl Verdict {
     }
 
     pub fn is_passed(&self) -> bool {
-        self.checks().iter().all(|(_, check)| check.passed == Some(true))
+        self.checks().iter().all(|(_, check)| check.verdict == Verdict::Passed)
     }
 
     /// Returns the text of the first check that did not pass.
     pub fn why_not(&self) -> Option<&str> {
-        self.checks().into_iter().find(|it| it.1.passed != Some(true)).map(|it| it.1.text.as_str())
+        self.checks().into_iter().find(|it| it.1.verdict != Verdict::Passed).map(|it| it.1.text.as_str())
     }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Debrief {
-    pub verdict: Verdict,
+    pub verdict: Judgment,
     pub is_given_up: bool,
     pub reference: Figures,
     /// Markdown, like the next two.

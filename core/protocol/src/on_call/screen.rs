@@ -1,6 +1,6 @@
 //! What the learner sees during an incident: only what production would show.
 
-use super::Verdict;
+use super::Judgment;
 use super::attempt::Attempt;
 use super::incident::Resource;
 use crate::TermEntry;
@@ -36,7 +36,7 @@ pub struct Screen {
     pub hints_left: usize,
     pub denied: Vec<Resource>,
     /// The last verdict, until the next change.
-    pub verdict: Option<Verdict>,
+    pub verdict: Option<Judgment>,
     /// Whether the incident was resolved or given up.
     pub is_over: bool,
 }

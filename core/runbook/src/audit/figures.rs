@@ -1,6 +1,5 @@
 //! Outages and losses that a runbook makes larger without causing a flaw.
 
-use vitrine_audit::Layout;
 use vitrine_audit::compare::{Slot, is_longer, loses_more, slot};
 use vitrine_audit::retest::PartialAudit;
 use vitrine_collections::OrdSet;
@@ -8,6 +7,7 @@ use vitrine_core::config;
 use vitrine_core::sim::World;
 use vitrine_data::audit::{Failure, Report, TargetKind};
 use vitrine_data::numbers::{thousands, time};
+use vitrine_lab::layout::Layout;
 
 /// The failures that show the time for a failover and the writes that are not on disk.
 const SLOTS: [(Slot, &str); 3] = [

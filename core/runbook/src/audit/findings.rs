@@ -1,14 +1,14 @@
 //! The findings and remarks that the audits add to a runbook's report.
 
-use super::worse::{flaws, has_flaw};
+use super::worse::has_flaw;
 use crate::verdict::add_findings;
 use vitrine_audit::cause::Cause;
 use vitrine_audit::compare::Slot;
 use vitrine_collections::OrdSet;
-use vitrine_data::audit;
 use vitrine_data::audit::{Outcome, TargetKind};
 use vitrine_data::numbers::{count, names};
-use vitrine_data::runbook::{Finding, Level, Report, Topic};
+use vitrine_data::runbook::{Finding, Report, Topic};
+use vitrine_data::{Level, audit};
 
 const SAVE: &str =
     "Save a running value with `CONFIG REWRITE` or `ACL SAVE`. Apply an edited one with a restart.";
@@ -33,6 +33,8 @@ const ADVICE: [(Cause, &str); 10] = [
 #[derive(Default)]
 pub struct Conclusion {
     findings: Vec<Finding>,
+    /// The note on unsaved settings, which the report may already have a finding on.
+    unsaved: Option<Finding>,
     remarks: Vec<String>,
 }
 
@@ -56,7 +58,7 @@ fn titles<'a>(flaws: impl Iterator<Item = &'a audit::Finding>) -> Option<String>
 
 impl Conclusion {
     fn of(finding: Finding) -> Conclusion {
-        Conclusion { findings: vec![finding], remarks: Vec::new() }
+        Conclusion { findings: vec![finding], ..Conclusion::default() }
     }
 
     pub fn stopped() -> Conclusion {
@@ -93,10 +95,11 @@ impl Conclusion {
             self.findings.retain(|finding| finding.level != Level::Unchecked);
         }
         // The check itself warns of an unsaved `CONFIG SET`, and an edited file is meant for the next start.
-        self.findings.push(match flaw.id == Cause::UnsavedConfig.id() {
-            true => finding(line, Level::Note, describe(flaw), advice(flaw)),
-            false => finding(line, level, format!("New flaw: {}", describe(flaw)), advice(flaw)),
-        });
+        if flaw.id == Cause::UnsavedConfig.id() {
+            self.unsaved = Some(finding(line, Level::Note, describe(flaw), advice(flaw)));
+        } else {
+            self.findings.push(finding(line, level, format!("New flaw: {}", describe(flaw)), advice(flaw)));
+        }
     }
 
     /// Reports a flaw of which it is unknown whether the runbook caused it.
@@ -118,18 +121,17 @@ impl Conclusion {
             let is_complete = self.findings.is_empty();
             return self.remarks.extend(is_complete.then(|| format!("{tried}, and found no flaw.")));
         };
-        let old = titles(flaws(after).filter(|flaw| !new_ids.contains(&flaw.id)));
+        let old = titles(after.flaws().filter(|flaw| !new_ids.contains(&flaw.id)));
         // A new flaw can hide an old one.
-        let removed = titles(flaws(before).filter(|flaw| new_ids.is_empty() && !has_flaw(after, &flaw.id)));
+        let removed = titles(before.flaws().filter(|flaw| new_ids.is_empty() && !has_flaw(after, &flaw.id)));
         let old = old.map(|old| format!(" Flaws that are no worse than before: {old}."));
         let removed = removed.map(|removed| format!(" Flaws that are gone: {removed}."));
         self.remarks.push(format!("{tried}.{}{}", old.unwrap_or_default(), removed.unwrap_or_default()));
     }
 
     pub fn add_to(mut self, report: &mut Report) {
-        if report.findings.iter().any(|it| it.topic == Topic::Config) {
-            self.findings.retain(|it| it.level != Level::Note || it.advice != SAVE);
-        }
+        let is_known = report.findings.iter().any(|it| it.topic == Topic::Config);
+        self.findings.splice(0..0, self.unsaved.filter(|_| !is_known));
         add_findings(report, self.findings);
         report.remarks.extend(self.remarks);
     }

@@ -19,7 +19,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_data::audit::{Failure, Finding, Report, TargetKind};
 use vitrine_data::runbook::{AuditPhase, AuditProgress, Progress};
-use worse::{flaws, has_flaw};
+use worse::has_flaw;
 
 /// The further seeds with which a regression must not show before the runbook.
 const CONFIRMING_SEEDS: [u32; 2] = [1, 2];
@@ -44,7 +44,7 @@ async fn audit(world: &World, after: Option<&Report>, control: &Control) -> Resu
     let mut partial = PartialAudit::of(world, Default::default()).await?;
     let cases: Vec<usize> = match after {
         Some(after) => {
-            worse::slots(after, flaws(after)).into_iter().flat_map(|it| partial.cases_of(it)).collect()
+            worse::slots(after, after.flaws()).into_iter().flat_map(|it| partial.cases_of(it)).collect()
         }
         None => partial.grid.cases_to_run().collect(),
     };
@@ -89,7 +89,7 @@ async fn compare_flaws(
     let mut conclusion = Conclusion::default();
     let report = after.report();
     conclusion.add_gap(after.grid.plan.obstacle.as_deref(), &report);
-    if flaws(&report).next().is_none() {
+    if report.flaws().next().is_none() {
         conclusion.summarize(None, &report, &[]);
         return Ok(conclusion);
     }
@@ -107,10 +107,10 @@ async fn compare_flaws(
         }
     }
     if before.as_ref().is_none_or(|(first, _)| *first > 0) {
-        for flaw in flaws(&report).filter(|flaw| !new_ids.contains(&flaw.id)) {
+        for flaw in report.flaws().filter(|flaw| !new_ids.contains(&flaw.id)) {
             conclusion.add_uncompared(flaw, "writes failed before the runbook, so nothing could be compared");
         }
-        new_ids = flaws(&report).map(|flaw| flaw.id.clone()).collect();
+        new_ids = report.flaws().map(|flaw| flaw.id.clone()).collect();
     }
     conclusion.summarize(Some(&before.map(|it| it.1.report()).unwrap_or_default()), &report, &new_ids);
     Ok(conclusion)

@@ -3,20 +3,16 @@
 //! Not every new flaw is: a first replica turns "no replica" into "nothing promotes it", and a new shard
 //! repeats the flaws of the others. A flaw counts only where the same failure used to do less harm.
 
+use vitrine_audit::WITHOUT_FAILURE;
 use vitrine_audit::cause::Cause;
 use vitrine_audit::compare::{Slot, regressions, slot};
 use vitrine_audit::retest::PartialAudit;
-use vitrine_audit::{AS_MASTER, WITHOUT_FAILURE};
 use vitrine_collections::OrdSet;
-use vitrine_data::audit::{Cell, Finding, Level, Report, TargetKind};
+use vitrine_data::audit::{Cell, Finding, Report, Role};
 
 /// Missing safeguards that show only once a more basic one is in place.
 const NEXT_STEPS: [Cause; 5] =
     [Cause::NoPromotion, Cause::TooFewMasters, Cause::SplitBrain, Cause::SnapshotsOnly, Cause::NoFsync];
-
-pub fn flaws(report: &Report) -> impl Iterator<Item = &Finding> {
-    report.findings.iter().filter(|finding| finding.level != Level::Inherent)
-}
 
 /// Returns the failures that show any of some flaws.
 pub fn slots<'a>(report: &Report, flaws: impl IntoIterator<Item = &'a Finding>) -> OrdSet<Slot> {
@@ -25,18 +21,16 @@ pub fn slots<'a>(report: &Report, flaws: impl IntoIterator<Item = &'a Finding>) 
 }
 
 pub fn has_flaw(report: &Report, id: &str) -> bool {
-    flaws(report).any(|flaw| flaw.id == id)
+    report.flaws().any(|flaw| flaw.id == id)
 }
 
 fn flaws_of<'a>(report: &'a Report, cell: &Cell) -> Vec<&'a str> {
     let findings = cell.findings.iter().map(|&at| &report.findings[at as usize]);
-    findings.filter(|finding| finding.level != Level::Inherent).map(|flaw| &*flaw.id).collect()
+    findings.filter(|finding| finding.level.fails()).map(|flaw| &*flaw.id).collect()
 }
 
-/// Returns the role of a cell's node without its master's name; `None` for other targets.
-fn role<'a>(report: &'a Report, cell: &Cell) -> Option<&'a str> {
-    let target = &report.targets[cell.target as usize];
-    target.detail.split(' ').next().filter(|_| target.kind == TargetKind::Node)
+fn role(report: &Report, cell: &Cell) -> Option<Role> {
+    report.targets[cell.target as usize].role()
 }
 
 /// Returns whether the flaw `id` makes a cell of `after` worse than a comparable cell of `before`.
@@ -58,15 +52,15 @@ fn is_worse(before: &Report, after: &Report, cell: &Cell, id: &str) -> bool {
 /// Removes the flaws that promoted replicas only inherit. A replica has no row as master while its settings are
 /// its master's, and until then it has the flaws of that master.
 fn without_inherited(before: &Report, mut after: Report) -> Report {
-    let name_before = |old: &Cell| &before.targets[old.target as usize].name;
+    let promoted = Some(Role::PromotedReplica);
     for flaw in &mut after.findings {
         flaw.cells.retain(|&at| {
             let cell = &after.cells[at as usize];
-            let name = &after.targets[cell.target as usize].name;
-            let is_new_row = name.ends_with(AS_MASTER) && before.targets.iter().all(|old| old.name != *name);
+            let row = &after.targets[cell.target as usize];
+            let is_new_row = row.role() == promoted && before.targets.iter().all(|old| old.node != row.node);
             let had_it = |old: &Cell| {
                 old.failure == cell.failure
-                    && !name_before(old).ends_with(AS_MASTER)
+                    && role(before, old) != promoted
                     && flaws_of(before, old).contains(&&*flaw.id)
                     && (old.outage_is_open || !cell.outage_is_open)
             };
@@ -93,7 +87,7 @@ pub fn between(old: &PartialAudit, new: &PartialAudit) -> Vec<Finding> {
         new.grid.plan.symptoms.iter().filter(|new| new.node.is_some() && !is_old((new.cause, new.node)))
     {
         let is_listed = all.iter().any(|it| it.id == symptom.cause.id());
-        if let Some(flaw) = flaws(after).find(|flaw| !is_listed && flaw.id == symptom.cause.id()) {
+        if let Some(flaw) = after.flaws().find(|flaw| !is_listed && flaw.id == symptom.cause.id()) {
             let (cause, effect) = (symptom.why.clone(), WITHOUT_FAILURE.into());
             all.push(Finding { cause, effect, cells: Vec::new(), ..flaw.clone() });
         }

@@ -5,33 +5,20 @@ use super::logins::REFUSALS;
 use crate::rehearsal::Rehearsal;
 use crate::words::{count, time};
 use crate::{LONG_WAIT_US, Level, SECOND_US, Topic};
-use std::rc::Rc;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::ledger::CauseKind;
 use vitrine_core::sim::workload::history::Outcome;
+use vitrine_lab::outage::Outage;
 
 /// Failures that last this long are an outage, which is an error. A planned Sentinel failover is shorter.
 const OUTAGE_US: u64 = 3 * SECOND_US;
 
-/// The effect of one step on the clients.
-#[derive(Default)]
-pub struct ClientImpact {
-    /// How many operations failed, by the kind of error.
-    errors: OrdMap<Rc<str>, u64>,
-    /// When the first and the last failed or slow operation began, in virtual microseconds.
-    span_us: Option<(u64, u64)>,
-    longest_wait_us: u64,
+fn has_refused_logins(impact: &Outage) -> bool {
+    REFUSALS.iter().any(|kind| impact.errors.contains_key(*kind))
 }
 
-impl ClientImpact {
-    fn has_refused_logins(&self) -> bool {
-        REFUSALS.iter().any(|kind| self.errors.contains_key(*kind))
-    }
-
-    fn is_outage(&self) -> bool {
-        let span_us = self.span_us.map_or(0, |(first, last)| last - first);
-        !self.errors.is_empty() && span_us.max(self.longest_wait_us) >= OUTAGE_US
-    }
+fn is_outage(impact: &Outage) -> bool {
+    !impact.errors.is_empty() && (impact.last_us - impact.from_us).max(impact.longest_wait_us) >= OUTAGE_US
 }
 
 impl Rehearsal {
@@ -52,64 +39,45 @@ impl Rehearsal {
             clients.operations += 1;
             clients.errors += u64::from(error.is_some());
             clients.longest_wait_us = clients.longest_wait_us.max(wait_us);
-            if error.is_none() && wait_us < LONG_WAIT_US {
+            let meter = &self.judge.meters[usize::from(is_excused)];
+            let Some(bad) = meter.judge(operation.invoked_us, operation.completed_us, error) else {
                 continue;
-            }
-            // A continuing disruption is attributed to the step that started it.
-            let (began_us, sent_us) =
-                (operation.invoked_us, operation.completed_us.min(operation.invoked_us + 5_000));
+            };
+            let sent_us = bad.to_us.min(bad.from_us + 5_000);
             let slow = self.slow_line_at(sent_us).filter(|_| wait_us >= LONG_WAIT_US);
             let step = slow.unwrap_or_else(|| self.step_line_at(sent_us));
-            let continues = |impact: &ClientImpact| {
-                impact.span_us.is_some_and(|(_, last_us)| began_us <= last_us + SECOND_US)
-            };
-            let key = self
-                .judge
-                .impact
-                .iter()
-                .find(|(key, impact)| key.1 == is_excused && continues(impact))
-                .map_or((step, is_excused), |(key, _)| *key);
-            let impact = self.judge.impact.entry(key).or_default();
-            impact.longest_wait_us = impact.longest_wait_us.max(wait_us);
-            impact.span_us = Some(
-                impact
-                    .span_us
-                    .map_or((began_us, began_us), |(first, last)| (first.min(began_us), last.max(began_us))),
-            );
-            if let Some(kind) = error {
-                *impact.errors.entry(kind).or_default() += 1;
-            }
+            self.judge.meters[usize::from(is_excused)].add(step.into(), bad);
         }
     }
 
     /// Returns whether operations have failed so recently that it is too early to rule out an outage.
     pub(super) fn may_become_outage(&self) -> bool {
-        let is_open = |impact: &ClientImpact| {
-            let is_recent = impact.span_us.is_some_and(|(_, last_us)| self.now_us() < last_us + OUTAGE_US);
-            is_recent && !impact.errors.is_empty() && !impact.is_outage()
+        let is_open = |impact: &Outage| {
+            self.now_us() < impact.last_us + OUTAGE_US && !impact.errors.is_empty() && !is_outage(impact)
         };
         !self.judge.initial.is_empty() && self.own_impacts().any(is_open)
     }
 
     /// Returns the effects on clients that are attributed to the runbook.
-    fn own_impacts(&self) -> impl Iterator<Item = &ClientImpact> {
-        self.judge.impact.iter().filter(|((_, is_excused), _)| !is_excused).map(|(_, impact)| impact)
+    fn own_impacts(&self) -> impl Iterator<Item = &Outage> {
+        self.judge.meters[0].outages.values()
     }
 
     /// Returns whether the runbook has caused an outage that is reported as refused logins.
     pub(super) fn has_refused_clients(&self) -> bool {
-        self.own_impacts().any(|impact| impact.has_refused_logins() && impact.is_outage())
+        self.own_impacts().any(|impact| has_refused_logins(impact) && is_outage(impact))
     }
 
     /// Returns whether the only disruption was a `CLIENT PAUSE` that protected a failover and ended with it.
-    fn is_planned(&self, impact: &ClientImpact) -> bool {
-        let Some((first_us, last_us)) = impact.span_us else { return false };
-        self.judge.failover_pauses.iter().filter(|pause| pause.start <= first_us + SECOND_US).any(|pause| {
-            self.judge
-                .promotions
-                .iter()
-                .any(|(at_us, _)| pause.contains(at_us) && last_us < at_us + OUTAGE_US)
-        })
+    fn is_planned(&self, impact: &Outage) -> bool {
+        self.judge.failover_pauses.iter().filter(|pause| pause.start <= impact.from_us + SECOND_US).any(
+            |pause| {
+                self.judge
+                    .promotions
+                    .iter()
+                    .any(|(at_us, _)| pause.contains(at_us) && impact.last_us < at_us + OUTAGE_US)
+            },
+        )
     }
 
     /// Reports the effect on clients as findings.
@@ -119,18 +87,23 @@ impl Rehearsal {
         for (_, finding) in std::mem::take(&mut self.judge.failed_failovers) {
             self.add_node_finding(None, finding);
         }
-        for ((line, is_excused), impact) in std::mem::take(&mut self.judge.impact) {
+        let mut impacts = OrdMap::new();
+        for (meter, is_excused) in self.judge.meters.clone().into_iter().zip([false, true]) {
+            impacts
+                .extend(meter.outages.into_iter().map(|(line, impact)| ((line as u32, is_excused), impact)));
+        }
+        for (&(line, is_excused), impact) in &impacts {
             let (failed, wait) = (impact.errors.values().sum::<u64>(), time(impact.longest_wait_us));
             let kinds: Vec<String> =
                 impact.errors.iter().map(|(kind, times)| format!("{kind}: {times}")).collect();
             // In this case the check is incomplete, and another finding explains why.
             let is_assumed =
-                self.is_rotating() && impact.has_refused_logins() && !impact.errors.contains_key("NOPERM");
-            let is_planned = self.is_planned(&impact);
+                self.is_rotating() && has_refused_logins(impact) && !impact.errors.contains_key("NOPERM");
+            let is_planned = self.is_planned(impact);
             let level = match () {
                 () if is_excused || is_assumed => Level::Note,
                 () if is_planned => Level::Warning,
-                () if impact.is_outage() => Level::Error,
+                () if is_outage(impact) => Level::Error,
                 () => Level::Warning,
             };
             let text = match failed {
@@ -141,9 +114,8 @@ impl Rehearsal {
                     kinds.join(", ")
                 ),
             };
-            let error = impact.errors.iter().max_by_key(|(_, times)| **times).map(|(kind, _)| &**kind);
-            let on_outage = self.advice_on_outage(line, impact.span_us.unwrap_or_default().0, error);
-            let advice = match impact.has_refused_logins() {
+            let on_outage = self.advice_on_outage(line, impact.from_us, impact.error());
+            let advice = match has_refused_logins(impact) {
                 _ if is_excused => "",
                 true if is_assumed => "",
                 true if impact.errors.contains_key("NOPERM") => {

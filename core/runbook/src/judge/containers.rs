@@ -7,7 +7,7 @@ use std::net::IpAddr;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::world::World;
 use vitrine_files::labels::Label;
-use vitrine_files::scale::machine;
+use vitrine_lab::scale::machine;
 
 /// Sentinels look up the name of a server that is down once a second, so a shorter stop goes unnoticed.
 const UNNOTICED_US: u64 = SECOND_US;
@@ -52,7 +52,7 @@ impl Rehearsal {
     /// Tests whether each health check can log in with the password that it had at first.
     pub(super) fn probe_health_checks(&mut self) {
         for node in 0..self.judge.nodes.len() as u32 {
-            let world = &self.world;
+            let world = &self.experiment.world;
             let Some(check) = machine(world, node).supervisor.and_then(|it| it.check) else { continue };
             let minds_login = !check.accepts_errors || (check.logs_in && is_of_compose(world, node));
             let server = world.node_at(node).or(world.sentinel_node(node));

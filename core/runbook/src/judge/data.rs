@@ -201,7 +201,7 @@ impl Rehearsal {
             }
         }
         self.judge.data.keys = keys;
-        self.judge.data.count(&self.world, &self.judge.nodes);
+        self.judge.data.count(&self.experiment.world, &self.judge.nodes);
     }
 
     /// Classifies the disappearance of a key from its node. It is not a loss if the key expired, was renamed,

@@ -3,6 +3,7 @@
 use super::node_state::NodeState;
 use super::pod_settings::{self, USER, value_of};
 use super::{Aspect, Failover, Forget, NewId};
+use crate::coverage::effect::changes_server;
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::words::{clipped, count, names, short_id, verb};
 use crate::{Finding, Level, SECOND_US, Topic};
@@ -51,7 +52,7 @@ impl Rehearsal {
         self.track_versions();
         self.track_full_syncs();
         self.track_migrations();
-        self.judge.saves.poll(&self.world);
+        self.judge.saves.poll(&self.experiment.world);
         self.track_evictions(&before);
         self.track_work();
         self.track_memory();
@@ -85,8 +86,8 @@ impl Rehearsal {
             if matches!(now.life, Life::Refused { .. } | Life::Exited { code: 1.. })
                 && self.world.memory_trouble(node).is_none()
             {
-                let text = format!("{name} is not running.{}", self.last_warning(name));
-                let advice = match UNREADABLE.iter().any(|start| text.contains(start)) {
+                let log = self.last_warning(name);
+                let advice = match UNREADABLE.iter().any(|start| log.contains(start)) {
                     true => {
                         "Go back to the version that wrote its files, or restore a backup that this version can read."
                     }
@@ -94,8 +95,8 @@ impl Rehearsal {
                 };
                 // The kubelet tries again, and a pod that never gets ready is an error at the end.
                 let (level, text, advice) = match self.world.is_pod(node) {
-                    true => (Level::Warning, text.replacen("is not running", "exited with an error", 1), ""),
-                    false => (Level::Error, text, advice),
+                    true => (Level::Warning, format!("{name} exited with an error.{log}"), ""),
+                    false => (Level::Error, format!("{name} is not running.{log}"), advice),
                 };
                 self.add_finding_at(self.last_step().1, level, Topic::Process, text, advice);
             }
@@ -300,6 +301,7 @@ impl Rehearsal {
     /// was an out-of-sync replica.
     pub fn record_accepted(&mut self, node: u32, words: &[&str], was_behind: bool) {
         let (line, now_us, name) = (self.line, self.now_us(), self.name(node));
+        self.judge.addressed.extend(changes_server(words).then_some(node));
         self.track_save(node, words);
         self.record_migration(node, words);
         if was_behind && matches!(words, ["cluster", "failover", ..] | ["replicaof" | "slaveof", "no", "one"])

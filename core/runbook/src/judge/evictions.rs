@@ -38,7 +38,7 @@ fn exceeded_limit(world: &World, node: u32) -> Option<u64> {
     if config.maxmemory == 0 || !config.maxmemory_policy.is_allkeys() {
         return None;
     }
-    let size = vitrine_files::scale::size(world, node)?;
+    let size = vitrine_lab::scale::size(world, node)?;
     Some(config.maxmemory).filter(|&limit| size.used_memory.saturating_sub(size.replica_buffer_bytes) > limit)
 }
 
@@ -64,7 +64,7 @@ impl Rehearsal {
         }
         let (line, Evictions { by_node, inherited }) = (self.last_step().1, &mut self.judge.evictions);
         for (node, (before, now)) in (0..).zip(before.iter().zip(&self.judge.nodes)) {
-            let limit = exceeded_limit(&self.world, node)
+            let limit = exceeded_limit(&self.experiment.world, node)
                 .filter(|limit| inherited.get(&node).is_none_or(|old| limit < old));
             if let Some(limit) = limit {
                 let new =

@@ -1,7 +1,7 @@
 //! Judges the state of the servers after the last line. Problems that predate the runbook are not attributed
 //! to it.
 
-use super::inherited::served_slots;
+use super::inherited::{Kind, Problem, Subject, served_slots};
 use super::node_state::{NodeState, setting};
 use super::{Aspect, NewId};
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
@@ -12,6 +12,7 @@ use vitrine_core::config::VersionedConfig;
 use vitrine_core::sim::Life;
 use vitrine_core::sim::setup::CONF_PATH;
 use vitrine_core::version::{Behavior, Version};
+use vitrine_lab::health;
 
 /// The maximum number of nodes whose cluster view is read. With a thousand nodes, all views together have a
 /// million entries.
@@ -32,9 +33,17 @@ impl Rehearsal {
     pub fn judge_end(&mut self) {
         self.observe();
         for problem in self.problems() {
-            if !self.judge.initial_problems.contains(&problem.text) {
-                self.add_node_finding(None, problem);
+            let old = self.judge.initial_problems.iter().find(|old| problem.is_part_of(old));
+            let Problem { subjects, mut finding, .. } = problem;
+            match old {
+                Some(old) if old.subjects == subjects => continue,
+                Some(_) => {
+                    finding.level = finding.level.max(Level::Warning);
+                    finding.text += " This is what is left of a problem from before the first line.";
+                }
+                None => {}
             }
+            self.add_node_finding(None, finding);
         }
         self.judge_pods();
         self.judge_services();
@@ -57,8 +66,13 @@ impl Rehearsal {
         names(&nodes.iter().map(|&node| self.name(node)).collect::<Vec<_>>())
     }
 
+    /// Returns what the health survey finds on a node. Under load, a replica may be any number of bytes behind.
+    fn health(&self, node: u32) -> impl Iterator<Item = health::Problem> {
+        health::of_node(&self.world, node, i64::MAX)
+    }
+
     /// Returns all current problems.
-    pub(super) fn problems(&self) -> Vec<Finding> {
+    pub(super) fn problems(&self) -> Vec<Problem> {
         let mut listed_by = ListedBy::new();
         // A node that has left the cluster still lists its nodes. Only members count: masters with slots, and
         // their replicas.
@@ -78,22 +92,29 @@ impl Rehearsal {
                 listed_by.entry(other.name).or_default().push(node);
             }
         }
-        let mut found: Vec<Finding> =
+        let mut found: Vec<Problem> =
             self.judge.new_ids.iter().filter_map(|new| self.new_id_problem(new, &listed_by)).collect();
         found.extend(listed_by.iter().filter_map(|(id, nodes)| self.stale_id_problem(id, nodes)));
-        found.extend(self.all().filter_map(|(node, state)| {
-            self.supervisor_problem(node, state)
+        let of_node = |node, (kind, finding): (Kind, Finding)| kind.of([Subject::Node(node)], finding);
+        for (node, state) in self.all() {
+            let problem = self
+                .supervisor_problem(node, state)
                 .or_else(|| self.membership_problem(node, state, &listed_by))
-                .or_else(|| self.replication_problem(node, state))
-        }));
-        found.extend(self.all().filter_map(|(node, _)| self.hidden_sync_problem(node)));
+                .or_else(|| self.replication_problem(node, state));
+            found.extend(problem.map(|it| of_node(node, it)));
+        }
+        for (node, state) in self.all() {
+            found.extend(
+                self.hidden_sync_problem(node).map(|it| of_node(node, (self.old_replica(node, state), it))),
+            );
+        }
         found.extend(self.slot_problems());
         found.extend(self.split_brain());
         found
     }
 
     /// Reports a node that restarted with a new ID.
-    fn new_id_problem(&self, new: &NewId, listed_by: &ListedBy) -> Option<Finding> {
+    fn new_id_problem(&self, new: &NewId, listed_by: &ListedBy) -> Option<Problem> {
         let state = self.judge.nodes.get(new.node as usize).filter(|_| new.is_restarted)?;
         let (name, old) = (&state.name, short_id(&new.old));
         let came = format!("{name} restarted with a new ID: without its nodes.conf it knows no other node.");
@@ -114,11 +135,11 @@ impl Rehearsal {
                 ),
                 (false, _) => (Level::Error, format!("{came} It is still not in the cluster."), join),
             };
-        Some(finding(new.line, level, Topic::Stranger, text, advice))
+        Some(Kind::Caused.of([], finding(new.line, level, Topic::Stranger, text, advice)))
     }
 
     /// Reports an ID that `nodes` still list but should have forgotten.
-    fn stale_id_problem(&self, id: &str, nodes: &[u32]) -> Option<Finding> {
+    fn stale_id_problem(&self, id: &str, nodes: &[u32]) -> Option<Problem> {
         let replaced = self.judge.new_ids.iter().find(|new| new.old == id);
         let owner = self.all().find(|(_, state)| state.id == id);
         let forget = self.judge.forgotten.get(id);
@@ -162,11 +183,13 @@ impl Rehearsal {
         let advice = format!(
             "Read the ID while the node is still running, and send `CLUSTER FORGET` with it to {whom}."
         );
-        Some(finding(line, Level::Error, Topic::OldId, text, advice))
+        let kind = if forget.is_some() || replaced.is_some() { Kind::Caused } else { Kind::UnknownId };
+        let entries = nodes.iter().map(|&node| Subject::Entry(node, id.into()));
+        Some(kind.of(entries, finding(line, Level::Error, Topic::OldId, text, advice)))
     }
 
     /// Reports a node that its supervisor keeps restarting, or has not started again. No stop command explains that.
-    fn supervisor_problem(&self, node: u32, state: &NodeState) -> Option<Finding> {
+    fn supervisor_problem(&self, node: u32, state: &NodeState) -> Option<(Kind, Finding)> {
         let (name, view) = (&state.name, self.world.supervisor_view(&state.name)?);
         let is_healed = view.settings.check.is_some_and(|check| check.restarts);
         let is_looping = match state.life {
@@ -193,80 +216,73 @@ impl Rehearsal {
                 "Start it in the runbook, or use `restart: always`.",
             )
         };
-        Some(finding(self.judge.cause(node, Aspect::Process), Level::Error, Topic::Process, text, advice))
+        let kind = if is_healed && is_looping { Kind::RestartLoop } else { Kind::NotRestarted };
+        Some((
+            kind,
+            finding(self.judge.cause(node, Aspect::Process), Level::Error, Topic::Process, text, advice),
+        ))
     }
 
     /// Reports a node that is down or is no longer a member of the cluster.
-    fn membership_problem(&self, node: u32, state: &NodeState, listed_by: &ListedBy) -> Option<Finding> {
-        let (name, line) = (&state.name, self.judge.cause(node, Aspect::Process));
+    fn membership_problem(
+        &self,
+        node: u32,
+        state: &NodeState,
+        listed_by: &ListedBy,
+    ) -> Option<(Kind, Finding)> {
+        let (name, mut line) = (&state.name, self.judge.cause(node, Aspect::Process));
         let is_listed = state.id.is_empty() || listed_by.is_empty() || listed_by.contains_key(&state.id);
-        match state.life {
+        let has_server = self.all().any(|(_, other)| other.is_data_node && other.is_running());
+        let planned = format!(
+            "Start it again. If the downtime is planned, stop the clients first: `:workload {} stop`.",
+            self.judge.load
+        );
+        let (kind, level, topic, text, advice) = match state.life {
             // This was reported when it happened.
-            Life::Refused { .. } | Life::Exited { code: 1.. } => None,
+            Life::Refused { .. } | Life::Exited { code: 1.. } => return None,
             Life::Running if !is_listed && state.known_nodes > 1 => {
+                line = self.judge.forgotten.get(&state.id)?.line;
                 let text =
                     format!("The others have forgotten {name}, but it is still running and lists them.");
-                Some(finding(
-                    self.judge.forgotten.get(&state.id)?.line,
-                    Level::Warning,
-                    Topic::Stranger,
-                    text,
-                    "Send it `CLUSTER RESET`, or stop it.",
-                ))
+                (Kind::Caused, Level::Warning, Topic::Stranger, text, "Send it `CLUSTER RESET`, or stop it.")
             }
             Life::Running if state.known_nodes == 1 && listed_by.contains_key(&state.id) => {
+                line = self.judge.cause(node, Aspect::KnownNodes);
                 let text = format!("{name} knows no other node, but the others still list it.");
                 let advice = "Send it `CLUSTER MEET`, or send `CLUSTER FORGET` to all others.";
-                Some(finding(
-                    self.judge.cause(node, Aspect::KnownNodes),
-                    Level::Error,
-                    Topic::Stranger,
-                    text,
-                    advice,
-                ))
+                (Kind::KnowsNobody, Level::Error, Topic::Stranger, text, advice)
             }
-            Life::Running => None,
-            _ if self.has_unready_pod(node) => None,
-            _ if self.world.is_removed(node) => listed_by.contains_key(&state.id).then(|| {
+            Life::Running => return None,
+            _ if self.has_unready_pod(node) => return None,
+            _ if self.world.is_removed(node) => {
+                listed_by.get(&state.id)?;
                 let text = format!("{name} was removed, but the others still list it.");
-                finding(
-                    line,
-                    Level::Warning,
-                    Topic::OldId,
-                    text,
-                    "Send `CLUSTER FORGET` with its ID to all others.",
-                )
-            }),
-            // The clients are still retrying, so none of their operations has failed yet.
-            _ if state.is_data_node
-                && !self.all().any(|(_, other)| other.is_data_node && other.is_running())
-                && !self.running_workloads().is_empty() =>
-            {
-                let text = format!("{name} is not running, and no server is left for the clients.");
-                let advice = format!(
-                    "Start it again. If the downtime is planned, stop the clients first: `:workload {} stop`.",
-                    self.judge.load
-                );
-                Some(finding(line, Level::Error, Topic::Process, text, advice))
+                let advice = "Send `CLUSTER FORGET` with its ID to all others.";
+                (Kind::Removed, Level::Warning, Topic::OldId, text, advice)
             }
-            _ if is_listed => Some(finding(
-                line,
-                Level::Warning,
-                Topic::Process,
-                format!("{name} is not running."),
-                "Start it again, or remove it permanently.",
-            )),
-            _ => Some(finding(
-                line,
-                Level::Note,
-                Topic::Process,
-                format!("{name} is down and is not a member of the cluster."),
-                "",
-            )),
-        }
+            // The clients are still retrying, so none of their operations has failed yet.
+            _ if state.is_data_node && !has_server && !self.running_workloads().is_empty() => {
+                let text = format!("{name} is not running, and no server is left for the clients.");
+                (Kind::NotRunning, Level::Error, Topic::Process, text, &*planned)
+            }
+            _ if is_listed => {
+                let advice = "Start it again, or remove it permanently.";
+                (Kind::NotRunning, Level::Warning, Topic::Process, format!("{name} is not running."), advice)
+            }
+            _ => {
+                let text = format!("{name} is down and is not a member of the cluster.");
+                (Kind::NotRunning, Level::Note, Topic::Process, text, "")
+            }
+        };
+        Some((kind, finding(line, level, topic, text, advice)))
     }
 
-    fn replication_problem(&self, node: u32, state: &NodeState) -> Option<Finding> {
+    fn old_replica(&self, node: u32, state: &NodeState) -> Kind {
+        let release = |node: u32| self.release_of(node, self.judge.nodes[node as usize].version);
+        Kind::OldReplica(state.master, [node, state.master.unwrap_or(node)].map(release))
+    }
+
+    fn replication_problem(&self, node: u32, state: &NodeState) -> Option<(Kind, Finding)> {
         let name = &state.name;
         if !state.is_running() || !state.is_data_node {
             return None;
@@ -274,14 +290,23 @@ impl Rehearsal {
         let last_change =
             |node: u32| self.judge.cause(node, Aspect::Role).max(self.judge.cause(node, Aspect::Process));
         if let Some(problem) = self.old_replica_problem(node, state) {
-            return Some(problem);
+            return Some((self.old_replica(node, state), problem));
         }
-        if state.is_replica && !state.in_sync {
-            let text = format!(
-                "The replica {name} is not in sync with {}.{}",
-                self.world.master_name(node),
-                self.last_warning(name)
-            );
+        // A link can be up, and lead to another server than the master.
+        if state.is_replica
+            && (!state.in_sync || self.health(node).any(|it| it.aspect() == health::Aspect::Link))
+        {
+            let (master, warning) = (self.world.master_name(node), self.last_warning(name));
+            let text = format!("The replica {name} is not in sync with {master}.{warning}");
+            // If the runbook has changed either end and the replica still complains, its repair has failed.
+            let is_changed = |it: u32| {
+                last_change(it) > 0
+                    || self.judge.addressed.contains(&it)
+                    || self.judge.edits.contains_key(&it)
+            };
+            let is_failing = !warning.is_empty() || self.sync_loop(node).is_some();
+            let is_caused = is_failing && (is_changed(node) || state.master.is_some_and(is_changed));
+            let kind = if is_caused { Kind::Caused } else { Kind::OutOfSync(master.to_string()) };
             let line = Some(last_change(node)).filter(|line| *line > 0).unwrap_or(self.last_step().1);
             let advice =
                 "Check that its master is running, and that its `masterauth` is the master's password.";
@@ -289,7 +314,7 @@ impl Rehearsal {
                 Some((why, advice)) => (format!("The replica {name} is not in sync. {why}"), advice),
                 None => (text, advice),
             };
-            return Some(finding(line, Level::Error, Topic::Replication, text, advice));
+            return Some((kind, finding(line, Level::Error, Topic::Replication, text, advice)));
         }
         let first = self.judge.initial.get(node as usize);
         let first_master = first.and_then(|first| first.master).unwrap_or(node);
@@ -311,36 +336,26 @@ impl Rehearsal {
         let line = peer.map_or(self.judge.cause(node, Aspect::Slots), last_change);
         let command = if state.id.is_empty() { "REPLICAOF" } else { "CLUSTER REPLICATE" };
         let text = format!("The master {name} is left without a replica, so it cannot fail over.");
-        Some(finding(
-            line,
-            Level::Warning,
-            Topic::Replication,
-            text,
-            format!("Bring its replica back, or give it one with `{command}`."),
-        ))
+        let advice = format!("Bring its replica back, or give it one with `{command}`.");
+        Some((Kind::NoReplica, finding(line, Level::Warning, Topic::Replication, text, advice)))
     }
 
-    fn slot_problems(&self) -> Vec<Finding> {
+    fn slot_problems(&self) -> Vec<Problem> {
         let mut found = Vec::new();
         let last_line =
             |aspect: Aspect| self.all().map(|(node, _)| self.judge.cause(node, aspect)).max().unwrap_or(0);
-        let open: Vec<u32> = self
-            .all()
-            .filter(|(_, state)| state.is_ready && state.open_slots > 0)
-            .map(|(node, _)| node)
-            .collect();
+        let error = |line, text, advice: &str| finding(line, Level::Error, Topic::Slots, text, advice);
+        let with = |kind| self.all().filter(move |(node, _)| self.health(*node).any(|it| it.kind == kind));
+        let (open, slots) = (Vec::from_iter(with(health::Kind::OpenSlot).map(|it| it.0)), self.open_slots());
         if !open.is_empty() {
-            let text =
-                format!("Slots are left open on {}: {}.", self.names_of(&open), ranges(self.open_slots()));
+            let numbers = ranges(slots.keys().map(|&slot| slot.into()));
+            let text = format!("Slots are left open on {}: {numbers}.", self.names_of(&open));
             let advice = "Move their keys and finish with `CLUSTER SETSLOT … NODE` on both masters, or run `redis-cli --cluster fix`.";
-            found.push(finding(last_line(Aspect::OpenSlots), Level::Error, Topic::Slots, text, advice));
+            let slots = slots.into_iter().map(|(slot, nodes)| Subject::Slot(slot, nodes));
+            found.push(Kind::OpenSlots.of(slots, error(last_line(Aspect::OpenSlots), text, advice)));
         }
         let served = served_slots(&self.judge.nodes);
-        let down: Vec<u32> = self
-            .all()
-            .filter(|(_, state)| state.is_ready && state.slots > 0 && !state.cluster_ok)
-            .map(|(node, _)| node)
-            .collect();
+        let down = Vec::from_iter(with(health::Kind::ClusterDown).filter(|it| it.1.slots > 0).map(|it| it.0));
         if self.all().any(|(_, state)| !state.id.is_empty()) && served < SLOTS {
             let text = format!("No running master serves {}.", count(SLOTS - served, "slot", "slots"));
             let advice = "Start their master, promote a replica, or assign them with `CLUSTER ADDSLOTS`.";
@@ -348,29 +363,28 @@ impl Rehearsal {
                 .all()
                 .find(|(_, state)| !state.is_running() && state.slots > 0)
                 .map(|(node, _)| self.judge.cause(node, Aspect::Process));
-            found.push(finding(
-                off.unwrap_or(last_line(Aspect::Slots)),
-                Level::Error,
-                Topic::Slots,
-                text,
-                advice,
-            ));
+            let masters = self.all().filter(|(_, it)| it.is_ready && it.is_running() && !it.is_replica);
+            let views = Vec::from_iter(masters.filter_map(|(node, _)| self.world.node_at(node)?.cluster()));
+            let slots =
+                (0..SLOTS as u16).filter(|&slot| !views.iter().any(|it| it.myself().slots.contains(slot)));
+            let subjects = slots
+                .map(|slot| Subject::Slot(slot, Vec::new()))
+                .chain(down.first().map(|_| Subject::Cluster));
+            // A runbook that creates or restarts the whole cluster has to cover all slots.
+            let kind = if served == 0 { Kind::NoCluster } else { Kind::UnservedSlots };
+            found.push(kind.of(subjects, error(off.unwrap_or(last_line(Aspect::Slots)), text, advice)));
         } else if !down.is_empty() {
             let text =
                 format!("{} {} that the cluster is down.", self.names_of(&down), verb(&down, "says", "say"));
-            found.push(finding(
-                self.last_step().1,
-                Level::Error,
-                Topic::Slots,
-                text,
-                "`redis-cli --cluster check` shows which slots or masters are missing.",
-            ));
+            let advice = "`redis-cli --cluster check` shows which slots or masters are missing.";
+            let nodes = down.into_iter().map(Subject::Node);
+            found.push(Kind::ClusterDown.of(nodes, error(self.last_step().1, text, advice)));
         }
         found
     }
 
     /// Outside cluster mode, reports a promoted replica whose old master is still a master.
-    fn split_brain(&self) -> Option<Finding> {
+    fn split_brain(&self) -> Option<Problem> {
         let is_master = |node: u32| {
             self.judge
                 .nodes
@@ -386,7 +400,8 @@ impl Rehearsal {
             self.name(new)
         );
         let advice = "To swap the roles without losing writes, send `FAILOVER TIMEOUT 5000` to the master instead, then `CONFIG REWRITE` to both.";
-        Some(finding(self.judge.cause(new, Aspect::Role), Level::Warning, Topic::Replication, text, advice))
+        let line = self.judge.cause(new, Aspect::Role);
+        Some(Kind::Caused.of([], finding(line, Level::Warning, Topic::Replication, text, advice)))
     }
 
     /// Reports an edited redis.conf that has not been loaded yet and that would make the next start fail.

@@ -141,7 +141,7 @@ impl Lockouts {
 impl Rehearsal {
     /// Records the barriers that exist before the first line.
     pub(super) fn begin_lockouts(&mut self) {
-        self.judge.lockouts.read_actions(&self.world);
+        self.judge.lockouts.read_actions(&self.experiment.world);
         let first = self.running_workloads();
         self.judge.lockouts.logins.retain(|name, _| first.contains(name));
         self.judge.lockouts.first = first;
@@ -152,7 +152,7 @@ impl Rehearsal {
 
     /// Probes the nodes if the last step may have changed who can connect.
     pub fn track_lockouts(&mut self) {
-        let (matters, adds) = self.judge.lockouts.read_actions(&self.world);
+        let (matters, adds) = self.judge.lockouts.read_actions(&self.experiment.world);
         if matters && self.judge.nodes.len() <= NODES_MAX {
             self.probe();
             let state = &mut self.judge.lockouts;

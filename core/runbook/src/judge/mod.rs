@@ -2,7 +2,7 @@
 //!
 //! `events` observes the nodes while the lines run, and `final_state` judges them afterwards. `clients`
 //! evaluates the workload and the ledger, and `data` tracks a sample of keys. `inherited` recognises
-//! `--cluster check` complaints that predate the runbook. `logins` stops workloads that the servers reject
+//! the problems and complaints that predate the runbook. `logins` stops workloads that the servers reject
 //! from the start, and `lockouts` finds changes that reject only new connections. `advice` maps errors and
 //! losses to remedies, and `versions` has the rules that depend on the servers' versions. `waits` has those
 //! that depend on a declared size. `releases` covers releases that only a nearby version simulates, and
@@ -35,12 +35,13 @@ mod versions;
 mod waits;
 
 use super::rehearsal::Rehearsal;
-use super::{Clients, Finding, Run, SECOND_US};
+use super::{Clients, Finding, LONG_WAIT_US, Run, SECOND_US};
 use node_state::NodeState;
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
+use vitrine_lab::outage::OutageMeter;
 
 /// A property of a node whose changes are attributed to a line.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -86,9 +87,11 @@ pub struct Judge {
     nodes: Vec<NodeState>,
     initial: Vec<NodeState>,
     /// The problems that existed before the first line.
-    initial_problems: Vec<String>,
+    initial_problems: Vec<inherited::Problem>,
+    /// The nodes that have accepted a command that changes them.
+    addressed: OrdSet<u32>,
     /// The slots that were open before the first line.
-    initial_open_slots: OrdSet<u32>,
+    initial_open_slots: OrdMap<u16, Vec<u32>>,
     containers: containers::Containers,
     pub pods: pods::Pods,
     data: data::KeySample,
@@ -132,16 +135,16 @@ pub struct Judge {
     pub restores: OrdMap<String, u64>,
     /// The name of a workload that ran before the first line.
     load: String,
-    /// The effect on clients, by the line that caused it, and by whether they were still failing as before the
-    /// first line.
-    impact: OrdMap<(u32, bool), clients::ClientImpact>,
+    /// The outages by line: first the runbook's, then those of clients that still fail as before the first line.
+    meters: [OutageMeter; 2],
     recovery: recovery::Recovery,
 }
 
 impl Judge {
     /// Returns the judge of a run. The caller reports the gaps that the world already has.
     pub fn of(world: &World) -> Judge {
-        let mut judge = Judge::default();
+        let meters = [(); 2].map(|()| OutageMeter::new(LONG_WAIT_US - 1, SECOND_US));
+        let mut judge = Judge { meters, ..Judge::default() };
         judge.pods.gaps = world.pod_gaps().cloned().collect();
         judge
     }
@@ -173,8 +176,8 @@ impl Rehearsal {
         let clients_failed_before = before.errors > 0 || before.operations == 0 || lacks_slots;
         let gaps = std::mem::take(&mut self.judge.pods.gaps);
         let recovery = recovery::Recovery::new(clients_failed_before);
-        self.judge = Judge { initial: nodes.clone(), nodes, recovery, ..Judge::default() };
-        self.judge.waits.scale = vitrine_files::scale::Scale::of(&self.world);
+        self.judge = Judge { initial: nodes.clone(), nodes, recovery, ..Judge::of(&self.world) };
+        self.judge.waits.scale = vitrine_lab::scale::Scale::of(&self.world);
         self.judge.data = data::KeySample::of(&self.world, &self.judge.nodes, before.operations);
         self.judge.load = self.running_workloads().first().map_or("NAME".into(), |name| show_name(name));
         self.judge.evictions = evictions::Evictions::of(&self.world);
@@ -183,10 +186,9 @@ impl Rehearsal {
         self.begin_pods(gaps);
         self.report_missing_data();
         self.judge.initial_open_slots = self.open_slots();
-        self.judge.initial_problems = self.problems().into_iter().map(|problem| problem.text).collect();
-        self.remarks.extend(
-            self.judge.initial_problems.iter().take(5).map(|text| format!("Before the first line: {text}")),
-        );
+        self.judge.initial_problems = self.problems();
+        let shown = self.judge.initial_problems.iter().take(5);
+        self.remarks.extend(shown.map(|it| format!("Before the first line: {}", it.finding.text)));
         if clients_failed_before && !self.running_workloads().is_empty() {
             self.remarks.push("The clients already had problems before the first line, so their errors count only as notes until they are served.".into());
         }

@@ -4,10 +4,9 @@
 //! again. So the check does not read the file: it replaces the pod in a copy of the world.
 
 use super::node_state::setting;
-use crate::rehearsal::{EVENTS_PER_POLL, NODE_NAMES, Rehearsal};
+use crate::rehearsal::{NODE_NAMES, Rehearsal};
 use crate::{Finding, Level, Run, SECOND_US, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_core::sim::scenario::Host;
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{Action, Target};
 
@@ -38,21 +37,24 @@ pub fn value_of(world: &World, node: u32, name: &str) -> Option<String> {
 impl Rehearsal {
     /// Returns a copy of the world in which a node's next pod has started its server; `None` if it does not.
     async fn with_next_pod(&mut self, node: u32) -> Run<Option<World>> {
-        let (mut world, Some(pod)) = (self.world.clone(), self.world.pod_of(node)) else { return Ok(None) };
+        let Some(pod) = self.world.pod_of(node) else { return Ok(None) };
+        let mut copy = self.experiment.clone();
+        let world = &mut copy.world;
         self.running_workloads().iter().for_each(|name| drop(world.stop_workload(name)));
         let Ok(terminal) = world.terminal(Target::Node(self.name(node))) else { return Ok(None) };
         let line = format!("kubectl delete pod {} --wait=false", pod.name);
         let until_us = world.now_us() + START_US_MAX + self.work_us();
         let is_deleted = world.act(Action::TypeLine { terminal, line }).is_ok();
-        while is_deleted && world.now_us() < until_us {
-            let to_us = world.now_us() + SECOND_US / 2;
-            while !Host::run_until_or_events(&mut world, to_us, EVENTS_PER_POLL).reached {
-                self.yield_now().await?;
+        while is_deleted && copy.now_us() < until_us {
+            let to_us = copy.now_us() + SECOND_US / 2;
+            while !copy.run_slice(to_us).await?.reached {
+                self.report_progress()?;
             }
-            if world.node_at(node).is_some() && world.pod_of(node).is_some_and(|next| next.uid != pod.uid) {
-                return Ok(Some(world));
+            if copy.world.node_at(node).is_some()
+                && copy.world.pod_of(node).is_some_and(|it| it.uid != pod.uid)
+            {
+                return Ok(Some(copy.world));
             }
-            self.yield_if_due().await?;
         }
         Ok(None)
     }

@@ -169,7 +169,9 @@ impl Rehearsal {
 
     /// Attributes the changes of workloads, machines, ConfigMaps and Secrets to the current line.
     fn track_objects(&mut self) {
-        let (Some(manifest), state, line) = (self.world.manifest(), &mut self.judge.pods, self.line) else {
+        let (Some(manifest), state, line) =
+            (self.experiment.world.manifest(), &mut self.judge.pods, self.line)
+        else {
             return;
         };
         for workload in &manifest.workloads {
@@ -178,12 +180,12 @@ impl Rehearsal {
                 state.workloads.insert(workload.name.clone(), (wanted, line));
             }
         }
-        let cordoned = self.world.pod_machines().into_iter().filter(|it| it.is_cordoned);
+        let cordoned = self.experiment.world.pod_machines().into_iter().filter(|it| it.is_cordoned);
         state.cordons =
             cordoned.map(|it| (it.name.clone(), *state.cordons.get(&it.name).unwrap_or(&line))).collect();
         let data = manifest.objects.iter().filter(|it| matches!(kind(it), "ConfigMap" | "Secret"));
         if !data.clone().eq(&state.data.0) {
-            state.data = (data.cloned().collect(), self.world.now_us(), line);
+            state.data = (data.cloned().collect(), self.experiment.world.now_us(), line);
         }
     }
 

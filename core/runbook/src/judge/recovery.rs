@@ -49,7 +49,7 @@ impl Rehearsal {
         }
         self.judge.recovery.excused_until_us = now_us;
         let problems = self.problems();
-        self.judge.initial_problems.retain(|text| problems.iter().any(|it| it.text == *text));
+        self.judge.initial_problems.retain(|old| problems.iter().any(|it| it.is_part_of(old)));
     }
 
     /// Samples the keys before a step, if there were none to sample before the first line.

@@ -69,20 +69,20 @@ impl Rehearsal {
         };
         let save = Save { node, line: self.line, task, scheduled_us: Some(self.now_us()) };
         self.judge.saves.unfinished.push(save);
-        self.judge.saves.poll(&self.world);
+        self.judge.saves.poll(&self.experiment.world);
     }
 
     /// Records that the current line copies the files that a task writes. Returns whether that is too early.
     pub fn record_copy(&mut self, node: u32, task: SizeTask) -> bool {
         let saves = &mut self.judge.saves;
-        saves.poll(&self.world);
+        saves.poll(&self.experiment.world);
         let Some(save) = saves.unfinished.iter().find(|it| it.node == node && it.task == task) else {
             // The earlier copy may have been meant to keep the previous files.
             let earlier = saves.early_copies.iter_mut().filter(|it| (it.0, it.1) == (node, task));
             earlier.for_each(|(.., finding)| finding.level = Level::Warning);
             return false;
         };
-        let (name, line) = (self.world.name_of_host(node), save.line);
+        let (name, line) = (self.experiment.world.name_of_host(node), save.line);
         let (mut text, advice) = match task {
             SizeTask::Save => (
                 format!(
@@ -97,7 +97,7 @@ impl Rehearsal {
                 "Wait until `INFO persistence` says `aof_rewrite_in_progress:0` and `aof_rewrite_scheduled:0`. If the wait times out, exit without copying.",
             ),
         };
-        if let Some(size) = vitrine_files::scale::size(&self.world, node) {
+        if let Some(size) = vitrine_lab::scale::size(&self.world, node) {
             text += &format!(" It takes about {}.", time(size.estimate.save_us));
         }
         let (line, text) = (self.line, self.with_location(text));

@@ -7,6 +7,7 @@ use crate::words::{names, time};
 use crate::{LONG_WAIT_US, Level, Topic};
 use vitrine_collections::OrdSet;
 use vitrine_kubernetes::manifest::Service;
+use vitrine_lab::health::pods::is_in_service;
 
 const CHECK_ENDPOINTS: &str = "Open connections hide this until they end. Compare the Service's `selector` and `targetPort` \
                                with the pods, and check `kubectl get endpoints`.";
@@ -91,8 +92,7 @@ impl Rehearsal {
         let pods = self.world.pods();
         let selected: Vec<_> = pods.iter().filter(|pod| service.selects(&pod.labels)).collect();
         let listed = || names(&now.nodes.iter().map(|&node| self.name(node)).collect::<Vec<_>>());
-        let is_up =
-            |node: &u32| self.world.pod_of(*node).is_some_and(|pod| pod.is_ready && !pod.is_terminating);
+        let is_up = |node: &u32| self.world.pod_of(*node).is_some_and(|pod| is_in_service(&pod));
         let is_serving = |state: &NodeState| state.is_ready && state.is_master();
         let has_sentinels = self.world.sentinels().next().is_some();
         match (own_port, now.dead_port) {
@@ -103,7 +103,7 @@ impl Rehearsal {
             // Other findings report pods that are gone or not ready.
             _ if service == old && !first.nodes.iter().any(is_up) => None,
             _ if selected.is_empty() => unreachable("its selector matches no pod".into()),
-            _ if !selected.iter().any(|pod| pod.is_ready && !pod.is_terminating) => None,
+            _ if !selected.iter().any(|pod| is_in_service(pod)) => None,
             (Some(own), _) if now.nodes.is_empty() => {
                 unreachable(format!("its pods have no port `{}`, which is its `targetPort`", own.target))
             }

@@ -6,7 +6,7 @@ use crate::words::time;
 use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::size::SizeTask;
-use vitrine_files::scale::{self, Scale};
+use vitrine_lab::scale::{self, Scale};
 
 /// A `sleep` that ended while a node was still at work.
 struct ShortSleep {
@@ -92,7 +92,7 @@ impl Rehearsal {
         if !self.world.has_declared_size() {
             return;
         }
-        let (now_us, world) = (self.now_us(), &self.world);
+        let (now_us, world) = (self.now_us(), &self.experiment.world);
         let waits = &mut self.judge.waits;
         waits.scale.include(world);
         let since_us = std::mem::replace(&mut waits.observed_us, now_us);

@@ -10,10 +10,10 @@ use crate::rehearsal::Rehearsal;
 use crate::{Halt, Pace, Topic};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::task::{Context, Poll, Waker};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::scenario::Scenario;
 use vitrine_core::sim::world::World;
+use vitrine_lab::task::finish;
 use vitrine_shell::{Flow, Host};
 
 /// Marks a one-liner that the shell must refuse.
@@ -45,14 +45,7 @@ fn ours(world: &World, case: &str) -> Result<Outcome, String> {
     for (name, text) in SAMPLES {
         shell.save(name, text, false, true).unwrap();
     }
-    let printed = {
-        let mut run = std::pin::pin!(shell.printed_by(&runbook.statements));
-        loop {
-            if let Poll::Ready(printed) = run.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-                break printed;
-            }
-        }
-    };
+    let printed = finish(shell.printed_by(&runbook.statements));
     let outcome = match printed {
         Ok(printed) => (shell.status, printed.text),
         Err(Halt::Unclear(why) | Halt::Over(why)) => return Err(why),

@@ -174,7 +174,8 @@ impl Host for Shell {
         if self.rehearsal.needs_peak() {
             Box::pin(self.rehearsal.begin_peak()).await?;
         }
-        self.rehearsal.yield_if_due().await
+        self.rehearsal.yield_if_due().await;
+        self.rehearsal.report_progress()
     }
 
     fn spend(&mut self, cost: usize) -> Run<()> {

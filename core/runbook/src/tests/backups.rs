@@ -50,7 +50,7 @@ fn a_backup_is_measured_compressed_and_pruned() {
                 [ $(stat -c%s $F) -gt 1000 ]\nSIZE=$(du -h $F | cut -f1)\ngzip $F\n[ ! -f $F ]\nsha256sum $F.gz\n\
                 find /backup -name '*.gz' -mtime +7 -delete\ngunzip $F.gz\ntest -f $F\necho ${#F} ${SIZE: -1}";
     let report = check_script(ONE, text);
-    assert_eq!((report.verdict, replies(&report).pop()), (Verdict::Clean, Some("20 K")));
+    assert_eq!((report.verdict, replies(&report).pop()), (Verdict::Passed, Some("20 K")));
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn file_operations_with_unknown_effects_are_unchecked() {
 fn unrelated_files_and_units_are_not_mistaken_for_the_server() {
     let text = "ssh A1\necho vm.overcommit_memory=1 >> /etc/sysctl.conf\nrm -f /tmp/redis-failover.lock\n\
                 diff /etc/a /etc/b\nsystemctl restart redis";
-    assert_eq!(check_script(ONE, text).verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, text).verdict, Verdict::Passed);
     for command in ["systemctl stop redis-backup.timer", "pkill redis-cli"] {
         assert_finding(
             &check_script(ONE, &format!("ssh A1 {command}")),

@@ -38,7 +38,7 @@ fn a_backup_that_waits_for_the_save_passes() {
     let wait = wait_for("rdb_bgsave_in_progress");
     for wait in [&wait, "while [ $(redis-cli lastsave) = $T ]; do sleep 1; done", "sleep 20"] {
         let text = format!("ssh A1\nT=$(redis-cli lastsave)\nredis-cli bgsave\n{wait}\n{COPY}");
-        assert_eq!(check_script(&sized(""), &text).verdict, Verdict::Clean, "{wait}");
+        assert_eq!(check_script(&sized(""), &text).verdict, Verdict::Passed, "{wait}");
     }
     let twice = check_script(&sized(""), &format!("ssh A1\nredis-cli bgsave\n{COPY}.old\n{wait}\n{COPY}"));
     assert_eq!(twice.verdict, Verdict::Warnings);
@@ -66,7 +66,7 @@ fn an_eviction_that_outlasts_the_runbook_destroys_data() {
     let report = check_script(&lines, &set("50mb"));
     assert!(report.headline.starts_with("The runbook destroys data"));
     assert_finding(&report, 1, Topic::Lost, "evicts 89%");
-    assert_eq!(check_script(&lines, &set("1gb")).verdict, Verdict::Clean);
+    assert_eq!(check_script(&lines, &set("1gb")).verdict, Verdict::Passed);
 }
 
 #[test]
@@ -99,5 +99,5 @@ fn destroyed_data_is_counted_in_declared_keys() {
 #[test]
 fn making_a_supplied_backup_does_not_block_the_clients() {
     let report = with_variables(&sized(""), "cp /old/monday.rdb /backup/", &[("/old/monday.rdb", "A1")]);
-    assert_eq!(report.verdict, Verdict::Clean);
+    assert_eq!(report.verdict, Verdict::Passed);
 }

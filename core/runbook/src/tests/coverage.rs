@@ -143,7 +143,7 @@ fn mentions_in_prose_and_comments_are_not_steps() {
                 We use `CONFIG SET` here, and look with `redis-cli -h A1 info`. Then stop and restart your editor.\n\
                 ```sh\nredis-cli -h A1 config set hz 10\n# redis-cli -h A1 shutdown\n```";
     let report = check_script(ONE, text);
-    assert_eq!((report.verdict, command_counts(&report)), (Verdict::Clean, (1, 1)));
+    assert_eq!((report.verdict, command_counts(&report)), (Verdict::Passed, (1, 1)));
     assert!(report.remarks.contains(&"Commands in comments were not run: line 5.".to_owned()));
 }
 

@@ -54,7 +54,7 @@ fn stopping_a_master_without_a_failover_causes_an_outage() {
 #[test]
 fn script_pace_exposes_a_race_that_person_pace_hides() {
     let text = "redis-cli -h A2 CLUSTER FAILOVER\ndocker kill A1 && docker start A1";
-    assert_eq!(check_at_pace(SIX, text, Pace::Person).verdict, Verdict::Clean);
+    assert_eq!(check_at_pace(SIX, text, Pace::Person).verdict, Verdict::Passed);
     assert_finding(&check_script(SIX, text), 2, Topic::NoHandover, "returns OK before the failover is done");
 }
 
@@ -109,7 +109,7 @@ fn a_setting_lost_on_restart_is_reported() {
     assert_finding(&report, 1, Topic::Config, "redis.conf of A1, B1, C1, B2 and C2");
     assert_eq!(
         check_script(SIX, &format!("{set}each> CONFIG REWRITE\ndocker restart A2")).verdict,
-        Verdict::Clean
+        Verdict::Passed
     );
 }
 
@@ -133,7 +133,7 @@ fn lost_writes_have_the_cause_from_the_ledger() {
 #[test]
 fn existing_problems_are_not_blamed_on_the_runbook() {
     let report = check_script(&format!("{SIX}\nrun for 3s\nkill B2"), "redis-cli -h A1 PING");
-    assert_eq!(report.verdict, Verdict::Clean);
+    assert_eq!(report.verdict, Verdict::Passed);
     assert!(report.remarks.contains(&"Before the first line: B2 is not running.".to_owned()));
 }
 
@@ -189,5 +189,5 @@ fn an_expectation_that_does_not_hold_is_an_error() {
     let expecting = |reply: &str| check_script(ONE, &format!("redis-cli -h A1 ping\n:expect reply {reply}"));
     let report = expecting("OK");
     assert_eq!(assert_finding(&report, 2, Topic::Expectation, "does not hold"), Level::Error);
-    assert_eq!((report.verdict, expecting("PONG").verdict), (Verdict::Failed, Verdict::Clean));
+    assert_eq!((report.verdict, expecting("PONG").verdict), (Verdict::Failed, Verdict::Passed));
 }

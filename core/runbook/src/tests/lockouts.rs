@@ -72,7 +72,7 @@ fn a_rotation_is_incomplete_until_it_says_where_the_application_switches() {
         ":workload app stop\n:workload app rate 50 user shop password new",
         ":workload next rate 50 user shop password new\n:workload app stop",
     ] {
-        assert_eq!(check(&rotation(switch)).verdict, Verdict::Clean);
+        assert_eq!(check(&rotation(switch)).verdict, Verdict::Passed);
     }
     let abrupt =
         "redis-cli -h A1 acl setuser shop resetpass '>new'\nredis-cli -h A1 client kill user shop\nsleep 4";
@@ -87,17 +87,17 @@ fn a_lockout_that_ends_is_a_warning_unless_the_application_is_stopped() {
     assert_eq!(assert_finding(&report, 1, Topic::Clients, "A1 would have refused"), Level::Warning);
     assert_eq!(
         check_script(SHOP_USER, &format!("{stop}\nsleep 0.1\n{change}\n{start}")).verdict,
-        Verdict::Clean
+        Verdict::Passed
     );
 }
 
 #[test]
 fn other_users_and_existing_barriers_are_not_lockouts() {
     let text = "redis-cli -h A1 acl setuser ops on '>pw' +@all\nredis-cli -h A1 acl setuser default off";
-    assert_eq!(check_script(SHOP_USER, text).verdict, Verdict::Clean);
+    assert_eq!(check_script(SHOP_USER, text).verdict, Verdict::Passed);
     let servers = "nodes M R\nconf R add \"replicaof 10.0.0.1 7001\"\nconf R add \"requirepass other\"\n\
                    run for 8s\nworkload app rate 50 seeds M";
-    assert_eq!(check_script(servers, "redis-cli -h M acl setuser ops on").verdict, Verdict::Clean);
+    assert_eq!(check_script(servers, "redis-cli -h M acl setuser ops on").verdict, Verdict::Passed);
 }
 
 #[test]

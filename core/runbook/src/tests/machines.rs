@@ -24,7 +24,7 @@ fn every_way_to_stop_and_start_reaches_its_node() {
         assert!(line(&report, number).changes.contains(&change.to_owned()), "line {number}");
     }
     assert!(report.afterwards.changes.contains(&"B2 started.".to_owned()));
-    assert_eq!(report.verdict, Verdict::Clean);
+    assert_eq!(report.verdict, Verdict::Passed);
 }
 
 #[test]
@@ -42,12 +42,12 @@ fn commands_run_in_containers_and_logins() {
 fn rm_removes_only_the_named_files() {
     let around =
         |command: &str| check_script(SIX, &format!("docker stop A2\nssh A2 '{command}'\ndocker start A2"));
-    assert_eq!(around("rm -rf /var/lib/redis/appendonlydir /var/log/redis/*").verdict, Verdict::Clean);
+    assert_eq!(around("rm -rf /var/lib/redis/appendonlydir /var/log/redis/*").verdict, Verdict::Passed);
     let report = around("cd /data && rm nodes.conf");
     assert_eq!(line(&report, 2).changes, ["A2 lost cluster-node-4.conf."]);
     assert_finding(&report, 3, Topic::Stranger, "still not in the cluster");
     assert_finding(&around("mkfs.ext4 /dev/sdb"), 3, Topic::OldId, "old ID of A2");
-    assert_eq!(around("cp -a /var/lib/redis /backup/redis; rm -rf /var/lib/redis/*; cp -a /backup/redis/* /var/lib/redis/").verdict, Verdict::Clean);
+    assert_eq!(around("cp -a /var/lib/redis /backup/redis; rm -rf /var/lib/redis/*; cp -a /backup/redis/* /var/lib/redis/").verdict, Verdict::Passed);
     assert_finding(&around("rm -r /srv/things"), 2, Topic::Unchecked, "not clear");
     assert_finding(&check_script(SIX, "ssh A2 rm -rf /data/*"), 1, Topic::Unchecked, "is still running");
 }
@@ -86,7 +86,7 @@ fn the_cluster_manager_gets_its_answers() {
     {
         let report =
             check_at_pace(SIX, &format!("{text}\nredis-cli --cluster check a1 7001 --no-auth-warning"), pace);
-        assert!(report.verdict == Verdict::Clean && line(&report, 1).changes.contains(&moved));
+        assert!(report.verdict == Verdict::Passed && line(&report, 1).changes.contains(&moved));
     }
     assert_finding(
         &check_script(SIX, "redis-cli --cluster del-node A1:7001 $id(B1)"),
@@ -103,7 +103,7 @@ fn the_cluster_manager_gets_its_answers() {
 #[test]
 fn a_rolling_restart_with_functions_is_clean() {
     let report = check_script(SIX, include_str!("../../../../tests/corpus/runbooks/rolling-restart.sh"));
-    assert_eq!((report.verdict, report.clients.errors), (Verdict::Clean, 0));
+    assert_eq!((report.verdict, report.clients.errors), (Verdict::Passed, 0));
     let changes: Vec<&String> = report.lines.iter().flat_map(|line| &line.changes).collect();
     assert_eq!(changes.iter().filter(|change| change.ends_with("started.")).count(), 6);
 }
@@ -167,7 +167,7 @@ fn leaving_the_clients_without_a_server_is_an_error() {
 #[test]
 fn the_machine_runs_linux_and_a_package_source_changes_no_server() {
     let text = "ssh A1\n[ $(uname -s) = Linux ] || exit 1\nadd-apt-repository -y ppa:shop/cache\nservice redis restart";
-    assert_eq!(check_script(ONE, text).verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, text).verdict, Verdict::Passed);
 }
 
 #[test]

@@ -10,6 +10,7 @@ mod coverage;
 mod data;
 mod findings;
 mod functions;
+mod inherited;
 mod inputs;
 mod kernel;
 mod kubernetes;
@@ -117,7 +118,7 @@ fn the_corrected_disk_change_is_clean_at_both_paces() {
     let corrected = DISK_CHANGE.replace(&format!("{stop}{id}"), &format!("{id}{stop}"));
     for pace in [Pace::Person, Pace::Script] {
         let report = check_at_pace(SHOP, &corrected, pace);
-        assert_eq!((report.verdict, report.clients.errors, report.clients.lost), (Verdict::Clean, 0, 0));
+        assert_eq!((report.verdict, report.clients.errors, report.clients.lost), (Verdict::Passed, 0, 0));
         assert_eq!(assert_finding(&report, 22, Topic::Stranger, "its old ID is forgotten"), Level::Note);
     }
 }

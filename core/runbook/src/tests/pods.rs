@@ -81,7 +81,7 @@ fn quiet_pair() -> String {
 }
 
 fn assert_clean(report: &Report) {
-    assert_eq!((report.verdict, report.complete), (Verdict::Clean, true));
+    assert_eq!((report.verdict, report.complete), (Verdict::Passed, true));
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn ssh_consumes_the_input_of_a_loop_without_dash_n() {
     assert_eq!(replies(&report), ["did A1"]);
     for right in [text.replace("ssh ", "ssh -n "), text.replace("true", "true </dev/null")] {
         let report = check_script(TWO, &right);
-        assert_eq!((replies(&report), report.verdict), (vec!["did A1", "did B1"], Verdict::Clean));
+        assert_eq!((replies(&report), report.verdict), (vec!["did A1", "did B1"], Verdict::Passed));
     }
     assert_finding(
         &check_script(TWO, &text.replace("ssh ", "docker exec -i ")),
@@ -120,7 +120,7 @@ fn only_exported_variables_are_inherited_and_sudo_drops_them() {
         "sudo REDISCLI_AUTH=pw",
         "env REDISCLI_AUTH=pw",
     ] {
-        assert_eq!(verdict(right), Verdict::Clean, "{right}");
+        assert_eq!(verdict(right), Verdict::Passed, "{right}");
     }
     for wrong in ["REDISCLI_AUTH=pw;", "export REDISCLI_AUTH=pw; sudo", "export REDISCLI_AUTH=pw; env -i"] {
         assert_eq!(verdict(wrong), Verdict::Failed, "{wrong}");

@@ -12,7 +12,7 @@ fn a_transcript_runs_its_prompts_and_skips_its_output() {
         ["C1: OK", "C1: \"1\"", "B2: 1) \"slave\" … (4 more lines)", "slave", "its"]
     );
     assert_eq!(report.remarks[0], "Read as pasted output, and not run: lines 3–4, 6, 10, 12.");
-    assert_eq!(report.verdict, Verdict::Clean);
+    assert_eq!(report.verdict, Verdict::Passed);
 }
 
 #[test]
@@ -25,7 +25,7 @@ fn markdown_runs_its_code_blocks_and_lists_skipped_lines() {
         report.remarks[1].contains("inside a sentence were not run: line 3")
             && report.remarks[2].contains("lines 14, 18")
     );
-    assert_eq!(report.verdict, Verdict::Clean);
+    assert_eq!(report.verdict, Verdict::Passed);
 }
 
 #[test]

@@ -154,5 +154,5 @@ fn a_backup_must_wait_for_bgsave() {
     assert_eq!(assert_finding(&check_script(ONE, text), 3, Topic::Script, "previous dump"), Level::Warning);
     let wait =
         "bgsave; until redis-cli info persistence | grep -q rdb_bgsave_in_progress:0; do sleep 1; done";
-    assert_eq!(check_script(ONE, &text.replace("bgsave", wait)).verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, &text.replace("bgsave", wait)).verdict, Verdict::Passed);
 }

@@ -23,7 +23,7 @@ fn a_sleep_that_is_enough_for_little_data_fails_at_20_gb() {
     assert_eq!(assert_finding(&large, 2, Topic::NotInSync, "A2 is still loading"), Level::Error);
     assert_finding(&large, 2, Topic::NotInSync, "`master_link_status:up`");
     let waiting = check_script(&pair("size A1 20GB"), &text.replace("sleep 10", WAIT));
-    assert!(waiting.verdict == Verdict::Clean && waiting.took_us > 200 * SECOND_US);
+    assert!(waiting.verdict == Verdict::Passed && waiting.took_us > 200 * SECOND_US);
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn stops_and_signals_follow_the_supervisor() {
 
 #[test]
 fn a_server_that_is_down_loading_or_added_has_its_size() {
-    use vitrine_files::scale::Scale;
+    use vitrine_lab::scale::Scale;
     let sized = "nodes A1\nsize A1 20GB\nrun for 1s";
     let running = Scale::of(&world(sized));
     let added = "nodes A1\nrun for 1s\nadd-node A2\nrun for 1s\nsize A2 20GB\nrun for 1s";

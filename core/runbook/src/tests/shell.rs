@@ -47,7 +47,7 @@ fn scripts_print_what_bash_prints() {
         let report = check_script(ONE, text);
         assert_eq!(
             (replies(&report).join("\n").as_str(), report.verdict),
-            (*printed, Verdict::Clean),
+            (*printed, Verdict::Passed),
             "{text}"
         );
     }
@@ -77,7 +77,7 @@ fn awk_sees_the_carriage_return_of_info() {
     };
     assert_finding(&wait(":", r#"$2=="0""#), 1, Topic::Script, "hangs here");
     assert_finding(&wait(":", "$2==0"), 1, Topic::Unchecked, "mawk and gawk differ");
-    assert_eq!(wait(r"[:\r]", r#"$2=="0""#).verdict, Verdict::Clean);
+    assert_eq!(wait(r"[:\r]", r#"$2=="0""#).verdict, Verdict::Passed);
 }
 
 #[test]
@@ -118,7 +118,7 @@ fn set_e_exits_on_failure_but_not_on_an_error_reply() {
     );
     assert_finding(&report, 4, Topic::Script, "exits here with status 1");
     assert_eq!(line(&report, 5).state, LineState::NotReached);
-    assert_eq!(check_script(ONE, "redis-cli -h A1 NOSUCH || true").verdict, Verdict::Clean);
+    assert_eq!(check_script(ONE, "redis-cli -h A1 NOSUCH || true").verdict, Verdict::Passed);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn an_endless_wait_is_reported() {
     let report = check_script(quiet, &format!("{wait}\necho no"));
     assert_finding(&report, 1, Topic::Script, "carriage return");
     assert_finding(&report, 1, Topic::Script, "hangs here");
-    assert_eq!(check_script(quiet, &wait.replace("-f2", "-f2 | tr -d '\\r'")).verdict, Verdict::Clean);
+    assert_eq!(check_script(quiet, &wait.replace("-f2", "-f2 | tr -d '\\r'")).verdict, Verdict::Passed);
     assert_finding(
         &check_script(quiet, "timeout 5 bash -c 'until false; do sleep 2; done'"),
         1,

@@ -199,11 +199,11 @@ fn redis_cli_has_valkeys_aliases_only_where_valkey_is_installed() {
     for (world, place, verdict) in [
         (&mixed, "", Verdict::Incomplete),
         (&mixed, "ssh A1", Verdict::Failed),
-        (&mixed, "ssh A2", Verdict::Clean),
+        (&mixed, "ssh A2", Verdict::Passed),
         (&mixed, "docker exec A1", Verdict::Failed),
-        (&mixed, "docker exec A2", Verdict::Clean),
+        (&mixed, "docker exec A2", Verdict::Passed),
         (&mixed, "docker run --rm redis:8", Verdict::Failed),
-        (&mixed, "docker run --rm valkey/valkey:9", Verdict::Clean),
+        (&mixed, "docker run --rm valkey/valkey:9", Verdict::Passed),
         (&switched, "ssh C2", Verdict::Incomplete),
     ] {
         let text = format!("{place} redis-cli --cluster call A1:7001 ping --cluster-only-primaries");

@@ -9,7 +9,7 @@ use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::machine::{Host, MachineChange, MachinePart, Overcommit};
 use vitrine_core::sim::{Action, Life};
 use vitrine_files::conf_mount::ConfMount;
-use vitrine_files::scale::machine;
+use vitrine_lab::scale::machine;
 use vitrine_shell::options::Options;
 
 const OVERCOMMIT: &str = "vm.overcommit_memory";

@@ -207,7 +207,7 @@ impl Shell {
             return Err("A reboot after the server's package was removed is not simulated. Install and start the new server first.".into());
         }
         self.stop(&nodes, Grace::Usual(SYSTEMD_US)).await?;
-        let supervisor = |&node: &u32| vitrine_files::scale::machine(&self.rehearsal.world, node).supervisor;
+        let supervisor = |&node: &u32| vitrine_lab::scale::machine(&self.rehearsal.world, node).supervisor;
         let then = match nodes.iter().filter_map(supervisor).all(|it| it.restart == RestartPolicy::Always) {
             true => "starts its servers",
             false => "starts no container that lacks `restart: always` or `unless-stopped`",

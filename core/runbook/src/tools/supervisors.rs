@@ -6,7 +6,7 @@ use crate::words::time;
 use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_core::sim::machine::{Machine, MachineChange, MachinePart, RestartPolicy, Supervisor};
 use vitrine_core::sim::{Action, Fault, Life, World};
-use vitrine_files::scale::{machine, size};
+use vitrine_lab::scale::{machine, size};
 
 /// The longest stop timeout that a supervisor can have, in microseconds.
 const NEVER_US: u64 = 86_400 * SECOND_US;

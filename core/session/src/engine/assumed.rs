@@ -1,7 +1,8 @@
 //! What the import of a world had to assume. An audit judges the world, so its report has to say how far that is
 //! from the user's servers.
 
-use vitrine_data::audit::{Report, Verdict};
+use vitrine_data::Verdict;
+use vitrine_data::audit::Report;
 use vitrine_files::gaps::Gaps;
 
 /// The assumptions behind a world; empty if it was not imported.
@@ -21,12 +22,8 @@ impl Assumed {
         let remarks = self.gaps.remarks().chain(self.notes.iter().cloned());
         let remarks: Vec<String> = remarks.filter(|remark| !report.remarks.contains(remark)).collect();
         report.remarks.extend(remarks);
-        match self.gaps.doubt(report.verdict == Verdict::Failed) {
-            Some(doubt) if report.verdict != Verdict::Incomplete => {
-                let headline = format!("Incomplete. {}", doubt.text());
-                Report { ok: false, verdict: Verdict::Incomplete, headline, ..report }
-            }
-            _ => report,
-        }
+        let Some(doubt) = self.gaps.doubt(report.verdict) else { return report };
+        let headline = format!("Incomplete. {}", doubt.text());
+        Report { ok: false, verdict: Verdict::Incomplete, headline, ..report }
     }
 }

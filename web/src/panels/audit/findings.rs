@@ -8,7 +8,8 @@ use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::state::lessons::act::LessonAct;
 use crate::widgets::markup::{icon, with_code};
-use vitrine_data::audit::{Diff, Finding, Fix, Level, Report, Verdict};
+use vitrine_data::audit::{Diff, Finding, Fix, Report};
+use vitrine_data::{Level, Verdict};
 use yew::prelude::*;
 
 fn id_of(finding: u32) -> String {
@@ -28,7 +29,7 @@ pub fn show(finding: u32) {
 /// `act` is `None` while the audit runs, because opening a run or a lesson would cancel it.
 pub fn view(report: &Shared<Report>, act: Option<&Callback<Act>>) -> Html {
     let (inherent, flaws): (Vec<_>, Vec<_>) =
-        (0..).zip(&report.findings).partition(|(_, finding)| finding.level == Level::Inherent);
+        (0..).zip(&report.findings).partition(|(_, finding)| finding.level == Level::Note);
     let all = |list: &[(u32, &Finding)]| {
         list.iter().map(|&(at, it)| finding(report, at, it, act)).collect::<Html>()
     };
@@ -57,7 +58,7 @@ fn folded(id: &'static str, title: &'static str, count: usize, content: Html) ->
 }
 
 fn finding(report: &Shared<Report>, at: u32, finding: &Finding, act: Option<&Callback<Act>>) -> Html {
-    let is_flaw = finding.level != Level::Inherent;
+    let is_flaw = finding.level.fails();
     html! {
         <article class={classes!("audit__f", is_flaw.then_some("audit__f--flaw"))} id={id_of(at)} tabindex="-1">
             <div>

@@ -1,7 +1,7 @@
 //! Arranges a report's cells in tables, and shortens their text.
 
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_data::audit::{Cell, Failure, Level, Outcome, Report, Target, TargetKind};
+use vitrine_data::audit::{Cell, Failure, Outcome, Report, Target, TargetKind};
 
 /// A table with more targets than this shows equivalent ones as one row.
 const ROWS_MAX: usize = 9;
@@ -53,7 +53,7 @@ fn table<'a>(report: &'a Report, kind: TargetKind, targets: &OrdMap<u32, Vec<&'a
 /// Returns true if the cell fails the audit.
 pub fn is_flawed(report: &Report, cell: &Cell) -> bool {
     let mut findings = cell.findings.iter().filter_map(|&at| report.findings.get(at as usize));
-    findings.any(|finding| finding.level != Level::Inherent)
+    findings.any(|finding| finding.level.fails())
 }
 
 /// Returns a cell's result as a figure and a word that fit a phone's column. Both are empty if there is nothing to tell.
@@ -99,7 +99,7 @@ mod tests {
 
     /// Nodes that are all like the first, and a last target for all of them.
     fn report(nodes: u32) -> Report {
-        let target = |name: String, kind| Target { name, kind, detail: String::new() };
+        let target = |name: String, kind| Target::new(name, kind, String::new());
         let mut report = Report::default();
         for node in 0..nodes {
             report.targets.push(target(format!("N{node}"), TargetKind::Node));

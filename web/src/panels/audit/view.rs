@@ -10,7 +10,8 @@ use crate::state::audit::{Audit, AuditAct};
 use crate::widgets::card::focus_when_drawn;
 use crate::widgets::dialog::Dialog;
 use crate::widgets::markup::{icon, with_code};
-use vitrine_data::audit::{Progress, Report, Verdict};
+use vitrine_data::Verdict;
+use vitrine_data::audit::{Progress, Report};
 use yew::prelude::*;
 
 #[derive(PartialEq, Properties)]
@@ -63,9 +64,9 @@ fn head(audit: &Audit) -> Html {
         }
         Some(report) => match report.verdict {
             Verdict::Running => (None, false, &*report.headline),
-            Verdict::Passed => (Some("i-check"), false, &*report.headline),
+            Verdict::Passed | Verdict::Warnings => (Some("i-check"), false, &*report.headline),
             Verdict::Failed => (Some("i-risk"), true, &*report.headline),
-            Verdict::Incomplete => (Some("i-q"), false, &*report.headline),
+            Verdict::Incomplete | Verdict::Invalid => (Some("i-q"), false, &*report.headline),
         },
     };
     // The first sentence is the verdict.

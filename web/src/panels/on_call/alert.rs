@@ -7,9 +7,10 @@ use crate::browser::events::single_click;
 use crate::shared::snapshot::Shared;
 use crate::state::act::Act;
 use crate::widgets::markup::{icon, with_code};
+use vitrine_data::Verdict;
 use vitrine_protocol::on_call::attempt::{GIVE_UP, HINT, RESOLVE};
 use vitrine_protocol::on_call::screen::{Screen, time_of_day};
-use vitrine_protocol::on_call::{Check, Verdict};
+use vitrine_protocol::on_call::{Check, Judgment};
 use yew::prelude::*;
 
 fn heading(screen: &Screen) -> Html {
@@ -51,15 +52,15 @@ pub fn Page(PageProps { screen, acknowledge, act }: &PageProps) -> Html {
     bar::page(content, act)
 }
 
-pub fn checks(verdict: &Verdict) -> Html {
+pub fn checks(verdict: &Judgment) -> Html {
     let item = |(name, check): (&str, &Check)| {
-        let (symbol, word) = match check.passed {
-            Some(true) => ("i-check", "Passed: "),
-            Some(false) => ("i-x", "Failed: "),
-            None => ("i-dot", ""),
+        let (symbol, word) = match check.verdict {
+            Verdict::Passed => ("i-check", "Passed: "),
+            Verdict::Failed => ("i-x", "Failed: "),
+            _ => ("i-dot", ""),
         };
         html! {
-            <li class={(check.passed == Some(false)).then_some("al")}>{ icon(symbol) }
+            <li class={(check.verdict == Verdict::Failed).then_some("al")}>{ icon(symbol) }
                 <span><span class="sr">{ word }</span><b>{ name }</b>{ " " }{ with_code(&check.text) }</span></li>
         }
     };

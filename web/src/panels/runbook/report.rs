@@ -1,7 +1,8 @@
 //! The report: the verdict, the findings, and then each line.
 
 use crate::widgets::markup::{icon, with_code};
-use vitrine_data::runbook::{Finding, Level, Line, LineState, Report, Verdict};
+use vitrine_data::runbook::{Finding, Line, LineState, Report};
+use vitrine_data::{Level, Verdict};
 use vitrine_protocol::shared::words;
 use yew::prelude::*;
 
@@ -9,7 +10,7 @@ use yew::prelude::*;
 fn symbol(level: Level) -> &'static str {
     match level {
         Level::Unchecked => "i-q",
-        Level::Error => "i-x",
+        Level::Error | Level::Limit => "i-x",
         Level::Warning => "i-risk",
         Level::Note => "i-dot",
     }
@@ -56,9 +57,9 @@ fn line(line: &Line, findings: &[Finding]) -> Html {
 pub fn report(report: &Report, is_outdated: bool, form: Html, edit: &Callback<u32>) -> Html {
     let mark = match report.verdict {
         _ if is_outdated => symbol(Level::Unchecked),
-        Verdict::Clean => "i-check",
+        Verdict::Passed => "i-check",
         Verdict::Warnings => symbol(Level::Warning),
-        Verdict::Incomplete => symbol(Level::Unchecked),
+        Verdict::Running | Verdict::Incomplete | Verdict::Invalid => symbol(Level::Unchecked),
         Verdict::Failed => symbol(Level::Error),
     };
     let remarks = report.remarks.iter().chain([&report.no_scenario]).filter(|remark| !remark.is_empty());

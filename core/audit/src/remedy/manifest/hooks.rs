@@ -2,12 +2,12 @@
 
 use super::{Draft, field, list};
 use crate::SECOND_US;
-use crate::layout::config_of;
 use crate::pods::{container_of, nodes_beside};
 use serde_json::json;
 use vitrine_files::login::logins_of;
 use vitrine_kubernetes::image::Image;
 use vitrine_kubernetes::manifest::{Handler, Kind, Value};
+use vitrine_lab::layout::config_of;
 
 /// How long a sidecar Sentinel outlives the deletion of its pod, to announce the failover that it leads.
 const SENTINEL_DELAY_S: u64 = 15;

@@ -11,7 +11,6 @@ pub use changes::{Change, candidates};
 use super::Edit;
 use crate::Diff;
 use crate::lab::{Lab, Step};
-use crate::layout::Layout;
 use crate::pods::container_of;
 use serde_json::json;
 use vitrine_collections::{OrdMap, OrderBy};
@@ -20,6 +19,7 @@ use vitrine_core::sim::{Action, World};
 use vitrine_files::outgoing::Secrets;
 use vitrine_kubernetes::manifest::fields::{kind, name};
 use vitrine_kubernetes::manifest::{Value, Workload, read_objects};
+use vitrine_lab::layout::Layout;
 
 const INEXPRESSIBLE: &str = "the manifest cannot express this change";
 
@@ -110,7 +110,7 @@ impl<'a> Draft<'a> {
             Edit::Machine { node, ref change } => {
                 let mut world = self.world.clone();
                 world.act(Action::set_machine(world.name_of_host(node), change)).ok()?;
-                let bytes = vitrine_files::scale::machine(&world, node).host?.limit_bytes?;
+                let bytes = vitrine_lab::scale::machine(&world, node).host?.limit_bytes?;
                 container_of(self.world, node)?.1.memory_limit_bytes.filter(|&old| old < bytes)?;
                 *field(self.container(node)?, "resources.limits.memory") =
                     format!("{}Mi", bytes.div_ceil(1 << 20)).into();
@@ -153,7 +153,7 @@ fn world_with(world: &World, layout: &Layout, manifest: &str) -> Step<World> {
     let mut setup = world.setup_now().with_manifest(manifest, None)?;
     let creates = |action: &Action| matches!(action, Action::TypeLine { line, .. } if line.contains("--cluster create"));
     if setup.formation.is_none() && world.actions().iter().any(|record| creates(&record.action)) {
-        let names = |shard: &crate::layout::Shard| {
+        let names = |shard: &vitrine_lab::layout::Shard| {
             shard.members().map(|it| world.name_of_host(it).to_owned()).collect()
         };
         setup.formation = Some(Formation::even(layout.shards.iter().map(names).collect()));

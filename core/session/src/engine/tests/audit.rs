@@ -4,7 +4,8 @@ use super::*;
 use crate::engine::testing::{bring, open, started};
 use crate::testing::{hash, world};
 use std::cell::Cell;
-use vitrine_data::audit::{Options, Report, Verdict};
+use vitrine_data::Verdict;
+use vitrine_data::audit::{Options, Report};
 use vitrine_protocol::audit::AuditRequest;
 use vitrine_protocol::cover::{Happening, LEAD_US};
 

@@ -3,7 +3,8 @@
 use super::*;
 use crate::engine::testing::{bring, open, started};
 use crate::storage::records::{Meta, Stored};
-use vitrine_data::runbook::{Inputs, Pace, Topic, Verdict};
+use vitrine_data::Verdict;
+use vitrine_data::runbook::{Inputs, Pace, Topic};
 use vitrine_files::gaps::{ACCEPT, Gaps};
 
 const MASTER: &str = "port 7001\nrequirepass Zq9\ninclude tuning.conf\n";
