@@ -314,7 +314,7 @@ impl Baseline {
                 };
                 Symptom {
                     shard: Some(shard),
-                    proof: vec![probe.proof(world)],
+                    proof: vec![probe.proof_until(world, u64::MAX)],
                     ..Symptom::new(Cause::WritesFail, why, now_us)
                 }
             }

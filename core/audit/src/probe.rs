@@ -34,7 +34,7 @@ pub struct Probe {
     /// The node that acknowledged its last write.
     pub master: u32,
     /// The key of that write.
-    key: Rc<str>,
+    pub key: Rc<str>,
     /// It could read that key back before any failure.
     pub could_read: bool,
     /// When its last write was acknowledged, or when it started.
@@ -226,12 +226,6 @@ impl Probe {
         )
     }
 
-    /// Returns the whole error that a node would reply to the probe's write. A workload keeps only its first word.
-    pub fn full_error(&self, world: &World, node: &str) -> Option<String> {
-        let replies = world.peek(node, &[vec!["SET", &self.key, "1"]]).ok()?;
-        Some(String::from_utf8_lossy(replies.first()?.as_error()?).into_owned())
-    }
-
     /// Logs in at the master, and reads the last acknowledged key. Returns a cause and a clause if that fails.
     /// A workload continues after a failed `AUTH`, which most client libraries do not.
     pub fn read_back(&self, world: &World) -> Option<(Cause, String)> {
@@ -258,13 +252,8 @@ impl Probe {
         }
     }
 
-    /// Returns a condition for `expect` that shows the probe's failed or slow writes. It asks for half of
-    /// them, because other passwords or data can change a scenario's timing.
-    pub fn proof(&self, world: &World) -> String {
-        self.proof_until(world, u64::MAX)
-    }
-
-    /// The same for a scenario that ends earlier, and so lacks the later failures.
+    /// Returns a condition for `expect` that shows the probe's failed or slow writes up to `end_us`. It asks for
+    /// half of them, because other passwords or data can change a scenario's timing.
     pub fn proof_until(&self, world: &World, end_us: u64) -> String {
         let count = |is_unknown| {
             self.failures.iter().filter(|it| it.0 <= end_us && it.1 == is_unknown).count() as u64

@@ -83,28 +83,25 @@ pub fn flaws<'a>(
     failures: &'a [Failure],
     limits: &'a Options,
 ) -> Boxed<'a, Result<Retest, String>> {
-    Box::pin(retest(world, failures, limits))
-}
-
-async fn retest(world: &World, failures: &[Failure], limits: &Options) -> Result<Retest, String> {
-    let PartialAudit { mut runner, mut grid } = PartialAudit::of(world, limits.clone()).await?;
-    if let Some(obstacle) = grid.plan.obstacle.take() {
-        return Err(obstacle);
-    }
-    let cases = grid.plan.cases.clone();
-    for (at, case) in cases.iter().enumerate().filter(|(_, case)| failures.contains(&case.failure)) {
-        if case.same_as.is_none() && !case.is_skipped {
-            grid.add(at, 0, Ok(runner.measure(None, case, 0).await?));
+    Box::pin(async move {
+        let PartialAudit { mut runner, mut grid } = PartialAudit::of(world, limits.clone()).await?;
+        if let Some(obstacle) = grid.plan.obstacle.take() {
+            return Err(obstacle);
         }
-        // An equivalent case comes earlier in the plan, so it has run by now.
-        if !grid.has(case.same_as.unwrap_or(at), 0) {
-            return Err(format!("it cannot measure the failure “{}”", case.failure.label()));
+        let cases = grid.plan.cases.clone();
+        for (at, case) in cases.iter().enumerate().filter(|(_, case)| failures.contains(&case.failure)) {
+            if case.same_as.is_none() && !case.is_skipped {
+                grid.add(at, 0, Ok(runner.measure(None, case, 0).await?));
+            }
+            // An equivalent case comes earlier in the plan, so it has run by now.
+            if !grid.has(case.same_as.unwrap_or(at), 0) {
+                return Err(format!("it cannot measure the failure “{}”", case.failure.label()));
+            }
         }
-    }
-    let has_no_case = |failure: &Failure| cases.iter().all(|case| case.failure != *failure);
-    let findings = grid.evidence().into_iter().map(|evidence| grid.finding(&evidence));
-    Ok(Retest {
-        flaws: findings.filter(|finding| finding.level.fails()).collect(),
-        untested: failures.iter().copied().filter(has_no_case).collect(),
+        let has_no_case = |failure: &Failure| cases.iter().all(|case| case.failure != *failure);
+        Ok(Retest {
+            flaws: grid.report(&grid.evidence()).flaws().cloned().collect(),
+            untested: failures.iter().copied().filter(has_no_case).collect(),
+        })
     })
 }

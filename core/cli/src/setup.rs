@@ -11,6 +11,7 @@ use vitrine_core::sim::sentinels::CONF_MARK;
 use vitrine_core::sim::setup::Setup as Nodes;
 use vitrine_core::sim::{Action, Life, World};
 use vitrine_core::version::Version;
+use vitrine_data::SECOND_US;
 use vitrine_files::gaps::{self, Gaps};
 use vitrine_files::incoming::{Found, Images, Offer, PageFile, Problem, Servers, recognise};
 use vitrine_files::outgoing::Secrets;
@@ -18,7 +19,6 @@ use vitrine_files::pod_start;
 use vitrine_files::readiness::{for_first_start, is_forming};
 use vitrine_session::engine::{Engine, begin};
 
-const SECOND_US: u64 = 1_000_000;
 /// How long new servers run first, in virtual seconds. Sentinels need 10 s to find the replicas.
 const START_S: u32 = 15;
 /// How long new servers may take to load their data and form a cluster, in virtual seconds.

@@ -85,3 +85,7 @@ impl Label {
         named.take(if matches!(self, Label::Container) { 1 } else { usize::MAX }).collect()
     }
 }
+
+/// How the comments start that say that the real Sentinel knows its master only by an IP address. Stored clusters
+/// have them, so they must not change.
+pub const RESOLVES_ONCE: [&str; 2] = ["# The container looks up", "# Before Redis 6.2"];

@@ -192,8 +192,8 @@ pub fn logins_of(world: &World, node: u32) -> Logins {
     users.logins()
 }
 
-/// A password as an ACL keeps it.
-pub(crate) fn hash_of(password: &[u8]) -> String {
+/// Returns SHA-256 in hexadecimal, which is how an ACL stores a password.
+pub fn hash_of(password: &[u8]) -> String {
     Sha256::digest(password).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 

@@ -68,12 +68,7 @@ impl Check {
     ///
     /// # Errors
     /// The text is too long or has no command, or the inputs are invalid for it.
-    pub fn new(world: &World, text: &str, inputs: impl Into<Inputs>) -> Result<Check, String> {
-        Check::start(world, text, inputs.into())
-    }
-
-    /// Not generic, so that the futures of the check are not compiled in each caller's crate.
-    fn start(world: &World, text: &str, inputs: Inputs) -> Result<Check, String> {
+    pub fn new(world: &World, text: &str, inputs: Inputs) -> Result<Check, String> {
         inputs::validate(&inputs)?;
         let runbook = read::read(text, &inputs)?;
         let control = Rc::new(Control::default());

@@ -6,7 +6,7 @@ use super::read::{Runbook, SourceLine};
 use super::runs::Variation;
 use super::snapshots::{History, Snapshots};
 use super::stand_ins::StandIns;
-use super::verdict::verdict;
+use super::verdict::{add_findings, finding};
 use super::words::{clipped, names, time};
 use super::{
     Clients, Finding, Halt, Level, Line, LineState, Need, NeedKind, Progress, Report, Run, SECOND_US, TITLE,
@@ -262,7 +262,7 @@ impl Rehearsal {
         text: impl Into<String>,
         advice: impl Into<String>,
     ) {
-        self.add_node_finding(None, Finding { line, level, topic, text: text.into(), advice: advice.into() });
+        self.add_node_finding(None, finding(line, level, topic, text.into(), advice));
     }
 
     /// Adds a finding, optionally about a node. Identical findings about several nodes are merged.
@@ -469,24 +469,17 @@ impl Rehearsal {
             let put = |text: &str| text.replace(NODE_NAMES, &names(nodes));
             Finding { text: put(&finding.text), advice: put(&finding.advice), ..finding.clone() }
         };
-        let mut findings: Vec<Finding> = self.findings.iter().map(named).collect();
-        findings.order_by_key(|finding| (finding.level, finding.line == 0, finding.line));
+        let findings = self.findings.iter().map(named).collect();
         let clients = self.lines.values().fold(Clients::default(), |all, Line { clients, .. }| Clients {
             operations: all.operations + clients.operations,
             errors: all.errors + clients.errors,
             longest_wait_us: all.longest_wait_us.max(clients.longest_wait_us),
             lost: all.lost + clients.lost,
         });
-        let lines = starts.iter().map(|&number| self.take_line(number, source, starts, &findings)).collect();
-        let (verdict, headline) = verdict(&findings, tally.commands, sections.iter().any(|it| !it.ran));
-        let complete = !tally.has_gaps && findings.iter().all(|finding| finding.level != Level::Unchecked);
+        let lines = starts.iter().map(|&number| self.take_line(number, source, starts)).collect();
         let mut report = Report {
-            ok: verdict.is_ok(),
-            complete,
-            verdict,
-            headline,
+            complete: !tally.has_gaps,
             version: self.version_phrase(),
-            findings,
             lines,
             afterwards: self.lines.remove(&0).unwrap_or_default(),
             clients,
@@ -496,21 +489,15 @@ impl Rehearsal {
             sections: sections.clone(),
             runs: 1,
             remarks: [&runbook.remarks[..], &self.remarks, &[self.judge.waits.scale.describe()]].concat(),
-            scenario: String::new(),
-            no_scenario: String::new(),
+            ..Report::default()
         };
+        add_findings(&mut report, findings);
         self.secrets.learn_from_world(&self.experiment.world);
         crate::secrets::hide(&mut report, &self.secrets);
         report
     }
 
-    fn take_line(
-        &mut self,
-        number: u32,
-        source: &[SourceLine],
-        starts: &OrdSet<u32>,
-        findings: &[Finding],
-    ) -> Line {
+    fn take_line(&mut self, number: u32, source: &[SourceLine], starts: &OrdSet<u32>) -> Line {
         let mut line = self.lines.remove(&number).unwrap_or(Line {
             line: number,
             state: LineState::NotReached,
@@ -527,14 +514,6 @@ impl Rehearsal {
             false => line.shown.clone(),
         };
         line.text = own.map(shown).collect::<Vec<_>>().join("\n");
-        line.state = match findings.iter().find(|finding| finding.line == number).map(|finding| finding.level)
-        {
-            _ if line.state == LineState::NotReached => LineState::NotReached,
-            Some(Level::Unchecked) => LineState::Unchecked,
-            Some(Level::Error) => LineState::Error,
-            Some(Level::Warning) => LineState::Warning,
-            _ => line.state,
-        };
         line
     }
 }

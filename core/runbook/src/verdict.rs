@@ -17,7 +17,7 @@ fn describe_commands(Commands { ran, total }: Commands) -> String {
 }
 
 /// Returns the verdict and the headline. `is_partial` means that sections were left out.
-pub fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (Verdict, String) {
+fn verdict(findings: &[Finding], commands: Commands, is_partial: bool) -> (Verdict, String) {
     let of = |level: Level| findings.iter().filter(|finding| finding.level == level).count() as u64;
     let (errors, warnings) =
         (count(of(Level::Error), "error", "errors"), count(of(Level::Warning), "warning", "warnings"));
@@ -65,13 +65,8 @@ pub fn qualify(report: &mut Report, gaps: &Gaps) {
         report.headline = format!("The check is incomplete. {}", doubt.text());
     }
     report.complete &= gaps.open.is_empty();
-    report.findings.extend(gaps.open.iter().map(|gap| Finding {
-        line: 0,
-        level: Level::Unchecked,
-        topic: Topic::Setup,
-        text: gap.clone(),
-        advice: String::new(),
-    }));
+    let of_gap = |gap: &String| finding(0, Level::Unchecked, Topic::Setup, gap.clone(), "");
+    report.findings.extend(gaps.open.iter().map(of_gap));
     sort_findings(report);
 }
 
@@ -86,6 +81,7 @@ pub fn add_findings(report: &mut Report, findings: Vec<Finding>) {
         let Some(line) = report.lines.iter_mut().find(|line| line.line == finding.line) else { continue };
         line.state = match (line.state, finding.level) {
             (LineState::Ok | LineState::Warning, Level::Error) => LineState::Error,
+            (LineState::Ok | LineState::Warning | LineState::Error, Level::Unchecked) => LineState::Unchecked,
             (LineState::Ok, Level::Warning) => LineState::Warning,
             (state, _) => state,
         };
@@ -95,6 +91,10 @@ pub fn add_findings(report: &mut Report, findings: Vec<Finding>) {
     let is_partial = report.sections.iter().any(|section| !section.ran);
     (report.verdict, report.headline) = verdict(&report.findings, report.commands, is_partial);
     report.ok = report.verdict.is_ok();
+}
+
+pub fn finding(line: u32, level: Level, topic: Topic, text: String, advice: impl Into<String>) -> Finding {
+    Finding { line, level, topic, text, advice: advice.into() }
 }
 
 #[cfg(test)]

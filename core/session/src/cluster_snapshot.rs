@@ -379,7 +379,7 @@ fn mark_removed(world: &World, nodes: &mut [Node], said: &[NodeReport]) {
     }
 }
 
-fn process(life: &Life, said: &NodeReport) -> Process {
+pub(crate) fn process(life: &Life, said: &NodeReport) -> Process {
     match (life, said) {
         (Life::Running, Some((status, _))) if status.loading => Process::Loading,
         (Life::Running, _) => Process::Up,

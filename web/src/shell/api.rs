@@ -114,7 +114,7 @@ impl Vitrine {
         let question = question.into();
         self.promise(
             move |id| ToEngine::Ask { id, question },
-            |answer| then(answer_of::<Q>(answer).map_err(|why| error(&why))?),
+            |answer| then(answer_of::<Q::Answer>(answer).map_err(|why| error(&why))?),
         )
     }
 

@@ -19,7 +19,7 @@ pub fn ask_once<Q: Question>(
 ) {
     let question = question.into();
     let make: Make = Box::new(move |id| ToEngine::Ask { id, question }.into());
-    let done: Done = Box::new(move |answer| done(answer.and_then(answer_of::<Q>)));
+    let done: Done = Box::new(move |answer| done(answer.and_then(answer_of::<Q::Answer>)));
     act.emit(Act::Ask(Once::new(make), Once::new(done)));
 }
 

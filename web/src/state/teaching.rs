@@ -4,8 +4,9 @@ use crate::state::act::Act;
 use crate::state::asking;
 use crate::state::overlays::Sheet;
 use serde::de::DeserializeOwned;
+use vitrine_protocol::ToEngine;
+use vitrine_protocol::questions::answer_of;
 use vitrine_protocol::teach::Teach;
-use vitrine_protocol::{Answer, ToEngine, wire};
 use yew::prelude::*;
 
 /// A sheet for teaching.
@@ -32,9 +33,5 @@ pub fn ask<A: DeserializeOwned>(
     what: Teach,
     done: impl FnOnce(Result<A, String>) + 'static,
 ) {
-    let read = |answer| match answer {
-        Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
-        _ => Err("Unexpected reply from the engine.".into()),
-    };
-    asking::ask(act, |id| ToEngine::Teach { id, what }, move |answer| done(answer.and_then(read)));
+    asking::ask(act, |id| ToEngine::Teach { id, what }, move |answer| done(answer.and_then(answer_of)));
 }

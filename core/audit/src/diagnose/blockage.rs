@@ -8,7 +8,7 @@ use crate::{Failure, TargetKind};
 use vitrine_collections::OrderBy;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_data::secrets::redacted;
-use vitrine_lab::health::{Problem, is_about_auth, load_failure};
+use vitrine_lab::health::{Problem, is_about_auth, load_failure, write_error};
 use vitrine_lab::layout::{Shard, config_of};
 
 /// What blocks the writes of a shard.
@@ -35,7 +35,7 @@ pub fn blockages(trial: &Trial) -> Vec<Blockage> {
 }
 
 fn symptom(trial: &Trial, shard: usize, cause: Cause, why: String) -> Symptom {
-    let proof = vec![trial.session.probes[shard].proof(trial.world())];
+    let proof = vec![trial.session.probes[shard].proof_until(trial.world(), u64::MAX)];
     Symptom { shard: Some(shard), proof, ..Symptom::new(cause, why, trial.now_us()) }
 }
 
@@ -107,7 +107,7 @@ pub fn by_error(trial: &Trial, shard: usize) -> Symptom {
     let (cause, why) = match probe.error.as_deref().unwrap_or_default() {
         "NOREPLICAS" => too_few_replicas(trial, shard, current),
         code @ ("OOM" | "ERR") => {
-            let error = probe.full_error(trial.world(), name).filter(|error| error.starts_with(code));
+            let error = write_error(trial.world(), name, &probe.key).filter(|error| error.starts_with(code));
             (
                 Cause::MasterRefuses,
                 format!(

@@ -160,7 +160,7 @@ fn outages(trial: &Trial, trouble: Option<&Symptom>) -> Vec<Symptom> {
         let probe = &session.probes[shard];
         let (at_us, proof) =
             if trial.case.failure == Failure::RollingRestart || trial.case.failure.is_planned() {
-                (now_us, probe.proof(trial.world()))
+                (now_us, probe.proof_until(trial.world(), u64::MAX))
             } else {
                 (gap.to_us + SECOND_US, probe.proof_until(trial.world(), gap.to_us))
             };

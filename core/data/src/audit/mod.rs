@@ -1,6 +1,6 @@
 //! The options and the report of an audit. Its sentences put commands and directives in backticks, and contain no secrets.
 
-mod text;
+pub mod text;
 
 use crate::{Level, Verdict};
 use serde::{Deserialize, Serialize};
@@ -179,24 +179,24 @@ pub enum Failure {
 }
 
 impl Failure {
-    /// Every failure, with its name in reports and incidents.
-    pub const NAMES: [(Failure, &str); 16] = [
-        (Failure::Kill, "kill"),
-        (Failure::PowerLoss, "power-loss"),
-        (Failure::QuickRestart, "quick-restart"),
-        (Failure::Pause, "pause"),
-        (Failure::Isolation, "isolation"),
-        (Failure::FullDisk, "full-disk"),
-        (Failure::LostDisk, "lost-disk"),
-        (Failure::RollingRestart, "rolling-restart"),
-        (Failure::FullRestart, "full-restart"),
-        (Failure::Save, "save"),
-        (Failure::ShortBreak, "short-break"),
-        (Failure::DnsHang, "dns-hang"),
-        (Failure::PodDeletion, "pod-deletion"),
-        (Failure::Drain, "drain"),
-        (Failure::RollingUpdate, "rolling-update"),
-        (Failure::RecreateAll, "recreate-all"),
+    /// Every failure in order, with its name and its label.
+    pub const NAMES: [(Failure, &str, &str); 16] = [
+        (Failure::Kill, "kill", "Kill"),
+        (Failure::PowerLoss, "power-loss", "Power loss"),
+        (Failure::QuickRestart, "quick-restart", "Quick restart"),
+        (Failure::Pause, "pause", "Pause"),
+        (Failure::Isolation, "isolation", "Isolation"),
+        (Failure::FullDisk, "full-disk", "Full disk"),
+        (Failure::LostDisk, "lost-disk", "Lost disk"),
+        (Failure::RollingRestart, "rolling-restart", "Rolling restart"),
+        (Failure::FullRestart, "full-restart", "Full restart"),
+        (Failure::Save, "save", "Save"),
+        (Failure::ShortBreak, "short-break", "Short break"),
+        (Failure::DnsHang, "dns-hang", "DNS hang"),
+        (Failure::PodDeletion, "pod-deletion", "Pod deletion"),
+        (Failure::Drain, "drain", "Drain"),
+        (Failure::RollingUpdate, "rolling-update", "Rolling update"),
+        (Failure::RecreateAll, "recreate-all", "Recreation"),
     ];
 
     /// Returns whether an operator causes it with kubectl.
@@ -206,7 +206,8 @@ impl Failure {
 
     /// Returns its name in reports and incidents.
     pub fn name(self) -> &'static str {
-        Failure::NAMES.iter().find(|(failure, _)| *failure == self).map_or("", |(_, name)| name)
+        debug_assert_eq!(Failure::NAMES[self as usize].0, self);
+        Failure::NAMES[self as usize].1
     }
 
     /// Returns what a setup must have for the audit to test this failure.
@@ -229,24 +230,7 @@ impl Failure {
 
     /// Returns the heading of the failure's column.
     pub fn label(self) -> &'static str {
-        match self {
-            Failure::Kill => "Kill",
-            Failure::PowerLoss => "Power loss",
-            Failure::QuickRestart => "Quick restart",
-            Failure::Pause => "Pause",
-            Failure::Isolation => "Isolation",
-            Failure::FullDisk => "Full disk",
-            Failure::LostDisk => "Lost disk",
-            Failure::RollingRestart => "Rolling restart",
-            Failure::FullRestart => "Full restart",
-            Failure::Save => "Save",
-            Failure::ShortBreak => "Short break",
-            Failure::DnsHang => "DNS hang",
-            Failure::PodDeletion => "Pod deletion",
-            Failure::Drain => "Drain",
-            Failure::RollingUpdate => "Rolling update",
-            Failure::RecreateAll => "Recreation",
-        }
+        Failure::NAMES[self as usize].2
     }
 }
 

@@ -25,10 +25,15 @@ fn escaped(text: &str) -> String {
     out
 }
 
+/// Returns a run of at least `min` backticks that is longer than any in a text.
+pub fn delimiter(text: &str, min: usize) -> String {
+    let longest = text.split(|it| it != '`').map(str::len).max().unwrap_or(0);
+    "`".repeat(min.max(longest + 1))
+}
+
 /// Returns a fenced code block that no line of the text can end.
-fn fenced(language: &str, text: &str) -> String {
-    let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
-    let fence = "`".repeat(longest.max(2) + 1);
+pub fn fenced(language: &str, text: &str) -> String {
+    let fence = delimiter(text, 3);
     format!("{fence}{language}\n{}\n{fence}", text.trim_end())
 }
 
@@ -59,7 +64,7 @@ impl Report {
 
     /// Returns whether a cell shows one of them.
     pub fn is_flawed(&self, cell: &Cell) -> bool {
-        cell.findings.iter().any(|&at| self.findings[at as usize].level.fails())
+        cell.findings.iter().any(|&at| self.findings.get(at as usize).is_some_and(|it| it.level.fails()))
     }
 
     /// Returns the short text of a cell: "ok", "8.1 s", "12 lost", "operator" or "data lost".

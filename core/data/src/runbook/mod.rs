@@ -15,7 +15,7 @@ pub const TEXT_LEN_MAX: usize = 256 << 10;
 pub const LONG_WAIT_US: u64 = SECOND_US;
 
 /// The result of a check. Its `Display` is the report as plain text.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Report {
     /// Every line was checked and none failed. There may be warnings.
@@ -56,7 +56,7 @@ pub struct Report {
 }
 
 /// Counts of a runbook's state-changing commands. A command in a loop counts once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Commands {
     /// Those that ran.
     pub ran: u32,

@@ -14,7 +14,7 @@ use vitrine_core::sim::setup::{NodeSetup, Setup};
 /// The length of a node's id.
 const ID_LEN: usize = 40;
 
-fn is_id(word: &str) -> bool {
+pub(super) fn is_id(word: &str) -> bool {
     word.len() == ID_LEN && word.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
 }
 

@@ -378,3 +378,9 @@ fn sentinel_problem(world: &World, sentinel: u32, view: &MasterView) -> Option<P
     };
     Some(problem(Kind::WrongMaster, text))
 }
+
+/// Returns the whole error that a node would reply to a write. A workload keeps only its first word.
+pub fn write_error(world: &World, node: &str, key: &str) -> Option<String> {
+    let replies = world.peek(node, &[vec!["SET", key, "1"]]).ok()?;
+    Some(String::from_utf8_lossy(replies.first()?.as_error()?).into_owned())
+}

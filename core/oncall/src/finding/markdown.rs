@@ -1,18 +1,13 @@
 //! Puts text from a user's files into an incident, so that it stays text.
 
+use vitrine_data::audit::text::{delimiter, fenced};
+
 /// The name of the `vary` value that stands for a brace.
 const BRACE: &str = "{{BRACE}}";
 
-/// Returns a run of at least `min` backticks that is longer than any in a text.
-fn delimiter(text: &str, min: usize) -> String {
-    let longest = text.split(|it| it != '`').map(str::len).max().unwrap_or(0);
-    "`".repeat(min.max(longest + 1))
-}
-
 /// Returns a fenced block, followed by an empty line.
 pub fn block(language: &str, text: &str) -> String {
-    let fence = delimiter(text, 3);
-    format!("{fence}{language}\n{}\n{fence}\n\n", text.trim_end())
+    fenced(language, text) + "\n\n"
 }
 
 /// Returns a code span.

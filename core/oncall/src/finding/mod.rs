@@ -5,7 +5,7 @@
 //! ```
 //!
 //! Only the scenario is played, so no secret of the real setup can get into the text. Each candidate for a
-//! solution is tried on the run, and only a text that has no [`defects`] is returned.
+//! solution is tried on the run, and only a text that passes [`crate::check::problems`] is returned.
 
 mod clues;
 mod markdown;

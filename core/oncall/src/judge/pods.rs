@@ -48,7 +48,7 @@ pub async fn recreate(operator: &mut Operator) -> Result<bool, String> {
         if pod.kind == Kind::Pod {
             // Nothing would replace it.
             for node in pod.containers.iter().filter_map(|it| it.node) {
-                let name = operator.run.world.name_of_host(node).to_owned();
+                let name = operator.run.name(node);
                 operator.perform(&format!("restart {name}")).await?;
             }
         } else {

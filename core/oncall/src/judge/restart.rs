@@ -27,7 +27,7 @@ pub async fn drifts(run: &Run) -> Result<Result<Vec<Drift>, String>, String> {
     let nodes: Vec<u32> = nodes.filter(|&node| counts(run, node) && !run.world.is_pod(node)).collect();
     let mut copy = run.clone();
     for &node in &nodes {
-        let name = run.world.name_of_host(node).to_owned();
+        let name = run.name(node);
         copy.world.act(Fault::Kill { node: name.clone() }.now())?;
         copy.world.act(Action::Start { node: name })?;
     }

@@ -6,6 +6,7 @@ use vitrine_collections::OrdMap;
 use vitrine_core::sim::World;
 use vitrine_core::sim::workload::history::{OpRecord, Outcome};
 use vitrine_data::numbers::time;
+use vitrine_lab::health::write_error;
 use vitrine_lab::layout::node_with_address;
 use vitrine_lab::outage::{Outage, OutageMeter};
 use vitrine_protocol::on_call::screen::AppError;
@@ -33,7 +34,7 @@ pub struct App {
     pub acknowledged_us: u64,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Application {
     /// A workload that is stopped counts as failing.
     pub meter: OutageMeter,
@@ -52,14 +53,10 @@ fn name_of(world: &World, client: u32) -> &str {
     world.name_of_host(world.setup().nodes.len() as u32 + client)
 }
 
-/// Returns an error as a client library would log it. A workload keeps only the first word of a reply, so a
-/// copy of the node is asked for the rest.
+/// Returns an error as a client library would log it.
 fn message(world: &World, kind: &str, operation: &OpRecord) -> String {
     let node = operation.node.as_deref().and_then(|address| node_with_address(world, address));
-    let asked =
-        node.and_then(|node| world.peek(world.name_of_host(node), &[vec!["SET", &operation.key, "1"]]).ok());
-    let reply =
-        asked.and_then(|replies| Some(String::from_utf8_lossy(replies.first()?.as_error()?).into_owned()));
+    let reply = node.and_then(|node| write_error(world, world.name_of_host(node), &operation.key));
     reply.filter(|reply| reply.starts_with(kind)).unwrap_or_else(|| {
         match kind {
             "timeout" => "Command timed out",
@@ -81,14 +78,7 @@ fn message(world: &World, kind: &str, operation: &OpRecord) -> String {
 
 impl Application {
     pub fn new(slow_us: u64) -> Application {
-        Application {
-            meter: OutageMeter::new(slow_us, GAP_US),
-            apps: OrdMap::new(),
-            is_complete: false,
-            errors: VecDeque::new(),
-            kinds: VecDeque::new(),
-            traffic: Traffic::default(),
-        }
+        Application { meter: OutageMeter::new(slow_us, GAP_US), ..Application::default() }
     }
 
     /// Ends the setup: the workloads that run now are the application. Returns whether there are any.

@@ -97,7 +97,7 @@ questions! {
 ///
 /// # Errors
 /// The response has another type.
-pub fn answer_of<Q: Question>(answer: Answer) -> Result<Q::Answer, String> {
+pub fn answer_of<A: serde::de::DeserializeOwned>(answer: Answer) -> Result<A, String> {
     match answer {
         Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
         _ => Err("Unexpected reply from the engine.".into()),

@@ -1,13 +1,8 @@
 //! Formats numbers and times for the page. Thousands are separated by commas, and units attached by a no-break space.
 
 use vitrine_core::resp::quoting::{self, quote};
-use vitrine_data::numbers::NBSP;
-pub use vitrine_data::numbers::{bytes, thousands};
-
-/// `1 key`, `12,000 keys`: for counts that can be large.
-pub fn amount(n: u64, one: &str, many: &str) -> String {
-    format!("{} {}", thousands(n), if n == 1 { one } else { many })
-}
+use vitrine_data::numbers::{NBSP, time};
+pub use vitrine_data::numbers::{bytes, count as amount, thousands};
 
 /// What precedes a modeled figure: one that includes what the sample of a declared size stands for.
 pub const MODELED: char = '≈';
@@ -54,10 +49,7 @@ pub fn duration(us: u64) -> String {
     match us {
         0..1_000 => format!("{us}{NBSP}µs"),
         1_000..1_000_000 => format!("{}{NBSP}ms", us / 1000),
-        1_000_000..120_000_000 => format!("{:.1}{NBSP}s", us as f64 / 1e6),
-        120_000_000..7_200_000_000 => {
-            format!("{}{NBSP}min {}{NBSP}s", us / 60_000_000, us / 1_000_000 % 60)
-        }
+        1_000_000..7_200_000_000 => time(us),
         _ => format!("{}{NBSP}h {}{NBSP}min", us / 3_600_000_000, us / 60_000_000 % 60),
     }
 }

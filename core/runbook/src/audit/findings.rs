@@ -57,23 +57,21 @@ fn titles<'a>(flaws: impl Iterator<Item = &'a audit::Finding>) -> Option<String>
 }
 
 impl Conclusion {
-    fn of(finding: Finding) -> Conclusion {
-        Conclusion { findings: vec![finding], ..Conclusion::default() }
+    fn of(level: Level, text: &str, advice: &str) -> Conclusion {
+        Conclusion { findings: vec![finding(0, level, text.into(), advice)], ..Conclusion::default() }
     }
 
     pub fn stopped() -> Conclusion {
-        let text = "You stopped the check before the failure audit had finished.".into();
-        Conclusion::of(finding(0, Level::Unchecked, text, ""))
+        Conclusion::of(Level::Unchecked, "You stopped the check before the failure audit had finished.", "")
     }
 
     pub fn without_servers() -> Conclusion {
-        let text = "No server is running after the runbook, so no failure was tried.".into();
-        Conclusion::of(finding(0, Level::Note, text, ""))
+        Conclusion::of(Level::Note, "No server is running after the runbook, so no failure was tried.", "")
     }
 
     pub fn incomplete(why: &str) -> Conclusion {
         let text = format!("The failure audit could not try every failure: {}.", why.trim_end_matches('.'));
-        Conclusion::of(finding(0, Level::Unchecked, text, "To check only the commands, turn the audit off."))
+        Conclusion::of(Level::Unchecked, &text, "To check only the commands, turn the audit off.")
     }
 
     /// Reports what an audit could not measure. Nodes that are not running are no gap: they cannot fail.

@@ -29,7 +29,14 @@ pub async fn review(history: Box<History>, control: Rc<Control>) -> Conclusion {
     if history.end.nodes().flatten().next().is_none() {
         return Conclusion::without_servers();
     }
-    compare(&history, &control).await.unwrap_or_else(|why| Conclusion::incomplete(&why))
+    let compared = async {
+        let after = audit(&history.end, None, &control).await?;
+        let mut conclusion = compare_flaws(&history.snapshots, &after, &control).await?;
+        let notes = figures::grown(&history.snapshots[0].world, &history.end, &after.report()).await?;
+        notes.into_iter().for_each(|text| conclusion.add_note(text));
+        Ok::<_, String>(conclusion)
+    };
+    compared.await.unwrap_or_else(|why| Conclusion::incomplete(&why))
 }
 
 fn show(control: &Control, phase: AuditPhase, done: usize, total: usize) {
@@ -53,16 +60,6 @@ async fn audit(world: &World, after: Option<&Report>, control: &Control) -> Resu
         show(control, phase, done + 1, cases.len());
     }
     Ok(partial)
-}
-
-async fn compare(history: &History, control: &Control) -> Result<Conclusion, String> {
-    let start = &history.snapshots.first().ok_or("the runbook has no step")?.world;
-    let after = audit(&history.end, None, control).await?;
-    let mut conclusion = compare_flaws(&history.snapshots, &after, control).await?;
-    for text in figures::grown(start, &history.end, &after.report()).await? {
-        conclusion.add_note(text);
-    }
-    Ok(conclusion)
 }
 
 /// Audits the first snapshot in which writes work, or the first of all if they do not work `after` the runbook

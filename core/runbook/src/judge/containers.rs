@@ -2,11 +2,12 @@
 //! loses its name.
 
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::{Finding, Level, SECOND_US, Topic};
+use crate::verdict::finding;
+use crate::{Level, SECOND_US, Topic};
 use std::net::IpAddr;
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::world::World;
-use vitrine_files::labels::Label;
+use vitrine_files::labels::{Label, RESOLVES_ONCE};
 use vitrine_lab::scale::machine;
 
 /// Sentinels look up the name of a server that is down once a second, so a shorter stop goes unnoticed.
@@ -39,9 +40,7 @@ fn is_monitored_by_name(world: &World, node: u32) -> bool {
     };
     world.sentinels().filter(|&at| world.sentinel_node(at).is_some()).any(|at| {
         let conf = world.setup().nodes.get(at as usize).map_or("", |it| it.conf.as_str());
-        // With these comments of the import, the real Sentinel has only an IP address.
-        let resolves_once =
-            ["# The container looks up", "# Before Redis 6.2"].iter().any(|it| conf.contains(it));
+        let resolves_once = RESOLVES_ONCE.iter().any(|it| conf.contains(it));
         let masters = world.sentinel_view(at).map(|view| view.masters).unwrap_or_default();
         !resolves_once
             && (conf.lines().any(monitors) || masters.iter().any(|it| is_name(&it.address.0, it.address.1)))
@@ -96,8 +95,7 @@ impl Rehearsal {
         );
         let advice = "Give the health check the server's password, and keep the old one valid until then. Or use \
                       plain `redis-cli ping`, which accepts any reply.";
-        let finding = Finding { line, level, topic: Topic::Config, text, advice: advice.into() };
-        self.add_node_finding(Some(node), finding);
+        self.add_node_finding(Some(node), finding(line, level, Topic::Config, text, advice));
     }
 
     /// Records that a node's process has ended or started.
@@ -123,8 +121,7 @@ impl Rehearsal {
         );
         let advice =
             "Monitor a fixed IP address. To see the worst case, add `:dns hang NAME` after the stop.";
-        let finding = Finding { line, level, topic: Topic::Failover, text, advice: advice.into() };
-        self.add_node_finding(Some(node), finding);
+        self.add_node_finding(Some(node), finding(line, level, Topic::Failover, text, advice));
     }
 
     /// Reports the rejected health checks and the missing names that remain after the last line.

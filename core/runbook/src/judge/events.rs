@@ -3,10 +3,10 @@
 use super::node_state::NodeState;
 use super::pod_settings::{self, USER, value_of};
 use super::{Aspect, Failover, Forget, NewId};
-use crate::coverage::effect::changes_server;
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::verdict::finding;
 use crate::words::{clipped, count, names, short_id, verb};
-use crate::{Finding, Level, SECOND_US, Topic};
+use crate::{Level, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::host::LogLevel;
 use vitrine_core::sim::Life;
@@ -239,7 +239,7 @@ impl Rehearsal {
         let hook =
             if self.world.is_pod(node) { " A `preStop` hook can do this for every deletion." } else { "" };
         let advice = format!("{handover} until `ROLE` on {name} says `slave`.{hook}");
-        let finding = Finding { line, level: Level::Warning, topic: Topic::NoHandover, text, advice };
+        let finding = finding(line, Level::Warning, Topic::NoHandover, text, advice);
         self.report_unless_handed_over(node, master, &now.life, finding);
     }
 
@@ -260,13 +260,7 @@ impl Rehearsal {
             let why = failover.obstacle.map_or_else(String::new, |why| format!(": {why}"));
             let text = format!("{} returned OK, but did not become a master{why}.", state.name);
             let advice = "OK only means that the failover has started. Check `ROLE` afterwards, and try again later if it still says `slave`.";
-            let finding = Finding {
-                line: failover.line,
-                level: Level::Error,
-                topic: Topic::Failover,
-                text,
-                advice: advice.into(),
-            };
+            let finding = finding(failover.line, Level::Error, Topic::Failover, text, advice);
             self.judge.failed_failovers.push((failover.node, finding));
         }
     }
@@ -286,13 +280,10 @@ impl Rehearsal {
                     self.last_step().1
                 );
                 let advice = match self.world.is_pod(node) {
-                    true => pod_settings::ADVICE.into(),
-                    false => "Send `CONFIG REWRITE` after the change, or change redis.conf too.".into(),
+                    true => pod_settings::ADVICE,
+                    false => "Send `CONFIG REWRITE` after the change, or change redis.conf too.",
                 };
-                self.add_node_finding(
-                    Some(node),
-                    Finding { line, level: Level::Error, topic: Topic::Config, text, advice },
-                );
+                self.add_node_finding(Some(node), finding(line, Level::Error, Topic::Config, text, advice));
             }
         }
     }
@@ -301,7 +292,6 @@ impl Rehearsal {
     /// was an out-of-sync replica.
     pub fn record_accepted(&mut self, node: u32, words: &[&str], was_behind: bool) {
         let (line, now_us, name) = (self.line, self.now_us(), self.name(node));
-        self.judge.addressed.extend(changes_server(words).then_some(node));
         self.track_save(node, words);
         self.record_migration(node, words);
         if was_behind && matches!(words, ["cluster", "failover", ..] | ["replicaof" | "slaveof", "no", "one"])
@@ -368,7 +358,7 @@ impl Rehearsal {
     /// Warns about FORCE or TAKEOVER while the master is running. The window for lost writes is so short that
     /// a run can miss it.
     fn judge_forced_failover(&mut self, node: u32, options: &[&str]) {
-        let state = |node: u32| self.judge.nodes.get(node as usize);
+        let state = |node: u32| self.judge.node(node);
         let master = state(node).and_then(|it| it.master).or(self.judge.former_masters.get(&node).copied());
         if let (Some(master), [option]) =
             (master.and_then(state).filter(|master| master.is_running()), options)
@@ -385,7 +375,7 @@ impl Rehearsal {
 
     /// Returns whether a node is a replica that is out of sync with a running master.
     pub fn is_behind(&self, node: u32) -> bool {
-        let state = |node: u32| self.judge.nodes.get(node as usize);
+        let state = |node: u32| self.judge.node(node);
         state(node).is_some_and(|replica| {
             replica.is_replica
                 && !replica.in_sync

@@ -5,6 +5,7 @@ use super::inherited::{Kind, Problem, Subject, served_slots};
 use super::node_state::{NodeState, setting};
 use super::{Aspect, NewId};
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::verdict::finding;
 use crate::words::{count, names, ranges, short_id, time, verb};
 use crate::{Finding, Level, Topic};
 use vitrine_collections::OrdMap;
@@ -24,10 +25,6 @@ pub(super) const SLOTS: u64 = 16_384;
 /// For each node ID, the other running nodes that list it.
 type ListedBy = OrdMap<String, Vec<u32>>;
 
-fn finding(line: u32, level: Level, topic: Topic, text: String, advice: impl Into<String>) -> Finding {
-    Finding { line, level, topic, text, advice: advice.into() }
-}
-
 impl Rehearsal {
     /// Judges the state that the runbook has left.
     pub fn judge_end(&mut self) {
@@ -37,11 +34,14 @@ impl Rehearsal {
             let Problem { subjects, mut finding, .. } = problem;
             match old {
                 Some(old) if old.subjects == subjects => continue,
-                Some(_) => {
+                // A repair that leaves the cluster down has failed.
+                Some(_)
+                    if self.judge.nodes.iter().all(|it| !it.is_ready || it.slots == 0 || it.cluster_ok) =>
+                {
                     finding.level = finding.level.max(Level::Warning);
                     finding.text += " This is what is left of a problem from before the first line.";
                 }
-                None => {}
+                _ => {}
             }
             self.add_node_finding(None, finding);
         }
@@ -76,7 +76,7 @@ impl Rehearsal {
         let mut listed_by = ListedBy::new();
         // A node that has left the cluster still lists its nodes. Only members count: masters with slots, and
         // their replicas.
-        let has_slots = |node: u32| self.judge.nodes.get(node as usize).is_some_and(|state| state.slots > 0);
+        let has_slots = |node: u32| self.judge.node(node).is_some_and(|state| state.slots > 0);
         let is_member = |(node, state): &(u32, &NodeState)| {
             has_slots(*node)
                 || (state.master.is_some_and(has_slots) && !self.judge.forgotten.contains_key(&state.id))
@@ -115,7 +115,7 @@ impl Rehearsal {
 
     /// Reports a node that restarted with a new ID.
     fn new_id_problem(&self, new: &NewId, listed_by: &ListedBy) -> Option<Problem> {
-        let state = self.judge.nodes.get(new.node as usize).filter(|_| new.is_restarted)?;
+        let state = self.judge.node(new.node).filter(|_| new.is_restarted)?;
         let (name, old) = (&state.name, short_id(&new.old));
         let came = format!("{name} restarted with a new ID: without its nodes.conf it knows no other node.");
         let join = format!(
@@ -298,14 +298,9 @@ impl Rehearsal {
         {
             let (master, warning) = (self.world.master_name(node), self.last_warning(name));
             let text = format!("The replica {name} is not in sync with {master}.{warning}");
-            // If the runbook has changed either end and the replica still complains, its repair has failed.
-            let is_changed = |it: u32| {
-                last_change(it) > 0
-                    || self.judge.addressed.contains(&it)
-                    || self.judge.edits.contains_key(&it)
-            };
+            // Any step may have been meant to repair a replica that still complains, also one on the wrong node.
             let is_failing = !warning.is_empty() || self.sync_loop(node).is_some();
-            let is_caused = is_failing && (is_changed(node) || state.master.is_some_and(is_changed));
+            let is_caused = is_failing && self.last_step().1 > 0;
             let kind = if is_caused { Kind::Caused } else { Kind::OutOfSync(master.to_string()) };
             let line = Some(last_change(node)).filter(|line| *line > 0).unwrap_or(self.last_step().1);
             let advice =
@@ -367,9 +362,7 @@ impl Rehearsal {
             let views = Vec::from_iter(masters.filter_map(|(node, _)| self.world.node_at(node)?.cluster()));
             let slots =
                 (0..SLOTS as u16).filter(|&slot| !views.iter().any(|it| it.myself().slots.contains(slot)));
-            let subjects = slots
-                .map(|slot| Subject::Slot(slot, Vec::new()))
-                .chain(down.first().map(|_| Subject::Cluster));
+            let subjects = slots.map(|slot| Subject::Slot(slot, Vec::new()));
             // A runbook that creates or restarts the whole cluster has to cover all slots.
             let kind = if served == 0 { Kind::NoCluster } else { Kind::UnservedSlots };
             found.push(kind.of(subjects, error(off.unwrap_or(last_line(Aspect::Slots)), text, advice)));
@@ -387,8 +380,7 @@ impl Rehearsal {
     fn split_brain(&self) -> Option<Problem> {
         let is_master = |node: u32| {
             self.judge
-                .nodes
-                .get(node as usize)
+                .node(node)
                 .is_some_and(|state| state.is_ready && state.id.is_empty() && state.is_master())
         };
         let (new, old) = (0..).zip(&self.judge.initial).find_map(|(node, first)| {
@@ -409,11 +401,7 @@ impl Rehearsal {
         for (node, line) in std::mem::take(&mut self.judge.edits) {
             let file = self.world.read_file(&self.name(node), CONF_PATH).unwrap_or_default();
             let text = String::from_utf8_lossy(&file);
-            let runs = self
-                .judge
-                .nodes
-                .get(node as usize)
-                .is_some_and(|state| state.is_running() && state.is_data_node);
+            let runs = self.judge.node(node).is_some_and(|state| state.is_running() && state.is_data_node);
             let includes = text.lines().any(|line| line.trim_start().starts_with("include"));
             if runs && !includes && VersionedConfig::parse(&text).is_err() {
                 let version = Version::marked_in(&text).unwrap_or_default();

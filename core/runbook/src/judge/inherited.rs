@@ -34,7 +34,6 @@ pub(super) enum Kind {
 /// What has a problem.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
-    Cluster,
     Node(u32),
     /// A node's entry for an ID.
     Entry(u32, String),

@@ -69,7 +69,7 @@ impl Rehearsal {
                 .filter_map(|part| Some(((*part.last()?).to_owned(), slot_ranges(part))))
                 .collect(),
             ["cluster", "migration", "import", rest @ ..] => {
-                let own = self.judge.nodes.get(node as usize).map(|state| state.id.clone());
+                let own = self.judge.node(node).map(|state| state.id.clone());
                 vec![(own.unwrap_or_default(), slot_ranges(rest))]
             }
             ["cluster", "cancelslotmigrations"] | ["cluster", "migration", "cancel", ..] => {
@@ -95,11 +95,8 @@ impl Rehearsal {
     /// Returns whether the target of a migration has all of its slots.
     fn has_moved(&self, migration: &Migration) -> bool {
         let target = self.world.node_of_id(&migration.target).and_then(|node| self.world.node_at(node));
-        let Some(view) = target.and_then(|server| server.cluster_glance()) else { return false };
-        let Some(own) = view.nodes.iter().find(|it| it.myself) else { return false };
-        migration
-            .each_slot()
-            .all(|slot| own.slots.iter().any(|&(first, last)| (first..=last).contains(&slot)))
+        let Some(cluster) = target.and_then(|server| server.cluster()) else { return false };
+        migration.each_slot().all(|slot| cluster.myself().slots.contains(slot))
     }
 
     /// Returns why a node's last migration failed, as a sentence with a leading space; empty if its log does not say.

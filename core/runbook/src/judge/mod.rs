@@ -37,7 +37,7 @@ mod waits;
 use super::rehearsal::Rehearsal;
 use super::{Clients, Finding, LONG_WAIT_US, Run, SECOND_US};
 use node_state::NodeState;
-use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_collections::OrdMap;
 use vitrine_core::sim::scenario::show_name;
 use vitrine_core::sim::world::World;
 use vitrine_core::version::Version;
@@ -88,8 +88,6 @@ pub struct Judge {
     initial: Vec<NodeState>,
     /// The problems that existed before the first line.
     initial_problems: Vec<inherited::Problem>,
-    /// The nodes that have accepted a command that changes them.
-    addressed: OrdSet<u32>,
     /// The slots that were open before the first line.
     initial_open_slots: OrdMap<u16, Vec<u32>>,
     containers: containers::Containers,
@@ -149,13 +147,17 @@ impl Judge {
         judge
     }
 
+    fn node(&self, node: u32) -> Option<&NodeState> {
+        self.nodes.get(node as usize)
+    }
+
     fn cause(&self, node: u32, aspect: Aspect) -> u32 {
         self.causes.get(&(node, aspect)).copied().unwrap_or(0)
     }
 
     /// Returns whether a node is a replica, or was one when it last ran.
     pub fn is_replica(&self, node: u32) -> bool {
-        self.nodes.get(node as usize).is_some_and(|state| state.is_replica)
+        self.node(node).is_some_and(|state| state.is_replica)
     }
 }
 

@@ -83,7 +83,7 @@ impl NodeState {
             state.is_replica = own.clone().any(|own| own.replica);
             state.slots =
                 own.flat_map(|own| &own.slots).map(|(first, last)| u64::from(last - first) + 1).sum();
-            state.open_slots = (view.migrating.len() + view.importing.len()) as u64;
+            state.open_slots = vitrine_lab::health::open_slots(world, node).count() as u64;
             (state.id, state.known_nodes, state.cluster_ok) = (view.name, view.known as u64, view.ok);
         }
         Some(state)

@@ -4,8 +4,9 @@ use super::Aspect;
 use super::node_state::NodeState;
 use super::pods::{is_unready, trouble_of};
 use crate::rehearsal::Rehearsal;
+use crate::verdict::finding;
 use crate::words::{count, names, verb};
-use crate::{Finding, Level, Topic};
+use crate::{Level, Topic};
 use vitrine_core::sim::Life;
 use vitrine_core::sim::kubernetes::Kind;
 
@@ -73,7 +74,7 @@ impl Rehearsal {
         let pods = self.world.pods();
         let mut found = Vec::new();
         let mut report = |line, level, topic, text: String, advice: &str| {
-            found.push(Finding { line, level, topic, text, advice: advice.into() });
+            found.push(finding(line, level, topic, text, advice));
         };
         let state = &self.judge.pods;
         for pod in pods.iter().filter(|pod| is_unready(pod) && !state.unready_before.contains(&pod.uid)) {
@@ -81,8 +82,7 @@ impl Rehearsal {
             let (text, advice) = trouble_of(&self.world, pod);
             let down = nodes().find(|&node| {
                 self.judge
-                    .nodes
-                    .get(node as usize)
+                    .node(node)
                     .is_some_and(|it| matches!(it.life, Life::Refused { .. } | Life::Exited { code: 1.. }))
             });
             let log = down.map(|node| self.last_warning(&self.name(node))).unwrap_or_default();

@@ -5,7 +5,8 @@
 
 use super::node_state::setting;
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
-use crate::{Finding, Level, Run, SECOND_US, Topic};
+use crate::verdict::finding;
+use crate::{Level, Run, SECOND_US, Topic};
 use vitrine_collections::{OrdMap, OrdSet};
 use vitrine_core::sim::world::World;
 use vitrine_core::sim::{Action, Target};
@@ -87,10 +88,7 @@ impl Rehearsal {
                         "To see why, delete the pod in the runbook.",
                     ),
                 };
-                self.add_node_finding(
-                    Some(node),
-                    Finding { line, level, topic, text, advice: advice.into() },
-                );
+                self.add_node_finding(Some(node), finding(line, level, topic, text, advice));
             }
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! The real releases behind the simulated versions. Where their RDB formats or features decide differently, a check is incomplete.
 
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::verdict::finding;
 use crate::{Finding, Level, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::command_table::{Resolved, flags, resolve_any};
@@ -70,8 +71,7 @@ impl Rehearsal {
                 )
             };
             let (level, topic) = (Level::Unchecked, Topic::Unchecked);
-            let finding = Finding { line: self.line, level, topic, text, advice: advice.into() };
-            self.add_node_finding(Some(node), finding);
+            self.add_node_finding(Some(node), finding(self.line, level, topic, text, advice));
             // The other version would refuse the files, and everything after that would be a false alarm.
             if reads {
                 return old.version();
@@ -111,8 +111,8 @@ impl Rehearsal {
             release.version()
         );
         let (level, topic) = (Level::Unchecked, Topic::Unchecked);
-        let advice = "Do without it, or upgrade the server first.".into();
-        self.add_node_finding(Some(node), Finding { line: self.line, level, topic, text, advice });
+        let advice = "Do without it, or upgrade the server first.";
+        self.add_node_finding(Some(node), finding(self.line, level, topic, text, advice));
     }
 
     /// Reports a command that is newer than a node's real release. `words` must be lowercase.
@@ -136,15 +136,15 @@ impl Rehearsal {
             // A stopped replica gets the write from the backlog.
             let master_of = |&at: &u32| match self.world.node_at(at) {
                 Some(_) => self.world.master_followed_by(at),
-                None => self.judge.nodes.get(at as usize)?.master,
+                None => self.judge.node(at)?.master,
             };
             if std::iter::successors(master_of(&replica), master_of).take(count).any(|it| it == node) {
                 let text = format!(
                     "{release} on {NODE_NAMES} may lack `{missing}`. A replica skips such a write, and a failover then loses it."
                 );
                 let (level, topic) = (Level::Unchecked, Topic::Unchecked);
-                let advice = "Upgrade the replicas before you use it.".into();
-                self.add_node_finding(Some(replica), Finding { line: self.line, level, topic, text, advice });
+                let advice = "Upgrade the replicas before you use it.";
+                self.add_node_finding(Some(replica), finding(self.line, level, topic, text, advice));
             }
         }
     }
@@ -192,14 +192,14 @@ impl Rehearsal {
         } else {
             return None;
         };
-        Some(Finding { line: self.last_step().1, level, topic, text, advice: advice.into() })
+        Some(finding(self.last_step().1, level, topic, text, advice))
     }
 
     /// Reports a replica whose full syncs work only in the simulator.
     pub(super) fn hidden_sync_problem(&self, node: u32) -> Option<Finding> {
-        let replica = self.judge.nodes.get(node as usize).filter(|it| it.is_replica && it.is_running())?;
+        let replica = self.judge.node(node).filter(|it| it.is_replica && it.is_running())?;
         let at = replica.master?;
-        let master = self.judge.nodes.get(at as usize)?;
+        let master = self.judge.node(at)?;
         let (own, other) = (self.release_of(node, replica.version), self.release_of(at, master.version));
         own.hides_failed_sync(other).then(|| Finding {
             line: self.last_step().1,

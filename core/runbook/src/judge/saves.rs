@@ -1,6 +1,7 @@
 //! Follows the saves and AOF rewrites that the runbook asks for, and finds files that are copied too early.
 
 use crate::rehearsal::Rehearsal;
+use crate::verdict::finding;
 use crate::words::time;
 use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_core::persist::aof::AofState;
@@ -103,9 +104,7 @@ impl Rehearsal {
         let (line, text) = (self.line, self.with_location(text));
         let copies = &mut self.judge.saves.early_copies;
         copies.retain(|it| (it.0, it.1, it.2.line) != (node, task, line));
-        let finding =
-            Finding { line, level: Level::Error, topic: Topic::Script, text, advice: advice.into() };
-        copies.push((node, task, finding));
+        copies.push((node, task, finding(line, Level::Error, Topic::Script, text, advice)));
         self.follow_short_sleep(Level::Warning);
         true
     }

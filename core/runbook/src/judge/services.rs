@@ -53,7 +53,7 @@ impl Rehearsal {
             reach.dead_port = reach.dead_port.or(port.and(listeners.is_empty().then_some(target)));
             reach.nodes.extend(listeners);
         }
-        for state in reach.nodes.iter().filter_map(|&node| self.judge.nodes.get(node as usize)) {
+        for state in reach.nodes.iter().filter_map(|&node| self.judge.node(node)) {
             // Any node of a cluster redirects its clients.
             let is_replica = state.is_replica && state.id.is_empty();
             reach.has_master |= state.is_data_node && !is_replica;

@@ -3,6 +3,7 @@
 use super::Aspect;
 use super::node_state::NodeState;
 use crate::rehearsal::{NODE_NAMES, Rehearsal};
+use crate::verdict::finding;
 use crate::{Finding, Level, SECOND_US, Topic};
 use vitrine_core::command_table::{lookup_full_in, lookup_in};
 use vitrine_core::config;
@@ -97,7 +98,7 @@ impl Rehearsal {
     /// Reports a replica that cannot load its master's full sync.
     pub(super) fn old_replica_problem(&self, node: u32, replica: &NodeState) -> Option<Finding> {
         let at = replica.master.filter(|_| replica.is_replica)?;
-        let master = self.judge.nodes.get(at as usize).filter(|it| !can_sync(it.version, replica.version))?;
+        let master = self.judge.node(at).filter(|it| !can_sync(it.version, replica.version))?;
         let (level, result) = match replica.in_sync {
             true => (Level::Warning, "It is in sync now, but the next full sync will fail"),
             false => (Level::Error, "It is not in sync"),
@@ -109,9 +110,8 @@ impl Rehearsal {
         let changes = [node, at]
             .into_iter()
             .flat_map(|it| [Aspect::Role, Aspect::Process].map(|of| self.judge.cause(it, of)));
-        let advice =
-            "Upgrade the replicas first, fail over to them, and then upgrade the old masters.".into();
-        Some(Finding { line: changes.max()?, level, topic: Topic::Replication, text, advice })
+        let advice = "Upgrade the replicas first, fail over to them, and then upgrade the old masters.";
+        Some(finding(changes.max()?, level, Topic::Replication, text, advice))
     }
 
     /// Reports a replica that has skipped a command of its master.
@@ -157,6 +157,6 @@ impl Rehearsal {
         let advice = format!(
             "If your servers run another version, choose it in Free play, open files that name it, or pass `--compatibility {example}`."
         );
-        Some(Finding { line: self.line, level, topic, text: self.with_location(text), advice })
+        Some(finding(self.line, level, topic, self.with_location(text), advice))
     }
 }

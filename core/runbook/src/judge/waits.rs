@@ -2,8 +2,9 @@
 //! usual limits, and a lack of memory.
 
 use crate::rehearsal::Rehearsal;
+use crate::verdict::finding;
 use crate::words::time;
-use crate::{Finding, Level, SECOND_US, Topic};
+use crate::{Level, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::sim::size::SizeTask;
 use vitrine_lab::scale::{self, Scale};
@@ -204,7 +205,7 @@ impl Rehearsal {
             self.judge.waits.sleep.take()
         {
             let text = format!("Waiting {} is not enough: {text}", time(slept_us));
-            self.add_node_finding(None, Finding { line, level, topic: Topic::NotInSync, text, advice });
+            self.add_node_finding(None, finding(line, level, Topic::NotInSync, text, advice));
         }
     }
 

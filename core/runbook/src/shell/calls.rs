@@ -5,8 +5,9 @@
 //! everything it calls, go to the calling line. So do the results of a wrapper, which is a function with only
 //! one line that does any work.
 
+use crate::coverage::tree;
 use vitrine_collections::{OrdMap, OrdSet};
-use vitrine_shell::syntax::{Command, Kind, Part, Redirect, Statement, Word};
+use vitrine_shell::syntax::{Command, Kind, Part, Redirect, Statement};
 
 /// Commands that only set up a function or return from it.
 const BOOKKEEPING: [&str; 7] = ["local", "declare", "typeset", "readonly", "export", "shift", "return"];
@@ -79,64 +80,27 @@ impl Calls {
 
     /// Counts call sites, and adds the lines that do work to `work_lines`.
     fn scan_list(&mut self, list: &[Statement], work_lines: &mut OrdSet<u32>) {
-        for statement in list {
-            let pipelines = [&statement.first].into_iter().chain(statement.rest.iter().map(|(_, next)| next));
-            for command in pipelines.flat_map(|pipeline| &pipeline.commands) {
-                self.scan_command(command, work_lines);
-            }
-        }
+        tree::commands(list).for_each(|command| self.scan_command(command, work_lines));
     }
 
     fn scan_command(&mut self, command: &Command, work_lines: &mut OrdSet<u32>) {
-        let (mut lists, mut words) = (Vec::<&[Statement]>::new(), Vec::<&Word>::new());
         match &command.kind {
-            Kind::Simple { assignments, words: own } => {
-                words.extend(assignments.iter().flat_map(|assignment| &assignment.values).chain(own));
-                if !own.is_empty() && !BOOKKEEPING.contains(&command.name()) {
-                    work_lines.insert(command.line);
-                    *self.call_sites.entry(called_by(command).to_owned()).or_default() += 1;
-                }
-            }
-            Kind::If { branches, otherwise } => {
-                lists.extend(branches.iter().flat_map(|(condition, body)| [&condition[..], &body[..]]));
-                lists.push(otherwise);
-            }
-            Kind::While { condition, body, .. } => lists.extend([&condition[..], &body[..]]),
-            Kind::For { items, body, .. } => {
-                words.extend(items);
-                lists.push(body);
-            }
-            Kind::Count { body, .. } | Kind::Group { body, .. } => lists.push(body),
-            Kind::Case { word, arms } => {
-                words.push(word);
-                lists.extend(arms.iter().map(|(_, body)| &body[..]));
+            Kind::Simple { words, .. } if !words.is_empty() && !BOOKKEEPING.contains(&command.name()) => {
+                work_lines.insert(command.line);
+                *self.call_sites.entry(called_by(command).to_owned()).or_default() += 1;
             }
             Kind::Function { name, body } => {
                 let mut own = OrdSet::new();
                 self.scan_command(body, &mut own);
                 self.non_wrappers.extend((own.len() > 1).then(|| (name.clone(), body.line)));
             }
-            Kind::Arithmetic(word) => words.push(word),
-            Kind::Test(own) => words.extend(own),
             Kind::Page(_) | Kind::Prompted { .. } | Kind::Wrong(_) => work_lines.extend([command.line]),
+            _ => {}
         }
+        let mut lists = [tree::blocks(command), tree::substitutions(command)].concat();
         for redirect in &command.redirects {
-            match redirect {
-                Redirect::Output(_, list) | Redirect::Pipe(_, list) => lists.push(list),
-                Redirect::From(_, word)
-                | Redirect::Text(_, word)
-                | Redirect::To { path: word, .. }
-                | Redirect::Duplicate { other: word, .. } => words.push(word),
-            }
-        }
-        while let Some(word) = words.pop() {
-            for piece in word {
-                match &piece.part {
-                    Part::Output { list, .. } | Part::File(list) => lists.push(list),
-                    Part::Arithmetic(inner) => words.push(inner),
-                    Part::Variable(variable) => words.extend([&variable.operand, &variable.replacement]),
-                    _ => {}
-                }
+            if let Redirect::Pipe(_, list) = redirect {
+                lists.push(list);
             }
         }
         lists.into_iter().for_each(|list| self.scan_list(list, work_lines));

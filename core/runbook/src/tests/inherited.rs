@@ -34,11 +34,22 @@ fn a_new_cluster_that_lacks_slots_is_no_partial_repair() {
 }
 
 #[test]
-fn a_broken_link_is_an_error_only_if_the_runbook_changes_one_of_its_ends() {
+fn a_broken_link_is_an_error_only_if_the_runbook_changes_something() {
     let setup = "nodes A1 A2\nconf A1 add \"requirepass pw\"\nconf A2 add \"masterauth old\"\n\
                  conf A2 add \"replicaof 10.0.0.1 7001\"\nlatency A1 A2 50ms";
     let report = check_script(setup, "A2> CONFIG SET masterauth wrong");
     assert_eq!(assert_finding(&report, 1, Topic::Replication, "A2 is not in sync"), Level::Error);
     let report = check_script(setup, "A2> PING");
     assert!(report.ok && report.remarks.concat().contains("A2 is not in sync"));
+}
+
+#[test]
+fn a_partial_repair_fails_if_the_cluster_stays_down() {
+    for (full_coverage, level) in [("no", Level::Warning), ("yes", Level::Error)] {
+        let setup = format!(
+            "{EMPTY}\nA1> CONFIG SET cluster-require-full-coverage {full_coverage}\nA1> CLUSTER ADDSLOTSRANGE 2 16383"
+        );
+        let report = check_script(&setup, "A1> CLUSTER ADDSLOTS 0");
+        assert_eq!(assert_finding(&report, 1, Topic::Slots, "serves 1 slot"), level);
+    }
 }

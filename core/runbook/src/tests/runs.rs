@@ -23,7 +23,8 @@ fn a_race_missed_by_the_first_run_is_found_and_replays() {
 fn a_sound_runbook_passes_every_run() {
     let report = in_all_runs(SIX, "redis-cli -h A2 cluster failover\nsleep 2\ndocker restart A1");
     assert_eq!((report.verdict, report.runs), (Verdict::Passed, 3));
-    assert!(report.remarks.last().unwrap().contains("added around each step"));
+    let [runs, audit] = report.remarks.last_chunk().unwrap();
+    assert!(runs.contains("added around each step") && audit.contains("turned off"));
 }
 
 #[test]

@@ -8,12 +8,12 @@ use super::upgrades::RUN_VALUED;
 use crate::shell::{Scope, Shell};
 use crate::words::clipped;
 use crate::{Run, SECOND_US};
-use sha2::{Digest, Sha256};
 use vitrine_core::sim::supervisor::{Health, SupervisorView};
 use vitrine_core::sim::view::NodeEntry;
 use vitrine_core::sim::{Life, World};
 use vitrine_core::version::Version;
 use vitrine_files::labels::Label;
+use vitrine_files::login::hash_of;
 use vitrine_files::release::{Release, image_of};
 use vitrine_shell::boxed;
 use vitrine_shell::options::Options;
@@ -33,10 +33,6 @@ struct Container {
     name: String,
     version: Version,
     supervisor: Option<SupervisorView>,
-}
-
-fn container_id(name: &str) -> String {
-    Sha256::digest(name.as_bytes()).iter().map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
 }
 
 fn state_of(entry: &NodeEntry) -> &'static str {
@@ -70,8 +66,8 @@ fn field(
         ".Service" => entry.name.clone(),
         ".Names" => own.clone(),
         ".Name" => format!("/{own}"),
-        ".ID" => container_id(&entry.name)[..SHORT_ID_LEN].to_owned(),
-        ".Id" => container_id(&entry.name),
+        ".ID" => hash_of(entry.name.as_bytes())[..SHORT_ID_LEN].to_owned(),
+        ".Id" => hash_of(entry.name.as_bytes()),
         ".Image" | ".Config.Image" => image_of(*version),
         ".Ports" => format!("{}/tcp", entry.port),
         ".State" | ".State.Status" => state_of(entry).into(),
@@ -120,7 +116,7 @@ impl Shell {
     /// Returns the container with a name or an ID.
     pub(super) fn container(&self, name: &str) -> Result<Place, String> {
         let world = &self.rehearsal.world;
-        let has_id = |own: &String| name.len() >= SHORT_ID_LEN && container_id(own).starts_with(name);
+        let has_id = |own: &String| name.len() >= SHORT_ID_LEN && hash_of(own.as_bytes()).starts_with(name);
         let by_id = world.node_entries().into_iter().map(|entry| entry.name).find(has_id);
         Place::container(&self.rehearsal, by_id.as_deref().unwrap_or(name))
     }

@@ -10,7 +10,7 @@ use vitrine_core::sim::world::World;
 use vitrine_files::labels::Label;
 
 /// The default port of redis-cli.
-const DEFAULT_PORT: u16 = 6379;
+pub const DEFAULT_PORT: u16 = 6379;
 /// The hint shown in the input field for an unknown host or container.
 const HINT: &str = "the node that this is";
 
@@ -103,12 +103,8 @@ impl Place {
     /// Returns the place with these nodes, if there are any. A name that matches only one node addresses that
     /// node.
     fn with(nodes: Vec<u32>, has_name: bool) -> Option<Place> {
-        (!nodes.is_empty()).then_some(Place {
-            is_named: has_name && nodes.len() == 1,
-            nodes,
-            is_container: false,
-            pod: None,
-        })
+        let is_named = has_name && nodes.len() == 1;
+        (!nodes.is_empty()).then_some(Place { nodes, is_named, is_container: false, pod: None })
     }
 
     /// Returns the inside of a pod's container. `nodes` are those of the pod, with the container's own first.
@@ -130,12 +126,7 @@ impl Place {
         };
         let ip = all.get(own).map_or("", |entry| &entry.ip);
         let beside = at(&|other| other == ip && !is_loopback(ip)).into_iter().filter(|&node| node != own);
-        Some(Place {
-            nodes: std::iter::once(own).chain(beside).collect(),
-            is_named: true,
-            is_container: false,
-            pod: None,
-        })
+        Some(Place { is_named: true, ..Place::with(std::iter::once(own).chain(beside).collect(), true)? })
     }
 
     /// Resolves a host name or an address to a machine. A loopback address includes all nodes.

@@ -7,8 +7,9 @@ use crate::judge::advice;
 use crate::read::is_redis_command;
 use crate::rehearsal::NODE_NAMES;
 use crate::shell::{Shell, TIMED_OUT, is_runbook_builtin};
+use crate::verdict::finding;
 use crate::words::{clipped, time};
-use crate::{Finding, Halt, Level, Run, SECOND_US, Topic};
+use crate::{Halt, Level, Run, SECOND_US, Topic};
 use vitrine_collections::OrdMap;
 use vitrine_core::resp::Value;
 use vitrine_core::sim::scenario::{expand, quote};
@@ -343,10 +344,8 @@ impl Shell {
         };
         let text = self.rehearsal.with_location(text);
         let level = if is_harmless { Level::Warning } else { Level::Error };
-        self.rehearsal.add_node_finding(
-            Some(node),
-            Finding { line: self.rehearsal.line, level, topic: Topic::Reply, text, advice },
-        );
+        self.rehearsal
+            .add_node_finding(Some(node), finding(self.rehearsal.line, level, Topic::Reply, text, advice));
     }
 
     /// Expands expressions such as `$id(A1)`, and splits the line as redis-cli does.

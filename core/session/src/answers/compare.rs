@@ -11,9 +11,8 @@ use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::ledger::{Risk, Summary, WriteView};
 use vitrine_core::sim::timeline::compare::NodeFacts;
 use vitrine_core::sim::timeline::{Comparison, Place};
-use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::World;
-use vitrine_protocol::model::{Process, TapeItem};
+use vitrine_protocol::model::TapeItem;
 use vitrine_protocol::questions::compare::{
     Compare, Compared, KeySample, Load, Node, OnVersion, Run, Says, Setting, Writes,
 };
@@ -219,13 +218,7 @@ fn node(world: &World, facts: &NodeFacts) -> Node {
         node.map_or(addr.as_str(), |node| world.name_of_host(node)).to_owned()
     };
     Node {
-        process: match facts.process {
-            Life::Running => Process::Up,
-            Life::Paused => Process::Paused,
-            Life::Killed => Process::Killed,
-            Life::PowerLost => Process::Crashed,
-            Life::Exited { .. } | Life::Refused { .. } => Process::Stopped,
-        },
+        process: crate::cluster_snapshot::process(&facts.process, &None),
         says: facts.role.map(|_| Says {
             master: facts.master.as_ref().map(named),
             epoch: facts.epoch,

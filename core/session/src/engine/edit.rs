@@ -3,6 +3,7 @@
 
 use super::{CLUSTER_TAB, Engine, INTERRUPTED_BY_SEEK};
 use vitrine_core::resp::Value;
+use vitrine_core::sim::World;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Whom, line_of, parse_line};
 use vitrine_core::sim::slot_move::Login;
@@ -66,23 +67,13 @@ impl Engine {
     /// Waits for the reply of a node, or of all nodes that `each>` types into.
     fn await_replies(&mut self, id: u32, whom: &str, text: &str) {
         let is_each = whom == "each";
-        let nodes = if is_each { self.running_servers() } else { vec![whom.to_owned()] };
+        let nodes = if is_each { running_servers(self.world()) } else { vec![whom.to_owned()] };
         for node in nodes {
             let prefix = if is_each { format!("{node}: ") } else { String::new() };
             if let Ok(terminal) = self.terminals.console.terminal(&mut self.time, Whom::Node(node)) {
                 self.edits.push((id, AwaitedReply { terminal, text: text.to_owned(), prefix, taken: false }));
             }
         }
-    }
-
-    fn running_servers(&self) -> Vec<String> {
-        let world = self.world();
-        let holds_data = |index: u32| world.program_of(index).is_some_and(|program| program.holds_data());
-        let nodes = (0..).zip(world.node_entries());
-        nodes
-            .filter(|(index, node)| node.process == Life::Running && holds_data(*index))
-            .map(|(_, node)| node.name)
-            .collect()
     }
 
     /// Returns the credentials for moving slots to a node, if the default is not enough. `move-slots` itself
@@ -130,4 +121,13 @@ impl Engine {
             self.answer(id, Err(INTERRUPTED_BY_SEEK.into()));
         }
     }
+}
+
+pub(super) fn running_servers(world: &World) -> Vec<String> {
+    let holds_data = |index: u32| world.program_of(index).is_some_and(|program| program.holds_data());
+    let nodes = (0..).zip(world.node_entries());
+    nodes
+        .filter(|(index, node)| node.process == Life::Running && holds_data(*index))
+        .map(|(_, node)| node.name)
+        .collect()
 }

@@ -5,7 +5,7 @@ use crate::code;
 use std::cell::Cell;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::Command;
-use vitrine_protocol::lesson::text::{Lesson, Task};
+use vitrine_protocol::lesson::text::Lesson;
 use vitrine_protocol::{Answer, FromWorker};
 
 /// The number of event batches in one poll.
@@ -28,8 +28,8 @@ pub struct LessonCheck {
 }
 
 fn has_code(lesson: &Lesson) -> bool {
-    let tasks = lesson.steps.iter().flat_map(|step| &step.tasks).filter_map(Task::line);
-    (lesson.world.steps.iter().map(|step| &step.what).chain(tasks.map(|line| &line.command)))
+    lesson
+        .commands()
         .any(|command| matches!(command, Command::Act(Action::StartApp { .. }) | Command::CodeAgain { .. }))
 }
 

@@ -1,7 +1,7 @@
 //! The grid of targets by failures.
 
 use super::findings;
-use super::layout::{Row, Table, brief, is_flawed, seconds, tables};
+use super::layout::{Row, Table, brief, seconds, tables};
 use crate::widgets::markup::icon;
 use vitrine_data::audit::{Cell, Failure, Outcome, Report, TargetKind};
 use yew::prelude::*;
@@ -39,7 +39,7 @@ fn row(report: &Report, row: &Row) -> Html {
 }
 
 fn cell(report: &Report, target: &str, cell: &Cell) -> Html {
-    let ((figure, word), is_flawed) = (brief(cell), is_flawed(report, cell));
+    let ((figure, word), is_flawed) = (brief(cell), report.is_flawed(cell));
     let (class, symbol) = match cell.outcome {
         _ if is_flawed => ("audit__c--flaw", Some("i-x")),
         Outcome::Pending => ("audit__c--open", None),

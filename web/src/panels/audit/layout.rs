@@ -50,12 +50,6 @@ fn table<'a>(report: &'a Report, kind: TargetKind, targets: &OrdMap<u32, Vec<&'a
     Table { kind, columns: columns.into_iter().collect(), rows }
 }
 
-/// Returns true if the cell fails the audit.
-pub fn is_flawed(report: &Report, cell: &Cell) -> bool {
-    let mut findings = cell.findings.iter().filter_map(|&at| report.findings.get(at as usize));
-    findings.any(|finding| finding.level.fails())
-}
-
 /// Returns a cell's result as a figure and a word that fit a phone's column. Both are empty if there is nothing to tell.
 pub fn brief(cell: &Cell) -> (String, &'static str) {
     match cell.outcome {

@@ -4,7 +4,8 @@ use crate::state::act::Act;
 use crate::state::asking::ask;
 use serde::de::DeserializeOwned;
 use vitrine_protocol::on_call::Request;
-use vitrine_protocol::{Answer, ToEngine, wire};
+use vitrine_protocol::questions::answer_of;
+use vitrine_protocol::{ToEngine, wire};
 use yew::Callback;
 
 pub fn request<A: DeserializeOwned>(
@@ -13,16 +14,7 @@ pub fn request<A: DeserializeOwned>(
     done: impl FnOnce(Result<A, String>) + 'static,
 ) {
     let request = wire::to_bytes(request).unwrap_or_default().into();
-    ask(
-        act,
-        move |id| ToEngine::OnCall { id, request },
-        move |answer| {
-            done(answer.and_then(|answer| match answer {
-                Answer::ToQuestion(bytes) => wire::from_bytes(&bytes),
-                _ => Err("Unexpected reply from the engine.".into()),
-            }));
-        },
-    );
+    ask(act, move |id| ToEngine::OnCall { id, request }, move |answer| done(answer.and_then(answer_of)));
 }
 
 /// Cancels all requests, and frees the incident's world.

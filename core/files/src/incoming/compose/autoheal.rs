@@ -2,8 +2,8 @@
 
 use super::service::Service;
 use vitrine_core::sim::machine::HealthCheck;
+use vitrine_data::SECOND_US;
 
-const SECOND_US: u64 = 1_000_000;
 /// The defaults of autoheal. Times are in seconds.
 const LABEL: &str = "autoheal";
 const INTERVAL_S: u64 = 5;

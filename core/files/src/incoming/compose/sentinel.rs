@@ -33,12 +33,11 @@ pub(super) fn draft(service: &Service, process: &Process, all: &[&Service], file
         }
     };
     draft.text.extend(["\n", &process.options]);
+    let ([looked_up, before_6_2], line) = (crate::labels::RESOLVES_ONCE, "sentinel resolve-hostnames yes\n");
     if service.has_looked_up {
-        draft.text +=
-            "# The container looks up an address. Here Sentinel does that.\nsentinel resolve-hostnames yes\n";
+        draft.text += &format!("{looked_up} an address. Here Sentinel does that.\n{line}");
     } else if service.is_before_6_2 {
-        draft.text +=
-            "# Before Redis 6.2, Sentinel always resolves hostnames.\nsentinel resolve-hostnames yes\n";
+        draft.text += &format!("{before_6_2}, Sentinel always resolves hostnames.\n{line}");
     }
     draft
 }

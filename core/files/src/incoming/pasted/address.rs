@@ -63,8 +63,3 @@ impl fmt::Display for Address {
         write!(f, "{}:{}", self.host, self.port)
     }
 }
-
-/// Whether a word is a node ID or a run ID.
-pub(super) fn is_id(word: &str) -> bool {
-    word.len() == 40 && word.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
-}

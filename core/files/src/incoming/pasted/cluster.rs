@@ -5,12 +5,13 @@ use super::super::note::Problem;
 use super::super::recognise::Found;
 use super::super::servers::{Role, Servers};
 use super::super::words;
-use super::address::{Address, LOCAL, is_id};
+use super::address::{Address, LOCAL};
 use super::facts::Facts;
 use super::layout::{Layout, Node};
 use super::members::{Format, Member};
 use super::merge::{check_whole, count_uncovered, merge};
 use super::{contradiction, truncated};
+use crate::incoming::nodes_conf::is_id;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::store::slot::SLOTS;
 

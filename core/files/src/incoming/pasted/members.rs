@@ -1,10 +1,11 @@
 //! The nodes of a cluster in `CLUSTER NODES`, `CLUSTER SHARDS`, `CLUSTER SLOTS` and `redis-cli --cluster`.
 
-use super::address::{Address, is_id};
+use super::address::Address;
 use super::facts::Facts;
 use super::lines::Line;
 use super::records::Record;
 use super::truncated;
+use crate::incoming::nodes_conf::is_id;
 use vitrine_core::store::slot::SLOTS;
 
 /// Where a node was listed, from the most informative output to the least.

@@ -1,10 +1,10 @@
 //! Merges all mentions of a cluster's nodes into one list, and checks that it is whole and consistent.
 
 use super::super::note::Problem;
-use super::address::is_id;
 use super::facts::Facts;
 use super::members::{Format, Member};
 use super::{contradiction, too_many, truncated};
+use crate::incoming::nodes_conf::is_id;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 use vitrine_core::sim::setup::NODES_MAX;
 use vitrine_core::store::slot::SLOTS;

@@ -4,11 +4,12 @@ use super::super::note::Problem;
 use super::super::recognise::Found;
 use super::super::sentinels::Source;
 use super::super::servers::{Role, Servers};
-use super::address::{Address, LOCAL, is_id};
+use super::address::{Address, LOCAL};
 use super::facts::{Facts, Report};
 use super::layout::{Layout, Node};
 use super::sentinels::Groups;
 use super::{contradiction, refusal};
+use crate::incoming::nodes_conf::is_id;
 use vitrine_collections::{OrdMap, OrdSet, OrderBy};
 
 const PORT: u16 = 6379;

@@ -61,9 +61,9 @@ fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
 }
 
 fn failure(word: &&str) -> Result<Failure, String> {
-    let found = Failure::NAMES.iter().find(|(_, name)| name == word).map(|(failure, _)| *failure);
+    let found = Failure::NAMES.iter().find(|it| it.1 == *word).map(|it| it.0);
     found.ok_or_else(|| {
-        let names = Failure::NAMES.map(|(_, name)| name).join(", ");
+        let names = Failure::NAMES.map(|it| it.1).join(", ");
         format!("the audit has no failure `{word}`. It has {names}.")
     })
 }

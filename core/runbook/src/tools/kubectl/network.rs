@@ -1,13 +1,12 @@
 //! Which node redis-cli reaches among pods: DNS and Services follow readiness, and a new pod has a new address.
 
 use crate::shell::{Shell, TIMED_OUT};
-use crate::tools::hosts::{is_loopback, node_at};
+use crate::tools::hosts::{DEFAULT_PORT, is_loopback, node_at};
 use crate::words::{clipped, names};
 use crate::{Halt, Run};
 use std::net::IpAddr;
 use vitrine_core::host::resolver::{LookupError, TIMEOUT_US};
 
-const DEFAULT_PORT: u16 = 6379;
 const UNKNOWN_NAME: &str = "Name or service not known";
 const DNS_FAULT: &str =
     "A DNS fault affects this name. Use an IP address, or end the fault with `:heal dns`.";

@@ -12,11 +12,11 @@ use std::rc::Rc;
 use vitrine_collections::OrdSet;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Compare, Condition, PREFIX, Whom};
+use vitrine_data::SECOND_US;
 use vitrine_protocol::lesson::next::Next;
 use vitrine_protocol::lesson::text::{Lesson, LessonStep, Task};
 use vitrine_protocol::lesson::{Learn, LessonState, TaskState};
 
-const SECOND_US: u64 = 1_000_000;
 /// The reading times before each command, in seconds.
 const PACES_S: [u64; 4] = [0, 8, 30, IDLE_US / SECOND_US];
 /// The maximum number of events for one strategy.

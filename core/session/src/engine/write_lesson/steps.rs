@@ -5,7 +5,6 @@ use super::of_line;
 use std::mem::discriminant;
 use vitrine_core::sim::fault::Action;
 use vitrine_core::sim::scenario::{Command, Condition, Expect, Whom};
-use vitrine_core::sim::trace::Life;
 use vitrine_core::sim::world::World;
 
 /// Commands that do one thing, and the checks of their effects. There is at least one command.
@@ -35,11 +34,7 @@ fn stops_or_starts(line: &Command) -> bool {
 
 /// Returns the targets of `each>`, in its order.
 fn each_of(world: &World) -> Vec<Whom> {
-    let has_data = |node: u32| world.program_of(node).is_some_and(|kind| kind.holds_data());
-    let running = (0..)
-        .zip(world.node_entries())
-        .filter(|(node, entry)| entry.process == Life::Running && has_data(*node));
-    running.map(|(_, entry)| Whom::Node(entry.name)).collect()
+    crate::engine::edit::running_servers(world).into_iter().map(Whom::Node).collect()
 }
 
 /// Replaces a command that was sent to all running servers with one `each>`. The run records only the
