@@ -46,7 +46,7 @@ fn the_drill_is_the_same_everywhere() {
     let hash = format!("{:016x}", world.hash());
     #[cfg(not(target_arch = "wasm32"))]
     if std::env::var_os("VITRINE_BLESS").is_some() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/core/src/sim/scenario/engine_hash.txt");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/core/src/sim/drivers/scenario/engine_hash.txt");
         return std::fs::write(path, hash + "\n").unwrap();
     }
     assert_eq!(

@@ -22,81 +22,40 @@
 #[doc(hidden)]
 pub const LAB: bool = true;
 
-mod act;
-mod address;
-pub mod app;
-mod blocked;
-pub mod calls;
-pub mod check;
-pub mod chunks;
-pub mod client;
-mod clock;
-pub(crate) mod cluster_cli;
-mod content;
-pub mod disk;
-pub mod fault;
-pub mod files;
-pub mod form;
-mod formed;
-pub mod handover;
-pub mod histogram;
-#[cfg(feature = "kubernetes")]
-#[doc(hidden)]
-pub mod kubernetes;
-pub mod ledger;
-mod lookup;
-pub mod machine;
-mod manifest;
-pub mod marks;
-pub mod memory;
-mod named_masters;
-pub mod net;
-#[cfg(not(feature = "kubernetes"))]
-mod no_kubernetes;
-pub mod nodes;
-pub mod obstacle;
-mod page;
-mod peek;
-pub mod process;
-pub mod program;
-mod queue;
-pub mod recorder;
-pub mod scenario;
-pub mod sentinels;
-pub mod setup;
-mod shared;
-pub mod size;
-pub mod slot_move;
-#[doc(hidden)]
-pub mod startup;
-pub mod supervisor;
-pub mod sweep;
-pub mod tcp;
-pub mod terminal;
-pub mod testbed;
-pub mod timeline;
-pub mod trace;
-mod turn;
-pub mod users;
-pub mod versions;
-pub mod view;
-mod watch;
-mod weight;
-pub mod workload;
+mod clients;
+mod compat;
+mod drivers;
+mod machines;
+mod model;
+mod observers;
+mod platforms;
+mod processes;
+mod support;
 pub mod world;
-pub mod zones;
 
-pub use disk::{ChangeKind, DurableChange, Unsynced};
-pub use fault::{
+pub use clients::terminal::{TermKind, TermLine};
+pub use clients::workload::Workload;
+pub use clients::{app, client, form, slot_move, terminal, workload};
+pub use compat::setup::{NodeSetup, Setup};
+pub use compat::{marks, sentinels, setup, versions};
+pub use drivers::scenario::Scenario;
+pub use drivers::testbed::Testbed;
+pub use drivers::timeline::Timeline;
+pub use drivers::{scenario, sweep, testbed, timeline};
+pub use machines::disk::{ChangeKind, DurableChange, Unsynced};
+pub use machines::trace::{Life, TraceKind, TraceRecord};
+pub use machines::{disk, net, tcp, trace};
+pub use model::fault::{
     Action, ActionRecord, Delay, Direction, EioOn, Fault, FaultEntry, Link, Scope, Shape, Target,
 };
-pub use program::ProgramKind;
-pub use scenario::Scenario;
-pub use setup::{NodeSetup, Setup};
-pub use terminal::{TermKind, TermLine};
-pub use testbed::Testbed;
-pub use timeline::Timeline;
-pub use trace::{Life, TraceKind, TraceRecord};
-pub use view::WorldView;
-pub use workload::Workload;
+pub use model::{fault, files, machine};
+pub use observers::view::WorldView;
+pub use observers::{calls, check, ledger, obstacle, users, view};
+#[cfg(feature = "kubernetes")]
+#[doc(hidden)]
+pub use platforms::kubernetes;
+pub use processes::program::ProgramKind;
+pub use processes::{memory, nodes, process, program, size, startup, supervisor, zones};
+pub use support::{chunks, histogram};
 pub use world::{Progress, Step, StepKind, World};
+pub use world::{handover, recorder};

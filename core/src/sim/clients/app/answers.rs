@@ -1,0 +1,156 @@
+//! Where an app's answers come from: from memory, from a recording, or from the runner.
+
+use super::recording::{Recorded, check_of};
+use super::{App, TURN_LEN, next_key};
+use crate::sim::support::chunks::Chunks;
+use crate::sim::world::{Progress, World};
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use vitrine_collections::OrdMap;
+
+/// How much memory the answers of all apps may take, in all runs of a world together, in bytes.
+const ANSWERS_LEN_MAX: usize = 256 << 20;
+/// The answer once they do.
+const NO_ROOM: &str =
+    r#"error 0 0 "Code has sent 256 MB in this cluster, which is all that is kept. Start a new cluster.""#;
+
+/// Runs JavaScript for a world. The same code and inputs must give the same answer.
+pub trait Runner {
+    /// What the app does in this turn, as lines. With `None` time stands still, and the same turn is asked again later.
+    fn answer(&self, turn: &Turn<'_>) -> Option<String>;
+}
+
+/// A turn of an app whose answer is not known.
+pub struct Turn<'a> {
+    /// The name of the app.
+    pub name: &'a str,
+    /// Its code.
+    pub code: &'a str,
+    /// What happens to it now.
+    pub input: &'a str,
+    /// Stands for the code and all inputs, this one included.
+    pub key: u64,
+    /// The key of the turn before; `None` in the first turn.
+    pub before: Option<u64>,
+    earlier: &'a Chunks<Rc<str>>,
+}
+
+impl Turn<'_> {
+    /// All inputs since the start, this one included: for a runner that has not heard the earlier ones.
+    pub fn inputs(&self) -> impl Iterator<Item = &str> {
+        self.earlier.iter().map(|input| &**input).chain([self.input])
+    }
+}
+
+/// Something that an app has yet to hear.
+#[derive(Clone)]
+pub(super) struct Input {
+    pub client: u32,
+    socket: Option<u32>,
+    pub line: Rc<str>,
+}
+
+/// What all states of a world share. Nothing in it changes once it is there, so it needs no checkpoint.
+#[derive(Default)]
+struct Known {
+    answers: OrdMap<u64, Rc<str>>,
+    /// The memory that they take, in bytes.
+    answers_len: usize,
+    /// By the first key of their app.
+    recordings: OrdMap<u64, Rc<[Recorded]>>,
+}
+
+/// What a world has for all its apps.
+#[derive(Clone, Default)]
+pub(crate) struct Apps {
+    /// Their turns come before any other event, so time does not pass while there is one.
+    pub(super) inputs: VecDeque<Input>,
+    known: Rc<RefCell<Known>>,
+    runner: Option<Rc<dyn Runner>>,
+    /// The answers of code that other code has replaced, each with the place of its action.
+    pub(super) replaced: Chunks<Rc<(usize, Chunks<Recorded>)>>,
+}
+
+impl Apps {
+    /// Whether the next event is an app's turn.
+    #[inline]
+    pub fn is_due(&self) -> bool {
+        !self.inputs.is_empty()
+    }
+
+    pub(super) fn post(&mut self, client: u32, socket: Option<u32>, line: String) {
+        self.inputs.push_back(Input { client, socket, line: line.into() });
+    }
+
+    /// Drops what an app has yet to hear: of one socket, or everything.
+    pub(super) fn forget_inputs(&mut self, client: u32, socket: Option<u32>) {
+        self.inputs.retain(|input| input.client != client || socket.is_some() && input.socket != socket);
+    }
+
+    pub(super) fn recording(&self, first_key: u64) -> Option<Rc<[Recorded]>> {
+        self.known.borrow().recordings.get(&first_key).cloned()
+    }
+
+    /// Keeps the first recording for an app: the past must stay as it was played.
+    pub(super) fn keep_recording(&self, first_key: u64, recording: Rc<[Recorded]>) {
+        self.known.borrow_mut().recordings.entry(first_key).or_insert(recording);
+    }
+
+    /// The answer to the next turn of an app, which has this key, if it is known.
+    pub(super) fn answer(&self, app: &App, key: u64) -> Option<Rc<str>> {
+        let recorded = || {
+            let recorded = app.recording.as_ref()?.get(app.answers.len())?;
+            (recorded.check == check_of(key)).then(|| recorded.answer.clone())
+        };
+        self.known.borrow().answers.get(&key).cloned().or_else(recorded)
+    }
+}
+
+impl World {
+    /// Lets a runner answer for the apps of this world and of all its later states.
+    pub fn run_apps_with(&mut self, runner: Rc<dyn Runner>) {
+        self.apps.runner = Some(runner);
+    }
+
+    /// Whether the next event is a turn that the runner has not answered yet. It is asked for it.
+    pub fn waits_for_app(&self) -> bool {
+        let (Some(input), Some(runner)) = (self.apps.inputs.front(), &self.apps.runner) else { return false };
+        let Some(app) = self.app(input.client) else { return false };
+        let key = next_key(app.key, &input.line);
+        if self.apps.answer(app, key).is_some() {
+            return false;
+        }
+        let turn = Turn {
+            name: &self.net.hosts[self.clients[input.client as usize].link.host as usize].name,
+            code: &app.code,
+            input: &input.line,
+            key,
+            before: (!app.inputs.is_empty()).then_some(app.key),
+            earlier: &app.inputs,
+        };
+        let is_full = self.apps.known.borrow().answers_len > ANSWERS_LEN_MAX;
+        let answer = if is_full { Some(NO_ROOM.to_owned()) } else { runner.answer(&turn) };
+        let Some(answer) = answer else { return true };
+        let mut known = self.apps.known.borrow_mut();
+        known.answers_len += TURN_LEN + answer.len();
+        known.answers.insert(key, answer.into());
+        false
+    }
+
+    /// As [`World::run_until_or_events`], but it stops where it [waits for an app](World::waits_for_app).
+    pub(crate) fn run_with_apps(&mut self, until_us: u64, events_max: u64) -> Progress {
+        let mut events = 0;
+        while events < events_max {
+            if self.waits_for_app() {
+                return Progress { events, reached: false };
+            }
+            if self.step_until(until_us).is_none() {
+                break;
+            }
+            events += 1;
+        }
+        // No event is left before the instant, or none may happen any more: this only moves time on, and says how far it is.
+        Progress { events, ..self.run_until_or_events(until_us, events_max - events) }
+    }
+}

@@ -1,0 +1,275 @@
+//! Apps: people's own JavaScript, with a real client library, on a host of the simulated network.
+//!
+//! The simulator runs no JavaScript. An app is a pure function of what it has heard: when something happens to it, it has a *turn*, in which
+//! one input line goes to a [`Runner`] and an answer says what it does (`protocol.rs`). A turn takes no virtual time.
+//!
+//! Answers are kept under the hash of all inputs so far, outside of the checkpoints (`answers.rs`). So the past plays again without a runner,
+//! and so does a scenario that carries them (`recording.rs`). Where an answer is not known, a [`Timeline`](crate::sim::Timeline) or a
+//! [`Player`](crate::sim::drivers::scenario::Player) waits for the runner. Without one, and in a copy of a world that runs ahead, the app falls silent.
+
+mod answers;
+pub(crate) mod external;
+mod notes;
+mod protocol;
+mod recording;
+mod turn;
+
+pub(crate) use answers::Apps;
+pub use answers::{Runner, Turn};
+pub use notes::CallNote;
+
+use crate::rng::Rng;
+use crate::sim::clients::client::{Client, Kind};
+use crate::sim::compat::setup::NAME_LEN_MAX;
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::machines::trace::TraceHash;
+use crate::sim::model::fault::ANY_HOST;
+use crate::sim::observers::calls::Sign;
+use crate::sim::support::chunks::Chunks;
+use crate::sim::world::World;
+use recording::Recorded;
+use std::rc::Rc;
+use vitrine_collections::OrdMap;
+
+/// The longest code, in bytes.
+pub const CODE_LEN_MAX: usize = 256 << 10;
+/// How many lines of an app's console are kept.
+pub const LOG_LINES_MAX: usize = 1_000;
+/// How much an app may hear and answer from its start on, in bytes. All of it is kept, to go back in time.
+pub const TURNS_LEN_MAX: usize = 64 << 20;
+/// What a turn takes in memory beside its text, in bytes.
+const TURN_LEN: usize = 96;
+
+/// How far an app is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum AppState {
+    /// It runs, or waits for something.
+    Running,
+    /// Somebody stopped it.
+    Stopped,
+    /// It had nothing more to wait for.
+    Exited,
+    /// An error ended it.
+    Failed {
+        /// The line of the code, from 1; 0 if it is not known.
+        line: u32,
+        /// The column, from 1; 0 if it is not known.
+        column: u32,
+        /// The error.
+        text: String,
+    },
+    /// Nobody could say what it does next: there is no runner, and no recorded answer.
+    Silent,
+}
+
+/// An app as it is now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AppView {
+    /// The name of its host.
+    pub name: String,
+    /// Its number among the clients.
+    pub client: u32,
+    /// The code that was started last.
+    pub code: Rc<str>,
+    /// When that was, in virtual microseconds.
+    pub started_us: u64,
+    /// How far it is.
+    pub state: AppState,
+}
+
+/// What an app has printed with one call of `console`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AppLine {
+    /// It counts from 1 at each start.
+    pub number: u64,
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// The line of the code, from 1; 0 if it is not known.
+    pub line: u32,
+    /// Whether it came from `console.warn` or `console.error`.
+    pub is_warning: bool,
+    /// What was printed.
+    pub text: Rc<str>,
+}
+
+#[derive(Clone, Copy)]
+struct Socket {
+    conn: ConnRef,
+    /// Whether the host was given by name. Node.js has another error for a name that nobody has.
+    is_by_name: bool,
+}
+
+/// One start of some code.
+#[derive(Clone)]
+pub(crate) struct App {
+    code: Rc<str>,
+    /// The place of its start in the world's list of actions.
+    action: usize,
+    started_us: u64,
+    state: AppState,
+    /// Whether it became [`AppState::Silent`]. Its state no longer tells once it is stopped.
+    was_silent: bool,
+    sockets: OrdMap<u32, Socket>,
+    /// The hash of the code and of all inputs so far.
+    key: u64,
+    inputs: Chunks<Rc<str>>,
+    answers: Chunks<Recorded>,
+    /// The memory that these two take, in bytes.
+    turns_len: usize,
+    /// The answers that came with the scenario.
+    recording: Option<Rc<[Recorded]>>,
+    log: Chunks<AppLine>,
+}
+
+impl App {
+    /// How much memory a copy takes, about, in bytes. Its turns are shared.
+    pub fn weight(&self) -> usize {
+        size_of::<App>() + self.sockets.len() * 32 + self.inputs.len() / 4 + (8 << 10)
+    }
+}
+
+impl World {
+    fn app(&self, client: u32) -> Option<&App> {
+        match &self.clients.get(client as usize)?.kind {
+            Kind::App(app) => Some(app),
+            _ => None,
+        }
+    }
+
+    fn app_mut(&mut self, client: u32) -> Option<&mut App> {
+        match &mut self.clients.get_mut(client as usize)?.kind {
+            Kind::App(app) => Some(Rc::make_mut(app)),
+            _ => None,
+        }
+    }
+
+    /// The number of an app among the clients. Host names know no letter case.
+    pub fn app_number(&self, name: &str) -> Option<u32> {
+        let host = self.net.resolve(name)?;
+        let is = |client: &Client| client.link.host == host && matches!(client.kind, Kind::App(_));
+        self.clients.iter().position(is).map(|at| at as u32)
+    }
+
+    /// All apps, in the order in which they were first started.
+    pub fn apps(&self) -> Vec<AppView> {
+        (0..self.clients.len() as u32).filter_map(|client| self.app_view(client)).collect()
+    }
+
+    /// The app with this number among the clients.
+    pub fn app_view(&self, client: u32) -> Option<AppView> {
+        let app = self.app(client)?;
+        Some(AppView {
+            name: self.net.hosts[self.clients[client as usize].link.host as usize].name.clone(),
+            client,
+            code: app.code.clone(),
+            started_us: app.started_us,
+            state: app.state.clone(),
+        })
+    }
+
+    /// The last [`LOG_LINES_MAX`] lines that an app has printed since its start, oldest first.
+    pub fn app_log(&self, name: &str) -> impl DoubleEndedIterator<Item = &AppLine> + use<'_> {
+        self.app_number(name).and_then(|client| self.app(client)).into_iter().flat_map(|app| app.log.iter())
+    }
+
+    /// Returns how many turns an app has had since its last start.
+    pub(crate) fn app_turns(&self, name: &str) -> Option<usize> {
+        Some(self.app(self.app_number(name)?)?.answers.len())
+    }
+
+    /// Returns true if an app has missed a turn since its last start, because no JavaScript runs here.
+    pub(crate) fn app_was_silent(&self, name: &str) -> bool {
+        self.app_number(name).and_then(|client| self.app(client)).is_some_and(|app| app.was_silent)
+    }
+
+    /// The place of an app's last start in the list of actions.
+    pub(crate) fn app_start(&self, name: &str) -> Option<usize> {
+        Some(self.app(self.app_number(name)?)?.action)
+    }
+
+    pub(crate) fn check_app(&self, name: &str, code: &str) -> Result<(), String> {
+        if code.len() > CODE_LEN_MAX {
+            return Err(format!("code can have at most {CODE_LEN_MAX} bytes, and this has {}", code.len()));
+        }
+        if self.app_number(name).is_some() {
+            return Ok(());
+        }
+        self.room_for_a_client()?;
+        if !(1..=NAME_LEN_MAX).contains(&name.len()) || name == ANY_HOST {
+            return Err(format!("a code name must have 1 to {NAME_LEN_MAX} bytes, and cannot be *"));
+        }
+        if self.is_name_taken(name) {
+            return Err(format!("a host named `{name}` already exists; give the code another name"));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn running_app(&self, name: &str) -> Result<u32, String> {
+        let runs = |client: &u32| {
+            self.app(*client).is_some_and(|app| matches!(app.state, AppState::Running | AppState::Silent))
+        };
+        self.app_number(name).filter(runs).ok_or_else(|| format!("no code named `{name}` is running"))
+    }
+
+    /// Starts code in place of what runs on that host. Its action is the last one in the list.
+    pub(crate) fn begin_app(&mut self, name: String, code: &str) -> u32 {
+        let action = self.actions.len() - 1;
+        let key = first_key(action, code);
+        let app = Kind::App(Rc::new(App {
+            code: code.into(),
+            action,
+            started_us: self.s.now_us,
+            state: AppState::Running,
+            was_silent: false,
+            sockets: OrdMap::new(),
+            key,
+            inputs: Chunks::default(),
+            answers: Chunks::default(),
+            turns_len: 0,
+            recording: self.apps.recording(key),
+            log: Chunks::default(),
+        }));
+        let client = match self.app_number(&name) {
+            Some(client) => {
+                self.end_app(client, AppState::Stopped);
+                if let Kind::App(before) = std::mem::replace(&mut self.clients[client as usize].kind, app) {
+                    self.apps.replaced.push(Rc::new((before.action, before.answers.clone())));
+                }
+                client
+            }
+            None => self.add_client(name, app),
+        };
+        self.take_signs(client, [Sign::Anew]);
+        // Not from the world's generator, so that other code at the same instant gets the same numbers.
+        let seed = Rng::new(self.setup.seed ^ self.s.now_us ^ u64::from(client) << 48).next_u64();
+        let line = protocol::start(self, seed);
+        self.apps.post(client, None, line);
+        client
+    }
+
+    /// An app's process is over: its connections close, and it hears nothing more.
+    pub(crate) fn end_app(&mut self, client: u32, state: AppState) {
+        let Some(app) = self.app_mut(client) else { return };
+        app.was_silent |= state == AppState::Silent;
+        app.state = state;
+        app.inputs.clear();
+        for socket in std::mem::take(&mut app.sockets).into_values() {
+            self.net.close(&mut self.s, socket.conn, 0, true);
+        }
+        self.io(client).no_timer();
+        self.apps.forget_inputs(client, None);
+        self.app_call(client, CallNote::Over);
+    }
+}
+
+/// The key of an app that has heard nothing. With the place of its action in it, code that is started anew is asked anew.
+fn first_key(action: usize, code: &str) -> u64 {
+    next_key(action as u64, code)
+}
+
+/// The key of an app after one more input.
+fn next_key(key: u64, input: &str) -> u64 {
+    let mut hash = TraceHash::new(key);
+    hash.bytes(input.as_bytes());
+    hash.value()
+}

@@ -1,0 +1,45 @@
+//! What an app says about its calls. It changes nothing in the run.
+
+use crate::sim::observers::calls::Sign;
+use crate::sim::world::World;
+
+/// A call as the code sees it, whatever the client library does in between.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CallNote {
+    /// The code has made a call.
+    Began {
+        /// It counts from 1 at each start.
+        id: u64,
+        /// The line of the code, from 1; 0 if it is not known.
+        line: u32,
+        /// The first arguments of the command, cut short.
+        args: Vec<Vec<u8>>,
+    },
+    /// The library sends this call next. It may be said where several calls with the same words wait.
+    Leaves {
+        /// The call.
+        id: u64,
+    },
+    /// Its promise has settled.
+    Ended {
+        /// The call.
+        id: u64,
+        /// Its value or its error, in short.
+        result: Result<String, String>,
+    },
+    /// The app has ended, or other code takes its place. It may be said more than once.
+    Over,
+}
+
+impl World {
+    /// An app says something about a call.
+    pub(crate) fn app_call(&mut self, client: u32, note: CallNote) {
+        let sign = match note {
+            CallNote::Began { id, line, args } => Sign::Began { id, line, args, at_us: self.s.now_us },
+            CallNote::Ended { id, result } => Sign::Ended { id, result },
+            CallNote::Leaves { id } => Sign::Leaves { id },
+            CallNote::Over => Sign::Over,
+        };
+        self.take_signs(client, [sign]);
+    }
+}

@@ -1,0 +1,481 @@
+//! Clients: programs on hosts of their own that talk to nodes over one TCP connection at a time.
+//!
+//! What all of them share is the link (connect, send, decode replies, a timer); what they do with it is their kind: a plain
+//! client does what it is told and keeps the replies, a terminal is redis-cli ([`crate::sim::clients::terminal`]), and the operator forms a
+//! cluster ([`crate::sim::clients::form`]).
+
+use crate::config::Config;
+use crate::host::NetError;
+use crate::resp::{Decoder, Value, show_requests};
+use crate::sim::clients::app::App;
+use crate::sim::clients::form::{Formation, FormationStatus, Former, Host};
+use crate::sim::clients::slot_move::Mover;
+use crate::sim::clients::terminal::{Answer, TermLine, Terminal};
+use crate::sim::clients::workload::Load;
+use crate::sim::compat::setup::NodeSetup;
+use crate::sim::machines::net::{Net, Owner};
+use crate::sim::machines::queue::{ConnRef, Ev, Sched};
+use crate::sim::machines::trace::{Tag, TraceKind, cut};
+use crate::sim::model::fault::{Action, Target};
+use crate::sim::observers::calls::Sign;
+use crate::sim::processes::process::Process;
+use crate::sim::support::chunks::Chunks;
+use crate::sim::world::World;
+use std::rc::Rc;
+
+/// How many replies a plain client keeps for its owner.
+pub const REPLIES_MAX: usize = 100_000;
+
+/// What happens to a client.
+#[derive(Debug)]
+pub(crate) enum ClientEvent {
+    Connected,
+    Data(Vec<u8>),
+    Closed(NetError),
+    Timer,
+    /// A visitor typed a line.
+    Line(String),
+    /// A visitor pressed Ctrl-C.
+    Interrupt,
+    /// A plain client's orders.
+    Connect {
+        ip: String,
+        port: u16,
+    },
+    Send(Vec<u8>),
+    Disconnect,
+}
+
+/// A client's end of things.
+#[derive(Clone)]
+pub(crate) struct Endpoint {
+    pub client: u32,
+    /// The client that its calls and writes count for: itself, or the application that owns its connection.
+    pub caller: u32,
+    pub host: u32,
+    pub conn: Option<ConnRef>,
+    pub up: bool,
+    pub decoder: Decoder,
+    timer: u32,
+    /// The record of the last command.
+    command: u64,
+    /// What it has told about its calls in this turn.
+    pub signs: Vec<Sign>,
+    /// Whether it also tells what passes [`Endpoint::conn`].
+    pub is_tapped: bool,
+}
+
+impl Endpoint {
+    pub fn timer_is(&self, generation: u32) -> bool {
+        self.timer == generation
+    }
+}
+
+/// What a client can do.
+pub(crate) struct Io<'a> {
+    pub s: &'a mut Sched,
+    pub net: &'a mut Net,
+    pub link: &'a mut Endpoint,
+}
+
+impl Io<'_> {
+    pub fn now_us(&self) -> u64 {
+        self.s.now_us
+    }
+
+    /// Tells the observer of calls something.
+    pub fn tell(&mut self, sign: Sign) {
+        self.link.signs.push(sign);
+    }
+
+    /// Tells it something about the client's one connection.
+    fn tap(&mut self, sign: impl FnOnce(ConnRef) -> Sign) {
+        if let Some(conn) = self.link.conn.filter(|_| self.link.is_tapped) {
+            self.tell(sign(conn));
+        }
+    }
+
+    /// Gives up the connection and begins another.
+    pub fn connect(&mut self, ip: &str, port: u16) {
+        self.connect_from(self.link.host, ip, port);
+    }
+
+    /// The same from another host than the client's.
+    pub fn connect_from(&mut self, from: u32, ip: &str, port: u16) {
+        self.disconnect();
+        let owner = Owner::Client(self.link.client);
+        self.link.conn = Some(self.net.connect(self.s, from, owner, ip, port));
+        self.tap(|conn| Sign::Opened { conn, host: ip.to_owned(), port });
+    }
+
+    pub fn disconnect(&mut self) {
+        self.tap(|conn| Sign::Closed { conn, error: None });
+        if let Some(conn) = self.link.conn.take() {
+            self.net.close(self.s, conn, 0, true);
+        }
+        self.link.up = false;
+        self.link.decoder = Decoder::new();
+    }
+
+    /// Sends bytes that are no command line.
+    pub fn send(&mut self, bytes: Vec<u8>, show: impl FnOnce(&[u8]) -> String) {
+        let Some(conn) = self.link.conn else { return };
+        let (now, client) = (self.s.now_us, self.link.client);
+        self.s.trace.fold(Tag::ClientSend, now, u64::from(client), bytes.len() as u64);
+        self.link.command = self.s.trace.note(now, || TraceKind::Command { client, text: cut(show(&bytes)) });
+        self.s.trace.cause = self.link.command;
+        self.tap(|conn| Sign::Sent { conn, bytes: bytes.clone() });
+        self.net.send(self.s, conn, 0, bytes);
+    }
+
+    /// Sends a command.
+    pub fn command<A: AsRef<[u8]>>(&mut self, args: &[A]) {
+        let mut bytes = Vec::new();
+        crate::resp::encode_command(&mut bytes, args);
+        let show = |_: &[u8]| {
+            let words = args.iter().map(|a| String::from_utf8_lossy(a.as_ref()).into_owned());
+            words.collect::<Vec<_>>().join(" ")
+        };
+        self.send(bytes, show);
+    }
+
+    /// Takes in bytes and gives the whole replies in them. A peer that does not speak RESP is cut off.
+    pub fn replies(&mut self, bytes: &[u8]) -> Vec<Value> {
+        self.link.decoder.feed(bytes);
+        let mut replies = Vec::new();
+        loop {
+            match self.link.decoder.next() {
+                Ok(Some(value)) => {
+                    let (now, client) = (self.s.now_us, self.link.client);
+                    self.s.trace.note_because(now, self.link.command, || TraceKind::Reply {
+                        client,
+                        text: cut(value.to_string().trim_end().to_string()),
+                        error: value.as_error().is_some(),
+                    });
+                    replies.push(value);
+                }
+                Ok(None) => return replies,
+                Err(_) => {
+                    self.disconnect();
+                    return replies;
+                }
+            }
+        }
+    }
+
+    /// Sets the client's one timer, in place of the one that was set.
+    pub fn timer(&mut self, delay_us: u64) {
+        self.no_timer();
+        self.s.after(delay_us, Ev::Client { client: self.link.client, generation: self.link.timer });
+    }
+
+    pub fn no_timer(&mut self) {
+        self.link.timer = self.link.timer.wrapping_add(1);
+    }
+}
+
+/// A plain client: what it received.
+#[derive(Clone, Default)]
+pub(crate) struct Plain {
+    replies: Chunks<Value>,
+    /// The bytes in place of the replies, if its owner reads these himself.
+    bytes: Option<Vec<u8>>,
+    ended: Option<NetError>,
+    /// See [`crate::sim::clients::app::external`].
+    pub is_application: bool,
+}
+
+#[derive(Clone)]
+pub(crate) enum Kind {
+    Plain(Plain),
+    Terminal(Box<Terminal>),
+    Former(Box<Former>),
+    Mover(Box<Mover>),
+    /// Shared with checkpoints until its next event.
+    Load(Rc<Load>),
+    /// The same. The world gives it its turns.
+    App(Rc<App>),
+}
+
+impl Kind {
+    pub fn on(&mut self, io: &mut Io<'_>, event: ClientEvent) {
+        match &event {
+            ClientEvent::Connected => {
+                io.link.up = true;
+                io.tap(|conn| Sign::Connected { conn });
+            }
+            ClientEvent::Data(bytes) => io.tap(|conn| Sign::Received { conn, bytes: bytes.clone() }),
+            ClientEvent::Closed(error) => {
+                io.tap(|conn| Sign::Closed { conn, error: Some(*error) });
+                io.link.conn = None;
+                io.link.up = false;
+            }
+            _ => {}
+        }
+        match self {
+            Kind::Plain(plain) => plain.on(io, event),
+            Kind::Terminal(terminal) => terminal.on(io, event),
+            Kind::Former(former) => former.on(io, event),
+            Kind::Mover(mover) => mover.on(io, event),
+            Kind::Load(load) => {
+                if let ClientEvent::Timer = event {
+                    Rc::make_mut(load).on_timer(io);
+                }
+            }
+            Kind::App(_) => {}
+        }
+    }
+}
+
+impl Plain {
+    fn on(&mut self, io: &mut Io<'_>, event: ClientEvent) {
+        match event {
+            ClientEvent::Data(bytes) => {
+                let replies = io.replies(&bytes);
+                if let Some(kept) = &mut self.bytes {
+                    kept.extend(bytes);
+                    return;
+                }
+                for reply in replies {
+                    if self.replies.len() == REPLIES_MAX {
+                        self.replies.drop_first();
+                    }
+                    self.replies.push(reply);
+                }
+            }
+            ClientEvent::Closed(error) => self.ended = Some(error),
+            ClientEvent::Connect { ip, port } => {
+                self.ended = None;
+                io.connect(&ip, port);
+            }
+            ClientEvent::Send(bytes) => io.send(bytes, |bytes| show_requests(bytes).join("; ")),
+            ClientEvent::Disconnect => io.disconnect(),
+            ClientEvent::Connected | ClientEvent::Timer | ClientEvent::Line(_) | ClientEvent::Interrupt => {}
+        }
+    }
+}
+
+/// A client.
+#[derive(Clone)]
+pub(crate) struct Client {
+    pub link: Endpoint,
+    pub kind: Kind,
+}
+
+impl Client {
+    /// How much memory it takes, about, in bytes.
+    pub fn weight(&self) -> usize {
+        let kept = match &self.kind {
+            Kind::Plain(plain) => plain.replies.len() * 64 + plain.bytes.as_ref().map_or(0, Vec::len),
+            Kind::Terminal(terminal) => terminal.lines_kept() * 200,
+            Kind::Former(_) => 4 << 10,
+            Kind::Mover(mover) => mover.weight(),
+            Kind::Load(load) => load.weight(),
+            Kind::App(app) => app.weight(),
+        };
+        size_of::<Client>() + kept
+    }
+
+    pub fn is_terminal(&self) -> bool {
+        matches!(self.kind, Kind::Terminal(_))
+    }
+}
+
+impl World {
+    /// Returns true if a terminal's server is at work on a declared size, as in SAVE or a fork. redis-cli waits for that.
+    pub(crate) fn waits_for_long_work(&self, client: u32) -> bool {
+        let Client { kind: Kind::Terminal(_), link, .. } = &self.clients[client as usize] else {
+            return false;
+        };
+        let host = link.conn.filter(|_| self.has_declared_size()).and_then(|conn| self.net.host_at(conn, 1));
+        host.and_then(|host| self.procs.get(host as usize)).is_some_and(|process| {
+            process.life == crate::sim::machines::trace::Life::Running
+                && (self.s.now_us < process.busy_until_us || process.stalled())
+        })
+    }
+
+    pub(crate) fn add_client(&mut self, name: String, kind: Kind) -> u32 {
+        let client = self.clients.len() as u32;
+        let ip = format!("10.1.{}.{}", client / 250, client % 250 + 1);
+        self.s.trace.name_host(&name);
+        let host = self.net.add_host(name, ip);
+        let link = Endpoint {
+            client,
+            caller: client,
+            host,
+            conn: None,
+            up: false,
+            decoder: Decoder::new(),
+            timer: 0,
+            command: 0,
+            signs: Vec::new(),
+            is_tapped: matches!(kind, Kind::Terminal(_)),
+        };
+        self.clients.push(Client { link, kind });
+        client
+    }
+
+    /// What a client can do.
+    pub(crate) fn io(&mut self, client: u32) -> Io<'_> {
+        Io { s: &mut self.s, net: &mut self.net, link: &mut self.clients[client as usize].link }
+    }
+
+    pub(crate) fn add_plain_client(&mut self, name: String) -> u32 {
+        self.add_client(name, Kind::Plain(Plain::default()))
+    }
+
+    pub(crate) fn add_terminal(&mut self, target: &Target) -> u32 {
+        let address = |p: &Process| (p.ip.clone(), p.port);
+        let own = match target {
+            Target::Node(name) => self.procs.iter().find(|p| &p.name == name).map(address),
+            Target::Cluster => None,
+        };
+        let terminal = Terminal::new(own, self.data_procs().map(address).collect());
+        let name = format!("terminal-{}", self.clients.len());
+        self.add_client(name, Kind::Terminal(Box::new(terminal)))
+    }
+
+    pub(crate) fn begin_formation(&mut self, formation: Formation) {
+        let host = |(index, (process, node)): (usize, (&Process, &NodeSetup))| Host {
+            index,
+            name: process.name.clone(),
+            ip: process.ip.clone(),
+            port: process.port,
+            bus_port: process.bus_port,
+            password: Config::parse(&node.conf).ok().and_then(|config| config.requirepass),
+        };
+        let hosts = self.procs.iter().zip(&self.setup.nodes).enumerate().map(host).collect();
+        let former = Former::new(formation, hosts, self.has_pods());
+        let client = self.add_client("operator".to_string(), Kind::Former(Box::new(former)));
+        self.former = Some(client);
+        self.client_event(client, ClientEvent::Timer);
+    }
+
+    /// How far the forming of the cluster is; `None` if the setup asks for none.
+    pub fn formation(&self) -> Option<FormationStatus> {
+        match &self.clients.get(self.former? as usize)?.kind {
+            Kind::Former(former) => Some(former.status()),
+            _ => None,
+        }
+    }
+
+    /// Opens a terminal; the number is for [`World::type_line`] and [`World::take_terminal_output`].
+    ///
+    /// # Errors
+    /// If there is no such node.
+    pub fn terminal(&mut self, target: Target) -> Result<u32, String> {
+        let made = self.act(Action::OpenTerminal { target })?;
+        made.ok_or_else(|| "no terminal was created".to_string())
+    }
+
+    /// Types a line into a terminal and presses Enter. A line typed while a command runs waits for its turn.
+    ///
+    /// # Errors
+    /// If there is no such terminal, or the line is too long.
+    pub fn type_line(&mut self, terminal: u32, line: &str) -> Result<(), String> {
+        self.act(Action::TypeLine { terminal, line: line.to_string() }).map(|_| ())
+    }
+
+    fn terminal_of(&self, client: u32) -> Option<&Terminal> {
+        match &self.clients.get(client as usize)?.kind {
+            Kind::Terminal(terminal) => Some(terminal),
+            _ => None,
+        }
+    }
+
+    /// What a terminal has printed since the last call.
+    pub fn take_terminal_output(&mut self, terminal: u32) -> Vec<TermLine> {
+        match self.clients.get_mut(terminal as usize).map(|c| &mut c.kind) {
+            Some(Kind::Terminal(terminal)) => terminal.take_output(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// What came back for the last line that a terminal took, whether its output was taken or not.
+    pub fn terminal_answer(&self, terminal: u32) -> Option<Answer> {
+        self.terminal_of(terminal).map(|t| t.answer().clone())
+    }
+
+    /// What stands before the cursor of a terminal: `10.0.0.1:7001> `, `not connected> `.
+    pub fn terminal_prompt(&self, terminal: u32) -> String {
+        self.terminal_of(terminal).map(Terminal::prompt).unwrap_or_default()
+    }
+
+    /// Whether a terminal waits for a reply, or has lines that wait.
+    pub fn terminal_busy(&self, terminal: u32) -> bool {
+        self.terminal_of(terminal).is_some_and(Terminal::busy)
+    }
+
+    /// The node that a terminal is connected to or was last, by address `ip:port`.
+    pub fn terminal_address(&self, terminal: u32) -> Option<String> {
+        self.terminal_of(terminal).map(Terminal::address)
+    }
+
+    /// Adds a plain client on a host of its own.
+    ///
+    /// # Errors
+    /// If the name is taken.
+    pub fn client(&mut self, name: &str) -> Result<u32, String> {
+        self.act(Action::AddClient { name: name.to_string() })?
+            .ok_or_else(|| "no client was created".to_string())
+    }
+
+    /// Connects a plain client to a node's RESP port, in place of the connection it has.
+    ///
+    /// # Errors
+    /// If there is no such client or node.
+    pub fn connect(&mut self, client: u32, node: &str) -> Result<(), String> {
+        self.act(Action::Connect { client, node: node.to_string() }).map(|_| ())
+    }
+
+    /// Sends bytes over a plain client's connection.
+    ///
+    /// # Errors
+    /// If there is no such client.
+    pub fn send(&mut self, client: u32, bytes: &[u8]) -> Result<(), String> {
+        self.act(Action::Send { client, bytes: bytes.to_vec() }).map(|_| ())
+    }
+
+    /// The replies that a plain client has received since the last call.
+    pub fn take_replies(&mut self, client: u32) -> Vec<Value> {
+        match self.clients.get_mut(client as usize).map(|c| &mut c.kind) {
+            Some(Kind::Plain(plain)) => plain.replies.drain(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// Has a plain client keep the bytes that it receives from now on, in place of the replies that they are: for who hands them on to a
+    /// client library. Never changes the run.
+    pub fn keep_bytes(&mut self, client: u32) {
+        if let Some(Kind::Plain(plain)) = self.clients.get_mut(client as usize).map(|c| &mut c.kind) {
+            plain.bytes.get_or_insert_default();
+        }
+    }
+
+    /// Whether a client's connection stands.
+    pub fn client_connected(&self, client: u32) -> bool {
+        self.clients.get(client as usize).is_some_and(|c| c.link.up)
+    }
+
+    /// Whether such a client has received bytes since they were taken last.
+    pub fn has_bytes(&self, client: u32) -> bool {
+        let kind = self.clients.get(client as usize).map(|c| &c.kind);
+        matches!(kind, Some(Kind::Plain(Plain { bytes: Some(bytes), .. })) if !bytes.is_empty())
+    }
+
+    /// The bytes that such a client has received since the last call.
+    pub fn take_bytes(&mut self, client: u32) -> Vec<u8> {
+        match self.clients.get_mut(client as usize).map(|c| &mut c.kind) {
+            Some(Kind::Plain(plain)) => plain.bytes.as_mut().map(std::mem::take).unwrap_or_default(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// How a plain client's connection ended, if it has.
+    pub fn client_ended(&self, client: u32) -> Option<NetError> {
+        match &self.clients.get(client as usize)?.kind {
+            Kind::Plain(plain) => plain.ended,
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,480 @@
+//! Forming a cluster, as an operator does: real commands to real nodes, in the order of `redis-cli --cluster create`
+//! (`clusterManagerCommandCreate`, redis-cli.c 7.0.15).
+//!
+//! Goals of the procedure, each reached before the next begins:
+//! 1. every node answers and says its id;
+//! 2. every master has its slots (CLUSTER ADDSLOTSRANGE);
+//! 3. every node has an epoch of its own (CLUSTER SET-CONFIG-EPOCH);
+//! 4. every node but the first has met the first (CLUSTER MEET);
+//! 5. after a second, and then each second, all nodes agree on who has which slots;
+//! 6. every replica replicates its master (CLUSTER REPLICATE), tried again while it does not know the master yet;
+//! 7. every node says that the cluster is ok, and every replica's link to its master is up.
+//!
+//! A cluster that has all its slots is left as it is, so the procedure does no harm to nodes that come back from their disks.
+
+use crate::resp::Value;
+use crate::sim::clients::client::{ClientEvent, Io};
+use crate::sim::processes::process::Process;
+use crate::store::slot::SLOTS;
+use serde::{Deserialize, Serialize};
+use std::collections::VecDeque;
+
+/// How many slots a cluster has.
+const SLOT_COUNT: u32 = SLOTS as u32;
+/// A node that does not answer is asked again after this, in microseconds.
+const RETRY_US: u64 = 100_000;
+/// No answer after this counts as none, in microseconds.
+const ANSWER_TIMEOUT_US: u64 = 2_000_000;
+/// redis-cli's pause before and between looks at the cluster, in microseconds.
+const JOIN_PAUSE_US: u64 = 1_000_000;
+/// How many questions are tried in vain, in all, before the operator gives up.
+const FAILURE_COUNT_MAX: u32 = 10_000;
+/// The same for pods, whose mistakes are no reason to keep their user waiting. After half of them, it stops waiting for replicas to sync.
+const POD_FAILURE_COUNT_MAX: u32 = 600;
+/// What CLUSTER REPLICATE says if the master has become a replica, and if the replica has become a master with slots or keys.
+const ROLES_CHANGED: [&str; 2] = ["I can only replicate a master", "the node must be empty"];
+
+/// One shard to be: a master and its replicas.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Shard {
+    /// The names of its nodes, the master first.
+    pub nodes: Vec<String>,
+    /// Its slots, first and last.
+    pub slots: (u16, u16),
+}
+
+/// The cluster that is to be formed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Formation {
+    /// Its shards.
+    pub shards: Vec<Shard>,
+    /// Whether it was formed before the world begins, so that each node finds all others in its nodes.conf.
+    #[serde(default)]
+    pub formed: bool,
+}
+
+impl Formation {
+    /// Shards with equal shares of the slots, cut as redis-cli cuts them.
+    pub fn even(shards: Vec<Vec<String>>) -> Formation {
+        let count = shards.len().max(1) as u32;
+        let mut first = 0;
+        let mut made = Vec::new();
+        for (i, nodes) in (0u32..).zip(shards) {
+            // lround(cursor + share - 1), in whole numbers: rounds half away from zero.
+            let last = ((i + 1) * SLOT_COUNT * 2 + count) / (count * 2) - 1;
+            let last = if i + 1 == count { SLOT_COUNT - 1 } else { last.max(first) };
+            made.push(Shard { nodes, slots: (first as u16, last.min(SLOT_COUNT - 1) as u16) });
+            first = last + 1;
+        }
+        Formation { shards: made, formed: false }
+    }
+}
+
+/// How far the forming is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct FormationStatus {
+    /// What is being done, in words.
+    pub phase: &'static str,
+    /// When the cluster was ready, in virtual microseconds.
+    pub done_at_us: Option<u64>,
+    /// Why it was given up.
+    pub error: Option<String>,
+    /// The last question that a node did not answer as it should, and why, until one succeeds: `A1: CLUSTER MYID: NOAUTH …`.
+    pub obstacle: Option<String>,
+}
+
+/// A node, as the operator is told of it.
+#[derive(Clone, Debug)]
+pub(crate) struct Host {
+    /// Which node of the setup it is.
+    pub index: usize,
+    pub name: String,
+    pub ip: String,
+    pub port: u16,
+    pub bus_port: u16,
+    /// `requirepass` of its redis.conf: what `redis-cli -a` would be given.
+    pub password: Option<Vec<u8>>,
+}
+
+#[derive(Clone, Debug)]
+struct Member {
+    host: Host,
+    id: Option<String>,
+    slots: Option<(u16, u16)>,
+    /// The number of its master.
+    master: Option<usize>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Goal {
+    Reach,
+    Slots,
+    Epochs,
+    Meet,
+    Join,
+    Replicate,
+    Check,
+    Done,
+}
+
+impl Goal {
+    fn words(self) -> &'static str {
+        match self {
+            Goal::Reach => "waiting for the nodes",
+            Goal::Slots => "assigning slots",
+            Goal::Epochs => "assigning config epochs",
+            Goal::Meet => "sending CLUSTER MEET",
+            Goal::Join => "waiting for the cluster to join",
+            Goal::Replicate => "configuring replicas",
+            Goal::Check => "waiting for the cluster to be ok",
+            Goal::Done => "done",
+        }
+    }
+}
+
+/// The operator.
+#[derive(Clone)]
+pub(crate) struct Former {
+    members: Vec<Member>,
+    goal: Goal,
+    /// The member that is asked now.
+    at: usize,
+    /// Questions for it that are still to be put.
+    questions: VecDeque<Vec<String>>,
+    /// The member that the connection leads to.
+    connected: Option<usize>,
+    waiting: bool,
+    /// What the first member said to the question of goal 5.
+    signature: Option<Vec<String>>,
+    /// Whether the next reply is that to AUTH.
+    authenticating: bool,
+    /// Whether every replica has had its master once.
+    replicates_again: bool,
+    is_for_pods: bool,
+    failures: u32,
+    obstacle: Option<String>,
+    done_at_us: Option<u64>,
+    error: Option<String>,
+}
+
+impl Former {
+    pub fn new(formation: Formation, hosts: Vec<Host>, is_for_pods: bool) -> Former {
+        let place = |name: &str| hosts.iter().position(|host| host.name == name);
+        let mut members: Vec<Member> = Vec::new();
+        for host in &hosts {
+            let shard = formation.shards.iter().find(|s| s.nodes.contains(&host.name));
+            let is_master = shard.is_some_and(|s| s.nodes.first() == Some(&host.name));
+            members.push(Member {
+                host: host.clone(),
+                id: None,
+                slots: shard.filter(|_| is_master).map(|s| s.slots),
+                master: shard.filter(|_| !is_master).and_then(|s| place(s.nodes.first()?)),
+            });
+        }
+        // Nodes that are in no shard are not the operator's business; the numbers of masters move with them.
+        let listed = |name: &str| formation.shards.iter().any(|s| s.nodes.iter().any(|n| n == name));
+        let names: Vec<String> = members.iter().map(|m| m.host.name.clone()).collect();
+        let kept: Vec<usize> = (0..members.len()).filter(|&i| listed(&names[i])).collect();
+        for member in &mut members {
+            member.master = member.master.and_then(|m| kept.iter().position(|&k| k == m));
+        }
+        let members = kept.iter().map(|&i| members[i].clone()).collect();
+        Former {
+            members,
+            goal: Goal::Reach,
+            at: 0,
+            questions: VecDeque::new(),
+            connected: None,
+            waiting: false,
+            signature: None,
+            authenticating: false,
+            replicates_again: false,
+            is_for_pods,
+            failures: 0,
+            obstacle: None,
+            done_at_us: None,
+            error: None,
+        }
+    }
+
+    pub fn status(&self) -> FormationStatus {
+        FormationStatus {
+            phase: self.goal.words(),
+            done_at_us: self.done_at_us,
+            error: self.error.clone(),
+            obstacle: self.obstacle.clone(),
+        }
+    }
+
+    /// Looks up where the members are. The operator knows nodes by their names, and one may have come back with another address or port.
+    pub fn look_up(&mut self, procs: &[Process]) {
+        for Member { host, .. } in &mut self.members {
+            let process = &procs[host.index];
+            host.ip.clone_from(&process.ip);
+            (host.port, host.bus_port) = (process.port, process.bus_port);
+        }
+    }
+
+    pub fn on(&mut self, io: &mut Io<'_>, event: ClientEvent) {
+        if self.goal == Goal::Done || self.error.is_some() {
+            return;
+        }
+        match event {
+            ClientEvent::Timer if self.waiting => {
+                // No answer.
+                io.disconnect();
+                self.connected = None;
+                self.failed(io, "no reply");
+            }
+            ClientEvent::Timer => self.ask(io),
+            ClientEvent::Connected => {
+                let password = &self.members[self.at].host.password;
+                self.authenticating = password.is_some();
+                if let Some(password) = password {
+                    io.command(&[&b"AUTH"[..], &password[..]]);
+                }
+                self.put_question(io);
+            }
+            ClientEvent::Data(bytes) => {
+                for reply in io.replies(&bytes) {
+                    // Like redis-cli, the operator goes on whatever AUTH gives: a wrong password shows in the next reply.
+                    if !std::mem::take(&mut self.authenticating) {
+                        self.answered(io, &reply);
+                    }
+                }
+            }
+            ClientEvent::Closed(error) => {
+                self.connected = None;
+                self.failed(io, error.strerror());
+            }
+            _ => {}
+        }
+    }
+
+    /// The question for the present member under the present goal. `None` if there is none.
+    fn question(&self) -> Option<Vec<String>> {
+        let member = &self.members[self.at];
+        let words = |text: String| Some(text.split(' ').map(str::to_string).collect());
+        match self.goal {
+            Goal::Reach => words("CLUSTER MYID".to_string()),
+            Goal::Slots => member.slots.and_then(|(a, b)| words(format!("CLUSTER ADDSLOTSRANGE {a} {b}"))),
+            Goal::Epochs => words(format!("CLUSTER SET-CONFIG-EPOCH {}", self.at + 1)),
+            Goal::Meet => {
+                let first = &self.members[0].host;
+                let bus = match first.bus_port {
+                    bus if u32::from(bus) == u32::from(first.port) + 10_000 => String::new(),
+                    bus => format!(" {bus}"),
+                };
+                if self.at == 0 {
+                    None
+                } else {
+                    words(format!("CLUSTER MEET {} {}{bus}", first.ip, first.port))
+                }
+            }
+            Goal::Join => words("CLUSTER NODES".to_string()),
+            Goal::Replicate => {
+                let id = self.members[member.master?].id.as_ref()?;
+                words(format!("CLUSTER REPLICATE {id}"))
+            }
+            Goal::Check if member.master.is_some() => words("INFO replication".to_string()),
+            Goal::Check => words("CLUSTER INFO".to_string()),
+            Goal::Done => None,
+        }
+    }
+
+    /// Puts the present question, on a connection to the present member.
+    fn ask(&mut self, io: &mut Io<'_>) {
+        if self.members.is_empty() {
+            return self.done(io);
+        }
+        if self.questions.is_empty() {
+            match self.question() {
+                Some(question) => self.questions.push_back(question),
+                None => return self.next_member(io),
+            }
+            if self.goal == Goal::Reach {
+                // Is there a cluster already?
+                self.questions.push_back(vec!["CLUSTER".to_string(), "INFO".to_string()]);
+            }
+        }
+        self.waiting = true;
+        io.timer(ANSWER_TIMEOUT_US);
+        if self.connected == Some(self.at) && io.link.up {
+            return self.put_question(io);
+        }
+        let host = &self.members[self.at].host;
+        io.connect(&host.ip, host.port);
+        self.connected = Some(self.at);
+    }
+
+    fn put_question(&mut self, io: &mut Io<'_>) {
+        if let Some(question) = self.questions.front() {
+            io.command(question);
+        }
+    }
+
+    fn failed(&mut self, io: &mut Io<'_>, why: &str) {
+        self.waiting = false;
+        self.failures += 1;
+        let question = self.questions.front().map(|q| q.join(" ")).unwrap_or_default();
+        self.obstacle = Some(format!("{}: {question}: {why}", self.members[self.at].host.name));
+        if self.failures > if self.is_for_pods { POD_FAILURE_COUNT_MAX } else { FAILURE_COUNT_MAX } {
+            self.error.clone_from(&self.obstacle);
+            io.disconnect();
+            return io.no_timer();
+        }
+        io.timer(RETRY_US);
+    }
+
+    fn answered(&mut self, io: &mut Io<'_>, reply: &Value) {
+        if !self.waiting {
+            return;
+        }
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+        let error = reply.as_error().map(text);
+        let body = reply.as_bytes().map(text).unwrap_or_default();
+        match (self.goal, &error) {
+            (Goal::Reach, Some(why)) => return self.failed(io, why),
+            (Goal::Reach, None) if self.questions.len() == 2 => self.members[self.at].id = Some(body),
+            (Goal::Reach, None) => {
+                let assigned =
+                    value_of(&body, "cluster_slots_assigned").and_then(|v| v.parse().ok()).unwrap_or(0);
+                let known = value_of(&body, "cluster_known_nodes").and_then(|v| v.parse().ok()).unwrap_or(0);
+                if assigned == SLOT_COUNT && known >= self.members.len() {
+                    return self.done(io);
+                }
+            }
+            // As redis-cli, which goes on: the slots may be assigned and the epoch set from an earlier attempt.
+            (Goal::Slots, Some(why)) if !why.contains("already busy") => return self.failed(io, why),
+            (Goal::Slots | Goal::Epochs, _) => {}
+            // The shard is in use already and has changed its roles. They are no longer the operator's business.
+            (Goal::Replicate, Some(why))
+                if self.replicates_again && ROLES_CHANGED.iter().any(|words| why.contains(words)) =>
+            {
+                self.members[self.at].master = None;
+            }
+            (Goal::Meet | Goal::Replicate | Goal::Check | Goal::Join, Some(why)) => {
+                return self.failed(io, why);
+            }
+            (Goal::Join, None) => {
+                let signature = signature(&body);
+                let first = self.signature.get_or_insert_with(|| signature.clone());
+                if *first != signature {
+                    return self.look_again(io);
+                }
+            }
+            (Goal::Check, None) => {
+                if self.members[self.at].master.is_some() && value_of(&body, "role") == Some("master") {
+                    // Redis writes a new role without an fsync, so a loss of power makes a node forget whose replica it is.
+                    return self.replicate_again(io);
+                }
+                let ready = if self.members[self.at].master.is_some() {
+                    value_of(&body, "master_link_status") == Some("up")
+                        || self.is_for_pods && self.failures > POD_FAILURE_COUNT_MAX / 2
+                } else {
+                    value_of(&body, "cluster_state") == Some("ok")
+                };
+                if !ready {
+                    return self.failed(io, "not ready");
+                }
+            }
+            (Goal::Meet | Goal::Replicate, None) | (Goal::Done, _) => {}
+        }
+        self.waiting = false;
+        self.obstacle = None;
+        self.questions.pop_front();
+        if self.questions.is_empty() { self.next_member(io) } else { self.ask(io) }
+    }
+
+    /// The nodes do not agree yet: from the first one again, in a second.
+    fn look_again(&mut self, io: &mut Io<'_>) {
+        self.waiting = false;
+        self.signature = None;
+        self.questions.clear();
+        self.at = 0;
+        io.timer(JOIN_PAUSE_US);
+    }
+
+    fn replicate_again(&mut self, io: &mut Io<'_>) {
+        self.waiting = false;
+        self.questions.clear();
+        self.replicates_again = true;
+        (self.goal, self.at) = (Goal::Replicate, 0);
+        self.ask(io);
+    }
+
+    fn next_member(&mut self, io: &mut Io<'_>) {
+        self.at += 1;
+        if self.at < self.members.len() {
+            return self.ask(io);
+        }
+        self.at = 0;
+        self.signature = None;
+        self.goal = match self.goal {
+            Goal::Reach => Goal::Slots,
+            Goal::Slots => Goal::Epochs,
+            Goal::Epochs => Goal::Meet,
+            Goal::Meet => Goal::Join,
+            Goal::Join => Goal::Replicate,
+            Goal::Replicate => Goal::Check,
+            Goal::Check | Goal::Done => return self.done(io),
+        };
+        // Time for the first handshakes, so that nodes do not agree only because none has heard of another.
+        if self.goal == Goal::Join { io.timer(JOIN_PAUSE_US) } else { self.ask(io) }
+    }
+
+    fn done(&mut self, io: &mut Io<'_>) {
+        self.goal = Goal::Done;
+        self.waiting = false;
+        self.done_at_us = Some(io.now_us());
+        io.no_timer();
+        io.disconnect();
+    }
+}
+
+/// The value of a `key:value` line.
+fn value_of<'a>(text: &'a str, key: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.trim_end().strip_prefix(key)?.strip_prefix(':'))
+}
+
+/// Who has which slots, in the reply to CLUSTER NODES (`clusterManagerGetConfigSignature`).
+fn signature(nodes: &str) -> Vec<String> {
+    let mut owners = Vec::new();
+    for line in nodes.lines() {
+        let fields: Vec<&str> = line.split(' ').collect();
+        let mut slots: Vec<&str> =
+            fields.iter().skip(8).copied().filter(|s| !s.starts_with('[') && !s.is_empty()).collect();
+        if !slots.is_empty() {
+            slots.sort_unstable();
+            owners.push(format!("{}:{}", fields[0], slots.join(",")));
+        }
+    }
+    owners.sort();
+    owners
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn slots_are_cut_as_redis_cli_cuts_them() {
+        let names = |n: usize| (0..n).map(|i| vec![format!("M{i}")]).collect::<Vec<_>>();
+        let slots = |n| Formation::even(names(n)).shards.iter().map(|s| s.slots).collect::<Vec<_>>();
+        assert_eq!(slots(3), [(0, 5460), (5461, 10922), (10923, 16383)]);
+        assert_eq!(slots(5), [(0, 3276), (3277, 6553), (6554, 9829), (9830, 13106), (13107, 16383)]);
+        assert_eq!(slots(1), [(0, 16383)]);
+        for n in [2, 4, 7, 100, 999] {
+            let cut = slots(n);
+            assert!(cut.windows(2).all(|w| w[0].1 + 1 == w[1].0), "{n}");
+        }
+    }
+
+    #[test]
+    fn the_signature_names_owners_only() {
+        let nodes = "b 10.0.0.2:7002@17002 master - 0 0 2 connected 10-20 5 [7->-x]\n\
+                     a 10.0.0.1:7001@17001 myself,master - 0 0 1 connected 0-4\n\
+                     c 10.0.0.3:7003@17003 slave a 0 0 1 connected\n";
+        assert_eq!(signature(nodes), ["a:0-4", "b:10-20,5"]);
+    }
+}

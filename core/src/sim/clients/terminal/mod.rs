@@ -1,0 +1,715 @@
+//! A terminal: redis-cli, as the page shows it.
+//!
+//! Lines are cut into arguments as redis-cli cuts them, replies print as it prints them, and with `-c` redirections are followed and
+//! said (`redis-cli.c` 7.0.15). Two things are kinder than the original: a command that gets no answer is given up after a while,
+//! so that a terminal never hangs on a dead node, and a cluster's terminal whose node is gone goes on with another one, as clients of
+//! applications do. A command that changes something is not sent again: the node may have run it before it was gone.
+//! In a world with Sentinels that terminal goes to the master that they name, and keeps its login and its database (`session`).
+//!
+//! A shell would be needed to start `redis-cli --cluster`; here it is typed as it stands and runs in the terminal's place
+//! (`tool`, `crate::sim::clients::cluster_cli`).
+
+pub mod help;
+pub(crate) mod loopback;
+mod print;
+mod session;
+pub(crate) mod shell;
+mod tool;
+
+pub(crate) use print::{lost_words, text_of};
+pub(crate) use tool::migrate_timeout_us;
+
+use crate::config::text::split_args;
+use crate::host::NetError;
+use crate::resp::Value;
+use crate::sim::clients::client::{ClientEvent, Io};
+use crate::sim::observers::calls::{self, Sign};
+use crate::sim::processes::named_masters;
+use crate::sim::processes::process::Process;
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::support::chunks::Chunks;
+use crate::version::Version;
+use print::{may_run_twice, prints_raw, waits_by_design};
+use serde::Serialize;
+use session::Session;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use tool::Tool;
+
+/// After how long without an answer a command is given up, in microseconds. Commands that wait by design are not.
+pub const COMMAND_TIMEOUT_US: u64 = 1_000_000;
+/// How many lines of output a terminal keeps until they are taken; then the oldest go.
+pub const OUTPUT_LINES_MAX: usize = 10_000;
+/// How many typed lines wait for their turn.
+const LINES_WAITING_MAX: usize = 10_000;
+/// The greatest repeat count in front of a command.
+const REPEAT_MAX: i64 = 100_000;
+/// redis-cli prints how long a command took from this on, in microseconds.
+const SHOW_ELAPSED_FROM_US: u64 = 500_000;
+
+/// What a line of a terminal is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TermKind {
+    /// What was typed; its prompt is in [`TermLine::prompt`].
+    Input,
+    /// A reply.
+    Reply,
+    /// An error reply, or an error of the connection.
+    Error,
+    /// `-> Redirected to slot …`.
+    Redirect,
+    /// What else redis-cli itself says: times, modes.
+    Info,
+    /// Something that came without being asked for: messages, MONITOR.
+    Push,
+}
+
+/// Something that a terminal printed. The text may have several lines; the last one has no line end.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct TermLine {
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// What it is.
+    pub kind: TermKind,
+    /// The text.
+    pub text: String,
+    /// For a typed line, what stood before it.
+    pub prompt: Option<String>,
+    /// The node that said it, as `ip:port`, for replies, error replies and pushes.
+    pub from: Option<String>,
+    /// The reply itself, for replies, error replies and pushes.
+    #[serde(skip)]
+    pub value: Option<Value>,
+}
+
+/// What came back for the last line that a terminal took, as it printed it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Answer {
+    /// Replies and error replies, one below the other; no more than the first [`ANSWER_LEN_MAX`] bytes.
+    pub text: String,
+    /// Whether one of them is an error.
+    pub error: bool,
+}
+
+/// How many bytes of an answer are kept.
+pub const ANSWER_LEN_MAX: usize = 64 << 10;
+
+impl Answer {
+    fn take(&mut self, line: &TermLine) {
+        match line.kind {
+            TermKind::Input => *self = Answer::default(),
+            TermKind::Reply | TermKind::Error => {
+                if !self.text.is_empty() {
+                    self.text.push('\n');
+                }
+                let room = ANSWER_LEN_MAX.saturating_sub(self.text.len());
+                let end = (0..=room.min(line.text.len())).rev().find(|&i| line.text.is_char_boundary(i));
+                self.text.push_str(&line.text[..end.unwrap_or(0)]);
+                self.error |= line.kind == TermKind::Error;
+            }
+            TermKind::Redirect | TermKind::Info | TermKind::Push => {}
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Current {
+    args: Vec<Vec<u8>>,
+    repeat: i64,
+    started_us: u64,
+    /// How many replies come before the command's own (ASKING's).
+    skip: u32,
+    asking: bool,
+    redirected: bool,
+    /// How many nodes could not be reached.
+    unreached: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Mode {
+    Commands,
+    Pubsub,
+    Monitor,
+}
+
+/// One redis-cli.
+#[derive(Clone)]
+pub(crate) struct Terminal {
+    cluster: bool,
+    /// The nodes that it connects to: all of a cluster, or the one that it belongs to.
+    seeds: Vec<(String, u16)>,
+    seed: usize,
+    /// All nodes, for what a loopback address means.
+    nodes: Rc<[(String, u16)]>,
+    /// The master that the Sentinels name, if a cluster's terminal has yet to turn to it.
+    new_master: Option<(String, u16)>,
+    /// What it says first on each new connection, if it follows Sentinels.
+    session: Option<Session>,
+    /// Whether its address is a Sentinel's.
+    at_sentinel: bool,
+    /// The version of the node at its address.
+    version: Version,
+    /// Whether any cluster node has more than one database.
+    has_databases: bool,
+    ip: String,
+    port: u16,
+    up: bool,
+    /// The last attempt to connect failed.
+    lost: bool,
+    db: i64,
+    in_multi: bool,
+    /// The database before MULTI: a transaction that does not happen selects none.
+    db_before: i64,
+    mode: Mode,
+    /// `redis-cli --cluster`, while it runs.
+    tool: Option<Box<Tool>>,
+    /// Whether the world has pods, and so kubectl.
+    has_pods: bool,
+    /// `connect 127.0.0.1 PORT` has put it inside its node's pod, as `kubectl exec` does.
+    is_in_pod: bool,
+    shell: Option<Box<shell::Shell>>,
+    lines: VecDeque<String>,
+    current: Option<Current>,
+    output: Chunks<TermLine>,
+    answer: Answer,
+}
+
+/// Tells the observer of calls that a command begins. A terminal has one at a time.
+fn tell_call(io: &mut Io<'_>, args: &[Vec<u8>]) {
+    io.tell(Sign::Began { id: 0, line: 0, args: args.to_vec(), at_us: io.now_us() });
+}
+
+fn tell_result(io: &mut Io<'_>, result: Result<String, String>) {
+    io.tell(Sign::Ended { id: 0, result });
+}
+
+impl Terminal {
+    /// A terminal of the node `own`, or of the cluster that all `nodes` are.
+    pub fn new(own: Option<(String, u16)>, nodes: Vec<(String, u16)>) -> Terminal {
+        let cluster = own.is_none();
+        let seeds = own.map_or_else(|| nodes.clone(), |own| vec![own]);
+        let (ip, port) = seeds.first().cloned().unwrap_or_default();
+        Terminal {
+            cluster,
+            seeds,
+            seed: 0,
+            nodes: nodes.into(),
+            new_master: None,
+            session: None,
+            at_sentinel: false,
+            version: Version::default(),
+            has_databases: false,
+            ip,
+            port,
+            up: false,
+            lost: false,
+            db: 0,
+            in_multi: false,
+            db_before: 0,
+            mode: Mode::Commands,
+            tool: None,
+            has_pods: false,
+            is_in_pod: false,
+            shell: None,
+            lines: VecDeque::new(),
+            current: None,
+            output: Chunks::default(),
+            answer: Answer::default(),
+        }
+    }
+
+    /// A node has another address.
+    pub fn node_moved(&mut self, old: &(String, u16), new: &(String, u16)) {
+        let known = self.seeds.iter_mut().chain(Rc::make_mut(&mut self.nodes));
+        known.filter(|node| *node == old).for_each(|node| node.clone_from(new));
+        if (&self.ip, self.port) == (&old.0, old.1) {
+            (self.ip, self.port) = new.clone();
+        }
+    }
+
+    /// A node was added, or removed. A cluster's terminal does not turn to a new one by itself: it is in no cluster yet.
+    pub fn node_is_there(&mut self, node: &(String, u16), is_there: bool) {
+        let others = self.nodes.iter().filter(|other| *other != node);
+        self.nodes = others.chain(is_there.then_some(node)).cloned().collect();
+        if self.cluster && !is_there && self.seeds.iter().any(|seed| seed != node) {
+            self.seeds.retain(|seed| seed != node);
+        }
+    }
+
+    /// Looks where the Sentinels are, and which master they name.
+    pub fn look_up(&mut self, procs: &[Process]) {
+        let is_here = |process: &Process| process.ip == self.ip && process.port == self.port;
+        self.version =
+            procs.iter().find(|process| is_here(process)).map(Process::version).unwrap_or_default();
+        self.has_databases = procs.iter().filter_map(Process::node).any(|node| node.cluster_databases() > 1);
+        self.has_pods = procs.iter().any(|process| process.is_pod);
+        self.at_sentinel =
+            procs.iter().any(|process| process.kind == ProgramKind::Sentinel && is_here(process));
+        if !self.cluster || procs.iter().any(|process| process.last_id.is_some() && !process.removed) {
+            return;
+        }
+        let beliefs = named_masters::beliefs(procs);
+        if let Some(master) = named_masters::latest(&beliefs).find_map(|belief| belief.master) {
+            self.session.get_or_insert_default();
+            let master = (procs[master as usize].ip.clone(), procs[master as usize].port);
+            self.new_master = Some(master).filter(|master| self.seeds != std::slice::from_ref(master));
+        }
+    }
+
+    /// Turns to the master that the Sentinels name. A transaction stays with its server.
+    fn follow_sentinels(&mut self, io: &mut Io<'_>) {
+        let Some(master) = self.new_master.take_if(|_| !self.in_multi) else { return };
+        self.seeds = vec![master.clone()];
+        if (&self.ip, self.port) != (&master.0, master.1) {
+            (self.ip, self.port) = master;
+            io.disconnect();
+            self.forget_connection();
+            let text = format!("-> The Sentinels name {} as the master", self.address());
+            self.print(io.now_us(), TermKind::Redirect, text);
+        }
+    }
+
+    pub fn take_output(&mut self) -> Vec<TermLine> {
+        self.output.drain()
+    }
+
+    pub fn lines_kept(&self) -> usize {
+        self.output.len() + self.lines.len()
+    }
+
+    pub fn busy(&self) -> bool {
+        let tool = self.tool.as_ref().is_some_and(|tool| tool.question().is_none());
+        tool || self.runs_shell() || self.current.is_some() || !self.lines.is_empty()
+    }
+
+    pub fn address(&self) -> String {
+        format!("{}:{}", self.ip, self.port)
+    }
+
+    /// `cliRefreshPrompt`.
+    pub fn prompt(&self) -> String {
+        if let Some(tool) = &self.tool {
+            return tool.question().unwrap_or_default().to_string();
+        }
+        if self.lost {
+            return "not connected> ".to_string();
+        }
+        let db = if self.db != 0 { format!("[{}]", self.db) } else { String::new() };
+        let tx = if self.in_multi { "(TX)" } else { "" };
+        format!("{}{db}{tx}> ", self.address())
+    }
+
+    fn print(&mut self, at_us: u64, kind: TermKind, text: impl Into<String>) {
+        self.output_line(TermLine { at_us, kind, text: text.into(), prompt: None, from: None, value: None });
+    }
+
+    fn print_reply(&mut self, at_us: u64, kind: TermKind, value: Value, raw: bool) {
+        let (text, from) = (text_of(&value, raw), Some(self.address()));
+        self.output_line(TermLine { at_us, kind, text, prompt: None, from, value: Some(value) });
+    }
+
+    /// What came back for the last line.
+    pub fn answer(&self) -> &Answer {
+        &self.answer
+    }
+
+    fn output_line(&mut self, line: TermLine) {
+        self.answer.take(&line);
+        if self.output.len() == OUTPUT_LINES_MAX {
+            self.output.drop_first();
+        }
+        self.output.push(line);
+    }
+
+    pub fn on(&mut self, io: &mut Io<'_>, event: ClientEvent) {
+        let event = if self.tool.is_some() { self.tool_event(io, event) } else { Some(event) };
+        let Some(event) = event else { return self.next_line(io) };
+        match event {
+            ClientEvent::Line(line) => {
+                if self.lines.len() < LINES_WAITING_MAX {
+                    self.lines.push_back(line);
+                }
+                if self.mode != Mode::Commands {
+                    self.interrupt(io);
+                }
+                self.next_line(io);
+            }
+            ClientEvent::Interrupt => {
+                self.interrupt(io);
+                self.next_line(io);
+            }
+            ClientEvent::Connected => {
+                self.up = true;
+                self.lost = false;
+                self.session.iter_mut().for_each(|session| session.resume(io));
+                self.send(io);
+            }
+            ClientEvent::Data(bytes) => {
+                for reply in io.replies(&bytes) {
+                    self.reply(io, reply);
+                }
+                self.next_line(io);
+            }
+            ClientEvent::Closed(error) => {
+                self.closed(io, error);
+                self.next_line(io);
+            }
+            ClientEvent::Timer => {
+                self.timed_out(io);
+                self.next_line(io);
+            }
+            ClientEvent::Connect { .. } | ClientEvent::Send(_) | ClientEvent::Disconnect => {}
+        }
+    }
+
+    fn interrupt(&mut self, io: &mut Io<'_>) {
+        self.interrupt_shell();
+        let tool = self.tool.take().is_some();
+        if tool || self.current.take().is_some() || self.mode != Mode::Commands {
+            io.no_timer();
+            io.disconnect();
+            io.tell(Sign::Over);
+            self.forget_connection();
+        }
+    }
+
+    fn forget_connection(&mut self) {
+        self.up = false;
+        self.db = 0;
+        self.in_multi = false;
+        self.mode = Mode::Commands;
+    }
+
+    /// Begins with the next line, if nothing runs.
+    fn next_line(&mut self, io: &mut Io<'_>) {
+        while self.current.is_none() && self.mode == Mode::Commands && !self.runs_shell() {
+            if self.tool.as_ref().is_some_and(|tool| tool.question().is_none()) {
+                return;
+            }
+            let Some(line) = self.lines.pop_front() else { return };
+            if self.tool.is_some() { self.answer_tool(io, line) } else { self.begin(io, &line) }
+        }
+    }
+
+    fn begin(&mut self, io: &mut Io<'_>, line: &str) {
+        let now = io.now_us();
+        let (text, prompt) = (line.to_string(), Some(self.prompt()));
+        self.output_line(TermLine {
+            at_us: now,
+            kind: TermKind::Input,
+            text,
+            prompt,
+            from: None,
+            value: None,
+        });
+        if self.begin_shell(line) {
+            return;
+        }
+        let Some(mut args) = split_args(line.as_bytes()) else {
+            return self.print(now, TermKind::Error, "Invalid argument(s)");
+        };
+        let mut repeat = 1;
+        if args.len() > 1
+            && let Some(count) = std::str::from_utf8(&args[0]).ok().and_then(|t| t.parse::<i64>().ok())
+        {
+            if count <= 0 {
+                return self.print(now, TermKind::Error, "Invalid redis-cli repeat command option value.");
+            }
+            repeat = count.min(REPEAT_MAX);
+            args.remove(0);
+        }
+        let Some(name) = args.first().map(|a| a.to_ascii_lowercase()) else { return };
+        if self.begin_tool(io, &args) {
+            return;
+        }
+        self.follow_sentinels(io);
+        match (name.as_slice(), args.len()) {
+            (b"quit" | b"exit", _) => {
+                self.session.iter_mut().for_each(Session::forget);
+                io.disconnect();
+                self.forget_connection();
+                return self.print(
+                    now,
+                    TermKind::Info,
+                    "Connection closed. The next command opens a new one.",
+                );
+            }
+            (b"clear", 1) => {
+                self.output.clear();
+                return;
+            }
+            (b"help" | b"?", _) => return self.help(now, &args[1..]),
+            (b"connect", 3) => {
+                self.session.iter_mut().for_each(Session::forget);
+                let host = String::from_utf8_lossy(&args[1]);
+                self.port = std::str::from_utf8(&args[2]).ok().and_then(|p| p.parse().ok()).unwrap_or(0);
+                self.ip = loopback::machine(&host, self.port, self.own(), &self.nodes).to_owned();
+                self.is_in_pod = self.has_pods && loopback::is_loopback(&host);
+                io.disconnect();
+                self.forget_connection();
+                return;
+            }
+            _ => {}
+        }
+        tell_call(io, &args);
+        self.current = Some(Current {
+            args,
+            repeat,
+            started_us: now,
+            skip: 0,
+            asking: false,
+            redirected: false,
+            unreached: 0,
+        });
+        if self.up { self.send(io) } else { self.connect(io) }
+    }
+
+    /// redis-cli knows the commands of the server that it is connected to.
+    fn help(&mut self, now_us: u64, args: &[Vec<u8>]) {
+        let commands = help::commands_in(self.version, self.at_sentinel);
+        self.print(now_us, TermKind::Info, help::help_on(commands, args));
+    }
+
+    fn connect(&mut self, io: &mut Io<'_>) {
+        self.forget_connection();
+        let is_local = self.is_in_pod && self.own().is_some_and(|own| own.0 == self.ip);
+        let pod = is_local.then(|| io.net.reach(&self.ip, self.port)).flatten();
+        io.connect_from(pod.unwrap_or(io.link.host), &self.ip, self.port);
+        io.timer(COMMAND_TIMEOUT_US);
+    }
+
+    fn send(&mut self, io: &mut Io<'_>) {
+        let Some(current) = &mut self.current else { return };
+        if std::mem::take(&mut current.asking) {
+            current.skip += 1;
+            io.command(&[b"ASKING"]);
+        }
+        io.command(&current.args);
+        if waits_by_design(&current.args) {
+            io.no_timer()
+        } else {
+            io.timer(COMMAND_TIMEOUT_US)
+        }
+        let name = current.args[0].to_ascii_lowercase();
+        if matches!(name.as_slice(), b"subscribe" | b"psubscribe" | b"ssubscribe") {
+            self.mode = Mode::Pubsub;
+            self.print(io.now_us(), TermKind::Info, "Reading messages... (press Ctrl-C to quit)");
+        } else if name == b"monitor" {
+            self.mode = Mode::Monitor;
+        }
+    }
+
+    fn reply(&mut self, io: &mut Io<'_>, reply: Value) {
+        let now = io.now_us();
+        let error = reply.as_error().map(|e| String::from_utf8_lossy(e).into_owned());
+        if let Some(args) = self.session.as_mut().and_then(Session::answered) {
+            return match error {
+                None => self.after_reply(&args, true, false),
+                Some(error) => self.print(now, TermKind::Info, session::refusal(&args, &error)),
+            };
+        }
+        if let Some(current) = self.current.as_mut().filter(|c| c.skip > 0) {
+            current.skip -= 1;
+            return;
+        }
+        if self.cluster
+            && self.current.is_some()
+            && let Some(error) = &error
+            && self.redirect(io, error)
+        {
+            return;
+        }
+        if self.current.is_some() && (self.mode != Mode::Commands || !matches!(reply, Value::Push(_))) {
+            tell_result(io, error.clone().map_or_else(|| Ok(calls::text_of(&reply)), Err));
+        }
+        if self.mode != Mode::Commands {
+            if error.is_some() {
+                self.mode = Mode::Commands;
+                self.print_reply(now, TermKind::Error, reply, false);
+                return self.finish(io);
+            }
+            self.current = None;
+            return self.print_reply(now, TermKind::Push, reply, false);
+        }
+        let is_push = matches!(reply, Value::Push(_));
+        let Some(current) = self.current.as_mut().filter(|_| !is_push) else {
+            return self.print_reply(now, TermKind::Push, reply, false);
+        };
+        let args = current.args.clone();
+        let (elapsed, again) = (now - current.started_us, current.repeat > 1);
+        let (ok, nil) = (error.is_none(), matches!(reply, Value::Null));
+        let kind = if ok { TermKind::Reply } else { TermKind::Error };
+        self.print_reply(now, kind, reply, prints_raw(&args));
+        self.after_reply(&args, ok, nil);
+        if again {
+            if let Some(current) = &mut self.current {
+                current.repeat -= 1;
+            }
+            tell_call(io, &args);
+            return self.send(io);
+        }
+        if elapsed >= SHOW_ELAPSED_FROM_US {
+            self.print(now, TermKind::Info, format!("({:.2}s)", elapsed as f64 / 1e6));
+        }
+        self.finish(io);
+    }
+
+    /// What redis-cli remembers of a successful command (`cliSendCommand`).
+    fn after_reply(&mut self, args: &[Vec<u8>], ok: bool, nil: bool) {
+        match (args[0].to_ascii_lowercase().as_slice(), args.len()) {
+            (b"select", 2) if ok => {
+                self.db = std::str::from_utf8(&args[1]).ok().and_then(|n| n.parse().ok()).unwrap_or(0);
+            }
+            (b"multi", 1) if ok => (self.in_multi, self.db_before) = (true, self.db),
+            // EXECABORT ends the transaction as well.
+            (b"exec", 1) if self.in_multi => {
+                self.in_multi = false;
+                if !ok || nil {
+                    self.db = self.db_before;
+                }
+            }
+            (b"discard", 1) if ok => (self.in_multi, self.db) = (false, self.db_before),
+            (b"reset", 1) if ok => {
+                self.in_multi = false;
+                self.db = 0;
+            }
+            _ => {}
+        }
+        if let Some(session) = self.session.as_mut().filter(|_| ok && !self.in_multi) {
+            session.note(args, self.db);
+        }
+    }
+
+    /// Follows `MOVED slot host:port` and `ASK slot host:port`.
+    fn redirect(&mut self, io: &mut Io<'_>, error: &str) -> bool {
+        let mut words = error.split(' ');
+        let kind = words.next();
+        if kind != Some("MOVED") && kind != Some("ASK") {
+            return false;
+        }
+        let slot = words.next().and_then(|w| w.parse::<u16>().ok());
+        let place = words.next().and_then(|w| w.rsplit_once(':'));
+        let (Some(slot), Some((host, port))) = (slot, place) else { return false };
+        let Ok(port) = port.parse::<u16>() else { return false };
+        if !host.is_empty() {
+            self.ip = host.to_string();
+        }
+        self.port = port;
+        let text = format!("-> Redirected to slot [{slot}] located at {}", self.address());
+        self.print(io.now_us(), TermKind::Redirect, text);
+        self.connect(io);
+        if let Some(current) = &mut self.current {
+            current.asking = kind == Some("ASK");
+            current.redirected = true;
+        }
+        true
+    }
+
+    fn finish(&mut self, io: &mut Io<'_>) {
+        self.current = None;
+        io.no_timer();
+    }
+
+    /// Turns to the next node of the cluster.
+    fn next_seed(&mut self) {
+        if self.cluster && !self.seeds.is_empty() {
+            // A node that a redirection named may be a seed as well: not that one again.
+            let here = (self.ip.clone(), self.port);
+            for _ in 0..2 {
+                self.seed = (self.seed + 1) % self.seeds.len();
+                if self.seeds[self.seed] != here {
+                    break;
+                }
+            }
+            (self.ip, self.port) = self.seeds[self.seed].clone();
+        }
+    }
+
+    /// The node that the terminal belongs to; none for a cluster's.
+    pub fn own(&self) -> Option<&(String, u16)> {
+        self.seeds.first().filter(|_| !self.cluster)
+    }
+
+    fn closed(&mut self, io: &mut Io<'_>, error: NetError) {
+        let was_up = self.up;
+        let mode = self.mode;
+        if !was_up {
+            self.forget_connection();
+            return self.not_reached(io, error.strerror());
+        }
+        let Some(current) = &self.current else {
+            // An idle connection that ends is noticed by the next command, which connects again.
+            self.forget_connection();
+            if mode != Mode::Commands {
+                self.print(io.now_us(), TermKind::Error, format!("Error: {}", lost_words(error)));
+            }
+            return;
+        };
+        if current.args[0].eq_ignore_ascii_case(b"shutdown") {
+            self.forget_connection();
+            self.lost = true;
+            self.next_seed();
+            tell_result(io, Ok(String::new()));
+            return self.finish(io);
+        }
+        self.node_is_gone(io, format!("Error: {}", lost_words(error)));
+    }
+
+    fn not_reached(&mut self, io: &mut Io<'_>, why: &str) {
+        let text = format!("Could not connect to Redis at {}: {why}", self.address());
+        // Where a redirection led, the other nodes would send the command again.
+        let may_go_on = self.current.as_ref().is_some_and(|current| !current.redirected);
+        self.go_on_elsewhere(io, text, may_go_on, "");
+    }
+
+    fn timed_out(&mut self, io: &mut Io<'_>) {
+        if self.current.is_none() {
+            return;
+        }
+        io.disconnect();
+        if !self.up {
+            return self.not_reached(io, NetError::TimedOut.strerror());
+        }
+        // Without redis-cli's `(error)`, which stands before what a server said.
+        self.node_is_gone(
+            io,
+            format!("No answer from {} after {} ms", self.address(), COMMAND_TIMEOUT_US / 1000),
+        );
+    }
+
+    /// The node had the command, and did not answer it. Another one is asked if that cannot run it twice.
+    fn node_is_gone(&mut self, io: &mut Io<'_>, text: String) {
+        let may_go_on = !self.in_multi
+            && self.mode == Mode::Commands
+            && self
+                .current
+                .as_ref()
+                .is_some_and(|current| !current.redirected && may_run_twice(&current.args));
+        self.forget_connection();
+        self.go_on_elsewhere(io, text, may_go_on, "It may have run the command all the same. ");
+    }
+
+    /// A node is gone, as `text` says. A cluster's terminal turns to the next one, which gets the command if it `may_go_on`; if not, a
+    /// `remark` says what became of it.
+    fn go_on_elsewhere(&mut self, io: &mut Io<'_>, text: String, may_go_on: bool, remark: &str) {
+        self.next_seed();
+        let nodes = self.seeds.len();
+        if let Some(current) = self.current.as_mut().filter(|_| self.cluster && may_go_on) {
+            current.unreached += 1;
+            if current.unreached < nodes {
+                let text = format!("-> {text}. Asking {}", self.address());
+                self.print(io.now_us(), TermKind::Redirect, text);
+                return self.connect(io);
+            }
+        }
+        tell_result(io, Err(text.clone()));
+        self.print(io.now_us(), TermKind::Error, text);
+        if self.cluster && !may_go_on && nodes > 1 {
+            let text = format!("{remark}The next command goes to {}.", self.address());
+            self.print(io.now_us(), TermKind::Info, text);
+        }
+        self.lost = true;
+        self.finish(io);
+    }
+}

@@ -1,0 +1,164 @@
+//! Which operations of a workload are followed as [calls](crate::sim::observers::calls), and what is told of them.
+//!
+//! A workload may make 100,000 operations a second, and to follow one costs about as much as to make it. So two allowances grow with time: one
+//! for any operation, and one for those that meet trouble. A slow workload never uses them up, and is followed in full.
+
+use super::history::{Outcome, Seen};
+use super::load::Load;
+use super::requests::write_op;
+use crate::resp::split_requests;
+use crate::sim::clients::client::Io;
+use crate::sim::observers::calls::{self, SLOW_US, Sign};
+use std::rc::Rc;
+
+/// How many operations a second are followed, and how many more that meet trouble.
+pub const FOLLOWED_PER_SECOND: u64 = 100;
+const PERIOD_US: u64 = 1_000_000 / FOLLOWED_PER_SECOND;
+/// An allowance that was not used grows for so long, in microseconds.
+const SAVED_US: u64 = 2_000_000;
+
+/// Whether an operation is followed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Followed {
+    Undecided,
+    Yes,
+    /// Not unless its first attempt goes wrong.
+    NotYet,
+    No,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Allowances {
+    /// Up to which instant each is used: that for any operation, and that for those in trouble.
+    used_us: [u64; 2],
+    /// Operations that ended without being followed, and are not told yet.
+    skipped: u64,
+}
+
+impl Allowances {
+    fn take(&mut self, in_trouble: bool, now_us: u64) -> bool {
+        let used_us = &mut self.used_us[usize::from(in_trouble)];
+        let is_left = *used_us <= now_us + SAVED_US;
+        if is_left {
+            *used_us = (*used_us).max(now_us) + PERIOD_US;
+        }
+        is_left
+    }
+}
+
+fn text_of(seen: &Seen) -> String {
+    match seen {
+        Seen::Nothing => "OK".to_owned(),
+        Seen::Nil => "nil".to_owned(),
+        Seen::Integer(n) => n.to_string(),
+        Seen::Value(Some(id)) => id.to_string(),
+        Seen::Value(None) => "a value".to_owned(),
+        Seen::Both(both) => format!("[{}, {}]", text_of(&both[0]), text_of(&both[1])),
+    }
+}
+
+impl Load {
+    fn is_followed(&self, index: u32) -> bool {
+        self.ops[index as usize].followed == Followed::Yes
+    }
+
+    /// An operation is about to be sent, or to wait for a map.
+    #[inline]
+    pub(super) fn consider(&mut self, io: &mut Io<'_>, index: u32) {
+        if self.ops[index as usize].followed == Followed::Undecided {
+            self.ops[index as usize].followed = Followed::NotYet;
+            if self.allowances.take(false, io.now_us()) {
+                self.follow(io, index);
+            }
+        }
+    }
+
+    #[cold]
+    fn follow(&mut self, io: &mut Io<'_>, index: u32) {
+        let op = &mut self.ops[index as usize];
+        op.followed = Followed::Yes;
+        let mut bytes = Vec::new();
+        write_op(op, None, &mut bytes);
+        // ASKING and MULTI have no arguments.
+        let args =
+            split_requests(&bytes).map(|(_, args)| args).find(|args| args.len() > 1).unwrap_or_default();
+        io.tell(Sign::Began { id: index.into(), line: 0, args, at_us: op.invoked_us });
+        if self.allowances.skipped > 0 {
+            io.tell(Sign::Skipped(std::mem::take(&mut self.allowances.skipped)));
+        }
+    }
+
+    /// An operation was given to a connection, which is `up` or not.
+    #[inline]
+    pub(super) fn tell_attempt(&self, io: &mut Io<'_>, index: u32, conn: u32, up: bool) {
+        if !self.is_followed(index) {
+            return;
+        }
+        let (op, conn) = (&self.ops[index as usize], &self.conns[conn as usize]);
+        let Some(node) = self.directory.get(conn.node) else { return };
+        io.tell(Sign::Tried {
+            id: index.into(),
+            at_us: op.sent_us,
+            host: Rc::clone(&node.ip),
+            port: node.port,
+            conn: conn.reference,
+            up,
+            requests: op.last_request + 1 - u64::from(op.replies)..=op.last_request,
+        });
+    }
+
+    /// The connection of an operation has come up.
+    pub(super) fn tell_left(&self, io: &mut Io<'_>, index: u32) {
+        if self.is_followed(index) {
+            io.tell(Sign::Left { id: index.into() });
+        }
+    }
+
+    /// All replies to an operation are there.
+    #[inline]
+    pub(super) fn tell_reply(&mut self, io: &mut Io<'_>, index: u32) {
+        let op = &self.ops[index as usize];
+        if self.is_followed(index) || op.error.is_some() || io.now_us() >= op.sent_us + SLOW_US {
+            let answered = || calls::Outcome::Answered(text_of(&op.seen));
+            let outcome = op.error.as_deref().map_or_else(answered, calls::Outcome::of_error);
+            self.tell_outcome(io, index, outcome);
+        }
+    }
+
+    /// The attempt of an operation has ended. If it was not followed, it has met trouble.
+    pub(super) fn tell_outcome(&mut self, io: &mut Io<'_>, index: u32, outcome: calls::Outcome) {
+        let op = &mut self.ops[index as usize];
+        if let (Followed::NotYet, Some(conn)) = (op.followed, op.conn) {
+            op.followed = Followed::No;
+            if self.allowances.take(true, io.now_us()) {
+                self.follow(io, index);
+                self.tell_attempt(io, index, conn, self.conns[conn as usize].up);
+            }
+        }
+        if self.is_followed(index) {
+            io.tell(Sign::Came { id: index.into(), outcome });
+        }
+    }
+
+    /// An operation is over for its client.
+    #[inline]
+    pub(super) fn tell_end(&mut self, io: &mut Io<'_>, index: u32, outcome: &Outcome) {
+        if std::mem::replace(&mut self.ops[index as usize].followed, Followed::Undecided) != Followed::Yes {
+            self.allowances.skipped += 1;
+            return;
+        }
+        let result = match outcome {
+            Outcome::Ok(seen) => Ok(text_of(seen)),
+            Outcome::Error(why) => Err(why.to_string()),
+            Outcome::Unknown(why) => Err(format!("{why}; it may have been executed")),
+        };
+        io.tell(Sign::Came { id: index.into(), outcome: calls::Outcome::GivenUp });
+        io.tell(Sign::Ended { id: index.into(), result });
+    }
+
+    /// The workload has ended.
+    pub(super) fn tell_over(&mut self, io: &mut Io<'_>) {
+        io.tell(Sign::Skipped(std::mem::take(&mut self.allowances.skipped)));
+        io.tell(Sign::Over);
+    }
+}

@@ -1,0 +1,471 @@
+//! The clients of a workload: how they start and stop, and when they begin an operation.
+//!
+//! All of a workload's clients share one host, one generator and one timer in the world's queue, which goes off at the earliest of what they
+//! wait for. Time-outs are all equally long, so they lie in a queue in order and cost nothing while operations end in time.
+//! What several commands of one event have to say over one connection leaves together.
+
+use super::answers::Answers;
+use super::connections::Conn;
+use super::discovery::Discovery;
+use super::draw::{Dice, Op, interval_us};
+use super::followed::Allowances;
+use super::history::{OpRecord, Outcome, PendingOp};
+use super::map::{Directory, SlotMap};
+use super::operations::OpState;
+use super::refresh::Refresh;
+use super::stats::{End, Meter, WorkloadStats};
+use super::traffic::Notes;
+use super::{Pace, Workload};
+use crate::rng::Rng;
+use crate::sim::clients::client::Io;
+use crate::sim::observers::calls::Sign;
+use crate::sim::support::chunks::Chunks;
+use smallvec::SmallVec;
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
+use std::rc::Rc;
+
+/// How many operations wait for a client that is busy; what comes further is refused.
+const BACKLOG_MAX: usize = 1000;
+/// The longest wait before another try, in microseconds.
+const BACKOFF_MAX_US: u64 = 1_000_000;
+/// Clients begin within this time, in microseconds.
+const START_SPREAD_US: u64 = 100_000;
+
+#[derive(Clone, Debug)]
+pub(super) struct AppClient {
+    pub map: Rc<SlotMap>,
+    /// What MOVED said since.
+    pub moved: SmallVec<[(u16, u16); 2]>,
+    pub conns: SmallVec<[(u16, u32); 4]>,
+    /// Operations under way.
+    pub pending: u32,
+    /// When operations were wanted that wait.
+    backlog: VecDeque<u64>,
+    pub number: u64,
+    /// Operations that wait for a map.
+    pub parked: Vec<u32>,
+    pub refresh: Refresh,
+    pub refreshed_us: u64,
+    pub attempts: u32,
+    /// The place of the seed that it asks first.
+    pub first_seed: usize,
+    /// How many replicas have named another node as their master since it asked last.
+    pub hops: u8,
+    /// Why a node gave it no map when it asked last, if it was not let in.
+    pub refused: Option<Rc<str>>,
+    pub stamp: u32,
+    /// The channel of a subscriber.
+    pub channel: Option<Rc<str>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Timer {
+    /// The next operation of an open workload.
+    Arrival,
+    /// A client begins an operation.
+    Issue(u32),
+    /// An operation is tried again.
+    Retry(u32, u32),
+    /// A client asks for a map.
+    Refresh(u32),
+    /// A subscriber subscribes.
+    Subscribe(u32),
+    /// The workload subscribes at a Sentinel.
+    Listen(u16),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Expiry {
+    Op(u32, u32),
+    Map(u32, u32),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stage {
+    Running,
+    Stopping,
+    Stopped,
+}
+
+/// A workload that runs.
+#[derive(Clone)]
+pub(crate) struct Load {
+    pub(super) workload: Rc<Workload>,
+    name: Rc<str>,
+    pub(super) dice: Dice,
+    pub(super) rng: Rng,
+    pub(super) directory: Directory,
+    pub(super) seeds: Vec<u16>,
+    pub(super) discovery: Discovery,
+    pub(super) clients: Vec<AppClient>,
+    pub(super) conns: Vec<Conn>,
+    pub(super) free_conns: Vec<u32>,
+    pub(super) ops: Vec<OpState>,
+    pub(super) free_ops: Vec<u32>,
+    timers: BinaryHeap<Reverse<(u64, u64, Timer)>>,
+    timer_count: u64,
+    expiries: VecDeque<(u64, Expiry)>,
+    armed_us: Option<u64>,
+    /// When the last operation of an open workload was wanted, in microseconds.
+    arrival_us: f64,
+    pub(super) dirty: Vec<u32>,
+    /// Clients that may begin another operation.
+    pub(super) ready: Vec<u32>,
+    pub(super) pending: u64,
+    pub(super) stage: Stage,
+    pub(super) meter: Meter,
+    pub(super) notes: Notes,
+    /// How long clients have waited for each node lately; nothing reads it but who looks.
+    pub(super) answers: Answers,
+    pub(super) allowances: Allowances,
+    pub(super) history: Option<Chunks<OpRecord>>,
+    pub(super) history_lost: u64,
+}
+
+impl Load {
+    /// Clients for nodes at these addresses, of which each knows the seeds at first.
+    pub fn new(
+        workload: Workload,
+        name: &str,
+        seeds: &[(String, u16)],
+        rng: Rng,
+        now_us: u64,
+        history: bool,
+    ) -> Load {
+        let mut directory = Directory::default();
+        let seeds = seeds.iter().filter_map(|(ip, port)| directory.number(ip, *port)).collect();
+        let dice = Dice::new(&workload);
+        let empty = Rc::new(SlotMap::default());
+        let client = |number: u32| AppClient {
+            map: Rc::clone(&empty),
+            moved: SmallVec::new(),
+            conns: SmallVec::new(),
+            pending: 0,
+            backlog: VecDeque::new(),
+            number: 0,
+            parked: Vec::new(),
+            refresh: Refresh::Idle,
+            refreshed_us: 0,
+            attempts: 0,
+            first_seed: number as usize,
+            hops: 0,
+            refused: None,
+            stamp: 0,
+            channel: number
+                .checked_sub(workload.clients)
+                .map(|subscriber| dice.channel(subscriber.into()).into()),
+        };
+        Load {
+            clients: (0..workload.clients + workload.subscribers).map(client).collect(),
+            workload: Rc::new(workload),
+            name: name.into(),
+            dice,
+            rng,
+            directory,
+            seeds,
+            discovery: Discovery::Servers,
+            conns: Vec::new(),
+            free_conns: Vec::new(),
+            ops: Vec::new(),
+            free_ops: Vec::new(),
+            timers: BinaryHeap::new(),
+            timer_count: 0,
+            expiries: VecDeque::new(),
+            armed_us: None,
+            arrival_us: now_us as f64,
+            dirty: Vec::new(),
+            ready: Vec::new(),
+            pending: 0,
+            stage: Stage::Running,
+            meter: Meter::new(now_us),
+            notes: Notes::default(),
+            answers: Answers::default(),
+            allowances: Allowances::default(),
+            history: history.then(Chunks::default),
+            history_lost: 0,
+        }
+    }
+
+    /// Says how the clients find their server, before they start.
+    pub(super) fn discover_by(&mut self, discovery: Discovery) {
+        for (client, &seed) in self.clients.iter_mut().zip(self.seeds.iter().cycle()) {
+            match discovery {
+                Discovery::Servers => {}
+                Discovery::Fixed => client.map = Rc::new(SlotMap::of_server(seed)),
+                Discovery::Sentinels(_) => client.first_seed = 0,
+            }
+        }
+        self.discovery = discovery;
+    }
+
+    /// Whether it has not come to its end.
+    pub fn running(&self) -> bool {
+        self.stage != Stage::Stopped
+    }
+
+    /// Whether it begins further operations.
+    pub fn begins_more(&self) -> bool {
+        self.stage == Stage::Running
+    }
+
+    /// The name of its host.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The figures so far.
+    pub fn stats(&self, now_us: u64) -> WorkloadStats {
+        self.meter.stats(now_us, &self.name, self.running(), self.pending)
+    }
+
+    /// Counters and histograms, to be added to others.
+    pub fn meter(&self) -> &Meter {
+        &self.meter
+    }
+
+    /// How much memory it takes, about, in bytes.
+    pub fn weight(&self) -> usize {
+        let history = self.history.as_ref().map_or(0, Chunks::len);
+        size_of::<Load>()
+            + self.clients.len() * size_of::<AppClient>()
+            + self.conns.len() * (size_of::<Conn>() + 256)
+            + self.ops.len() * (size_of::<OpState>() + 64)
+            + (self.timers.len() + self.expiries.len()) * 32
+            + history * (size_of::<OpRecord>() + 64)
+            + (64 << 10)
+    }
+
+    /// How many operations are under way.
+    pub fn pending(&self) -> u64 {
+        self.pending
+    }
+
+    /// Begins or ceases to keep what operations came to.
+    pub fn record_history(&mut self, on: bool) {
+        self.history = on.then(Chunks::default);
+    }
+
+    /// The operations that ended since the last call, and how many more there were than are kept.
+    pub fn take_history(&mut self) -> (Vec<OpRecord>, u64) {
+        let records = self.history.as_mut().map(Chunks::drain).unwrap_or_default();
+        (records, std::mem::take(&mut self.history_lost))
+    }
+
+    /// The operations under way.
+    pub fn pending_ops(&self) -> Vec<PendingOp> {
+        let used = self.ops.iter().filter(|op| op.used);
+        let pending = |op: &OpState| PendingOp {
+            id: op.id,
+            op: op.op,
+            key: Rc::clone(&op.key),
+            second_key: op.second_key.clone(),
+            field: op.field,
+            invoked_us: op.invoked_us,
+            sent: op.conn.is_some_and(|conn| self.conns[conn as usize].up),
+        };
+        used.map(pending).collect()
+    }
+
+    /// Sets everything going.
+    pub fn start(&mut self, io: &mut Io<'_>) {
+        io.tell(Sign::Anew);
+        let now_us = io.now_us();
+        match self.workload.pace {
+            Pace::Open { .. } => self.next_arrival(now_us),
+            Pace::Closed { .. } => {
+                for client in 0..self.workload.clients {
+                    let at = now_us + self.rng.below(START_SPREAD_US);
+                    for _ in 0..self.workload.pipeline {
+                        self.at(at, Timer::Issue(client));
+                    }
+                }
+            }
+        }
+        for subscriber in self.workload.clients..self.clients.len() as u32 {
+            let at = now_us + self.rng.below(START_SPREAD_US);
+            self.at(at, Timer::Subscribe(subscriber));
+        }
+        if self.sentinels().is_some() {
+            self.seeds.clone().into_iter().for_each(|sentinel| self.listen(io, sentinel));
+        }
+        self.settle(io);
+    }
+
+    /// No more operations: those under way end first.
+    pub fn stop(&mut self, io: &mut Io<'_>) {
+        if self.stage == Stage::Running {
+            self.stage = Stage::Stopping;
+            for op in 0..self.ops.len() as u32 {
+                let state = &self.ops[op as usize];
+                // Who holds a lock finishes the work and releases it.
+                let works = state.op == Op::Unlock && state.tries == 0;
+                if state.used && state.conn.is_none() && !works {
+                    self.end_op(io, op, Outcome::Error("stopped".into()));
+                }
+            }
+        }
+        self.settle(io);
+    }
+
+    /// Takes the place of the clients that this host had before: their process ends, with the connections and the operations under
+    /// way. What they did is kept, and the numbers of writes go on, so that every write of the run has its own.
+    pub fn succeed(&mut self, before: &mut Load, io: &mut Io<'_>) {
+        for index in 0..before.ops.len() as u32 {
+            let op = &before.ops[index as usize];
+            if op.used {
+                let sent = op.conn.is_some_and(|conn| before.conns[conn as usize].up);
+                let why = "stopped".into();
+                let unknown = sent && op.op.writes();
+                before.end_op(io, index, if unknown { Outcome::Unknown(why) } else { Outcome::Error(why) });
+            }
+        }
+        if before.running() {
+            before.end(io);
+        }
+        let number = before.clients.iter().map(|client| client.number).max().unwrap_or_default();
+        self.clients.iter_mut().for_each(|client| client.number = number);
+        if self.history.is_some() {
+            self.history = before.history.take();
+            self.history_lost = before.history_lost;
+        }
+    }
+
+    /// The timer has gone off.
+    pub fn on_timer(&mut self, io: &mut Io<'_>) {
+        self.armed_us = None;
+        let now_us = io.now_us();
+        while let Some(&(at_us, expiry)) = self.expiries.front()
+            && at_us <= now_us
+        {
+            self.expiries.pop_front();
+            self.expired(io, expiry);
+        }
+        while let Some(&Reverse((at_us, _, timer))) = self.timers.peek()
+            && at_us <= now_us
+        {
+            self.timers.pop();
+            self.timer(io, timer);
+        }
+        self.settle(io);
+    }
+
+    fn timer(&mut self, io: &mut Io<'_>, timer: Timer) {
+        let running = self.stage == Stage::Running;
+        match timer {
+            Timer::Arrival if running => {
+                let client = self.rng.below(self.workload.clients.into()) as u32;
+                let wanted_us = self.arrival_us as u64;
+                self.next_arrival(io.now_us());
+                let (pipeline, state) = (self.workload.pipeline, &mut self.clients[client as usize]);
+                if state.pending < pipeline {
+                    self.begin_op(io, client, wanted_us);
+                } else if state.backlog.len() < BACKLOG_MAX {
+                    state.backlog.push_back(wanted_us);
+                } else {
+                    self.meter.begun += 1;
+                    self.meter.ended(io.now_us(), 0, End::Error, "overload");
+                }
+            }
+            Timer::Issue(client) if running => self.begin_op(io, client, io.now_us()),
+            Timer::Retry(op, stamp) => {
+                let state = &self.ops[op as usize];
+                if state.used && state.stamp == stamp {
+                    self.dispatch(io, op);
+                }
+            }
+            Timer::Refresh(client) if self.clients[client as usize].refresh == Refresh::Waiting => {
+                self.clients[client as usize].refresh = Refresh::Idle;
+                self.ask_map(io, client);
+            }
+            Timer::Subscribe(client) if running => self.subscribe(io, client),
+            Timer::Listen(sentinel) if running => self.listen(io, sentinel),
+            _ => {}
+        }
+    }
+
+    fn next_arrival(&mut self, now_us: u64) {
+        if let Pace::Open { per_second } = self.workload.pace {
+            self.arrival_us += interval_us(&mut self.rng, per_second);
+            self.at((self.arrival_us as u64).max(now_us), Timer::Arrival);
+        }
+    }
+
+    pub(super) fn at(&mut self, at_us: u64, timer: Timer) {
+        self.timer_count += 1;
+        self.timers.push(Reverse((at_us, self.timer_count, timer)));
+    }
+
+    pub(super) fn expire(&mut self, now_us: u64, expiry: Expiry) {
+        let wait_ms = self.workload.wait.map_or(0, |wait| wait.timeout_ms);
+        let limit_us = (u64::from(self.workload.timeout_ms) + u64::from(wait_ms)) * 1000;
+        self.expiries.push_back((now_us + limit_us, expiry));
+    }
+
+    /// How long to wait before a try, in microseconds.
+    pub(super) fn backoff_us(&mut self, tries: u32) -> u64 {
+        let base = u64::from(self.workload.backoff_ms) * 1000;
+        let longest = (base << tries.saturating_sub(1).min(20)).min(BACKOFF_MAX_US);
+        longest / 2 + self.rng.below(longest / 2 + 1)
+    }
+
+    /// Ends an event: clients that may go on do, what is to be sent leaves, the timer is set.
+    pub(super) fn settle(&mut self, io: &mut Io<'_>) {
+        while let Some(client) = self.ready.pop() {
+            self.go_on(io, client);
+        }
+        let mut dirty = std::mem::take(&mut self.dirty);
+        for index in dirty.drain(..) {
+            let conn = &mut self.conns[index as usize];
+            conn.dirty = false;
+            if conn.used && conn.up && !conn.out.is_empty() {
+                let bytes = std::mem::take(&mut conn.out);
+                io.net.send(io.s, conn.reference, 0, bytes);
+            }
+        }
+        self.dirty = dirty;
+        let over = self.workload.operations_max > 0 && self.meter.begun >= self.workload.operations_max;
+        if self.pending == 0 && (self.stage == Stage::Stopping || (over && self.stage == Stage::Running)) {
+            return self.end(io);
+        }
+        let timer = self.timers.peek().map(|Reverse((at, ..))| *at);
+        let expiry = self.expiries.front().map(|(at, _)| *at);
+        let due = timer.into_iter().chain(expiry).min();
+        if due.is_some() && due != self.armed_us && self.stage != Stage::Stopped {
+            self.armed_us = due;
+            io.timer(due.unwrap_or_default().saturating_sub(io.now_us()));
+        }
+    }
+
+    fn end(&mut self, io: &mut Io<'_>) {
+        self.stage = Stage::Stopped;
+        self.tell_over(io);
+        self.meter.ended_us = Some(io.now_us());
+        for index in 0..self.conns.len() {
+            if self.conns[index].used {
+                io.net.close(io.s, self.conns[index].reference, 0, true);
+            }
+        }
+        self.conns.clear();
+        self.free_conns.clear();
+        self.dirty.clear();
+        self.timers.clear();
+        self.expiries.clear();
+        io.no_timer();
+    }
+
+    fn go_on(&mut self, io: &mut Io<'_>, client: u32) {
+        if self.stage != Stage::Running {
+            return;
+        }
+        match self.workload.pace {
+            Pace::Open { .. } => {
+                if let Some(wanted_us) = self.clients[client as usize].backlog.pop_front() {
+                    self.begin_op(io, client, wanted_us);
+                }
+            }
+            Pace::Closed { think_us: 0 } => self.begin_op(io, client, io.now_us()),
+            Pace::Closed { think_us } => self.at(io.now_us() + u64::from(think_us), Timer::Issue(client)),
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! When a client asks for a new map, and which node it asks.
+
+use super::connections::Await;
+use super::discovery::Discovery;
+use super::load::{Expiry, Load, Timer};
+use crate::resp::encode_command;
+use crate::sim::clients::client::Io;
+use std::rc::Rc;
+
+/// A map is not asked for again so soon after it was fetched, in microseconds.
+const REFRESH_PAUSE_US: u64 = 100_000;
+/// How many replicas of replicas lead a client to their master before it gives that up: they could follow each other in a circle.
+const HOPS_MAX: u8 = 8;
+
+/// How a client comes to its map.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Refresh {
+    Idle,
+    Asking,
+    Waiting,
+}
+
+impl Load {
+    /// Sees to it that a client gets another map soon.
+    pub(super) fn refresh(&mut self, io: &mut Io<'_>, client: u32) {
+        let now_us = io.now_us();
+        let state = &mut self.clients[client as usize];
+        if state.refresh != Refresh::Idle || matches!(self.discovery, Discovery::Fixed) {
+            return;
+        }
+        let again_us = state.refreshed_us + REFRESH_PAUSE_US;
+        if state.refreshed_us > 0 && now_us < again_us {
+            state.refresh = Refresh::Waiting;
+            self.at(again_us, Timer::Refresh(client));
+        } else {
+            self.ask_map(io, client);
+        }
+    }
+
+    /// Asks a node for a map: a seed at first and whenever nothing else is known, else any node of the map that there is, so that a
+    /// dead one is asked once only. Outside of a cluster nodes do not hear of each other's fate, and the seeds are asked one after the other.
+    pub(super) fn ask_map(&mut self, io: &mut Io<'_>, client: u32) {
+        let pick = self.rng.next_u64() >> 1;
+        let state = &mut self.clients[client as usize];
+        let seed = self.seeds.get((state.first_seed + state.attempts as usize) % self.seeds.len().max(1));
+        let asks_known = state.attempts.is_multiple_of(2) && !state.map.plain;
+        let known = if asks_known { state.map.any(pick) } else { None };
+        let Some(node) = known.or(seed.copied()) else { return };
+        state.refresh = Refresh::Asking;
+        state.hops = 0;
+        state.stamp = state.stamp.wrapping_add(1);
+        let stamp = state.stamp;
+        self.expire(io.now_us(), Expiry::Map(client, stamp));
+        match self.sentinels().map(|sentinels| Rc::clone(&sentinels.master)) {
+            Some(name) => {
+                self.ask(io, client, node, &[b"SENTINEL", b"get-master-addr-by-name", name.as_bytes()])
+            }
+            None => self.ask(io, client, node, &[b"CLUSTER", b"SLOTS"]),
+        }
+    }
+
+    /// Sends a node a command whose reply makes a map.
+    pub(super) fn ask(&mut self, io: &mut Io<'_>, client: u32, node: u16, command: &[&[u8]]) {
+        let conn = self.conn_to(io, client, node);
+        encode_command(&mut self.conns[conn as usize].out, command);
+        self.conns[conn as usize].awaits.push_back(Await::Map);
+        self.conns[conn as usize].requests += 1;
+        self.touch(conn);
+    }
+
+    /// Asks the node that a replica named as its master for its role. Gives whether it did: not if that leads nowhere.
+    pub(super) fn ask_master(&mut self, io: &mut Io<'_>, client: u32, master: u16) -> bool {
+        let hops = &mut self.clients[client as usize].hops;
+        *hops += 1;
+        let asks = *hops <= HOPS_MAX;
+        if asks {
+            self.ask(io, client, master, &[b"ROLE"]);
+        }
+        asks
+    }
+}

@@ -1,0 +1,250 @@
+//! Marks: the comments in a configuration that name a node's version, its [`Machine`], and what returns at each start (`sim::startup`).
+//!
+//! These are properties of the host, not of the file. So a host remembers them, and puts a mark back whenever its file loses it. Only a
+//! configuration that is written with another mark changes one, and it cannot change those of a start.
+//!
+//! The released actions cannot grow, so an action that changes only such a property carries the mark in its field `conf`. Read that field
+//! with [`Action::written_conf`], which is `None` for these.
+
+use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::drivers::scenario::nearest;
+use crate::sim::model::fault::Action;
+use crate::sim::model::machine::{Machine, MachinePart};
+use crate::sim::observers::ledger::End;
+use crate::sim::processes::process::Process;
+use crate::sim::processes::startup;
+use crate::version::Version;
+
+/// A kind of mark.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Mark {
+    /// A configuration can have several of these.
+    Startup,
+    Machine(MachinePart),
+    Version,
+}
+
+impl Mark {
+    /// In the order in which they end a configuration.
+    const ALL: [Mark; 5] = [
+        Mark::Startup,
+        Mark::Machine(MachinePart::Size),
+        Mark::Machine(MachinePart::Host),
+        Mark::Machine(MachinePart::Supervisor),
+        Mark::Version,
+    ];
+
+    /// The word after `# vitrine-`, if it has that form.
+    fn name(self) -> Option<&'static str> {
+        match self {
+            Mark::Startup => None,
+            Mark::Machine(part) => Some(part.verb()),
+            Mark::Version => Some("version"),
+        }
+    }
+
+    /// Returns the comment with these words, without a line end.
+    pub fn line(self, words: &str) -> String {
+        match self.name() {
+            Some(name) => format!("# vitrine-{name}: {words}"),
+            None => format!("{}{words}", startup::MARK),
+        }
+    }
+
+    /// Returns the mark that a line is or resembles, with its words or with how it must begin.
+    pub fn in_line(line: &str) -> Option<(Mark, Result<&str, String>)> {
+        if let Some(words) = line.strip_prefix(startup::MARK) {
+            // That line is an order to the host, and no property of it.
+            return (line.trim_end() != startup::ADOPTED).then(|| (Mark::Startup, Ok(words.trim_end())));
+        }
+        let line = line.trim_start();
+        let comment = line.strip_prefix('#')?.trim_start();
+        let (prefix, rest) = comment.split_at_checked("vitrine-".len())?;
+        if !["vitrine-", "vitrine_"].iter().any(|it| it.eq_ignore_ascii_case(prefix)) {
+            return None;
+        }
+        let name = rest.split([':', ' ', '\t', '\r', '\n']).next()?.to_ascii_lowercase();
+        let names = || Mark::ALL.into_iter().filter_map(Mark::name);
+        let meant = names().find(|it| *it == name).or_else(|| nearest(&name, names()))?;
+        let mark = Mark::ALL.into_iter().find(|mark| mark.name() == Some(meant))?;
+        let start = mark.line("");
+        let words = line.strip_prefix(start.trim_end()).map(str::trim);
+        Some((mark, words.ok_or_else(|| format!("the line must begin exactly with `{}`", start.trim_end()))))
+    }
+
+    fn is(self, line: &str) -> bool {
+        Mark::in_line(line).is_some_and(|(mark, _)| mark == self)
+    }
+
+    /// Returns the words of each such mark of a configuration.
+    pub fn words(self, conf: &str) -> impl DoubleEndedIterator<Item = Result<&str, String>> {
+        conf.lines().filter_map(Mark::in_line).filter(move |it| it.0 == self).map(|it| it.1)
+    }
+
+    /// Returns the words of the last one.
+    pub fn last_words(self, conf: &str) -> Option<Result<&str, String>> {
+        self.words(conf).next_back()
+    }
+
+    /// Returns a configuration without these marks.
+    pub fn strip(self, conf: &str) -> String {
+        conf.split_inclusive('\n').filter(|line| !self.is(line)).collect()
+    }
+
+    /// Returns a configuration whose only such marks are those in `line`. Marks come last, so that errors name the lines that the user wrote.
+    pub fn write(self, conf: &str, line: Option<&str>) -> String {
+        let conf = self.strip(conf);
+        let Some(line) = line else { return conf };
+        let later = || Mark::ALL.into_iter().skip_while(|&mark| mark != self);
+        let (after, before): (Vec<&str>, Vec<&str>) =
+            conf.split_inclusive('\n').partition(|line| later().any(|mark| mark.is(line)));
+        let mut out = before.concat();
+        for line in [line].into_iter().chain(after).chain([""]) {
+            if !out.is_empty() && !out.ends_with('\n') {
+                out.push('\n');
+            }
+            out.push_str(line);
+        }
+        out
+    }
+}
+
+/// Returns true if a line of a configuration is a mark, or a misspelled one.
+pub fn is_mark(line: &str) -> bool {
+    Mark::in_line(line).is_some()
+}
+
+/// Returns a configuration without any mark. Writing it leaves the host's properties as they are.
+pub fn strip(conf: &str) -> String {
+    conf.split_inclusive('\n').filter(|line| !is_mark(line)).collect()
+}
+
+/// Returns a configuration with the marks of `marked` in place of its own.
+pub(crate) fn copy(conf: &str, marked: &str) -> String {
+    let own = conf.lines().filter(|line| !is_mark(line));
+    own.chain(marked.lines().filter(|line| is_mark(line))).flat_map(|line| [line, "\n"]).collect()
+}
+
+/// Checks the marks of a configuration.
+///
+/// # Errors
+/// The first that is misspelled, and how to write it.
+pub fn check(conf: &str) -> Result<(), String> {
+    Mark::Version.last_words(conf).map(|words| words?.parse::<Version>()).transpose()?;
+    Machine::marked_in(conf).map(drop)
+}
+
+/// As [`check`], for a start. The server itself reports a version that it does not know.
+pub(crate) fn check_before_start(conf: &str) -> Result<(), String> {
+    Mark::Version.last_words(conf).transpose()?;
+    Machine::marked_in(conf).map(drop)
+}
+
+/// Returns the text of a restart's or a new node's `conf`, unless it is only marks.
+pub(crate) fn own_conf(packed: Option<&str>) -> Option<&str> {
+    packed.filter(|conf| conf.trim_end().is_empty() || !conf.trim_end().lines().all(is_mark))
+}
+
+impl Action {
+    /// The configuration that it writes. `None` if its field `conf` holds only a version or a change to a machine.
+    pub fn written_conf(&self) -> Option<&str> {
+        match self {
+            Action::Restart { conf, .. } => own_conf(conf.as_deref()),
+            Action::WriteConf { conf, .. } => self.machine_change().is_none().then_some(conf),
+            Action::AddNode { node } => own_conf(node.conf.as_deref()),
+            _ => None,
+        }
+    }
+
+    /// [`Action::written_conf`], to be changed.
+    pub fn written_conf_mut(&mut self) -> Option<&mut String> {
+        self.written_conf()?;
+        match self {
+            Action::Restart { conf, .. } => conf.as_mut(),
+            Action::WriteConf { conf, .. } => Some(conf),
+            Action::AddNode { node } => node.conf.as_mut(),
+            _ => None,
+        }
+    }
+}
+
+/// What a configuration file that has changed can do to what its host remembers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum MarkChange {
+    /// The user wrote the file, so its marks apply.
+    Chosen,
+    /// The host's properties stay. A misspelled mark stays too, and stops the next start.
+    Incidental,
+    /// The host's properties stay, whatever has become of the marks.
+    Damaged,
+}
+
+impl MarkChange {
+    pub fn of(how: &End) -> MarkChange {
+        match how {
+            End::Conf | End::Installed(_) => MarkChange::Chosen,
+            End::Uploaded { path } if crate::sim::machines::disk::same_file(path, CONF_PATH) => {
+                MarkChange::Chosen
+            }
+            End::Flipped | End::Power(_) => MarkChange::Damaged,
+            _ => MarkChange::Incidental,
+        }
+    }
+}
+
+/// What the marks of a configuration say, or what a host remembers.
+#[derive(Clone, PartialEq)]
+struct Properties {
+    startup: Vec<String>,
+    version: Option<Version>,
+    machine: Machine,
+}
+
+impl Properties {
+    /// Returns these properties with one replaced by its mark, if the configuration has one.
+    fn with(&self, mark: Mark, conf: &str) -> Option<Result<Properties, String>> {
+        let (words, mut named) = (mark.last_words(conf)?, self.clone());
+        let read = match mark {
+            Mark::Startup => {
+                named.startup = startup::marked_in(conf);
+                Ok(())
+            }
+            Mark::Machine(part) => named.machine.read(part, conf),
+            Mark::Version => words.and_then(str::parse).map(|version| named.version = Some(version)),
+        };
+        Some(read.map(|()| named))
+    }
+
+    fn line(&self, mark: Mark) -> Option<String> {
+        match mark {
+            Mark::Startup => self.startup.iter().map(|it| mark.line(it)).reduce(|all, it| all + "\n" + &it),
+            Mark::Machine(part) => self.machine.comment(part),
+            Mark::Version => self.version.map(Version::mark),
+        }
+    }
+}
+
+impl Process {
+    /// Makes its configuration file and what its host remembers agree.
+    pub fn keep_marks(&mut self, change: MarkChange) {
+        let Some(file) = self.disk.read_file(CONF_PATH) else { return };
+        let before = String::from_utf8_lossy(&file);
+        let mut conf = before.clone();
+        let startup = self.startup_marks().to_vec();
+        let mut kept = Properties { startup, version: self.installed, machine: self.machine };
+        for mark in Mark::ALL {
+            // An edit of a file does not change how its container is started.
+            let is_chosen = change == MarkChange::Chosen && mark != Mark::Startup;
+            match (kept.with(mark, &conf), kept.line(mark)) {
+                (None, None) => {}
+                (Some(Ok(named)), _) if is_chosen || named == kept => kept = named,
+                (Some(Err(_)), line) if change != MarkChange::Damaged || line.is_none() => {}
+                (_, line) => conf = mark.write(&conf, line.as_deref()).into(),
+            }
+        }
+        (self.installed, self.machine) = (kept.version, kept.machine);
+        if conf != before {
+            self.disk.preload(CONF_PATH, conf.as_bytes());
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! Sentinels in a world: how a setup gets them, and what they believe.
+
+use crate::config::{Config, SENTINEL_PORT};
+use crate::node::Node;
+use crate::sentinel::view::{MasterView, Place, SentinelView};
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::processes::program::{ProgramKind, Running};
+use crate::sim::world::World;
+use sha1::{Digest, Sha1};
+
+/// The first line of a Sentinel's configuration in a world: see [`ProgramKind::of_conf`].
+pub const CONF_MARK: &str = "#!redis-sentinel\n";
+/// How many Sentinels a group has at the most. Each has all the others in its file.
+pub const SENTINELS_MAX: usize = 100;
+/// The name of the master where none is given.
+pub const MASTER_NAME: &str = "mymaster";
+
+/// What all Sentinels of a group are told.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Monitor {
+    /// The name that clients ask for.
+    pub name: String,
+    /// The node that is the master at first.
+    pub master: String,
+    /// How many Sentinels must agree that it is down.
+    pub quorum: u32,
+    /// `down-after-milliseconds`
+    pub down_after_ms: u32,
+    /// `failover-timeout`, in milliseconds.
+    pub failover_timeout_ms: u32,
+}
+
+impl Monitor {
+    /// The times are those of Redis's own tutorial. Its defaults, 30 and 180 seconds, are too long to watch.
+    pub fn new(master: &str, quorum: u32) -> Monitor {
+        Monitor {
+            name: MASTER_NAME.into(),
+            master: master.into(),
+            quorum,
+            down_after_ms: 5000,
+            failover_timeout_ms: 60_000,
+        }
+    }
+}
+
+/// The address of the host that has this number in a world that names none.
+pub(crate) fn default_ip(index: usize) -> String {
+    format!("10.0.{}.{}", index / 250, index % 250 + 1)
+}
+
+impl Setup {
+    /// `master`, and `replica1`, `replica2`, … that follow it: each on a host of its own, with port 6379.
+    pub fn replicated(seed: u64, replicas: usize) -> Setup {
+        let node = |index: usize| NodeSetup {
+            name: if index == 0 { "master".into() } else { format!("replica{index}") },
+            ip: default_ip(index),
+            // A replica is there at once, and does not wait for others that might come.
+            conf: format!(
+                "port 6379\nrepl-diskless-sync-delay 0\n{}",
+                if index == 0 { String::new() } else { format!("replicaof {} 6379\n", default_ip(0)) }
+            ),
+        };
+        Setup { nodes: (0..=replicas).map(node).collect(), formation: None, ..Setup::six_nodes(seed) }
+    }
+
+    /// The same with the Sentinels `S1`, `S2`, …, of which a majority is the quorum.
+    pub fn with_sentinels(seed: u64, replicas: usize, sentinels: usize) -> Setup {
+        let mut setup = Setup::replicated(seed, replicas);
+        let host =
+            |index: usize| (format!("S{}", index + 1), (default_ip(replicas + 1 + index), SENTINEL_PORT));
+        let monitor = Monitor::new("master", sentinels as u32 / 2 + 1);
+        setup
+            .add_sentinels(&monitor, &(0..sentinels).map(host).collect::<Vec<_>>())
+            .expect("the master is there");
+        setup
+    }
+
+    /// Adds Sentinels with these names at these places. They have been running: their files know each other and the master's replicas.
+    ///
+    /// # Errors
+    /// The master is no Redis server of this setup.
+    pub fn add_sentinels(&mut self, monitor: &Monitor, sentinels: &[(String, Place)]) -> Result<(), String> {
+        let Monitor { name, master, quorum, down_after_ms, failover_timeout_ms } = monitor;
+        let node = self.data_nodes().find(|node| node.name == *master);
+        let node = node.ok_or_else(|| format!("there is no Redis server `{master}` to monitor"))?;
+        let port =
+            Config::parse(&node.conf).map_err(|error| format!("{master} does not start: {error}"))?.port;
+        let name =
+            if name.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b)) && !name.is_empty() {
+                name
+            } else {
+                return Err("a master name can contain only letters, digits and - _ .".into());
+            };
+        let mut common = format!(
+            "sentinel monitor {name} {} {port} {quorum}\nsentinel down-after-milliseconds {name} {down_after_ms}\n\
+             sentinel failover-timeout {name} {failover_timeout_ms}\n",
+            node.ip
+        );
+        for replica in self.data_nodes() {
+            let Ok(Config { replicaof: Some(of), port: own, .. }) = Config::parse(&replica.conf) else {
+                continue;
+            };
+            if of.port == port && (of.host == node.ip || of.host.eq_ignore_ascii_case(&node.name)) {
+                common += &format!("sentinel known-replica {name} {} {own}\n", replica.ip);
+            }
+        }
+        let id = |name: &str| Sha1::digest(name).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+        let known: Vec<String> = sentinels
+            .iter()
+            .map(|(own, (ip, port))| format!("sentinel known-sentinel {name} {ip} {port} {}\n", id(own)))
+            .collect();
+        for (at, (own, (ip, port))) in sentinels.iter().enumerate() {
+            let others = [&known[..at], &known[at + 1..]].concat().concat();
+            let conf = format!("{CONF_MARK}port {port}\n{common}{others}sentinel myid {}\n", id(own));
+            self.nodes.push(NodeSetup { name: own.clone(), ip: ip.clone(), conf });
+        }
+        Ok(())
+    }
+
+    /// The nodes that are Sentinels.
+    pub fn sentinels(&self) -> impl Iterator<Item = &NodeSetup> {
+        self.nodes.iter().filter(|node| node.program() == ProgramKind::Sentinel)
+    }
+}
+
+impl World {
+    /// The numbers of the nodes that are Sentinels, running or not.
+    pub fn sentinels(&self) -> impl Iterator<Item = u32> {
+        self.present().filter(|(_, process)| process.kind == ProgramKind::Sentinel).map(|(index, _)| index)
+    }
+
+    /// The node of a Sentinel whose process is there, for its configuration and its clients.
+    pub fn sentinel_node(&self, index: u32) -> Option<&Node> {
+        match &self.procs.get(index as usize)?.program {
+            Some(Running::Sentinel(node)) => Some(node),
+            _ => None,
+        }
+    }
+
+    /// What a Sentinel believes; `None` while its process is not there.
+    pub fn sentinel_view(&self, index: u32) -> Option<SentinelView> {
+        Some(self.sentinel_node(index)?.sentinel()?.view(self.clocks_of(index).wall_ms()))
+    }
+
+    /// What a Sentinel believes of the master of a name, or of its first master.
+    pub fn sentinel_belief(&self, index: u32, name: Option<&str>) -> Option<MasterView> {
+        self.sentinel_view(index)?
+            .masters
+            .into_iter()
+            .find(|master| name.is_none_or(|name| name == master.name))
+    }
+
+    /// The node that is at a place which a Sentinel names.
+    pub fn node_at_place(&self, (ip, port): &Place) -> Option<u32> {
+        self.node_of_address(ip, *port).filter(|&node| self.procs[node as usize].port == *port)
+    }
+}

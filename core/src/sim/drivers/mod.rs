@@ -1,0 +1,6 @@
+//! Drivers.
+
+pub mod scenario;
+pub mod sweep;
+pub mod testbed;
+pub mod timeline;

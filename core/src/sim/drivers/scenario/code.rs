@@ -1,0 +1,56 @@
+//! The lines that run JavaScript ([`crate::sim::clients::app`]).
+
+use super::Command;
+use super::args::Args;
+use super::grammar::{Group, Kind, Part, Verb, row, show_name};
+use super::lex::quote;
+use crate::sim::model::fault::Action;
+use Part::{Arg, Opt, Word};
+
+const NAME: Part = Arg("NAME", Kind::Text);
+const JS: Part = Arg("JS", Kind::Block);
+/// What ends the code in a file.
+const CODE_END: &str = "JS";
+/// What ends its recording.
+const SENT_END: &str = "SENT";
+
+/// The rows. The one that takes any text after the name comes last.
+#[rustfmt::skip] // as the table in verbs.rs
+pub(crate) static ROWS: &[Verb] = &[
+    row(Group::Code, "code", &[NAME, Word("stop")],
+        "Stops the code on a host and closes its connections.",
+        "code shop stop", |a| Command::Act(Action::StopApp { name: a.get_text("NAME") })).keyed("code-stop"),
+    row(Group::Code, "code", &[NAME, Word("again"), JS],
+        "Rewinds to the last start of this code, starts other code there, and replays all later actions as a \
+         new run for comparison. Interactive only.",
+        r#"code shop again "console.log(2)""#, |a| Command::CodeAgain { name: a.get_text("NAME"), code: a.get_text("JS") }).keyed("code-again"),
+    row(Group::Code, "code", &[NAME, JS, Opt(&[Word("sent"), Arg("SENT", Kind::Block)])],
+        "Runs JavaScript with ioredis or node-redis on a host with this name, replacing any code that runs \
+         there. A saved run also records what the code sent, which is replayed where JavaScript cannot run.",
+        r#"code shop "console.log(1)""#, |a| Command::Act(Action::StartApp {
+            name: a.get_text("NAME"), code: a.get_text("JS"), sent: a.get_text("SENT"),
+        })),
+];
+
+/// The arguments of a line that starts code.
+pub(crate) fn args_of(name: &str, code: &str, sent: &str) -> Args {
+    let args = Args::new().text("NAME", name).text("JS", code);
+    if sent.is_empty() { args } else { args.text("SENT", sent) }
+}
+
+/// The line that starts code as a file has it, with the code and its recording below it where they can stand there unchanged.
+pub(crate) fn in_file(name: &str, code: &str, sent: &str) -> String {
+    let mut below = String::new();
+    let mut word = |text: &str, end: &str| {
+        if !text.ends_with('\n') || text.contains('\r') || text.lines().any(|line| line.trim() == end) {
+            return quote(text.as_bytes());
+        }
+        below.extend(["\n", text, end]);
+        format!("<<{end}")
+    };
+    let mut line = format!("code {} {}", show_name(name), word(code, CODE_END));
+    if !sent.is_empty() {
+        line.extend([" sent ", &word(sent, SENT_END)]);
+    }
+    line + &below
+}

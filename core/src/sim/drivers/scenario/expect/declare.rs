@@ -1,0 +1,212 @@
+//! How conditions are declared: the macro that makes the enum, its rows, its lines and its check of one entry each.
+
+use super::{Condition, Expect, Found};
+use crate::sim::clients::terminal::Answer;
+use crate::sim::drivers::scenario::Command;
+use crate::sim::drivers::scenario::args::Args;
+use crate::sim::drivers::scenario::grammar::{Kind, Part};
+use crate::sim::observers::ledger::Summary;
+use crate::sim::world::World;
+
+/// Declares all conditions. An entry has:
+///
+/// - the variant, and for each [`Field`] the part of the line that it stands in;
+/// - `row`: its key, the parts that follow `expect`, a sentence of help and an example. Of several rows, the one whose key a field
+///   writes as a word is printed;
+/// - `holds`: its [`Look`], which sees the fields by their names;
+/// - `evidence`, if it could hold for lack of anything to look at: what else has to be so (`evidence.rs`).
+///
+/// A new entry has `#[cfg(feature = "unstable")]` after its doc comment, because released programs match the enum exhaustively.
+macro_rules! conditions {
+    ($(
+        $(#[doc = $about:literal])*
+        $(#[cfg($cfg:meta)])?
+        $kind:ident $({ $($field:ident: $type:ty = $part:expr),+ })? => {
+            $(row $key:literal: $parts:expr, $help:literal, $example:literal;)+
+            holds: $of:ident($look:expr $(,)?),
+            $(evidence: $evidence:expr,)?
+        }
+    )*) => {
+        /// Something that is so or not.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(tag = "is", rename_all = "kebab-case")]
+        #[allow(missing_docs)] // the fields are named for what they are; each variant has its sentence
+        #[cfg_attr(feature = "unstable", non_exhaustive)]
+        pub enum Condition {
+            $( $(#[doc = $about])* $(#[cfg($cfg)])? $kind $({ $($field: $type),+ })?, )*
+        }
+
+        /// The rows of each condition.
+        pub(crate) static ROWS: &[&[Verb]] = &[$($(#[cfg($cfg)])? {
+            fn make(args: &Args) -> Command {
+                expect(args, Condition::$kind $({ $($field: Field::read(args, $part)),+ })?)
+            }
+            &[$( row(Group::Checks, "expect", &$parts, $help, $example, make).keyed(concat!("expect-", $key)) ),+]
+        }),*];
+
+        impl Condition {
+            /// The key of the row that writes it, and the arguments.
+            pub(super) fn line(&self) -> (&'static str, Args) {
+                match self {$(
+                    $(#[cfg($cfg)])?
+                    Condition::$kind $({ $($field),+ })? => {
+                        let args = Args::new();
+                        $($( let args = $field.write(args, $part); )+)?
+                        let keys = [$(($key, concat!("expect-", $key))),+];
+                        (keys.into_iter().find(|(word, _)| args.has(word)).unwrap_or(keys[0]).1, args)
+                    }
+                )*}
+            }
+
+            pub(super) fn how_to_look(&self) -> Look<'_> {
+                match self { $( $(#[cfg($cfg)])? Condition::$kind $({ $($field),+ })? => $of($look), )* }
+            }
+
+            /// Checks that there is something to judge, and that nothing is left out.
+            #[allow(unused_variables)] // few entries need all their fields for this
+            pub(super) fn evidence(&self, world: &World) -> Found {
+                let check = |evidence: &dyn Fn(&World) -> Found| evidence(world);
+                match self {$(
+                    $(#[cfg($cfg)])?
+                    Condition::$kind $({ $($field),+ })? => { $( check(&$evidence)?; )? }
+                )*}
+                Ok(())
+            }
+
+            /// The name of the function that makes its [`Look`]. To make the look itself would link the whole engine into the page, which
+            /// only reads lessons.
+            pub(super) fn kind_of_look(&self) -> &'static str {
+                match self { $( $(#[cfg($cfg)])? Condition::$kind { .. } => stringify!($of), )* }
+            }
+        }
+    };
+}
+
+/// Gives each variant of an enum its word and what that means, and declares the part of a line that is one of these words.
+macro_rules! choice {
+    ($(#[$about:meta])* pub enum $type:ident as $part:ident($name:literal) { $($variant:ident = $word:literal: $means:literal,)+ }) => {
+        $(#[$about])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(rename_all = "kebab-case")]
+        pub enum $type {
+            $( #[doc = $means] $variant, )+
+        }
+
+        choice! { impl $type as $part($name) { $($variant = $word: $means,)+ } }
+    };
+    (impl $type:ident as $part:ident($name:literal) { $($variant:ident = $word:literal: $means:literal,)+ }) => {
+        pub(super) const $part: Part = Arg($name, Kind::Choice(&[$(($word, $means)),+]));
+
+        impl Choice for $type {
+            fn word(self) -> &'static str {
+                match self { $( $type::$variant => $word, )+ }
+            }
+        }
+
+        impl Field for $type {
+            fn read(args: &Args, _: Part) -> $type {
+                let (all, word) = ([$($type::$variant),+], args.get_text($name));
+                // The grammar lets no other word through.
+                all.into_iter().find(|value| value.word() == word).unwrap_or(all[0])
+            }
+
+            fn write(&self, args: Args, _: Part) -> Args {
+                args.text($name, self.word())
+            }
+        }
+    };
+}
+
+pub(super) use {choice, conditions};
+
+/// An enum whose variants are written as one word each.
+pub(super) trait Choice {
+    /// Returns the word for this variant.
+    fn word(self) -> &'static str;
+}
+
+/// The command that a line with this condition is.
+pub(super) fn expect(args: &Args, what: Condition) -> Command {
+    Command::Expect(Expect { what, within_us: args.maybe_num("WITHIN"), for_us: args.maybe_num("TIME") })
+}
+
+/// What a condition looks at, and how it judges that.
+pub(super) enum Look<'a> {
+    /// The answer to the last line, which has to be waited for.
+    Answer(Box<dyn Fn(&Answer) -> bool + 'a>),
+    /// The counts of the ledger, which the world has to keep from its beginning.
+    Ledger(Box<dyn Fn(&Summary) -> Found + 'a>),
+    World(Box<dyn Fn(&World) -> Found + 'a>),
+}
+
+pub(super) fn of_answer<'a>(holds: impl Fn(&Answer) -> bool + 'a) -> Look<'a> {
+    Look::Answer(Box::new(holds))
+}
+
+pub(super) fn of_ledger<'a>(holds: impl Fn(&Summary) -> Found + 'a) -> Look<'a> {
+    Look::Ledger(Box::new(holds))
+}
+
+/// For what is only known while the world keeps a ledger.
+pub(super) fn of_calls<'a>(holds: impl Fn(&World) -> Found + 'a) -> Look<'a> {
+    Look::World(Box::new(holds))
+}
+
+pub(super) fn of_world<'a>(holds: impl Fn(&World) -> Found + 'a) -> Look<'a> {
+    Look::World(Box::new(holds))
+}
+
+/// A field of a condition: how it is read from its part of a line, and written there.
+pub(super) trait Field {
+    fn read(args: &Args, part: Part) -> Self;
+    fn write(&self, args: Args, part: Part) -> Args;
+}
+
+fn name(part: Part) -> &'static str {
+    if let Part::Arg(name, _) = part { name } else { "" }
+}
+
+impl Field for String {
+    fn read(args: &Args, part: Part) -> String {
+        args.get_text(name(part))
+    }
+
+    fn write(&self, args: Args, part: Part) -> Args {
+        args.text(name(part), self)
+    }
+}
+
+impl Field for u64 {
+    fn read(args: &Args, part: Part) -> u64 {
+        args.get_num(name(part))
+    }
+
+    fn write(&self, args: Args, part: Part) -> Args {
+        args.num(name(part), *self)
+    }
+}
+
+/// One of two words, of which the first is true.
+impl Field for bool {
+    fn read(args: &Args, part: Part) -> bool {
+        matches!(part, Part::Arg(name, Kind::Choice([yes, _])) if args.get_text(name) == yes.0)
+    }
+
+    fn write(&self, args: Args, part: Part) -> Args {
+        let Part::Arg(name, Kind::Choice([yes, no])) = part else { return args };
+        args.text(name, if *self { yes.0 } else { no.0 })
+    }
+}
+
+impl<T: Field> Field for Option<T> {
+    fn read(args: &Args, part: Part) -> Option<T> {
+        args.get(name(part)).map(|_| T::read(args, part))
+    }
+
+    fn write(&self, args: Args, part: Part) -> Args {
+        match self {
+            Some(value) => value.write(args, part),
+            None => args,
+        }
+    }
+}

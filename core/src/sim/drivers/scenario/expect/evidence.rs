@@ -1,0 +1,107 @@
+//! What a condition needs besides the right number.
+//!
+//! "No write is lost" and "no call failed" are also true where nothing was written or called. So an upper limit holds only if something was
+//! counted, and if nothing is left out that could exceed it. A lower limit is its own evidence.
+
+use super::choices::{CallFigure, Compare, Figure, Quantile, WriteStatus};
+use super::{Found, code, facts, found};
+use crate::sim::clients::workload::FOLLOWED_PER_SECOND;
+use crate::sim::drivers::scenario::units::show_time;
+use crate::sim::observers::ledger::CauseKind;
+use crate::sim::world::World;
+
+/// Checks an upper limit on the writes that are lost or at risk.
+pub(super) fn writes(
+    world: &World,
+    status: WriteStatus,
+    limit: Option<u64>,
+    cause: Option<CauseKind>,
+) -> Found {
+    let Some(limit) = limit.filter(|_| status != WriteStatus::Safe) else { return Ok(()) };
+    let ledger = facts::ledger(world)?;
+    let declared = if status == WriteStatus::Lost { world.lost_declared_keys() } else { 0 };
+    found(declared <= limit, || format!("{declared} keys of the declared size are lost"))?;
+    found(ledger.safe + ledger.at_risk + ledger.lost > 0, || {
+        "no write has been acknowledged, so there is nothing to check".into()
+    })?;
+    if status != WriteStatus::Lost {
+        return Ok(());
+    }
+    found(!world.has_damage_among_folded_writes(), || {
+        "a damaged file has changed a value, and the ledger no longer knows which old writes that affects"
+            .into()
+    })?;
+    let unreadable = world.unreadable_writes();
+    // A loss of unknown cause may have the cause that is asked for.
+    let may_count = |kind: CauseKind| cause.is_none_or(|cause| kind == cause || kind == CauseKind::Unknown);
+    let lost: u64 =
+        ledger.losses.iter().filter(|loss| may_count(loss.cause.kind)).map(|loss| loss.count).sum();
+    found(lost + unreadable.iter().map(|writes| writes.count).sum::<u64>() <= limit, || {
+        unreadable.iter().fold(facts::writes(&ledger), |text, writes| format!("{text}; {writes}"))
+    })
+}
+
+/// Checks an upper limit on the operations of a workload.
+pub(super) fn operations(world: &World, name: &str, figure: Figure, compare: Compare) -> Found {
+    let stats = facts::workload(world, name)?;
+    let (count, lack) = match figure {
+        Figure::Acknowledged => (stats.begun, "has been sent"),
+        Figure::Errors => (stats.run.ok + stats.run.errors, "has a known outcome"),
+        Figure::Unknown => (stats.run.ok + stats.run.errors + stats.run.unknown, "has finished"),
+    };
+    found(compare == Compare::AtLeast || count > 0, || {
+        format!("no operation of {name} {lack}, so there is nothing to check")
+    })
+}
+
+/// Checks an upper limit on latency against all operations. The slowest ones are often those that are never acknowledged.
+pub(super) fn waits(world: &World, name: &str, quantile: Quantile, limit_us: Option<u64>) -> Found {
+    let Some(limit_us) = limit_us else { return Ok(()) };
+    let waits = world.workload_waits(name).ok_or_else(|| facts::no_workload(name))?;
+    let is = quantile.of(&waits);
+    found(is <= limit_us, || {
+        format!("it is {} including operations that failed, timed out or are pending", show_time(is))
+    })
+}
+
+/// Checks an upper limit on the calls with an outcome, or without one on the duration of the slowest call.
+pub(super) fn calls(world: &World, name: &str, figure: Option<CallFigure>, limit: Option<u64>) -> Found {
+    let Some(limit) = limit else { return Ok(()) };
+    code::ran_throughout(world, name)?;
+    let (caller, tally) = facts::calls(world, name)?;
+    let is_application = world.clients[caller.client as usize].is_application();
+    let (count, lack) = match figure {
+        Some(CallFigure::Failed) => (tally.answered + tally.failed, "has finished"),
+        Some(CallFigure::Lost | CallFigure::Stale | CallFigure::Twice) if is_application => {
+            (tally.answered, "has succeeded")
+        }
+        _ => (tally.calls, "was made"),
+    };
+    if is_application && (tally.skipped > 0 || world.has_untraced_connection(caller.client)) {
+        return Err(format!("some commands of {name} were not traced. {}", facts::TRACED_CLIENTS));
+    }
+    found(count > 0, || format!("no call of {name} {lack}, so there is nothing to check"))?;
+    if figure == Some(CallFigure::Lost) {
+        let missing = world.missing_writes_of(caller.client, caller.started_us);
+        return found(missing <= limit, || {
+            format!("up to {missing} acknowledged writes of {name} are lost or unreadable")
+        });
+    }
+    found(tally.skipped == 0, || {
+        format!(
+            "{} operations of {name} were not traced; use `expect workload` or `expect latency`, or a rate below {FOLLOWED_PER_SECOND}",
+            tally.skipped
+        )
+    })
+}
+
+/// Checks that a node has read its nodes.conf. Until then it calls itself a master.
+pub(super) fn role(world: &World, node: &str) -> Found {
+    found(facts::knows_its_role(facts::node(world, node)?), || format!("{node} has not read its nodes.conf"))
+}
+
+/// Checks an upper limit on the keys of a node.
+pub(super) fn keys(world: &World, node: &str, compare: Compare) -> Found {
+    let is_loading = facts::node(world, node)?.status().loading;
+    found(compare == Compare::AtLeast || !is_loading, || format!("{node} is still loading its files"))
+}

@@ -1,0 +1,262 @@
+//! Facts about a world that expectations ask for: what keys hold, who serves them, what nodes know of each other, and what is on
+//! their disks. Nothing of the run changes.
+
+use super::declare::Choice;
+use super::{Found, KeyState, code, found};
+use crate::cluster::view::ClusterView;
+use crate::event::Opinion;
+use crate::node::Node;
+use crate::resp::Value;
+use crate::sim::clients::workload::stats::WorkloadStats;
+use crate::sim::machines::trace::Life;
+use crate::sim::observers::calls::{Caller, Tally};
+use crate::sim::observers::ledger::{Summary, is_frozen};
+use crate::sim::processes::named_masters;
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+use crate::store::slot::key_slot;
+
+/// The process of a node.
+pub(super) fn process<'a>(world: &'a World, node: &str) -> Result<&'a Process, String> {
+    let index = world.node_index(node).ok_or_else(|| format!("there is no node `{node}`"))?;
+    Ok(&world.procs[index as usize])
+}
+
+/// A Redis server that runs.
+pub(super) fn node<'a>(world: &'a World, name: &str) -> Result<&'a Node, String> {
+    let process = process(world, name)?;
+    process.must_hold_data()?;
+    process.node().ok_or_else(|| format!("{name} is not running"))
+}
+
+/// What a node knows of its cluster.
+fn cluster_view(world: &World, name: &str) -> Result<ClusterView, String> {
+    let process = process(world, name)?;
+    process.must_hold_data()?;
+    process
+        .node()
+        .and_then(Node::cluster_view)
+        .ok_or_else(|| format!("{name} is not in a cluster or is not running"))
+}
+
+/// The master that serves a key's slot. Of two that claim it, the one with the later epoch. Outside of a cluster it is the first master
+/// that Sentinels have not replaced.
+pub(crate) fn owner<'a>(world: &'a World, key: &str) -> Result<&'a str, String> {
+    let slot = key_slot(key.as_bytes());
+    let claim = |process: &'a Process| {
+        let node = process.node().filter(|node| knows_its_role(node))?;
+        let Some(view) = node.cluster_view() else {
+            return node.status().master.is_none().then_some((0, process));
+        };
+        let own = view.nodes.into_iter().find(|other| other.myself && !other.replica)?;
+        let serves = own.slots.iter().any(|(first, last)| (*first..=*last).contains(&slot));
+        serves.then_some((own.config_epoch, process))
+    };
+    let named = named_masters::serving(&world.procs);
+    let present =
+        (0..).zip(&*world.procs).filter(|(index, _)| named.get(index).is_none_or(|master| master == index));
+    let claims = present.filter_map(|(_, process)| claim(process));
+    let latest = claims.reduce(|best, other| if other.0 > best.0 { other } else { best });
+    latest
+        .map(|(_, process)| process.name.as_str())
+        .ok_or_else(|| format!("no node serves the slot of {key}"))
+}
+
+/// What a command with this key as its only argument gives: on a node, or on the key's master.
+fn ask(world: &World, command: &str, key: &str, node: Option<&str>) -> Result<Value, String> {
+    let node = match node {
+        Some(node) => node,
+        None => owner(world, key)?,
+    };
+    // A replica in a cluster gives its copy only to those who ask for it.
+    let replies = world.peek(node, &[vec!["READONLY"], vec![command, key]])?;
+    match replies.into_iter().nth(1) {
+        Some(Value::Error(error)) => Err(format!("{node} says: {}", String::from_utf8_lossy(&error))),
+        reply => reply.ok_or_else(|| format!("{node} does not respond")),
+    }
+}
+
+/// What a string holds.
+pub(super) fn value(world: &World, key: &str, node: Option<&str>) -> Result<String, String> {
+    match ask(world, "GET", key, node)? {
+        Value::Bulk(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        _ => Err(format!("there is no key {key}")),
+    }
+}
+
+/// Whether a key is there.
+pub(super) fn key_state(world: &World, key: &str, node: Option<&str>) -> Result<KeyState, String> {
+    Ok(match ask(world, "PTTL", key, node)? {
+        Value::Integer(-2) => KeyState::Missing,
+        Value::Integer(-1) => KeyState::Exists,
+        _ => KeyState::Expires,
+    })
+}
+
+/// How many of the other nodes that run have this one in their list.
+pub(super) fn known_to(world: &World, node: &str) -> Result<u64, String> {
+    let about = process(world, node)?;
+    let others = world.procs.iter().filter(|other| other.name != about.name);
+    let mut views = others.filter_map(|other| other.node()?.cluster_view()).peekable();
+    found(views.peek().is_some(), || "no other running node is part of a cluster".to_string())?;
+    let knows = views.filter(|view| view.nodes.iter().any(|n| n.ip == about.ip && n.port == about.port));
+    Ok(knows.count() as u64)
+}
+
+/// A directive, as CONFIG GET gives it, or the version of a process.
+pub(super) fn directive(world: &World, node: &str, name: &str) -> Result<String, String> {
+    if name == crate::sim::drivers::scenario::versions::DIRECTIVE {
+        let process = process(world, node)?;
+        found(process.life.has_process(), || format!("{node} is not running"))?;
+        return Ok(process.version().name().to_owned());
+    }
+    let running = self::node(world, node)?;
+    let found = running.versioned_config().get(&[name.as_bytes()]);
+    let (_, value) = found.first().ok_or_else(|| format!("there is no directive `{name}`"))?;
+    Ok(String::from_utf8_lossy(value).into_owned())
+}
+
+/// How many bytes the files have whose paths are wanted.
+pub(super) fn files_len(world: &World, node: &str, wanted: impl Fn(&str) -> bool) -> Result<u64, String> {
+    let disk = &process(world, node)?.disk;
+    let files = disk.shares().into_iter().filter(|file| wanted(&file.path));
+    Ok(files.map(|file| file.len + disk.ballast_of(&file.path).total()).sum())
+}
+
+/// Whether a node is a master by its own word.
+pub(super) fn is_master(node: &Node) -> bool {
+    node.cluster().map_or_else(|| node.status().master.is_none(), |cluster| cluster.is_master())
+}
+
+/// Returns false while a node of a cluster has not read its nodes.conf.
+pub(super) fn knows_its_role(node: &Node) -> bool {
+    node.cluster().is_some() || !node.config().cluster_enabled
+}
+
+/// Whether one node, or else every node that runs, says this of the cluster.
+pub(super) fn cluster_is(world: &World, ok: bool, node: Option<&str>) -> Found {
+    if let Some(name) = node {
+        process(world, name)?.must_hold_data()?;
+    }
+    let (mut asked, mut serves) = (false, false);
+    for process in world.procs.iter().filter(|process| node.is_none_or(|name| name == process.name)) {
+        let Some(cluster) = process.node().and_then(Node::cluster) else { continue };
+        asked = true;
+        serves |= !is_frozen(process);
+        found(cluster.is_ok() == ok, || {
+            format!("{} reports that the cluster is {}", process.name, if ok { "not ok" } else { "ok" })
+        })?;
+    }
+    found(asked, || "no running node is part of a cluster".to_string())?;
+    // A frozen node keeps its last opinion, but serves nothing.
+    found(serves || !ok, || "every node that reports this is paused or blocked by a stalled disk".to_string())
+}
+
+/// Whether the operator has formed the cluster.
+pub(super) fn formed(world: &World) -> Found {
+    let status = world.formation().ok_or("no cluster is being created")?;
+    found(status.done_at_us.is_some(), || {
+        let obstacle = status.obstacle.map(|why| format!(" ({why})")).unwrap_or_default();
+        status.error.unwrap_or_else(|| format!("the operator is still {}{obstacle}", status.phase))
+    })
+}
+
+/// Returns the counts of the ledger.
+pub(super) fn ledger(world: &World) -> Result<Summary, String> {
+    world.ledger_counts().ok_or_else(|| "the ledger is disabled".to_string())
+}
+
+/// Returns the figures of a workload.
+pub(super) fn workload(world: &World, name: &str) -> Result<WorkloadStats, String> {
+    world.workload_stats(name).ok_or_else(|| no_workload(name))
+}
+
+pub(super) fn no_workload(name: &str) -> String {
+    format!("there is no workload `{name}`")
+}
+
+/// The counts of the ledger, in words.
+pub(super) fn writes(ledger: &Summary) -> String {
+    let losses: Vec<String> =
+        ledger.losses.iter().map(|loss| format!("{} by {}", loss.count, loss.cause.kind.word())).collect();
+    let by = if losses.is_empty() { String::new() } else { format!(" ({})", losses.join(", ")) };
+    format!("{} are safe, {} at risk, {} lost{by}", ledger.safe, ledger.at_risk, ledger.lost)
+}
+
+/// Which clients of a test report their calls.
+pub(super) const TRACED_CLIENTS: &str = "Only ioredis and node-redis in the test's own process, and Rust's `Servers::connect`, report their calls";
+
+/// Returns the client with a name, and the counts of its calls.
+pub(super) fn calls(world: &World, name: &str) -> Result<(Caller, Tally), String> {
+    world.ledger().ok_or("the ledger is disabled, so calls are not traced")?;
+    code::has_run(world, name)?;
+    let caller = world.callers().into_iter().rfind(|caller| caller.name == name);
+    let counted = caller.and_then(|caller| world.calls(caller.client).map(|report| (caller, report.tally())));
+    counted.ok_or_else(|| match world.net.resolve(name).and_then(|host| world.application_on(host)) {
+        Some(_) => format!("no call of {name} was traced. {TRACED_CLIENTS}"),
+        None => format!("there is no code or workload named `{name}`"),
+    })
+}
+
+/// An opinion as Redis's documents name it.
+pub(super) fn flag(opinion: Opinion) -> &'static str {
+    match opinion {
+        Opinion::Ok => "ok",
+        Opinion::Suspected => "PFAIL",
+        Opinion::Failed => "FAIL",
+    }
+}
+
+/// What a node thinks of another, which it knows by the address.
+pub(super) fn opinion_of(world: &World, node: &str, other: &str) -> Result<Opinion, String> {
+    let about = process(world, other)?;
+    let view = cluster_view(world, node)?;
+    let known = view.nodes.iter().find(|n| n.ip == about.ip && n.port == about.port);
+    known.map(|n| n.opinion).ok_or_else(|| format!("{node} does not know {other}"))
+}
+
+/// How many slots a node serves by its own word.
+pub(super) fn slots_of(world: &World, node: &str) -> Result<u64, String> {
+    let view = cluster_view(world, node)?;
+    let mine = view.nodes.iter().filter(|n| n.myself).flat_map(|n| &n.slots);
+    Ok(mine.map(|(first, last)| u64::from(last - first) + 1).sum())
+}
+
+/// Whether every process runs, and no node finds anything wrong.
+pub(super) fn whole(world: &World) -> Found {
+    found(world.present().next().is_some(), || "there is no node".to_string())?;
+    for name in world.present().map(|(_, process)| process.name.as_str()) {
+        found(process(world, name)?.life == Life::Running, || format!("{name} is not running"))?;
+        // Of other programs no more is asked than that they run.
+        let Some(node) = world.node(name) else { continue };
+        let status = node.status();
+        let view = node.cluster_view();
+        found(view.is_some() || !node.config().cluster_enabled, || {
+            format!("{name} has not read its nodes.conf")
+        })?;
+        if let Some(view) = view {
+            found(view.ok, || format!("{name} reports that the cluster is not ok"))?;
+            // It has read in nodes.conf whom it follows, and has not begun to.
+            let follows = view.nodes.iter().any(|own| own.myself && own.replica);
+            found(!follows || status.master.is_some(), || format!("{name} has no link to its master"))?;
+            if let Some(other) = view.nodes.iter().find(|n| n.opinion != Opinion::Ok) {
+                return Err(format!("{name} sees {}:{} as {}", other.ip, other.port, flag(other.opinion)));
+            }
+        }
+        found(!status.loading, || format!("{name} is loading"))?;
+        found(status.master.is_none_or(|m| m.up), || format!("{name} has no link to its master"))?;
+    }
+    super::sentinels::are_whole(world)
+}
+
+/// Whether all nodes went off together, by a loss of power.
+pub(super) fn blackout(world: &World) -> Found {
+    for process in &*world.procs {
+        found(process.life == Life::PowerLost, || format!("{} has power", process.name))?;
+    }
+    let instants =
+        || world.faults.iter().filter(|active| active.fault.takes_down()).map(|active| active.since_us);
+    found(instants().min() == instants().max(), || {
+        "the nodes did not lose power at the same time".to_string()
+    })
+}

@@ -1,0 +1,125 @@
+//! What expectations ask of Sentinels. `name` is that of a master; without it a Sentinel's first master is meant.
+
+use super::declare::Choice;
+use super::{Found, SentinelState, facts, found};
+use crate::sentinel::FailoverState;
+use crate::sentinel::view::MasterView;
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::world::World;
+
+fn index_of(world: &World, sentinel: &str) -> Result<u32, String> {
+    let kind = facts::process(world, sentinel)?.kind;
+    let index = world.node_index(sentinel).filter(|_| kind == ProgramKind::Sentinel);
+    index.ok_or_else(|| format!("{sentinel} runs {}; name a Sentinel", kind.name()))
+}
+
+fn belief(world: &World, sentinel: &str, name: Option<&str>) -> Result<MasterView, String> {
+    let index = index_of(world, sentinel)?;
+    world.sentinel_node(index).ok_or_else(|| format!("{sentinel} is not running"))?;
+    let unknown = || {
+        format!("{sentinel} monitors no master{}", name.map(|name| format!(" `{name}`")).unwrap_or_default())
+    };
+    world.sentinel_belief(index, name).ok_or_else(unknown)
+}
+
+/// The name of the node that a Sentinel gives as the master, or the address if no node is there.
+fn master_for(world: &World, sentinel: &str, name: Option<&str>) -> Result<String, String> {
+    let place = belief(world, sentinel, name)?.address;
+    let node = world.node_at_place(&place).map(|node| world.name_of_host(node).to_owned());
+    Ok(node.unwrap_or_else(|| format!("{}:{}", place.0, place.1)))
+}
+
+/// The Sentinels that run and watch this master.
+fn watchers<'a>(world: &'a World, name: Option<&str>) -> Vec<&'a str> {
+    let watching = world.sentinels().filter(|&index| world.sentinel_belief(index, name).is_some());
+    watching.map(|index| world.name_of_host(index)).collect()
+}
+
+pub(super) fn says(world: &World, sentinel: &str, node: &str, name: Option<&str>) -> Found {
+    let is = master_for(world, sentinel, name)?;
+    found(is == node, || format!("{sentinel} says {is}"))
+}
+
+pub(super) fn is(world: &World, sentinel: &str, state: SentinelState, name: Option<&str>) -> Found {
+    let master = belief(world, sentinel, name)?;
+    let step = master.failover.as_ref().map(|failover| failover.state);
+    let tilt = world.sentinel_view(index_of(world, sentinel)?).and_then(|view| view.tilt_left_ms);
+    let all = [
+        (SentinelState::Ok, !master.is_subjectively_down),
+        (SentinelState::Sdown, master.is_subjectively_down),
+        (SentinelState::Odown, master.is_objectively_down),
+        (SentinelState::Candidate, step == Some(FailoverState::WaitStart)),
+        (SentinelState::Leader, step > Some(FailoverState::WaitStart)),
+        (SentinelState::Tilt, tilt.is_some()),
+    ];
+    found(all.contains(&(state, true)), || {
+        let words: Vec<&str> =
+            all.iter().filter(|(_, holds)| *holds).map(|(state, _)| state.word()).collect();
+        format!("for {sentinel} it is {}", words.join(", "))
+    })
+}
+
+/// Returns for how many Sentinels, given by their names, something holds. At least one has to watch the master.
+pub(super) fn count(world: &World, name: Option<&str>, holds: impl Fn(&str) -> Found) -> Result<u64, String> {
+    let watchers = watchers(world, name);
+    found(!watchers.is_empty(), || beliefs(world, name))?;
+    Ok(watchers.into_iter().filter(|sentinel| holds(sentinel).is_ok()).count() as u64)
+}
+
+/// Whom each Sentinel gives as the master, in words.
+pub(super) fn beliefs(world: &World, name: Option<&str>) -> String {
+    let one = |sentinel: &str| Some(format!("{sentinel} says {}", master_for(world, sentinel, name).ok()?));
+    let all: Vec<String> = watchers(world, name).into_iter().filter_map(one).collect();
+    if all.is_empty() { "no running Sentinel monitors such a master".into() } else { all.join(", ") }
+}
+
+pub(super) fn all_say(world: &World, node: &str, name: Option<&str>) -> Found {
+    let watchers = watchers(world, name);
+    let agree = watchers.iter().all(|sentinel| says(world, sentinel, node, name).is_ok());
+    found(agree && !watchers.is_empty(), || beliefs(world, name))
+}
+
+pub(super) fn have_replaced(world: &World, node: &str, name: Option<&str>) -> Found {
+    let node = facts::process(world, node)?.name.as_str();
+    let first = watchers(world, name).first().and_then(|sentinel| master_for(world, sentinel, name).ok());
+    let new = first.filter(|new| new != node).ok_or_else(|| beliefs(world, name))?;
+    all_say(world, &new, name)?;
+    found(facts::is_master(facts::node(world, &new)?), || format!("{new} is a replica"))
+}
+
+/// Whether the Sentinels agree on their masters, reach every server and each other, and know every replica.
+pub(super) fn are_whole(world: &World) -> Found {
+    for index in world.sentinels() {
+        let sentinel = world.name_of_host(index);
+        let view = world.sentinel_view(index).ok_or_else(|| format!("{sentinel} is not running"))?;
+        found(view.tilt_left_ms.is_none(), || format!("{sentinel} is in TILT"))?;
+        for master in view.masters {
+            let name = Some(master.name.as_str());
+            let node = master_for(world, sentinel, name)?;
+            all_say(world, &node, name)?;
+            let is_master = facts::node(world, &node).is_ok_and(facts::is_master);
+            let is_calm = !master.is_subjectively_down && master.failover.is_none();
+            found(is_master && is_calm, || format!("{sentinel} has no master that responds"))?;
+            let peers = master.sentinels.iter().filter(|peer| !peer.is_down).count();
+            found(peers + 1 >= watchers(world, name).len(), || {
+                format!("{sentinel} does not reach all Sentinels")
+            })?;
+            let known = |replica: u32| {
+                master.replicas.iter().find(|known| world.node_at_place(&known.address) == Some(replica))
+            };
+            for replica in 0..world.procs.len() as u32 {
+                found(!world.is_removed(replica) || known(replica).is_none(), || {
+                    let replica = world.name_of_host(replica);
+                    format!("{sentinel} still lists {replica}, which was removed; send it SENTINEL RESET")
+                })?;
+                let follows = world.master_followed_by(replica) == world.node_index(&node);
+                let is_well = known(replica)
+                    .map_or(!follows, |known| follows && known.run_id.is_some() && !known.says_master);
+                found(is_well, || {
+                    format!("{sentinel} does not have {} as a replica of {node}", world.name_of_host(replica))
+                })?;
+            }
+        }
+    }
+    Ok(())
+}

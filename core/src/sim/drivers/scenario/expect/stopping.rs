@@ -1,0 +1,56 @@
+//! A process that is being stopped or replaced is no evidence: it still has the data, the role and the links that the next one may lack.
+
+use super::choices::{Compare, ProcessState, WriteStatus};
+use super::{Condition, Found, facts};
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+
+fn is_restarting(process: &Process) -> bool {
+    process.restart.as_ref().is_some_and(|restart| restart.hides_old_process)
+}
+
+/// Returns true if a condition rests on the state of a process.
+fn rests_on(condition: &Condition, world: &World, process: &Process) -> bool {
+    use Condition as C;
+    let is = |name: &str| facts::process(world, name).is_ok_and(|named| named.name == process.name);
+    match condition {
+        // A restart has a short time without a process, which says nothing about the next one.
+        C::Process { node, state: ProcessState::Running | ProcessState::Ended } => {
+            is(node) && is_restarting(process)
+        }
+        C::Role { node, .. }
+        | C::Link { node, up: true }
+        | C::Sees { node, .. }
+        | C::Keys { node, .. }
+        | C::Slots { node, .. }
+        | C::Owner { node, .. }
+        | C::Config { node, .. }
+        | C::SentinelSays { node, .. }
+        | C::SentinelIs { node, .. }
+        | C::Cluster { node: Some(node), .. } => is(node),
+        C::Value { key, node, .. } | C::ValueLike { key, node, .. } | C::Key { key, node, .. } => {
+            node.as_deref().or_else(|| facts::owner(world, key).ok()).is_some_and(is)
+        }
+        C::Whole => true,
+        C::Cluster { ok, node: None } => *ok && process.kind.holds_data(),
+        C::Writes { status, compare, .. } => {
+            process.kind.holds_data() && (*status == WriteStatus::Safe || *compare != Compare::AtLeast)
+        }
+        C::AllSentinelsSay { .. } | C::SentinelsSay { .. } | C::SentinelsAre { .. } | C::Replaced { .. } => {
+            !process.kind.holds_data()
+        }
+        _ => false,
+    }
+}
+
+/// Fails while a condition rests on a process that is on its way out.
+pub(super) fn check(condition: &Condition, world: &World) -> Found {
+    let mut leaving = world.procs.iter().filter(|it| is_restarting(it) || it.supervision.is_stopping());
+    leaving.find(|process| rests_on(condition, world, process)).map_or(Ok(()), |process| {
+        let what = if is_restarting(process) { "restarted" } else { "stopped" };
+        Err(format!(
+            "{} is being {what}, and its old process does not count; wait with `within`",
+            process.name
+        ))
+    })
+}

@@ -1,0 +1,361 @@
+//! The text of a scenario: a head, then timed lines.
+
+use super::carried::Carried;
+use super::error::{ScenarioError, nearest, shown};
+use super::head::{self, Building, Head};
+use super::machine::change_in;
+use super::versions::chosen_by;
+use super::{
+    Command, EVERY_US_MIN, STEPS_MAX, Scenario, TIME_US_MAX, TimeCommand, TimedCommand, VERSION, When,
+    YEAR_US, parse,
+};
+use crate::sim::compat::setup::NODES_MAX;
+use crate::sim::model::fault::Action;
+use crate::sim::processes::nodes::NewNode;
+use crate::sim::processes::zones::ZONE;
+
+/// The longest text of a scenario, in bytes.
+pub const TEXT_LEN_MAX: usize = 32 << 20;
+/// How many lines a text has at the most, those of redis.conf files among them.
+pub const LINES_MAX: usize = 1_000_000;
+/// How many lines say what the world is made of, at the most: three for each node (itself, its redis.conf, its shard), and the rest.
+pub const HEAD_LINES_MAX: usize = 3 * NODES_MAX + 1_000;
+/// How many lines of a scenario are repeated (`every`), at the most.
+pub const REPEATS_MAX: usize = 1_000;
+/// The longest title, in bytes.
+pub const TITLE_LEN_MAX: usize = 1_000;
+
+/// Whether a line can stand in a scenario.
+pub(crate) fn check_step(when: &When, what: &Command) -> Result<(), String> {
+    let live =
+        |time: &TimeCommand| !matches!(time, TimeCommand::RunFor { .. } | TimeCommand::RunUntil { .. });
+    let longest = match when {
+        When::Next => 0,
+        When::At { us } | When::After { us } | When::Exact { us, .. } => *us,
+        When::Every { us, for_us, .. } => (*us).max(for_us.unwrap_or(0)),
+    };
+    let longest = longest.max(match what {
+        Command::Time(TimeCommand::RunFor { us } | TimeCommand::RunUntil { us, .. }) => *us,
+        Command::Expect(expect) => expect.within_us.unwrap_or(0).max(expect.for_us.unwrap_or(0)),
+        _ => 0,
+    });
+    if longest > TIME_US_MAX {
+        return Err(format!("a run can last at most {} years", TIME_US_MAX / YEAR_US));
+    }
+    match what {
+        Command::Time(time) if live(time) => {
+            Err(format!("`{what}` only works live on the page; in a scenario, use `run`"))
+        }
+        Command::Again { .. } => Err(format!("`{what}` only works live on the page")),
+        Command::CodeAgain { .. } => Err("`code NAME again` only works live on the page".to_string()),
+        Command::Help { .. } => Err("`help` does not work in a scenario".to_string()),
+        Command::Head(_) => Err("this line must come before the first command".to_string()),
+        Command::When(_) => Err("a command can have only one time prefix".to_string()),
+        Command::Act(Action::StartWorkload { workload, .. }) if workload.check().is_err() => workload.check(),
+        Command::Act(Action::Upload { .. }) if matches!(when, When::Every { .. }) => {
+            Err("an upload cannot be repeated; use `copy` instead".to_string())
+        }
+        Command::Act(_) | Command::Say { .. } => match when {
+            When::Every { us, .. } if *us < EVERY_US_MIN => {
+                Err(format!("the interval must be at least {EVERY_US_MIN}us"))
+            }
+            _ => Ok(()),
+        },
+        Command::Expect(_) | Command::Time(_) => match when {
+            When::Every { .. } => Err("only actions can be repeated".to_string()),
+            _ => Ok(()),
+        },
+    }
+}
+
+/// A text that is being read.
+struct Reader<'a> {
+    lines: Vec<&'a str>,
+    at: usize,
+    building: Building,
+    in_head: bool,
+    /// The line that is wrong, where it is an earlier one than the present.
+    blamed: Option<u32>,
+    /// How many lines of the head, and how many that are repeated, were read.
+    head_lines: usize,
+    repeats: usize,
+    versioned: bool,
+    steps: Vec<TimedCommand>,
+    numbers: Vec<u32>,
+    /// How many of the steps are files of the head.
+    files: usize,
+    carried: Carried,
+}
+
+impl Scenario {
+    /// Reads the text of a scenario.
+    ///
+    /// # Errors
+    /// Where the text is wrong, and what was expected there.
+    pub fn parse(text: &str) -> Result<Scenario, ScenarioError> {
+        Scenario::parse_numbered(text).map(|(scenario, _)| scenario)
+    }
+
+    /// The same with the number of the line that each step stands on, from 1.
+    ///
+    /// # Errors
+    /// As [`Scenario::parse`].
+    pub fn parse_numbered(text: &str) -> Result<(Scenario, Vec<u32>), ScenarioError> {
+        // Windows' Notepad begins a file with a byte-order mark.
+        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        if text.len() > TEXT_LEN_MAX {
+            let message = format!(
+                "a scenario can have at most {TEXT_LEN_MAX} bytes, and this one has {}: split it up",
+                text.len()
+            );
+            let line = text.bytes().take(TEXT_LEN_MAX).filter(|&b| b == b'\n').count() as u32 + 1;
+            return Err(ScenarioError::at("", 0, message).in_line(line));
+        }
+        let lines: Vec<&str> = text.split('\n').map(|l| l.strip_suffix('\r').unwrap_or(l)).collect();
+        if lines.len() > LINES_MAX {
+            let message = format!("a scenario can have at most {LINES_MAX} lines: split it up");
+            return Err(ScenarioError::at("", 0, message).in_line(LINES_MAX as u32 + 1));
+        }
+        let mut reader = Reader {
+            lines,
+            at: 0,
+            building: Building::default(),
+            in_head: true,
+            blamed: None,
+            head_lines: 0,
+            repeats: 0,
+            versioned: false,
+            steps: Vec::new(),
+            numbers: Vec::new(),
+            files: 0,
+            carried: Carried::default(),
+        };
+        while reader.at < reader.lines.len() {
+            let number = reader.at as u32 + 1;
+            let taken = match reader.line() {
+                Ok(taken) => taken,
+                Err(error) => return Err(error.in_line(reader.blamed.unwrap_or(number))),
+            };
+            reader.at += 1 + taken;
+        }
+        let last = reader.lines.len() as u32;
+        if !reader.versioned {
+            return Err(no_version("").in_line(last));
+        }
+        reader.building.finish().map_err(|(line, why)| ScenarioError::at("", 0, why).in_line(line))?;
+        let scenario = reader.building.into_scenario(reader.steps);
+        scenario.check().map_err(|message| ScenarioError::at("", 0, message).in_line(last))?;
+        Ok((scenario, reader.numbers))
+    }
+
+    /// The text of it, which [`Scenario::parse`] reads back exactly.
+    pub fn to_text(&self) -> String {
+        let mut out = format!("vitrine {VERSION}\n");
+        if let Some(hash) = self.engine {
+            out.push_str(&format!("{}\n", Command::Head(Head::Engine { hash })));
+        }
+        if let Some(line) = self.cost_model_line() {
+            out.push_str(&format!("{}\n", Command::Head(line)));
+        }
+        if !self.title.is_empty() {
+            out.push_str(&format!("{}\n", Command::Head(Head::Title { title: self.title.clone() })));
+        }
+        head::print(&self.setup, &mut out);
+        if !self.steps.is_empty() {
+            out.push('\n');
+        }
+        let mut in_head = true;
+        for step @ TimedCommand { when, what } in &self.steps {
+            in_head &= *when == When::Next;
+            if in_head && change_in(what).is_some() {
+                out.push(super::PREFIX);
+            }
+            in_head &= step.is_file() || matches!(what, Command::Act(Action::Zone { .. }));
+            let when = Command::When(*when).to_string();
+            let blank = if when.is_empty() { "" } else { " " };
+            out.push_str(&format!("{when}{blank}{}\n", what.in_file()));
+        }
+        out
+    }
+}
+
+/// What a line means once the head is over: `node` adds one then.
+fn after_head(command: Command) -> Command {
+    let Command::Head(Head::Node { name, ip, port }) = command else { return command };
+    Command::Act(Action::AddNode { node: Box::new(NewNode { name, ip, port, ..NewNode::default() }) })
+}
+
+fn no_version(line: &str) -> ScenarioError {
+    ScenarioError::at(line, 0, format!("a scenario must begin with the line `vitrine {VERSION}`"))
+        .expecting(vec![format!("vitrine {VERSION}")], "")
+}
+
+impl Reader<'_> {
+    /// Reads the present line; gives how many lines after it belong to it.
+    fn line(&mut self) -> Result<usize, ScenarioError> {
+        let source = self.lines[self.at];
+        let Some(start) = super::lex::next_start(source, 0) else { return Ok(0) };
+        let is_typed = source[start..].starts_with(super::PREFIX);
+        let start = start + usize::from(is_typed);
+        let following = &self.lines[self.at + 1..];
+        let blocks = |end: &str, taken: usize| block(&following[taken..], end);
+        let first = super::lex::next_token(source, start)?;
+        if !self.versioned && !first.is_some_and(|t| t.is("vitrine")) {
+            return Err(no_version(source));
+        }
+        let (mut command, mut args) = parse(source, start, Some(&blocks), false)?;
+        if !self.versioned {
+            let Command::Head(Head::Version { version }) = command else { return Err(no_version(source)) };
+            if version != VERSION {
+                let message =
+                    format!("this scenario has version {version}; only version {VERSION} is supported");
+                return Err(ScenarioError::at(source, start, message));
+            }
+            self.versioned = true;
+            return Ok(0);
+        }
+        let mut whens = Vec::new();
+        while let Command::When(said) = command {
+            let again = parse(source, args.end, Some(&blocks), false)?;
+            whens.push(said);
+            command = again.0;
+            if whens.len() > 2 {
+                break;
+            }
+            args.nodes.extend(again.1.nodes);
+            (args.block_lines, args.end) = (again.1.block_lines, again.1.end);
+        }
+        let refuse = |message: String| ScenarioError::at(source, start, message);
+        // What is repeated from an instant on is a line that waits for the instant and one that is repeated.
+        let (first, when) = match whens.as_slice() {
+            [] => (None, When::Next),
+            [when] => (None, *when),
+            [first, when @ When::Every { .. }] if !matches!(first, When::Every { .. }) => {
+                (Some(*first), *when)
+            }
+            _ => return Err(refuse("a command can have only one time prefix".to_string())),
+        };
+        self.carried.add(&command).map_err(refuse)?;
+        let is_of_head = self.in_head && whens.is_empty();
+        // With the prefix of a typed line, it is the first step.
+        if let Some((node, change)) = change_in(&command).filter(|_| is_of_head && !is_typed) {
+            if !args.nodes.is_empty() {
+                self.building.need_nodes();
+                self.know_nodes(source, &args.nodes)?;
+            }
+            self.count_head_line().map_err(refuse)?;
+            self.building.machines.push((self.at as u32 + 1, node.to_owned(), change));
+            return Ok(0);
+        }
+        match if is_of_head { command } else { after_head(command) } {
+            what @ (Command::Head(Head::File { .. }) | Command::Act(Action::Zone { .. })) if is_of_head => {
+                self.building.need_nodes();
+                self.know_nodes(source, &args.nodes)?;
+                self.begin_with(what).map_err(refuse)?;
+            }
+            Command::Head(head) if is_of_head => {
+                // `version` for all nodes may come before them, and `kubernetes` makes them.
+                let is_for_later_nodes = chosen_by(&head).is_some_and(|(_, nodes)| nodes.is_empty())
+                    || super::kubernetes::manifest_in(&head).is_some();
+                if matches!(head, Head::Conf { .. }) && !is_for_later_nodes {
+                    self.building.need_nodes();
+                    self.know_nodes(source, &args.nodes)?;
+                }
+                self.count_head_line().map_err(refuse)?;
+                self.building.apply(head, self.at as u32 + 1).map_err(refuse)?;
+            }
+            what => {
+                if self.in_head {
+                    self.in_head = false;
+                    if let Err((line, why)) = self.building.finish() {
+                        self.blamed = Some(line);
+                        return Err(ScenarioError::at("", 0, why));
+                    }
+                }
+                self.know_nodes(source, &args.nodes)?;
+                check_step(&when, &what).map_err(refuse)?;
+                if let Command::Act(Action::AddNode { node }) = &what {
+                    self.building.know(&node.name);
+                }
+                if self.steps.len() == STEPS_MAX {
+                    return Err(refuse(format!(
+                        "a scenario can have at most {STEPS_MAX} steps: use `every` for repeated commands, or split it up"
+                    )));
+                }
+                self.repeats += usize::from(matches!(when, When::Every { .. }));
+                if self.repeats > REPEATS_MAX {
+                    return Err(refuse(format!(
+                        "a scenario can have at most {REPEATS_MAX} repeated commands: use a workload for many commands"
+                    )));
+                }
+                if let Command::Act(Action::TypeLine { line, .. }) | Command::Say { line, .. } = &what
+                    && line.len() > crate::sim::world::act::LINE_LEN_MAX
+                {
+                    return Err(refuse(format!(
+                        "a terminal accepts lines of up to {} bytes, and this one has {}: use a workload for large values",
+                        crate::sim::world::act::LINE_LEN_MAX,
+                        line.len()
+                    )));
+                }
+                if let Some(when) = first {
+                    self.steps
+                        .push(TimedCommand { when, what: Command::Time(TimeCommand::RunFor { us: 0 }) });
+                    self.numbers.push(self.at as u32 + 1);
+                }
+                self.steps.push(TimedCommand { when, what });
+                self.numbers.push(self.at as u32 + 1);
+            }
+        }
+        Ok(args.block_lines)
+    }
+
+    fn count_head_line(&mut self) -> Result<(), String> {
+        self.head_lines += 1;
+        if self.head_lines > HEAD_LINES_MAX {
+            return Err(format!(
+                "the header can have at most {HEAD_LINES_MAX} lines: put shared settings in `conf all`"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Takes in a line that may stand in the head and is a step: a file, or a zone. Files come first.
+    fn begin_with(&mut self, what: Command) -> Result<(), String> {
+        if self.steps.len() == STEPS_MAX {
+            return Err(format!("a scenario can have at most {STEPS_MAX} files and zones"));
+        }
+        let step = TimedCommand { when: When::Next, what };
+        let place = if step.is_file() { self.files } else { self.steps.len() };
+        self.files += usize::from(step.is_file());
+        self.steps.insert(place, step);
+        self.numbers.insert(place, self.at as u32 + 1);
+        Ok(())
+    }
+
+    /// Refuses names that are no node's. In a list, `zone` and the name after it are a zone.
+    fn know_nodes(&self, source: &str, names: &[(usize, String)]) -> Result<(), ScenarioError> {
+        let is_word =
+            |at: usize| names[at].1.eq_ignore_ascii_case(ZONE) && !self.building.has_node(&names[at].1);
+        let is_zone = |at: usize| (is_word(at) && at + 1 < names.len()) || (at > 0 && is_word(at - 1));
+        let unknown = (0..names.len()).find(|&at| !self.building.has_node(&names[at].1) && !is_zone(at));
+        let Some((at, name)) = unknown.map(|at| &names[at]) else { return Ok(()) };
+        let mut error = ScenarioError::at(source, *at, format!("there is no node `{}`", shown(name)));
+        let known = self.building.setup.nodes.iter().map(|n| n.name.as_str());
+        error.suggestion = nearest(name, known).map(str::to_string);
+        Err(error)
+    }
+}
+
+/// The lines up to the one that says `end`.
+fn block(lines: &[&str], end: &str) -> Result<(String, usize), String> {
+    if end.is_empty() || !end.chars().all(|c| c.is_ascii_alphanumeric() || c == '_') {
+        return Err("`<<` needs a delimiter, such as <<END".to_string());
+    }
+    let count = lines.iter().position(|line| line.trim() == end);
+    let count = count.ok_or_else(|| format!("the closing delimiter `{}` is missing", shown(end)))?;
+    let mut text = lines[..count].join("\n");
+    if count > 0 {
+        text.push('\n');
+    }
+    Ok((text, count + 1))
+}

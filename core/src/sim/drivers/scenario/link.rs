@@ -1,0 +1,176 @@
+//! Scenarios as links: the text, compressed, in the characters that a URL takes.
+//!
+//! Unpadded base64url (RFC 4648) of: one byte for the version of the format, four for the engine, four for a checksum of the
+//! text, then the text (without its `engine` line) as a raw DEFLATE stream. The text is the value: there is no second
+//! form of a scenario that could differ from it.
+
+use super::base64url::{decode, encode};
+use super::engine::{OtherEngine, engine_hash, mark, other};
+use super::{Scenario, ScenarioError, VERSION};
+use crate::sim::machines::trace::TraceHash;
+use miniz_oxide::deflate::compress_to_vec;
+use miniz_oxide::inflate::{TINFLStatus, decompress_to_vec_with_limit};
+use serde::Serialize;
+use std::fmt;
+
+/// The longest link, in characters. Browsers take this much behind the `#` of a URL.
+pub const LINK_LEN_MAX: usize = 64 << 10;
+/// The longest text that a link gives, in bytes.
+const LINK_TEXT_LEN_MAX: usize = 4 << 20;
+/// Bytes before the compressed text.
+const HEADER_LEN: usize = 9;
+/// DEFLATE's highest level.
+const LEVEL: u8 = 9;
+
+fn checksum(text: &str) -> u32 {
+    let mut hash = TraceHash::new(u64::from(VERSION));
+    hash.bytes(text.as_bytes());
+    hash.value() as u32
+}
+
+/// Why there is no link, or a link was refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "error", rename_all = "kebab-case")]
+pub enum LinkError {
+    /// The scenario or the link is too long.
+    TooLong {
+        /// How long it is (for a link that cannot be made, in characters).
+        len: usize,
+    },
+    /// The link packs more text than a link may.
+    TextTooLong,
+    /// A character that no link has.
+    Character {
+        /// Where, in bytes.
+        at: usize,
+    },
+    /// The link was made by another version of the format.
+    Version {
+        /// The version that the link names.
+        version: u32,
+    },
+    /// The link is cut short or changed.
+    Damaged,
+    /// The text of the link is no scenario.
+    Scenario(ScenarioError),
+    /// The scenario cannot be written down.
+    Check(String),
+}
+
+impl fmt::Display for LinkError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LinkError::TooLong { len } => write!(
+                f,
+                "{len} characters are too many for a link (the limit is {LINK_LEN_MAX}); save the scenario as a file"
+            ),
+            LinkError::TextTooLong => write!(
+                f,
+                "this link expands to more than {LINK_TEXT_LEN_MAX} bytes of text, the limit for links; ask for the scenario as a file"
+            ),
+            LinkError::Character { at } => write!(
+                f,
+                "this is not a valid link: character {} is not one of A-Z a-z 0-9 - _; copy everything after the # again",
+                at + 1
+            ),
+            LinkError::Version { version } => write!(
+                f,
+                "this link has version {version}, and only version {VERSION} is supported; open it where it was created"
+            ),
+            LinkError::Damaged => f.write_str("this link is incomplete or was changed; copy it again"),
+            LinkError::Scenario(error) => write!(f, "the scenario in this link is invalid: {error}"),
+            LinkError::Check(why) => write!(f, "this scenario has no link: {why}"),
+        }
+    }
+}
+
+impl std::error::Error for LinkError {}
+
+/// A scenario that came by a link.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Opened {
+    /// The scenario.
+    pub scenario: Scenario,
+    /// What to tell people before it is played.
+    pub warning: Option<OtherEngine>,
+}
+
+impl Scenario {
+    /// The link of it: what stands behind the `#` of a URL, in `A-Z a-z 0-9 - _`. What its code sent is left out if there is no room for it.
+    ///
+    /// # Errors
+    /// If it is too long for a link, or not one that [`Scenario::check`] takes.
+    pub fn to_link(&self) -> Result<String, LinkError> {
+        self.check().map_err(LinkError::Check)?;
+        let made_with = mark(self.engine.unwrap_or_else(engine_hash));
+        let link = |scenario| pack(&Scenario { engine: None, ..scenario }.to_text(), made_with);
+        link(self.clone()).or_else(|_| link(self.without_recordings()))
+    }
+
+    /// What to tell people before it is played, if it was made with another engine: said by a file's line `engine`.
+    pub fn warning(&self) -> Option<OtherEngine> {
+        self.engine.and_then(|hash| other(mark(hash)))
+    }
+
+    /// Opens a link.
+    ///
+    /// # Errors
+    /// Why it is refused: too long, damaged, of another version, or with a text that is no scenario.
+    pub fn from_link(link: &str) -> Result<Opened, LinkError> {
+        let (text, made_with) = unpack(link)?;
+        let scenario = Scenario::parse(&text).map_err(LinkError::Scenario)?;
+        let warning = other(made_with);
+        let engine = warning.is_none().then(engine_hash);
+        Ok(Opened { scenario: Scenario { engine, ..scenario }, warning })
+    }
+}
+
+/// Any text as what stands behind the `#` of a URL, in the form that the links of scenarios have.
+///
+/// # Errors
+/// It is too long for a link.
+pub fn text_to_link(text: &str) -> Result<String, LinkError> {
+    pack(text, mark(engine_hash()))
+}
+
+/// The text of a link that [`text_to_link`] made.
+///
+/// # Errors
+/// Why it is refused: too long, damaged, or of another version.
+pub fn text_from_link(link: &str) -> Result<String, LinkError> {
+    unpack(link).map(|(text, _)| text)
+}
+
+/// A text as a link that says with which engine it was made.
+fn pack(text: &str, made_with: u32) -> Result<String, LinkError> {
+    if text.len() > LINK_TEXT_LEN_MAX {
+        return Err(LinkError::TooLong { len: text.len() });
+    }
+    let mut bytes = vec![VERSION as u8];
+    bytes.extend(made_with.to_le_bytes());
+    bytes.extend(checksum(text).to_le_bytes());
+    bytes.extend(compress_to_vec(text.as_bytes(), LEVEL));
+    let link = encode(&bytes);
+    if link.len() > LINK_LEN_MAX { Err(LinkError::TooLong { len: link.len() }) } else { Ok(link) }
+}
+
+/// The text of a link, and the mark of the engine that it was made with.
+fn unpack(link: &str) -> Result<(String, u32), LinkError> {
+    let link = link.trim();
+    if link.len() > LINK_LEN_MAX {
+        return Err(LinkError::TooLong { len: link.len() });
+    }
+    let bytes = decode(link)?;
+    let version = bytes.first().copied().ok_or(LinkError::Damaged)?;
+    if u32::from(version) != VERSION {
+        return Err(LinkError::Version { version: u32::from(version) });
+    }
+    let (header, packed) = bytes.split_at_checked(HEADER_LEN).ok_or(LinkError::Damaged)?;
+    let word = |at: usize| u32::from_le_bytes([header[at], header[at + 1], header[at + 2], header[at + 3]]);
+    let (made_with, sum) = (word(1), word(5));
+    let text = decompress_to_vec_with_limit(packed, LINK_TEXT_LEN_MAX).map_err(|error| {
+        if error.status == TINFLStatus::HasMoreOutput { LinkError::TextTooLong } else { LinkError::Damaged }
+    })?;
+    let text = String::from_utf8(text).map_err(|_| LinkError::Damaged)?;
+    if checksum(&text) != sum { Err(LinkError::Damaged) } else { Ok((text, made_with)) }
+}

@@ -1,0 +1,116 @@
+//! The lines `size`, `host` and `supervise`. They are actions; in a header they write the nodes' comments instead.
+
+use super::Command;
+use super::args::Args;
+use super::grammar::{Group, Part, Verb, render_parts, row};
+use super::matcher::Matcher;
+use crate::sim::compat::marks::Mark;
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::model::fault::Action;
+use crate::sim::model::machine::MachinePart::{self, Host, Size, Supervisor};
+use crate::sim::model::machine::words::{FOR_ALL, FOR_NODE};
+use crate::sim::model::machine::{ALL_NODES, Machine, MachineChange};
+
+/// The rows: for each part, that for a node and then that for all.
+#[rustfmt::skip] // as the table in verbs.rs
+pub(super) static ROWS: &[Verb] = &[
+    row(Group::Nodes, "size", FOR_NODE[Size as usize],
+        "Declares the size, key count and write rate of a node's shard. Figures that you leave out stay as they are. Also works in the header.",
+        "size A1 50GB keys 200M writes 20MB/s", |a| command(Size, a)),
+    row(Group::Nodes, "size", FOR_ALL[Size as usize],
+        "The same for each shard.",
+        "size all 8GB", |a| command(Size, a)).keyed("size-all"),
+    row(Group::Nodes, "host", FOR_NODE[Host as usize],
+        "Sets a server's RAM, its container's memory limit (0 for none), and its kernel's settings. Those that you leave out stay as they are. Also works in the header.",
+        "host A1 memory 64GB overcommit always", |a| command(Host, a)),
+    row(Group::Nodes, "host", FOR_ALL[Host as usize],
+        "The same for all servers.",
+        "host all limit 2GiB", |a| command(Host, a)).keyed("host-all"),
+    row(Group::Nodes, "supervise", FOR_NODE[Supervisor as usize],
+        "Replaces a node's supervisor: its restart policy, health check and stop timeout. The defaults are Docker's. Also works in the header.",
+        "supervise A1 restart always check every 10s timeout 1s then restart", |a| command(Supervisor, a)),
+    row(Group::Nodes, "supervise", FOR_ALL[Supervisor as usize],
+        "The same for all servers and Sentinels.",
+        "supervise all restart on-failure", |a| command(Supervisor, a)).keyed("supervise-all"),
+];
+
+fn command(part: MachinePart, args: &Args) -> Command {
+    let node = args.maybe_text("NODE");
+    Action::set_machine(node.as_deref().unwrap_or(ALL_NODES), &MachineChange::of_args(part, args)).into()
+}
+
+/// Returns the row and the arguments of a change.
+pub(super) fn line_of(node: &str, change: &MachineChange) -> (&'static str, Args) {
+    let row = &ROWS[change.part() as usize * 2 + usize::from(node == ALL_NODES)];
+    (row.key, change.args().text("NODE", node))
+}
+
+/// Returns the node and the change of a command that is one of these lines.
+pub(super) fn change_in(command: &Command) -> Option<(&str, MachineChange)> {
+    let Command::Act(action) = command else { return None };
+    action.machine_change()
+}
+
+/// Reads text that consists of these parts.
+pub(crate) fn read_words(parts: &'static [Part], text: &str) -> Result<Args, String> {
+    let (mut matcher, mut args) = (Matcher::new(text, None), Args::new());
+    if matcher.parts(parts, 0, &mut args).is_some_and(|end| matcher.ends(end)) {
+        return Ok(args);
+    }
+    let error = matcher.error();
+    Err(format!("{}; expected {}", error.message, error.expected.join(", ")))
+}
+
+/// The inverse of [`read_words`].
+pub(crate) fn show_words(parts: &[Part], args: &Args) -> String {
+    let mut out = String::new();
+    render_parts(parts, args, &mut out);
+    out.trim_start().to_owned()
+}
+
+/// Writes the comments that a line of a header stands for.
+pub(super) fn apply(setup: &mut Setup, name: &str, change: &MachineChange) -> Result<(), String> {
+    if name != ALL_NODES && !setup.nodes.iter().any(|node| node.name == name) {
+        return Err(format!("`{}` needs the name of a node, or `all`", change.part().verb()));
+    }
+    for node in &mut setup.nodes {
+        if if name == ALL_NODES { change.is_for(node.program()) } else { node.name == name } {
+            let before = Machine::marked_in(&node.conf).map_err(|why| format!("{}: {why}", node.name))?;
+            let comment = change.apply_to(&node.name, node.program(), before)?.comment(change.part());
+            node.conf = Mark::Machine(change.part()).write(&node.conf, comment.as_deref());
+        }
+    }
+    Ok(())
+}
+
+/// Removes the comments that header lines would write, and returns these lines.
+pub(super) fn extract(setup: &mut Setup) -> Vec<Command> {
+    let mut lines = Vec::new();
+    for &part in MachinePart::ALL.iter().rev() {
+        let changes: Vec<_> = setup.nodes.iter_mut().map(|node| take(node, part)).collect();
+        let named = || setup.nodes.iter().zip(&changes);
+        let shared = changes.iter().flatten().next().filter(|&first| {
+            named().all(|(node, own)| own.as_ref() == first.is_for(node.program()).then_some(first))
+        });
+        let actions: Vec<Action> = match shared {
+            Some(change) => vec![Action::set_machine(ALL_NODES, change)],
+            None => named()
+                .filter_map(|(node, own)| Some(Action::set_machine(&node.name, own.as_ref()?)))
+                .collect(),
+        };
+        lines.splice(..0, actions.into_iter().map(Command::Act));
+    }
+    lines
+}
+
+/// Removes a node's comment, if a header line would write it exactly so.
+fn take(node: &mut NodeSetup, part: MachinePart) -> Option<MachineChange> {
+    let (mark, comment) = (Mark::Machine(part), node.machine().comment(part)?);
+    let change = MachineChange::parse(part, mark.last_words(&comment)?.ok()?).ok()?;
+    let plain = mark.strip(&node.conf);
+    let is_exact = mark.write(&plain, Some(&comment)) == node.conf;
+    (is_exact && change.is_for(node.program()) && node.name != ALL_NODES).then(|| {
+        node.conf = plain;
+        change
+    })
+}

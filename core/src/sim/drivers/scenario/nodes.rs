@@ -1,0 +1,45 @@
+//! The lines that add and remove nodes while a world runs, and that put nodes into zones.
+
+use super::args::Args;
+use super::grammar::{Group, Kind, Part, Verb, row};
+use super::parts::{NODE, node};
+use super::{Command, versions};
+use crate::sim::model::fault::Action;
+use crate::sim::processes::nodes::NewNode;
+use Part::{Arg, Opt, Word};
+
+/// The row that adds a node. Outside of a head, the head's word `node` means it too.
+pub(super) const ADD: &str = "add-node";
+
+/// The rows.
+#[rustfmt::skip] // as the table in verbs.rs
+pub(crate) static ROWS: &[Verb] = &[
+    row(Group::Nodes, ADD, &[
+            Arg("NAME", Kind::Text), Opt(&[Word("like"), NODE]), versions::AS, Opt(&[Word("ip"), Arg("IP", Kind::Text)]),
+            Opt(&[Word("port"), Arg("PORT", Kind::Number(u16::MAX as u64))]), Opt(&[Word("zone"), Arg("ZONE", Kind::Text)]),
+            Opt(&[Word("conf"), Arg("CONF", Kind::Block)]), Opt(&[Word("unstarted")])],
+        "Starts one more node, on the next free address. It uses the redis.conf after `conf`, or copies it \
+         from the node after `like` or from the first server. With both, `conf` adds lines. Without `as`, it has that \
+         node's version. It does not join a cluster automatically. `node D1` is the same.",
+        "add-node D1 like A1 zone b", |a| Command::Act(Action::AddNode { node: Box::new(NewNode {
+            name: a.get_text("NAME"), like: a.maybe_text("NODE"), ip: a.maybe_text("IP"), port: a.maybe_num("PORT"),
+            zone: a.maybe_text("ZONE"), conf: versions::conf_in(a), unstarted: a.has("unstarted"),
+        }) })),
+    row(Group::Nodes, "remove-node", &[NODE],
+        "Permanently removes a node's host and disk. The other nodes are not notified.",
+        "remove-node A2", |a| Command::Act(Action::RemoveNode { node: node(a) })),
+    row(Group::Nodes, "zone", &[Arg("ZONE", Kind::Text), Arg("NODE", Kind::NamesTill(&[]))],
+        "Assigns nodes to a zone, or with `none` to no zone. In a fault, `start`, `restart` or `heal`, `zone a` then means all of them.",
+        "zone a A1 B2 C2", |a| Command::Act(Action::Zone { zone: a.get_text("ZONE"), nodes: a.get_names("NODE") })),
+];
+
+/// The arguments of the line that adds a node.
+pub(super) fn args_of(NewNode { name, like, ip, port, zone, conf, unstarted }: &NewNode) -> Args {
+    versions::with_conf(Args::new(), conf.as_deref())
+        .text("NAME", name)
+        .opt_text("NODE", like.as_ref())
+        .opt_text("IP", ip.as_ref())
+        .opt_num("PORT", *port)
+        .opt_text("ZONE", zone.as_ref())
+        .flag("unstarted", *unstarted)
+}

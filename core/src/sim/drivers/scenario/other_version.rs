@@ -1,0 +1,113 @@
+//! The same scenario on another server version.
+
+use super::versions::expected;
+use super::{Command, Condition, Head, Scenario};
+use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::compat::versions::without_marks;
+use crate::sim::machines::disk::same_file;
+use crate::sim::model::fault::Action;
+use crate::sim::model::files::FileBody;
+use crate::version::Version;
+use vitrine_collections::OrdMap;
+
+impl Scenario {
+    /// The same scenario with all nodes starting on another version.
+    ///
+    /// A step that changes a node's version still does, so an upgrade is repeated from the other version. `expect hash` is left out, and
+    /// `expect version` follows the change.
+    pub fn on_version(&self, version: Version) -> Scenario {
+        let first = self.setup.nodes.iter().map(|node| (node.name.clone(), node.version())).collect();
+        let mut unchanged = Unchanged { first, all: self.setup.versions(), instead: version };
+        let mut steps = self.steps.clone();
+        steps.retain(|step| {
+            !matches!(&step.what, Command::Expect(expect) if matches!(expect.what, Condition::Hash { .. }))
+        });
+        steps.iter_mut().for_each(|step| unchanged.follow(&mut step.what));
+        Scenario {
+            setup: self.setup.clone().with_version(version),
+            steps,
+            engine: None,
+            title: self.title.clone(),
+        }
+    }
+}
+
+/// The nodes that are still on their first version in the original scenario. Where a step names that version, it means "as before".
+struct Unchanged {
+    first: OrdMap<String, Version>,
+    /// The versions that the original starts with.
+    all: Vec<Version>,
+    instead: Version,
+}
+
+impl Unchanged {
+    fn follow(&mut self, command: &mut Command) {
+        match command {
+            Command::Head(Head::File { node, path, body }) if same_file(path, CONF_PATH) => {
+                self.first.extend(version_in(body).map(|version| (node.clone(), version)));
+                remove_marks(body);
+            }
+            Command::Act(Action::Upload { node, path, body })
+                if same_file(path, CONF_PATH) && self.is_as_before(node, version_in(body)) =>
+            {
+                remove_marks(body);
+            }
+            Command::Act(Action::WriteConf { node, conf })
+                if self.is_as_before(node, Version::marked_in(conf)) =>
+            {
+                *conf = without_marks(conf);
+            }
+            Command::Act(Action::Restart { node, conf, .. })
+                if self.is_as_before(node, conf.as_deref().and_then(Version::marked_in)) =>
+            {
+                *conf = without_version(conf.as_deref());
+            }
+            Command::Act(Action::AddNode { node }) => {
+                let named = node.conf.as_deref().and_then(Version::marked_in);
+                let like = node.like.as_ref().map_or(self.all.first(), |like| self.first.get(like)).copied();
+                self.first.remove(&node.name);
+                if let Some(first) = named.or(like).filter(|version| self.all.contains(version)) {
+                    self.first.insert(node.name.clone(), first);
+                    if named.is_some() {
+                        node.conf = without_version(node.conf.as_deref());
+                        **node = node.clone().with_version(self.instead);
+                    }
+                }
+            }
+            Command::Expect(expect) => {
+                if expected(&expect.what)
+                    .is_some_and(|(node, version)| self.first.get(node) == Some(&version))
+                    && let Condition::Config { value, .. } = &mut expect.what
+                {
+                    self.instead.name().clone_into(value);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns true if a step names the version that its node has had from the start.
+    fn is_as_before(&mut self, node: &str, named: Option<Version>) -> bool {
+        let is_same = named.is_some() && self.first.get(node) == named.as_ref();
+        if named.is_some() && !is_same {
+            self.first.remove(node);
+        }
+        is_same
+    }
+}
+
+/// Returns the field `conf` of a restart or a new node without its version; `None` if it held nothing else.
+fn without_version(packed: Option<&str>) -> Option<String> {
+    packed.map(without_marks).filter(|rest| !rest.is_empty())
+}
+
+fn version_in(body: &FileBody) -> Option<Version> {
+    let FileBody::Bytes(bytes) = body else { return None };
+    Version::marked_in(&String::from_utf8_lossy(bytes))
+}
+
+fn remove_marks(body: &mut FileBody) {
+    if version_in(body).is_some() {
+        *body = without_marks(&String::from_utf8_lossy(&body.bytes(0))).into_bytes().into();
+    }
+}

@@ -1,0 +1,123 @@
+//! The table: every row of every part of the language.
+
+use super::grammar::{Group, Kind, Part, Verb};
+use super::tool::Tool;
+use super::{carried, code, expect, head, kubernetes, machine, nodes, verbs, versions, workload};
+use crate::sim::model::fault::{DECLARED, dns};
+use std::sync::LazyLock;
+use vitrine_collections::OrdSet;
+
+/// The words that stand for themselves where a list of groups is written.
+const LIST_WORDS: [&str; 4] = ["|", "-", "none", "for"];
+
+/// Words that came after a release. Names like them stay without quotes: the hash of a run has the lines of its actions, and must not change.
+/// Each stands where no name can.
+const NEWER_WORDS: &[&str] = &[
+    "code",
+    "again",
+    "sent",
+    "prints",
+    "failed",
+    "calls",
+    "longest",
+    "answered",
+    "stale",
+    "redirected",
+    "retried",
+    "twice",
+    "returned-master",
+    "zone",
+    "unstarted",
+    "text",
+    "packed",
+    "user",
+    "version",
+    "dns",
+    "hang",
+    "no-auth",
+];
+
+/// Whether a word came after a release.
+pub(super) fn is_newer(word: &str) -> bool {
+    let versions = versions::NAMES.iter().map(|(name, _)| name);
+    NEWER_WORDS.iter().chain(versions).any(|newer| newer.eq_ignore_ascii_case(word))
+}
+
+/// All rows, in the order of the reference.
+pub fn rows() -> impl Iterator<Item = &'static Verb> {
+    let faults = DECLARED.iter().flat_map(|fault| fault.rows);
+    let conditions = expect::ROWS.iter().copied().flatten();
+    head::ROWS
+        .iter()
+        .chain(faults)
+        .chain(verbs::ROWS)
+        .chain(dns::ROWS)
+        .chain(nodes::ROWS)
+        .chain(machine::ROWS)
+        .chain(kubernetes::ROWS)
+        .chain(carried::ROWS)
+        .chain(workload::ROWS)
+        .chain(code::ROWS)
+        .chain(conditions)
+        .chain(versions::ROWS)
+}
+
+/// The row with a key.
+pub(crate) fn row(key: &str) -> Option<&'static Verb> {
+    rows().find(|row| row.key == key)
+}
+
+/// A tool of the row with a key, by its number; of a row without any, the first of another row of that name.
+pub(crate) fn tool(key: &str, number: usize) -> Option<&'static Tool> {
+    let row = row(key)?;
+    row.tools
+        .get(number)
+        .or_else(|| rows().filter(|other| other.name == row.name).find_map(|other| other.tools.first()))
+}
+
+/// Whether a word means something in the language, so that a name like it needs quotes.
+pub(crate) fn is_reserved(word: &str) -> bool {
+    // Each action is printed for the run's hash, so this runs too often to walk the table.
+    static RESERVED: LazyLock<OrdSet<String>> = LazyLock::new(|| {
+        // The words of these rows came after a release too, and stand where no name can.
+        let is_older =
+            |row: &&Verb| !machine::ROWS.iter().chain(kubernetes::ROWS).any(|newer| newer.name == row.name);
+        let mut words = Vec::new();
+        rows().filter(is_older).for_each(|row| collect_words(row.parts, &mut words));
+        words.retain(|word| !is_newer(word));
+        words.iter().chain(&LIST_WORDS).map(|word| word.to_ascii_lowercase()).collect()
+    });
+    RESERVED.contains(&word.to_ascii_lowercase())
+}
+
+fn collect_words(parts: &[Part], all: &mut Vec<&'static str>) {
+    for part in parts {
+        match part {
+            Part::Word(word) => all.push(word),
+            Part::Arg(_, Kind::Choice(words)) => all.extend(words.iter().map(|word| word.0)),
+            Part::Arg(..) => {}
+            Part::Opt(inner) => collect_words(inner, all),
+            Part::Either(choices) => choices.iter().for_each(|inner| collect_words(inner, all)),
+        }
+    }
+}
+
+/// The title of a group in the reference.
+pub fn title(group: Group) -> &'static str {
+    match group {
+        Group::Head => "File header",
+        Group::When => "When",
+        Group::Clients => "Redis commands and clients",
+        Group::Nodes => "Nodes and zones",
+        Group::Process => "Processes",
+        Group::Network => "Network",
+        Group::Disk => "Disks",
+        Group::Clock => "Clocks",
+        Group::Healing => "Ending faults",
+        Group::Workload => "Workloads",
+        Group::Code => "Code",
+        Group::Time => "Time",
+        Group::Checks => "Expectations",
+        Group::Help => "Help",
+    }
+}

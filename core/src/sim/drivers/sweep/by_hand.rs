@@ -1,0 +1,192 @@
+//! What people and schedulers do around the servers: new addresses and ports, copied files, replicas made by hand, slots moved by hand.
+//!
+//! Like [`later`](super::later), it comes only to seeds whose results are not written down, and from a generator of its own.
+
+use crate::rng::Rng;
+use crate::sim::drivers::sweep::dice::{Dice, SECOND_US};
+use crate::sim::drivers::sweep::{Case, Deed};
+use crate::sim::model::fault::{Action, Fault};
+use crate::store::slot::{SLOTS, key_slot};
+
+/// What the seed of this generator differs by.
+const STREAM: u64 = 0x0062_7920_6861_6e64;
+
+/// Deeds that follow one another, from a random instant on.
+struct Plot<'a> {
+    case: &'a mut Case,
+    dice: Dice,
+    at_us: u64,
+    /// How many nodes have moved so far.
+    moves: usize,
+}
+
+/// Adds to a case what its seed draws.
+pub(super) fn add(case: &mut Case, seed: u64, begin_us: u64) {
+    let names = case.setup.nodes.iter().map(|node| node.name.clone()).collect();
+    let dice = Dice { rng: Rng::new(seed ^ STREAM), names, always: false };
+    let mut plot = Plot { case, dice, at_us: 0, moves: 0 };
+    let is_plain = plot.dice.names.len() > 1 && plot.dice.chance(15);
+    if is_plain {
+        plot.leave_cluster_mode();
+    }
+    let has_aof = !plot.dice.chance(25);
+    if !has_aof {
+        plot.case.setup.nodes.iter_mut().for_each(|node| node.conf.push_str("appendonly no\n"));
+        plot.case.ordered = false;
+    }
+    for _ in 0..plot.dice.below(4) + 2 * u64::from(is_plain) {
+        plot.at_us =
+            begin_us + SECOND_US + plot.dice.below(plot.case.until_us.saturating_sub(begin_us) * 3 / 4);
+        let node = plot.any_node();
+        match plot.dice.below(10) {
+            0..3 => plot.restore(node, has_aof),
+            3 | 4 => plot.reschedule(&[node]),
+            _ if is_plain => plot.replicate(node),
+            5 => plot.reschedule_all(),
+            6 => plot.replicate(node),
+            _ => plot.move_slot(),
+        }
+    }
+}
+
+impl Plot<'_> {
+    fn any_node(&mut self) -> usize {
+        self.dice.below(self.dice.names.len() as u64) as usize
+    }
+
+    fn name(&self, node: usize) -> String {
+        self.dice.names[node].clone()
+    }
+
+    fn act(&mut self, action: Action) {
+        self.case.deeds.push(Deed { at_us: self.at_us, action });
+    }
+
+    fn wait(&mut self, up_to_us: u64) {
+        self.at_us += 1 + self.dice.below(up_to_us);
+    }
+
+    fn say(&mut self, node: usize, line: String) {
+        self.act(Action::TypeLine { terminal: node as u32, line });
+        self.wait(SECOND_US / 2);
+    }
+
+    /// One master and its replicas.
+    fn leave_cluster_mode(&mut self) {
+        let setup = &mut self.case.setup;
+        setup.formation = None;
+        let load = self.dice.one_of(&["disabled", "disabled", "swapdb", "on-empty-db"]);
+        for (index, node) in setup.nodes.iter_mut().enumerate() {
+            node.conf = node.conf.replace("cluster-enabled yes", &format!("repl-diskless-load {load}"));
+            if index > 0 {
+                node.conf.push_str("replicaof A1 7001\n");
+            }
+        }
+        // These restarts have the redis.conf of a cluster's node.
+        self.case.deeds.retain(|deed| !matches!(deed.action, Action::Restart { conf: Some(_), .. }));
+    }
+
+    /// SIGTERM, and SIGKILL a little later.
+    fn stop(&mut self, node: usize) {
+        self.act(Fault::Shutdown { node: self.name(node) }.now());
+        self.wait(SECOND_US / 4);
+        self.act(Fault::Kill { node: self.name(node) }.now());
+    }
+
+    /// Nodes stop, and come back with another address or port, as pods do.
+    fn reschedule(&mut self, nodes: &[usize]) {
+        for &node in nodes {
+            self.stop(node);
+            self.moves += 1;
+            if self.dice.chance(70) {
+                self.act(Action::Readdress { node: self.name(node), ip: format!("10.244.0.{}", self.moves) });
+            } else {
+                let conf = format!("{}port {}\n", self.case.setup.nodes[node].conf, 8000 + self.moves);
+                self.act(Action::WriteConf { node: self.name(node), conf });
+            }
+        }
+        for &node in nodes {
+            self.wait(8 * SECOND_US / nodes.len() as u64);
+            self.act(Action::Start { node: self.name(node) });
+        }
+    }
+
+    /// All nodes, the last first: one by one as in a rolling restart, or together.
+    fn reschedule_all(&mut self) {
+        let all: Vec<usize> = (0..self.dice.names.len()).rev().collect();
+        let together = self.dice.one_of(&[1, 1, 2, all.len()]);
+        for nodes in all.chunks(together) {
+            self.reschedule(nodes);
+            self.wait(SECOND_US);
+        }
+    }
+
+    /// A node's dump is put aside. Later that node, or another, starts from it.
+    fn restore(&mut self, from: usize, has_aof: bool) {
+        self.case.ordered = false;
+        let to = if self.dice.chance(70) { from } else { self.any_node() };
+        let (keeper, backup) = (self.any_node(), format!("backup-{}.rdb", self.at_us));
+        let names = self.dice.names.clone();
+        let copy = |node: usize, path: String, to: usize, to_path: String| Action::CopyFile {
+            node: names[node].clone(),
+            path,
+            to: names[to].clone(),
+            to_path: Some(to_path),
+        };
+        self.say(from, "BGSAVE".into());
+        self.act(copy(from, format!("dump-{}.rdb", from + 1), keeper, backup.clone()));
+        self.wait(10 * SECOND_US);
+        self.stop(to);
+        self.act(copy(keeper, backup, to, format!("dump-{}.rdb", to + 1)));
+        // Some forget that a server with an append-only file does not read the dump.
+        let switches_aof = has_aof && self.dice.chance(80);
+        let conf = switches_aof.then(|| format!("{}appendonly no\n", self.case.setup.nodes[to].conf));
+        self.act(Action::Restart { node: self.name(to), conf, empty_disk: false });
+        if switches_aof {
+            self.wait(3 * SECOND_US);
+            self.say(to, "CONFIG SET appendonly yes".into());
+            if self.dice.chance(70) {
+                self.say(to, "CONFIG REWRITE".into());
+            }
+        }
+    }
+
+    /// A node gets another master, or none.
+    fn replicate(&mut self, node: usize) {
+        let other = self.dice.node();
+        if self.case.setup.formation.is_some() {
+            return self.say(node, format!("CLUSTER REPLICATE $id({other})"));
+        }
+        if self.dice.chance(40) {
+            return self.say(node, format!("REPLICAOF $ip({other}) $port({other})"));
+        }
+        self.say(node, "REPLICAOF NO ONE".into());
+        let line = format!("REPLICAOF $ip({0}) $port({0})", self.name(node));
+        for other in (0..self.dice.names.len()).filter(|&other| other != node) {
+            if self.dice.chance(70) {
+                self.say(other, line.clone());
+            }
+        }
+    }
+
+    /// The slot of one of the workload's keys goes from its first master to another. Now and then a step is forgotten.
+    fn move_slot(&mut self) {
+        let shards = self.dice.names.iter().filter(|name| name.ends_with('1')).count();
+        let key = format!("w0:{}:{}", self.dice.one_of(&['s', 's', 's', 'l']), self.dice.below(4));
+        let slot = key_slot(key.as_bytes());
+        let (from, to) =
+            (usize::from(slot) * shards / usize::from(SLOTS), self.dice.below(shards as u64) as usize);
+        let (source, target) = (self.name(from), self.name(to));
+        let steps = [
+            (to, format!("CLUSTER SETSLOT {slot} IMPORTING $id({source})")),
+            (from, format!("CLUSTER SETSLOT {slot} MIGRATING $id({target})")),
+            (from, format!("MIGRATE $ip({target}) $port({target}) {key} 0 1000")),
+            (to, format!("CLUSTER SETSLOT {slot} NODE $id({target})")),
+        ];
+        for (number, (node, line)) in steps.into_iter().enumerate() {
+            if from != to && (number < 2 || self.dice.chance(90)) {
+                self.say(node, line);
+            }
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! What an operator does where Redis 7.0.15 does not become whole by itself.
+
+use crate::cluster::Cluster;
+use crate::node::Node;
+use crate::sentinel::view::{MasterView, Place};
+use crate::sim::drivers::scenario::expand;
+use crate::sim::machines::trace::Channel;
+use crate::sim::model::fault::{Action, Link, Target};
+use crate::sim::processes::named_masters::{self, Belief};
+use crate::sim::world::World;
+use crate::store::slot::SLOTS;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// What an operator had to do, because Redis 7.0.15 stands still there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Help {
+    /// Closing a bus connection whose other host lost its power. If that host's kernel had acknowledged the PING that is out, nothing is
+    /// ever sent there again; what the node sends over its own connection counts as a sign of life, so the link is not made anew either,
+    /// and the node stays suspected (`clusterCron`, cluster.c 7.0.15: `data_delay`).
+    ///
+    /// Seen of redis-server 7.0.15: three masters with a node timeout of 5 s, one of them killed until it was FAIL; a proxy in front of its
+    /// bus port took the next connection of the other two and swallowed the PING, and the master was started within half a second. It
+    /// said `cluster_state:ok`; the others said `fail` and `master,fail`, with the connection open and no keepalive on it (`ss -o`: the
+    /// end that accepts has one), one for 15 to 30 s and the other for 45 to 60 s. What frees them is chance: once the master, which picks at
+    /// random whom to ping, was silent to each for more than half a node timeout. With a node timeout of 2 s that came at once.
+    HalfOpenLink,
+    /// Restarting a master whose append-only file failed last. It refuses writes, and PING with them, until a write to the
+    /// file succeeds; if what was to be written is gone, because the rewrite that it belonged to failed
+    /// (`backgroundRewriteDoneHandler`, aof.c 7.0.15: `aof_buf`), there is none (`writeCommandsDeniedByDiskError`, server.c).
+    ///
+    /// Seen of redis-server 7.0.15 under `appendfsync everysec`: CONFIG SET appendonly yes while no file could grow (RLIMIT_FSIZE), a SET of
+    /// 20,000 bytes, the rewrite failed, the limit was lifted. A minute later the rewrite succeeded by itself (INFO:
+    /// `aof_last_bgrewrite_status:ok`, `aof_buffer_length:0`) and `aof_last_write_status:err` stayed: SET and PING went on being answered
+    /// `MISCONF Errors writing to the AOF file: File too large`. CONFIG SET appendonly no, then yes, ended it, as a restart does. Without the
+    /// rewrite, the buffer kept what was to be written and the next second's try ended it.
+    WriteErrorStays,
+    /// BGSAVE on a master whose last one failed. It refuses writes until a snapshot succeeds, and PING with them, so that no replica gets
+    /// past its handshake; and none is written by itself before a save point is reached, which takes new writes or up to an hour
+    /// (`writeCommandsDeniedByDiskError`, `serverCron`, server.c 7.0.15).
+    ///
+    /// Seen of redis-server 7.0.15 with its own save points: SET, then BGSAVE while no file could grow (RLIMIT_FSIZE), and the limit was
+    /// lifted. A minute later PING was still answered `MISCONF Redis is configured to save RDB snapshots …`, and a replica that had been told
+    /// to follow logged that as an error each second. BGSAVE ended it, and the link came up. A replica answers PING in the same way,
+    /// which keeps its own replicas out.
+    SaveErrorStays,
+    /// CLUSTER SETSLOT STABLE for slots that a master takes for being imported though nobody moves them: at a start it does so with slots of
+    /// others that it has keys of (`verifyClusterConfigWithData`, cluster.c 7.0.15), and no other owner is noted for such a slot
+    /// (`clusterUpdateSlotsConfigWith`), so that it says for ever that the cluster is down. A master has keys of others' slots where a
+    /// replica took over that had never been synchronised ([`NeverSynced`](crate::sim::observers::ledger::CauseKind::NeverSynced)).
+    ImportingStays,
+    /// CLUSTER MEET for a node that others know under an old address. Nodes that have all moved at once cannot find each other.
+    OldAddress,
+    /// CLUSTER REPLICATE or REPLICAOF for a replica that calls its master at an old address. In a cluster that happens if it learns the new
+    /// one from gossip: only the master's own message redirects replication (`clusterProcessGossipSection`, `nodeUpdateAddressIfNeeded`).
+    MasterMoved,
+    /// REPLICAOF NO ONE for one of several servers that were made replicas of each other.
+    NoMaster,
+    /// CLUSTER ADDSLOTS for a slot that others take for a master's, while that master knows no owner of it. A late message can mark a slot that has
+    /// just moved as no longer claimed. In 7.0.15 the mark outlives a failover, so the old master takes the slot back in spite of its lower epoch,
+    /// and then becomes a replica (`owner_not_claiming_slot`; in 7.2.5 `clusterDelSlot` clears it). Read in cluster.c, not seen on a real server.
+    OwnSlotForgotten,
+    /// SENTINEL FAILOVER where Sentinels name different masters under one config epoch, or SENTINEL REMOVE and MONITOR if none of them can
+    /// promote a replica. A Sentinel adopts only a higher epoch (`sentinelProcessHelloMessage`, sentinel.c 7.0.15).
+    ///
+    /// Seen on redis-server 7.0.15 and 8.8: while a leader still reconfigured the replicas, another Sentinel failed back to the old master.
+    /// The leader took the new epoch without a switch, because it still watched that address, and then completed its own failover.
+    /// By the source, two leaders of one epoch also cause it, and so does SENTINEL RESET on a leader after the promotion.
+    SameConfigEpoch,
+    /// REPLICAOF NO ONE for the server that the Sentinels name, which has become a replica while they know no other server that may be
+    /// promoted. They never tell their master to be one (`sentinelRefreshInstanceInfo`, sentinel.c 7.0.15).
+    NoGoodReplica,
+}
+
+/// What to type where Sentinels stand still.
+fn for_sentinels(world: &World) -> Vec<(Help, String, String)> {
+    let beliefs = named_masters::beliefs(&world.procs);
+    let name = |index: u32| world.name_of_host(index).to_owned();
+    let can_promote = |peer: &&Belief| {
+        let view = world.sentinel_belief(peer.sentinel, Some(&peer.view.name));
+        view.is_some_and(|view| view.replicas.iter().any(|replica| replica.unfit.is_none()))
+    };
+    let mut steps = Vec::new();
+    for latest in named_masters::latest(&beliefs) {
+        let peers = || beliefs.iter().filter(|other| other.view.name == latest.view.name);
+        let is_rival = |other: &&Belief| {
+            other.view.config_epoch == latest.view.config_epoch && other.master != latest.master
+        };
+        let has_rival = peers().any(|peer| is_rival(&peer));
+        match peers().filter(can_promote).max_by_key(|peer| peer.view.replicas.len()) {
+            Some(able) if has_rival => {
+                let line = format!("SENTINEL FAILOVER {}", latest.view.name);
+                steps.push((Help::SameConfigEpoch, name(able.sentinel), line));
+            }
+            Some(_) => {}
+            None if has_rival => steps.extend(peers().filter(is_rival).map(|rival| {
+                (
+                    Help::SameConfigEpoch,
+                    name(rival.sentinel),
+                    monitor_again(&rival.view, &latest.view.address),
+                )
+            })),
+            None => {
+                let master =
+                    latest.master.filter(|&master| world.node_at(master).is_some_and(Node::is_replica));
+                steps.extend(
+                    master.map(|master| (Help::NoGoodReplica, name(master), "REPLICAOF NO ONE".into())),
+                );
+            }
+        }
+    }
+    steps
+}
+
+/// The commands that make a Sentinel forget its config epoch and monitor another address, with the settings that it has.
+fn monitor_again(view: &MasterView, (ip, port): &Place) -> String {
+    let MasterView { name, quorum, down_after_ms, failover_timeout_ms, .. } = view;
+    format!(
+        "SENTINEL REMOVE {name}\nSENTINEL MONITOR {name} {ip} {port} {quorum}\n\
+         SENTINEL SET {name} down-after-milliseconds {down_after_ms} failover-timeout {failover_timeout_ms}"
+    )
+}
+
+/// Does what an operator has to do where a cluster that has had its time stands still; see [`Help`].
+pub(super) fn help(world: &mut World, helped: &mut BTreeMap<Help, u64>) {
+    for (help, node, lines) in (0..world.procs.len())
+        .flat_map(|index| directions(world, index))
+        .chain(for_sentinels(world))
+        .collect::<Vec<_>>()
+    {
+        if let (Ok(terminal), Ok(lines)) = (world.terminal(Target::Node(node)), expand(world, &lines))
+            && lines.lines().all(|line| world.act(Action::TypeLine { terminal, line: line.into() }).is_ok())
+        {
+            *helped.entry(help).or_default() += 1;
+        }
+    }
+    let name = |world: &World, host: u32| world.net.hosts.get(host as usize).map(|host| host.name.clone());
+    for (a, b) in world.net.half_open(Channel::Bus) {
+        if let (Some(a), Some(b)) = (name(world, a), name(world, b)) {
+            let link = Link::both(&a, &b);
+            if world.act(Action::ResetConnections { link, channel: Some(Channel::Bus) }).is_ok() {
+                *helped.entry(Help::HalfOpenLink).or_default() += 1;
+            }
+        }
+    }
+    let stuck = world.procs.iter().filter(|process| {
+        let node = process.node().filter(|node| !node.is_replica());
+        node.is_some_and(|node| node.is_aof_settled() && node.aof_write_error().is_some())
+    });
+    for node in stuck.map(|process| process.name.clone()).collect::<Vec<_>>() {
+        if world.act(Action::Restart { node, conf: None, empty_disk: false }).is_ok() {
+            *helped.entry(Help::WriteErrorStays).or_default() += 1;
+        }
+    }
+    let unsaved = world.procs.iter().filter(|process| {
+        // In a cluster no replica has replicas of its own.
+        let node = process.node().filter(|node| !node.is_replica() || node.cluster().is_none());
+        node.is_some_and(Node::failed_save_stops_writes)
+    });
+    for node in unsaved.map(|process| process.name.clone()).collect::<Vec<_>>() {
+        let Ok(terminal) = world.terminal(Target::Node(node)) else { continue };
+        if world.act(Action::TypeLine { terminal, line: "BGSAVE".into() }).is_ok() {
+            *helped.entry(Help::SaveErrorStays).or_default() += 1;
+        }
+    }
+    let importing = world.procs.iter().filter_map(|process| {
+        let slots: Vec<u16> = process.node()?.cluster()?.importing().collect();
+        (!slots.is_empty()).then(|| (process.name.clone(), slots))
+    });
+    for (name, slots) in importing.collect::<Vec<_>>() {
+        let Ok(terminal) = world.terminal(Target::Node(name)) else { continue };
+        for slot in slots {
+            let line = format!("CLUSTER SETSLOT {slot} STABLE");
+            if world.act(Action::TypeLine { terminal, line }).is_ok() {
+                *helped.entry(Help::ImportingStays).or_default() += 1;
+            }
+        }
+    }
+}
+
+/// The slots of which a master knows no owner, although all other nodes say that they are its own.
+fn forgotten_slots(world: &World, own: &Cluster) -> Vec<u16> {
+    let me = own.myself().name;
+    let others =
+        || world.nodes().flatten().filter_map(Node::cluster).filter(|other| other.myself().name != me);
+    let is_mine = |other: &Cluster, slot| {
+        other.slots().owner(slot).is_some_and(|owner| other.nodes()[owner].name == me)
+    };
+    let unowned = (0..SLOTS).filter(|&slot| own.is_master() && own.slots().owner(slot).is_none());
+    unowned.filter(|&slot| others().all(|other| is_mine(other, slot))).collect()
+}
+
+/// What to type at a node that is wrong about where others are, or about its own slots.
+fn directions(world: &World, index: usize) -> Vec<(Help, String, String)> {
+    let process = &world.procs[index];
+    let Some(node) = process.node() else { return Vec::new() };
+    let at = |host: &str, port: u16| {
+        let at = world.node_of_address(host, port).filter(|&at| !world.is_removed(at));
+        at.map(|at| at as usize).filter(|&at| world.procs[at].port == port)
+    };
+    let master_of = |&index: &usize| {
+        world.procs[index].node()?.replication().master.as_ref().and_then(|link| at(&link.host, link.port))
+    };
+    let calls_nobody = node.is_replica() && master_of(&index).is_none();
+    let mut lines = Vec::new();
+    if let Some(view) = node.cluster_view() {
+        for peer in
+            view.nodes.iter().filter(|peer| peer.name != view.name && at(&peer.ip, peer.port).is_none())
+        {
+            let moved = world
+                .node_of_id(&peer.name)
+                .map(|moved| &world.procs[moved as usize])
+                .filter(|moved| !moved.removed);
+            lines.extend(
+                moved.map(|moved| (Help::OldAddress, format!("CLUSTER MEET {} {}", moved.ip, moved.port))),
+            );
+        }
+        let forgotten = node.cluster().map(|cluster| forgotten_slots(world, cluster)).unwrap_or_default();
+        lines.extend(
+            forgotten.iter().map(|slot| (Help::OwnSlotForgotten, format!("CLUSTER ADDSLOTS {slot}"))),
+        );
+        let master = view.nodes.iter().find(|peer| peer.name == view.name).and_then(|me| me.master.as_ref());
+        lines.extend(
+            master.filter(|_| calls_nobody).map(|id| (Help::MasterMoved, format!("CLUSTER REPLICATE {id}"))),
+        );
+    } else if calls_nobody {
+        let named =
+            named_masters::latest(&named_masters::beliefs(&world.procs)).find_map(|belief| belief.master);
+        let master = named
+            .filter(|&master| master as usize != index)
+            .map_or("A1", |master| world.name_of_host(master));
+        lines.push((Help::MasterMoved, format!("REPLICAOF $ip({master}) $port({master})")));
+    } else if std::iter::successors(master_of(&index), master_of)
+        .take(world.procs.len())
+        .any(|master| master == index)
+    {
+        lines.push((Help::NoMaster, "REPLICAOF NO ONE".into()));
+    }
+    lines.into_iter().map(|(help, line)| (help, process.name.clone(), line)).collect()
+}

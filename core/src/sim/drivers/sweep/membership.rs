@@ -1,0 +1,194 @@
+//! Cases in which nodes are added and removed: clusters for even seeds, Sentinels for odd ones.
+//!
+//! The operator is careful, so that every rule still holds: a node is removed only if the others can do without it, and a new node is
+//! invited until it has joined.
+
+use crate::node::Node;
+use crate::rng::Rng;
+use crate::sim::compat::sentinels::MASTER_NAME;
+use crate::sim::drivers::sweep::dice::{Dice, Die, SECOND_US};
+use crate::sim::drivers::sweep::{Case, Deed};
+use crate::sim::model::fault::{Action, Target};
+use crate::sim::observers::check;
+use crate::sim::processes::named_masters;
+use crate::sim::processes::nodes::NewNode;
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::world::World;
+use crate::store::slot::SLOTS;
+use std::ops::Range;
+
+/// The seeds that draw such cases.
+pub(super) const SEEDS: Range<u64> = 30_000_000..40_000_000;
+/// What the seed of this generator differs by.
+const STREAM: u64 = 0x006d_656d_6265_7273;
+const FORGET: &str = "CLUSTER FORGET ";
+
+/// Deeds that follow one another. The names of `dice` are in the order of the nodes' numbers.
+struct Plot<'a> {
+    case: &'a mut Case,
+    dice: Dice,
+    at_us: u64,
+}
+
+/// Adds to a case what its seed draws.
+pub(super) fn add(case: &mut Case, seed: u64, begin_us: u64) {
+    let names = case.setup.nodes.iter().map(|node| node.name.clone()).collect();
+    let (servers, sentinels) = (case.setup.data_nodes().count(), case.setup.sentinels().count());
+    let step_us = case.until_us.saturating_sub(begin_us) / 5;
+    // A new replica can take over from the only node.
+    case.ordered = false;
+    let dice = Dice { rng: Rng::new(seed ^ STREAM), names, always: false };
+    let mut plot = Plot { case, dice, at_us: 0 };
+    for step in 0..4 {
+        plot.at_us = begin_us + step * step_us + plot.dice.below(step_us);
+        if step == 2 && sentinels >= 3 && plot.dice.chance(50) {
+            plot.replace_sentinel(servers);
+            continue;
+        }
+        if plot.dice.chance(60) {
+            plot.add_server(format!("N{step}"));
+        }
+        let old = plot.dice.below(plot.dice.names.len() as u64) as usize;
+        let old = if (servers..servers + sentinels).contains(&old) { old % servers } else { old };
+        let old = plot.dice.names[old].clone();
+        if !old.starts_with('S') {
+            plot.remove_server(old);
+        }
+    }
+}
+
+impl Plot<'_> {
+    /// Does something, and waits up to two seconds.
+    fn act(&mut self, action: Action) {
+        self.case.deeds.push(Deed { at_us: self.at_us, action });
+        self.at_us += 1 + self.dice.below(2 * SECOND_US);
+    }
+
+    fn say(&mut self, node: usize, line: String) {
+        self.act(Action::TypeLine { terminal: node as u32, line });
+    }
+
+    fn say_to_all(&mut self, line: &str) {
+        for terminal in 0..self.dice.names.len() as u32 {
+            let action = Action::TypeLine { terminal, line: line.to_owned() };
+            self.case.deeds.push(Deed { at_us: self.at_us, action });
+        }
+    }
+
+    /// Adds a node, and returns its number.
+    fn add_node(&mut self, node: NewNode) -> usize {
+        let known = self.dice.names.iter().position(|name| *name == node.name);
+        if known.is_none() {
+            self.dice.names.push(node.name.clone());
+        }
+        self.act(Action::AddNode { node: Box::new(node) });
+        known.unwrap_or(self.dice.names.len() - 1)
+    }
+
+    /// A new replica, which often fails soon.
+    fn add_server(&mut self, name: String) {
+        let first = self.case.setup.nodes[0].clone();
+        let node = NewNode { name: name.clone(), ..NewNode::default() };
+        if self.case.setup.formation.is_some() {
+            let (other, new) = (self.dice.node(), self.add_node(node));
+            self.say(new, format!("CLUSTER MEET $ip({other}) $port({other})"));
+            for _ in 0..2 {
+                let master = self.dice.node();
+                self.say(new, format!("CLUSTER REPLICATE $id({master})"));
+            }
+        } else {
+            let conf = format!("{}replicaof {} 6379\n", first.conf, first.ip);
+            self.add_node(NewNode { conf: Some(conf), ..node });
+        }
+        let face = self.dice.below(16);
+        if let Some(fault) = self.dice.at_face(Die::Process, face, &name) {
+            let for_us = self.dice.duration_us();
+            self.act(fault.lasting(for_us));
+        }
+    }
+
+    /// Removes a server. Some operators forget to tell the others, and some use its name again.
+    fn remove_server(&mut self, name: String) {
+        self.act(Action::RemoveNode { node: name.clone() });
+        match (self.dice.chance(70), &self.case.setup.formation) {
+            (false, _) => {}
+            (true, Some(_)) => self.say_to_all(&format!("{FORGET}$id({name})")),
+            (true, None) => self.say_to_all(&format!("SENTINEL RESET {MASTER_NAME}")),
+        }
+        if self.dice.chance(25) {
+            self.add_server(name);
+        }
+    }
+
+    fn replace_sentinel(&mut self, old: usize) {
+        let old = self.dice.names[old].clone();
+        self.add_node(NewNode { name: "S9".into(), like: Some(old.clone()), ..NewNode::default() });
+        self.act(Action::RemoveNode { node: old });
+    }
+}
+
+/// Returns true if a careful operator would do this now. Its names are resolved already.
+pub(super) fn is_careful(world: &World, action: &Action) -> bool {
+    match action {
+        Action::RemoveNode { node } => world.node_index(node).is_some_and(|node| is_spare(world, node)),
+        Action::TypeLine { line, .. } => {
+            let is_gone = |id| world.node_of_id(id).is_none_or(|node| world.is_removed(node));
+            // A reset during a failover can leave Sentinels with no server in common, so that they never hear of each other again.
+            let is_calm = || world.active_faults().is_empty() && check::trouble(world).is_none();
+            line.strip_prefix(FORGET).is_none_or(is_gone)
+                && !line.strip_prefix("CLUSTER REPLICATE ").is_some_and(is_gone)
+                && (!line.starts_with("SENTINEL RESET ") || is_calm())
+        }
+        _ => true,
+    }
+}
+
+/// Returns true if all other nodes run, and none of them needs this one.
+fn is_spare(world: &World, node: u32) -> bool {
+    let is_forming = world.formation().is_some_and(|formation| formation.done_at_us.is_none());
+    let others_run = world.present().all(|(other, process)| other == node || process.life.has_process());
+    let id = world.procs[node as usize].cluster_id();
+    let needs_it = |(other, server): (u32, Option<&Node>)| {
+        let Some(server) = server else { return false };
+        let has_slots = |cluster: &crate::cluster::Cluster| {
+            cluster.nodes().iter().any(|(_, peer)| Some(peer.name) == id && !peer.slots.is_empty())
+        };
+        server.loading()
+            || world.master_followed_by(other) == Some(node)
+            || server.cluster().map_or(other == node && !server.is_replica(), has_slots)
+    };
+    let is_named =
+        |belief: &named_masters::Belief| belief.master == Some(node) || belief.view.failover.is_some();
+    let sentinels = world.first_setup().sentinels().count();
+    let is_last =
+        world.program_of(node) == Some(ProgramKind::Sentinel) && world.sentinels().count() <= sentinels;
+    !is_forming
+        && others_run
+        && !is_last
+        && !(0..).zip(world.nodes()).any(needs_it)
+        && !named_masters::beliefs(&world.procs).iter().any(is_named)
+}
+
+/// Sends CLUSTER MEET to the added nodes that have not joined: a fault may have swallowed the first one.
+pub(super) fn invite_new_nodes(world: &mut World) {
+    let knows_slots =
+        |node: u32| Some(world.node_at(node)?.cluster()?.slots().assigned() == u32::from(SLOTS));
+    let Some((_, member)) = world.present().find(|(node, _)| knows_slots(*node) == Some(true)) else {
+        return;
+    };
+    let line = format!("CLUSTER MEET {} {}", member.ip, member.port);
+    let is_added = |name: &str| {
+        world
+            .actions()
+            .iter()
+            .any(|record| matches!(&record.action, Action::AddNode { node } if node.name == name))
+    };
+    let outside = world
+        .present()
+        .filter(|(node, process)| knows_slots(*node) == Some(false) && is_added(&process.name));
+    for name in outside.map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
+        if let Ok(terminal) = world.terminal(Target::Node(name)) {
+            let _ = world.act(Action::TypeLine { terminal, line: line.clone() });
+        }
+    }
+}

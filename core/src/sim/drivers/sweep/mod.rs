@@ -1,0 +1,483 @@
+//! The sweep: random worlds under random faults, judged by the checkers and the ledger; what is found is made small.
+//!
+//! A seed is a [`Case`]: a topology, redis.conf, workloads and faults, drawn by [`draw`]. [`Case::run`] plays it, ends the faults, waits
+//! until the cluster is whole again, and gives a [`Verdict`]. A case that fails is made smaller by [`shrink`] (fewer deeds, shorter,
+//! fewer shards, fewer clients) as long as it fails in the same way, and becomes a [`Scenario`] for people: a file, a link, a test.
+//!
+//! Two kinds of disks are drawn apart. Honest ones fail in every way, but keep what they said they kept, and of what nobody promised a
+//! loss of power takes the end; all rules hold over them. The others forget what they promised, flip bits, or keep any piece of what
+//! was not synced: that leaves files which Redis refuses to load until an operator has repaired them, so a cluster need not become
+//! whole, and only rules that no disk can touch are judged.
+
+mod by_hand;
+mod client_consistency;
+pub(crate) mod dice;
+pub mod draw;
+mod help;
+mod later;
+mod membership;
+mod operator_actions;
+pub mod shrink;
+mod upgrades;
+mod with_sentinels;
+
+pub use help::Help;
+pub use with_sentinels::FIRST_SEED as FIRST_SENTINEL_SEED;
+
+use crate::rng::Rng;
+use crate::sim::compat::setup::Setup;
+use crate::sim::drivers::scenario::{Scenario, expand};
+use crate::sim::machines::trace::Life;
+use crate::sim::model::fault::{Action, Scope, Target};
+use crate::sim::observers::check::linear::Staleness;
+use crate::sim::observers::check::{self, Checks, Rule, Violation};
+use crate::sim::observers::ledger::CauseKind;
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+use std::fmt;
+
+/// How long the world must have been whole before it is judged, in virtual microseconds.
+const SETTLE_US: u64 = 5_000_000;
+/// How often the end of a run looks whether the world is whole, in virtual microseconds.
+const LOOK_US: u64 = 1_000_000;
+
+/// How often an operator tries before a world counts as stuck: what one repair frees may need the next.
+const HELP_ROUNDS: u32 = 3;
+/// At how many random instants of a run the ledger is compared with a search, beside the end.
+const SEARCHES: usize = 3;
+
+/// Something done to the world of a case. What the world refuses at that instant is left out.
+///
+/// Numbers that only a run gives stand for others until then: a message is one of those in flight, counted from the oldest (and from the
+/// beginning again); a terminal is that of the node with this place in the setup; a typed line may have `$id(A1)` and the like.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Deed {
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// What is done to the world.
+    pub action: Action,
+}
+
+/// One run to be judged.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Case {
+    /// What the world is made of.
+    pub setup: Setup,
+    /// What is done to it, in order.
+    pub deeds: Vec<Deed>,
+    /// When all faults end, in virtual microseconds; the run goes on until the world is whole.
+    pub until_us: u64,
+    /// Which rules are checked, and how often.
+    pub checks: Checks,
+    /// Whether the disks keep what they said they kept, and lose of the rest the end.
+    pub honest: bool,
+    /// Whether what clients saw of each key must have an order: one master, and every reply durable.
+    pub ordered: bool,
+    /// The greatest node timeout, in milliseconds: it bounds how long a cluster may take to be whole.
+    pub node_timeout_ms: u64,
+}
+
+/// What can be wrong with a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Complaint {
+    /// A rule was broken.
+    Rule(Rule),
+    /// The cluster was never formed.
+    NotFormed,
+    /// The ledger says that a write is lost and cannot say why.
+    UnknownCause,
+    /// A write is lost that a disk had promised to keep: every node syncs before it answers (`appendfsync always`), and the disks are
+    /// honest. What replication loses is no such write.
+    BrokenPromise,
+    /// What clients saw of a key has no order.
+    NoOrder,
+    /// No client had anything acknowledged: such a run shows nothing.
+    Idle,
+    /// The engine panicked, or no world could be made: said by who runs the sweep.
+    Panic,
+    /// The ledger says something else of a write than a search of all memories and disks finds.
+    WrongLedger,
+}
+
+/// One of them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    /// The kind of check that failed.
+    pub what: Complaint,
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// A sentence.
+    pub text: String,
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} at {:.6} s: {}", self.what, self.at_us as f64 / 1e6, self.text)
+    }
+}
+
+/// What came of a run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Verdict {
+    /// The hash of its trace.
+    pub hash: u64,
+    /// How many events happened.
+    pub events: u64,
+    /// Where it ended, in virtual microseconds.
+    pub at_us: u64,
+    /// How many operations clients had acknowledged.
+    pub operations: u64,
+    /// How many acknowledged writes are lost, by cause.
+    pub lost: BTreeMap<CauseKind, u64>,
+    /// How stale the reads were of clients that read from replicas.
+    pub replica_reads: Staleness,
+    /// How often an operator had to help.
+    pub helped: BTreeMap<Help, u64>,
+    /// How many verdicts of the ledger were compared with a search, and how many could not be.
+    #[serde(default)]
+    pub searched: (u64, u64),
+    /// What is wrong.
+    pub findings: Vec<Finding>,
+}
+
+impl Case {
+    /// Plays the case and judges it.
+    ///
+    /// # Errors
+    /// If no world can be made of the setup.
+    pub fn run(&self) -> Result<(World, Verdict), String> {
+        self.run_in(|_| {})
+    }
+
+    /// The same in a world to which something was done before it began.
+    ///
+    /// # Errors
+    /// If no world can be made of the setup.
+    pub fn run_in(&self, prepare: impl FnOnce(&mut World)) -> Result<(World, Verdict), String> {
+        let mut world = World::new(self.setup.clone())?;
+        prepare(&mut world);
+        world.keep_searchable_ledger();
+        world.check(Some(self.checks.clone()));
+        world.record_history(self.ordered || self.reads_replicas());
+        let mut findings = Vec::new();
+        world.run_until(self.deeds.first().map_or(self.until_us, |deed| deed.at_us.min(self.until_us)));
+        self.sync_all(&mut world);
+        let mut verdict = Verdict::default();
+        self.play(&mut world, |world| search(world, &mut verdict, &mut findings));
+        self.end_faults(&mut world);
+        if let Some(text) = self.wait_until_whole(&mut world, &mut verdict.helped) {
+            findings.push(Finding { what: Complaint::Rule(Rule::Whole), at_us: world.now_us(), text });
+        }
+        self.restart_stranded_clients(&mut world);
+        if world.formation().is_some_and(|formation| formation.done_at_us.is_none()) {
+            let text = format!("{:?}", world.formation());
+            findings.push(Finding { what: Complaint::NotFormed, at_us: world.now_us(), text });
+        }
+        world.check_now();
+        findings.extend(
+            world
+                .violations()
+                .iter()
+                .filter(|violation| self.judges(violation.rule) && !follows_dropped_keys(&world, violation))
+                .map(|violation| Finding {
+                    what: Complaint::Rule(violation.rule),
+                    at_us: violation.at_us,
+                    text: format!("{}: {}", violation.node, violation.text),
+                }),
+        );
+        search(&world, &mut verdict, &mut findings);
+        self.judge_ledger(&world, &mut verdict, &mut findings);
+        verdict.operations = world.workload_totals().run.ok;
+        if verdict.operations == 0 && client_consistency::workloads(&self.deeds).next().is_some() {
+            let text = "no operation was acknowledged".to_string();
+            findings.push(Finding { what: Complaint::Idle, at_us: world.now_us(), text });
+        }
+        if self.ordered || self.reads_replicas() {
+            let keys = client_consistency::by_key(&mut world);
+            if self.ordered {
+                client_consistency::judge_order(&keys, &mut findings);
+            }
+            verdict.replica_reads = client_consistency::staleness(&keys, &self.deeds);
+        }
+        findings.sort_by_key(|finding| finding.at_us);
+        verdict = Verdict {
+            hash: world.hash(),
+            events: world.events(),
+            at_us: world.now_us(),
+            findings,
+            ..verdict
+        };
+        Ok((world, verdict))
+    }
+
+    /// Does the deeds, and lets `look` see the world at a few instants: from a microsecond to some seconds after a deed.
+    fn play(&self, world: &mut World, mut look: impl FnMut(&World)) {
+        let mut rng = Rng::new(self.setup.seed);
+        let instant = |_| {
+            let deed = self.deeds.get(rng.below(self.deeds.len().max(1) as u64) as usize)?;
+            let within_us = 2 << rng.below(23);
+            Some(deed.at_us + 1 + rng.below(within_us))
+        };
+        let mut looks: Vec<u64> = (0..SEARCHES).filter_map(instant).collect();
+        looks.sort_unstable_by(|a, b| b.cmp(a));
+        let mut run_until = |world: &mut World, until_us: u64| {
+            while let Some(at_us) = looks.pop_if(|at_us| *at_us <= until_us) {
+                world.run_until(at_us);
+                look(world);
+            }
+            world.run_until(until_us);
+        };
+        let mut terminals = BTreeMap::new();
+        for deed in self.deeds.iter().filter(|deed| deed.at_us <= self.until_us) {
+            run_until(world, deed.at_us);
+            // A drawn deed may make no sense at its instant: who is dead cannot be killed.
+            if let Some(action) = self.numbered(world, &mut terminals, &deed.action) {
+                let _ = world.act(action);
+            }
+        }
+        run_until(world, self.until_us);
+    }
+
+    /// An action of a deed with the numbers of this run; `None` if nothing has such a number now. See [`Deed`].
+    fn numbered(
+        &self,
+        world: &mut World,
+        terminals: &mut BTreeMap<(u32, u16), u32>,
+        action: &Action,
+    ) -> Option<Action> {
+        let mut action = action.clone();
+        match &mut action {
+            Action::DropMessage { message, .. }
+            | Action::DelayMessage { message, .. }
+            | Action::DuplicateMessage { message } => {
+                let in_flight = world.view().in_flight;
+                let place = *message as usize % in_flight.len().max(1);
+                *message = in_flight.get(place)?.id;
+            }
+            Action::TypeLine { terminal, line } => {
+                *line = expand(world, line).ok()?;
+                let node = world.setup().nodes.get(*terminal as usize)?.name.clone();
+                // A terminal keeps its port, so a node with another one needs another terminal.
+                let place = (*terminal, world.procs[*terminal as usize].port);
+                if let Entry::Vacant(entry) = terminals.entry(place) {
+                    entry.insert(world.terminal(Target::Node(node)).ok()?);
+                }
+                *terminal = *terminals.get(&place)?;
+            }
+            _ => {}
+        }
+        Some(action).filter(|action| !self.changes_members() || membership::is_careful(world, action))
+    }
+
+    /// Returns true if the seed is one of those that add and remove nodes.
+    fn changes_members(&self) -> bool {
+        membership::SEEDS.contains(&self.setup.seed)
+    }
+
+    /// Whether a rule holds over this case's disks, and what its operators did.
+    fn judges(&self, rule: Rule) -> bool {
+        // CLUSTER FAILOVER TAKEOVER and SETSLOT take an epoch without asking: two of them may take the same.
+        if rule == Rule::SlotOwner && (self.types("TAKEOVER") || self.types("SETSLOT")) {
+            return false;
+        }
+        // A master that loses a slot deletes its keys, and tells neither its replicas nor its files (`delKeysInSlot`, cluster.c 7.0.15).
+        if matches!(rule, Rule::ReplicaData | Rule::Reload) && self.types("SETSLOT") {
+            return false;
+        }
+        self.honest || matches!(rule, Rule::ReplicaData | Rule::Acks | Rule::Offsets | Rule::Promotion)
+    }
+
+    /// Whether somebody types a line with this word.
+    fn types(&self, word: &str) -> bool {
+        self.deeds
+            .iter()
+            .any(|deed| matches!(&deed.action, Action::TypeLine { line, .. } if line.contains(word)))
+    }
+
+    /// Everything that is wrong ends, and who is down is started.
+    fn end_faults(&self, world: &mut World) {
+        let _ = world.act(Action::Heal { scope: Scope::Everything });
+        for name in world.workloads() {
+            let _ = world.act(Action::StopWorkload { name });
+        }
+        if upgrades::SEEDS.contains(&self.setup.seed) {
+            upgrades::complete(self, world);
+        }
+        self.start_all(world);
+    }
+
+    /// Syncs all disks once the cluster is formed, as an operator does by waiting until the kernel has written everything back.
+    ///
+    /// CLUSTER REPLICATE writes nodes.conf without an fsync (`clusterCommand`, cluster.c 7.0.15). A replica that loses it with the power
+    /// comes back as a master without slots; for the keys in its files it takes its master's slots for being imported
+    /// (`verifyClusterConfigWithData`), and such a slot goes to no other owner but by hand (`clusterUpdateSlotsConfigWith`): after the
+    /// next failover of that master it says for ever that the cluster is down. So does redis-server 7.0.15; what
+    /// this sweep asks is what comes after.
+    fn sync_all(&self, world: &mut World) {
+        for node in &self.setup.nodes {
+            let _ = world.act(Action::SyncDisk { node: node.name.clone() });
+        }
+    }
+
+    fn start_all(&self, world: &mut World) {
+        for node in world.present().map(|(_, process)| process.name.clone()).collect::<Vec<_>>() {
+            let _ = world.act(Action::Start { node });
+        }
+    }
+
+    /// Lets time pass until the world is whole and has been for a while; what keeps it from that otherwise.
+    fn wait_until_whole(&self, world: &mut World, helped: &mut BTreeMap<Help, u64>) -> Option<String> {
+        let within_us = check::whole_within_us(self.node_timeout_ms) + SETTLE_US;
+        let mut limit_us = world.now_us() + within_us;
+        let (mut whole_since, mut rounds) = (None, 0);
+        loop {
+            match check::trouble(world) {
+                None => {
+                    let since = *whole_since.get_or_insert(world.now_us());
+                    if world.now_us() >= since + SETTLE_US {
+                        return None;
+                    }
+                }
+                Some(text) => {
+                    whole_since = None;
+                    if let Some(until_us) = check::held_up_until_us(world) {
+                        limit_us = limit_us.max(until_us + within_us);
+                    }
+                    if world.now_us() >= limit_us {
+                        if !self.honest || has_forgotten_pages(world) || has_torn_nodes_conf(world) {
+                            return None;
+                        }
+                        let before = helped.clone();
+                        if rounds < HELP_ROUNDS {
+                            help::help(world, helped);
+                        }
+                        if *helped == before {
+                            return Some(text);
+                        }
+                        rounds += 1;
+                        limit_us = world.now_us() + within_us;
+                    }
+                    // A shutdown waits for replicas, and a process may find out late that its disk failed: they end after
+                    // the faults did.
+                    self.start_all(world);
+                    if self.changes_members() {
+                        membership::invite_new_nodes(world);
+                    }
+                }
+            }
+            world.run_for(LOOK_US);
+        }
+    }
+
+    /// Clients cannot find a server that has moved. If none was ever served for that, they are started anew, with today's addresses.
+    fn restart_stranded_clients(&self, world: &mut World) {
+        let actions = || self.deeds.iter().map(|deed| &deed.action);
+        let moved = actions().any(|action| {
+            matches!(action, Action::Readdress { .. } | Action::WriteConf { .. } | Action::RemoveNode { .. })
+        });
+        if !moved || world.workload_totals().run.ok > 0 {
+            return;
+        }
+        for start in actions().filter(|action| matches!(action, Action::StartWorkload { .. })) {
+            let _ = world.act(start.clone());
+        }
+        world.run_for(SETTLE_US);
+    }
+
+    /// Whether some clients read from replicas.
+    fn reads_replicas(&self) -> bool {
+        client_consistency::workloads(&self.deeds).any(|workload| workload.read_from_replicas)
+    }
+
+    /// Whether every node promises that what it has answered is on its disk.
+    fn always(&self) -> bool {
+        let says = |conf: &str, wanted: &str| conf.lines().any(|line| line == wanted);
+        let switches_off = |deed: &Deed| matches!(&deed.action, Action::Restart { conf: Some(conf), .. } if says(conf, "appendonly no"));
+        self.setup
+            .data_nodes()
+            .all(|node| says(&node.conf, "appendfsync always") && !says(&node.conf, "appendonly no"))
+            && !self.deeds.iter().any(switches_off)
+    }
+
+    fn judge_ledger(&self, world: &World, verdict: &mut Verdict, findings: &mut Vec<Finding>) {
+        for loss in world.ledger_summary().into_iter().flat_map(|summary| summary.losses) {
+            *verdict.lost.entry(loss.cause.kind).or_default() += loss.count;
+            let what = match loss.cause.kind {
+                CauseKind::Unknown => Complaint::UnknownCause,
+                CauseKind::AsyncReplication
+                | CauseKind::MinorityMaster
+                | CauseKind::ReturnedMaster
+                | CauseKind::StaleReplica
+                | CauseKind::NeverSynced
+                | CauseKind::IdleAof
+                | CauseKind::Discarded => continue,
+                CauseKind::WipedDisk if world.has_other_nodes() => continue,
+                CauseKind::FailedFsync | CauseKind::DamagedFile if has_forgotten_pages(world) => continue,
+                _ if self.honest && self.always() => Complaint::BrokenPromise,
+                _ => continue,
+            };
+            let text = format!("{} writes of {}: {}", loss.count, loss.node, loss.cause.text);
+            findings.push(Finding { what, at_us: loss.first_us, text });
+        }
+    }
+}
+
+/// Whether a node refuses its append-only file after an fsync of it had failed. Linux does not try again to write the pages of such an fsync, and the
+/// next one succeeds without them. The file looks whole until the power goes, and has a hole then: Redis asks for `redis-check-aof --fix`.
+fn has_forgotten_pages(world: &World) -> bool {
+    let Some(ledger) = world.ledger() else { return false };
+    let is_unreadable = |process| refuses_to_start(process, "Bad file format reading the append only file");
+    let mut nodes = world.procs.iter().enumerate();
+    nodes.any(|(index, process)| is_unreadable(process) && ledger.saw_fsync_fail(index))
+}
+
+/// Whether a node refuses a nodes.conf that a loss of power has torn. Redis 7.0.15 overwrites that file in place, often without an fsync
+/// (`clusterSaveConfig`, cluster.c), so even an honest disk can keep a new first page before an old second one.
+fn has_torn_nodes_conf(world: &World) -> bool {
+    world.procs.iter().any(|process| {
+        refuses_to_start(process, "Unrecoverable error: corrupted cluster config file")
+            && process.disk.torn_files().any(|path| path.ends_with(".conf"))
+    })
+}
+
+/// Whether copies differ after a master has deleted the keys of a lost slot in silence (see [`Case::judges`]). That needs no SETSLOT: a node that
+/// started from another shard's dump is importing some slots, so its UPDATE takes only the other slots from a deposed master.
+fn follows_dropped_keys(world: &World, violation: &Violation) -> bool {
+    // The text names the master that a replica differs from.
+    let named = violation.text.split(' ').chain([violation.node.as_str()]);
+    let mut dropped_us = named.filter_map(|name| world.ledger()?.first_dropped_us(world.node_index(name)?));
+    matches!(violation.rule, Rule::ReplicaData | Rule::Reload)
+        && dropped_us.any(|at_us| at_us <= violation.at_us)
+}
+
+/// Whether a process has ended with these last words.
+fn refuses_to_start(process: &Process, words: &str) -> bool {
+    matches!(process.life, Life::Exited { code: 1 })
+        && process.log.iter().last().is_some_and(|line| line.text.starts_with(words))
+}
+
+/// Compares the ledger with a search.
+fn search(world: &World, verdict: &mut Verdict, findings: &mut Vec<Finding>) {
+    let searched = world.search_ledger().unwrap_or_default();
+    verdict.searched.0 += searched.writes;
+    verdict.searched.1 += searched.left_out;
+    let first = searched.differences.into_iter().next();
+    findings.extend(first.map(|text| Finding { what: Complaint::WrongLedger, at_us: world.now_us(), text }));
+}
+
+impl Case {
+    /// The run as a scenario for people: every deed at its place, and the hash at the end.
+    ///
+    /// # Errors
+    /// If no world can be made of the setup, or the run is too long for a scenario.
+    pub fn scenario(&self, title: &str) -> Result<Scenario, String> {
+        let (world, _) = self.run()?;
+        let mut scenario = Scenario::of(&world)?;
+        scenario.title = title.to_string();
+        Ok(scenario)
+    }
+}

@@ -1,0 +1,98 @@
+//! The host `app`: all connections of the code under test. See [`crate::sim::clients::app::external`].
+
+use super::{Socket, Testbed};
+use crate::sim::clients::app::external::DECLARATION;
+use crate::sim::drivers::scenario::Command;
+use crate::sim::model::fault::Action;
+use crate::sim::observers::calls::{Call, Ending};
+
+/// The name of the application's host.
+pub(super) const APP: &str = "app";
+
+/// Who uses a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Owner {
+    /// The test itself, to inspect the servers. Faults on `app` do not apply.
+    Test,
+    /// A client whose calls are unknown.
+    Application,
+    /// A client that reports its calls with [`Testbed::report_calls`].
+    TracedApplication,
+}
+
+impl Testbed {
+    /// Returns the application's client number. It is created on first use, so that other clients keep the numbers that released tests rely on.
+    /// Returns `None` if the test has given its name to something else.
+    fn application(&mut self) -> Option<u32> {
+        if self.application.is_none() {
+            let client = self.world.act(Action::AddClient { name: APP.into() }).ok()??;
+            self.world.act(Action::Send { client, bytes: DECLARATION.into() }).ok()?;
+            self.application = Some(client);
+        }
+        self.application
+    }
+
+    /// Creates the application if a line names it, so that a fault can start before the first connection.
+    pub(super) fn prepare_application(&mut self, line: &str, command: &Command) {
+        let names_it = line.split_whitespace().any(|word| word.eq_ignore_ascii_case(APP));
+        let takes_name = matches!(
+            command,
+            Command::Say { .. }
+                | Command::Act(
+                    Action::AddClient { .. } | Action::StartWorkload { .. } | Action::StartApp { .. }
+                )
+        );
+        if names_it && !takes_name {
+            self.application();
+        }
+    }
+
+    pub(super) fn assign(&mut self, socket: Socket, owner: Owner) {
+        match owner {
+            Owner::Test => {}
+            Owner::Application => self.report_calls(&format!("owns {}\n", socket.0)),
+            Owner::TracedApplication => self.report_calls(&format!("owns {} traced\n", socket.0)),
+        }
+    }
+
+    /// Names the application's last call with each bad outcome.
+    pub(super) fn call_findings(&self) -> Vec<String> {
+        let Some(report) = self.application.and_then(|client| self.world.calls(client)) else {
+            return Vec::new();
+        };
+        let last = |outcome: &str, has_it: &dyn Fn(&Call) -> bool| {
+            let call = report.calls().rfind(|call| has_it(call))?;
+            let place = if call.line > 0 { format!(" at line {}", call.line) } else { String::new() };
+            let error = match &call.end {
+                Some((_, Ending::Failed(error))) => format!(": {}", error.trim_end_matches('.')),
+                _ => String::new(),
+            };
+            Some(format!("The last call that {outcome} is `{}`{place}{error}.", call.text()))
+        };
+        let found = [
+            last("was executed twice", &|call| report.is_twice(call)),
+            last("read stale data", &Call::is_stale),
+            last("failed", &Call::has_failed),
+        ];
+        found.into_iter().flatten().collect()
+    }
+
+    /// As [`Testbed::connect`], for a client that reports its calls.
+    ///
+    /// # Errors
+    /// There is no such server.
+    #[doc(hidden)]
+    pub fn connect_traced(&mut self, server: &str) -> Result<Socket, String> {
+        self.connect_for(Owner::TracedApplication, server)
+    }
+
+    /// Records the start or the result of calls, as lines of `sim/app/protocol.rs`. A call must be reported before its command is sent.
+    #[doc(hidden)]
+    pub fn report_calls(&mut self, lines: &str) {
+        if let Some(client) = self.application() {
+            // A `send` to an existing client cannot be refused.
+            let _ = self.world.act(Action::Send { client, bytes: lines.into() });
+            self.limit_record();
+        }
+    }
+}

@@ -1,0 +1,270 @@
+//! Commands that a test runs without a client library.
+
+use super::{Owner, REPLY_WITHIN_US, Socket, Testbed};
+use crate::host::NetError;
+use crate::resp::{Decoder, Value, encode_command, split_requests};
+use crate::sim::drivers::scenario::units::show_time;
+use crate::sim::machines::trace::Life;
+use std::collections::VecDeque;
+
+/// How many redirections [`Testbed::command`] follows.
+const REDIRECTS_MAX: usize = 16;
+const ASKING: &[u8] = b"*1\r\n$6\r\nASKING\r\n";
+
+/// Whose sockets a request uses.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Requester {
+    pub owner: Owner,
+    /// A session has sockets of its own, and gets an error from one that has broken. Without one, sockets are shared and reopened unnoticed.
+    pub session: Option<u32>,
+}
+
+/// Encoded commands on their way to a server, through redirections, and their replies. [`Testbed::poll`] continues it.
+pub(super) struct Request {
+    requester: Requester,
+    /// How long each part may wait for its replies, in virtual microseconds.
+    pub timeout_us: u64,
+    /// The server that is asked now. Afterwards it is the one that answered, so that a WAIT follows its write.
+    pub server: String,
+    pub follows_redirections: bool,
+    /// The parts that are still to be answered, each with its number of commands.
+    parts: VecDeque<(Vec<u8>, usize)>,
+    redirections: usize,
+    /// ASKING must be sent before the next part.
+    needs_asking: bool,
+    sent: Option<Sent>,
+    answered: Replies,
+}
+
+/// Replies as values, and as they came.
+pub(super) type Replies = (Vec<Value>, Vec<u8>);
+
+/// Bytes that wait for their replies.
+struct Sent {
+    socket: Socket,
+    count: usize,
+    until_us: u64,
+    decoder: Decoder,
+    replies: Replies,
+}
+
+impl Request {
+    /// When it times out, in virtual microseconds.
+    pub fn deadline_us(&self) -> u64 {
+        self.sent.as_ref().map_or(0, |sent| sent.until_us)
+    }
+}
+
+impl Testbed {
+    /// Runs a Redis command on a server, or without one on the cluster, where it follows redirections, or on the Sentinels' master. Lets time pass until the reply is
+    /// there. An error of the server is a value as well.
+    ///
+    /// # Errors
+    /// There is no such server, or no reply comes.
+    pub fn command<A: AsRef<[u8]>>(&mut self, server: Option<&str>, args: &[A]) -> Result<Value, String> {
+        let mut request = self.command_request(server, args)?;
+        let mut replies = self.await_request(&mut request)?.0;
+        replies.pop().ok_or_else(|| "no reply".to_owned())
+    }
+
+    pub(super) fn command_request<A: AsRef<[u8]>>(
+        &self,
+        server: Option<&str>,
+        args: &[A],
+    ) -> Result<Request, String> {
+        let mut bytes = Vec::new();
+        encode_command(&mut bytes, args);
+        self.request(Requester { owner: Owner::Test, session: None }, server, &bytes, 1)
+    }
+
+    /// Prepares `count` encoded commands. In a cluster each command is redirected by itself, and a transaction as a whole.
+    pub(super) fn request(
+        &self,
+        requester: Requester,
+        server: Option<&str>,
+        bytes: &[u8],
+        count: usize,
+    ) -> Result<Request, String> {
+        let (first, parts) = match server {
+            Some(server) => (server.to_owned(), vec![(bytes, count)]),
+            None => (self.first_server()?, parts(bytes)),
+        };
+        Ok(Request {
+            requester,
+            timeout_us: REPLY_WITHIN_US,
+            server: first,
+            follows_redirections: server.is_none(),
+            parts: parts.into_iter().map(|(part, count)| (part.to_vec(), count)).collect(),
+            redirections: 0,
+            needs_asking: false,
+            sent: None,
+            answered: Replies::default(),
+        })
+    }
+
+    /// The server that a command without one is sent to first.
+    fn first_server(&self) -> Result<String, String> {
+        let running = self.world.data_procs().find(|process| process.life == Life::Running);
+        let running = running.ok_or("no server is running")?;
+        // Nobody redirects where there are Sentinels.
+        if self.world.sentinels().next().is_some() { self.owner("") } else { Ok(running.name.clone()) }
+    }
+
+    /// Advances time until a request has its replies.
+    pub(super) fn await_request(&mut self, request: &mut Request) -> Result<Replies, String> {
+        loop {
+            if let Some(replies) = self.poll(request)? {
+                return Ok(replies);
+            }
+            if let Some(sent) = &request.sent {
+                self.run_until_received(&[sent.socket], sent.until_us - self.now_us());
+            }
+        }
+    }
+
+    /// Continues a request without advancing time. Returns its replies once all are there.
+    pub(super) fn poll(&mut self, request: &mut Request) -> Result<Option<Replies>, String> {
+        while let Some((bytes, count)) = request.parts.front() {
+            let Some(sent) = &mut request.sent else {
+                let socket = self.own_socket(request.requester, &request.server)?;
+                let (bytes, count) = if request.needs_asking { (ASKING, 1) } else { (&bytes[..], *count) };
+                self.send(socket, bytes);
+                let until_us = self.now_us().saturating_add(request.timeout_us);
+                request.sent = Some(Sent {
+                    socket,
+                    count,
+                    until_us,
+                    decoder: Decoder::new(),
+                    replies: Replies::default(),
+                });
+                continue;
+            };
+            match self.read_replies(sent, &request.server, request.timeout_us) {
+                Ok(true) => {}
+                Ok(false) => return Ok(None),
+                Err(why) => {
+                    self.forget(request.requester, &request.server);
+                    return Err(why);
+                }
+            }
+            let (count, (replies, raw)) = (*count, std::mem::take(&mut sent.replies));
+            request.sent = None;
+            if std::mem::take(&mut request.needs_asking) {
+                continue;
+            }
+            let redirect = replies.iter().find_map(|reply| redirection(reply.as_error()?));
+            if let Some((is_ask, address)) = redirect.filter(|_| request.follows_redirections) {
+                request.needs_asking = is_ask;
+                self.redirect(request, &address, count)?;
+            } else {
+                request.parts.pop_front();
+                request.redirections = 0;
+                request.answered.0.extend(replies);
+                request.answered.1.extend(raw);
+            }
+        }
+        Ok(Some(std::mem::take(&mut request.answered)))
+    }
+
+    fn redirect(&self, request: &mut Request, address: &str, count: usize) -> Result<(), String> {
+        let known = self.addresses().into_iter().find(|to| format!("{}:{}", to.host, to.port) == address);
+        let unknown =
+            || format!("{} redirects to {address}, which is not one of these servers", request.server);
+        request.server = known.ok_or_else(unknown)?.name;
+        request.redirections += 1;
+        match count {
+            _ if request.redirections < REDIRECTS_MAX => Ok(()),
+            1 => Err(format!("there are more than {REDIRECTS_MAX} redirections")),
+            _ => {
+                Err("the keys of this transaction are on several servers: give them one {hash tag}"
+                    .to_owned())
+            }
+        }
+    }
+
+    /// Returns the open connection of requests to a server, or a new one.
+    fn own_socket(&mut self, requester: Requester, server: &str) -> Result<Socket, String> {
+        // 0 is nobody: what a process was told that has ended is told to the next one anew.
+        let pid = self
+            .process(server)
+            .filter(|process| process.life == Life::Running)
+            .map_or(0, |process| process.pid);
+        let key = (requester, server.to_owned());
+        match self.own.get(&key) {
+            Some(&(_, socket)) if requester.session.is_some() => Ok(socket),
+            Some(&(of, socket)) if of == pid && self.ended(socket).is_none() => Ok(socket),
+            _ => {
+                self.forget(requester, server);
+                let socket = self.connect_for(requester.owner, server)?;
+                self.own.insert(key, (pid, socket));
+                Ok(socket)
+            }
+        }
+    }
+
+    /// Takes what has arrived. Returns true once all replies are there.
+    fn read_replies(&mut self, sent: &mut Sent, server: &str, timeout_us: u64) -> Result<bool, String> {
+        let received = self.receive(sent.socket);
+        sent.decoder.feed(&received);
+        sent.replies.1.extend(received);
+        while let Some(reply) = sent.decoder.next().map_err(|_| format!("{server} does not speak RESP"))? {
+            sent.replies.0.push(reply);
+        }
+        match self.ended(sent.socket) {
+            _ if sent.replies.0.len() >= sent.count => Ok(true),
+            Some(NetError::Eof) => Err(format!("{server}: closed the connection")),
+            Some(why) => Err(format!("{server}: {}", why.strerror())),
+            None if self.now_us() < sent.until_us => Ok(false),
+            None => Err(format!("{server} does not reply within {}", show_time(timeout_us))),
+        }
+    }
+
+    /// Closes the connection of requests to a server.
+    pub(super) fn forget(&mut self, requester: Requester, server: &str) {
+        if let Some((_, socket)) = self.own.remove(&(requester, server.to_owned())) {
+            self.close(socket);
+        }
+    }
+}
+
+/// What of a pipeline goes to one server, with how many commands it has: a single command, or all from MULTI to its end.
+pub(super) fn parts(bytes: &[u8]) -> Vec<(&[u8], usize)> {
+    let (mut parts, mut start, mut end, mut count, mut in_multi) = (Vec::new(), 0, 0, 0, false);
+    for (len, args) in split_requests(bytes) {
+        let is = |name: &str| args.first().is_some_and(|first| first.eq_ignore_ascii_case(name.as_bytes()));
+        in_multi = (in_multi || is("MULTI")) && !is("EXEC") && !is("DISCARD");
+        (end, count) = (end + len, count + 1);
+        if !in_multi {
+            parts.push((&bytes[start..end], count));
+            (start, count) = (end, 0);
+        }
+    }
+    if count > 0 {
+        parts.push((&bytes[start..end], count));
+    }
+    parts
+}
+
+/// `MOVED 5798 127.0.0.1:7002` or `ASK …`: whether it is the latter, and the address.
+pub fn redirection(error: &[u8]) -> Option<(bool, String)> {
+    let mut words = std::str::from_utf8(error).ok()?.split(' ');
+    let asking = match words.next()? {
+        "MOVED" => false,
+        "ASK" => true,
+        _ => return None,
+    };
+    Some((asking, words.nth(1)?.to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::redirection;
+
+    #[test]
+    fn redirections_are_read() {
+        assert_eq!(redirection(b"MOVED 5798 10.0.0.2:7002"), Some((false, "10.0.0.2:7002".into())));
+        assert_eq!(redirection(b"ASK 1 h:1"), Some((true, "h:1".into())));
+        assert_eq!(redirection(b"ERR no"), None);
+        assert_eq!(redirection(b"MOVED"), None);
+    }
+}

@@ -1,0 +1,209 @@
+//! A connection that behaves like a real client: it has its own sockets, asks the cluster or the Sentinels for the masters, and uses
+//! that answer until a command fails. It follows redirections, and never retries.
+
+use super::{Client, NoReply};
+use crate::command_table::{Resolved, keys_of, resolve_any};
+use crate::resp::{Value, encode_command, split_requests};
+use crate::sim::compat::sentinels::MASTER_NAME;
+use crate::sim::drivers::testbed::command::{Replies, Requester, parts};
+use crate::sim::drivers::testbed::{Owner, Testbed};
+use crate::store::slot::key_slot;
+use std::ops::RangeInclusive;
+use std::sync::{Arc, Weak};
+
+/// Commands without a key that refer to earlier commands on their socket.
+const FOLLOW_UPS: [&str; 6] = ["WAIT", "WAITAOF", "MULTI", "EXEC", "DISCARD", "UNWATCH"];
+/// Error replies which suggest that a master has changed.
+const OUTDATED: [&str; 3] = ["READONLY", "CLUSTERDOWN", "UNBLOCKED"];
+
+/// Ranges of slots, each with the name of its master.
+type Masters = Vec<(RangeInclusive<u16>, String)>;
+
+#[derive(Clone, Default)]
+pub(super) struct Sessions {
+    last_number: u32,
+    open: Vec<Session>,
+}
+
+#[derive(Clone)]
+struct Session {
+    identity: Weak<()>,
+    requester: Requester,
+    /// Empty if they must be discovered.
+    masters: Masters,
+    /// Which node is asked next. They take turns, because one may be isolated and out of date.
+    next_seed: usize,
+    /// Where the last command went.
+    last_server: Option<String>,
+}
+
+impl Sessions {
+    pub fn has(&self, client: &Client) -> bool {
+        self.open.iter().any(|session| session.identity.as_ptr() == Arc::as_ptr(&client.identity))
+    }
+}
+
+impl Testbed {
+    pub(super) fn send_in_session(
+        &mut self,
+        client: &Client,
+        bytes: &[u8],
+        count: usize,
+    ) -> Result<Replies, NoReply> {
+        let (mut session, start_us) = (self.take_session(client), self.now_us());
+        let result = match &client.server {
+            Some(server) => session.ask(self, client, server, bytes, count),
+            None => session.route(self, client, bytes),
+        };
+        self.note_request(start_us, client.server.as_ref().or(session.last_server.as_ref()));
+        self.in_process.sessions.open.push(session);
+        result
+    }
+
+    /// Removes a client's session from the list, or creates it. Closes the sessions of dropped connections.
+    fn take_session(&mut self, client: &Client) -> Session {
+        let open = &mut self.in_process.sessions.open;
+        let dropped: Vec<Session> =
+            open.extract_if(.., |session| session.identity.strong_count() == 0).collect();
+        for session in dropped {
+            self.addresses().iter().for_each(|server| self.forget(session.requester, &server.name));
+        }
+        let (sessions, identity) = (&mut self.in_process.sessions, Arc::downgrade(&client.identity));
+        if let Some(at) = sessions.open.iter().position(|session| session.identity.ptr_eq(&identity)) {
+            return sessions.open.remove(at);
+        }
+        sessions.last_number += 1;
+        Session {
+            identity,
+            requester: Requester { owner: Owner::TracedApplication, session: Some(sessions.last_number) },
+            masters: Masters::new(),
+            next_seed: sessions.last_number as usize - 1,
+            last_server: None,
+        }
+    }
+}
+
+impl Session {
+    fn ask(
+        &self,
+        testbed: &mut Testbed,
+        client: &Client,
+        server: &str,
+        bytes: &[u8],
+        count: usize,
+    ) -> Result<Replies, NoReply> {
+        let mut request = testbed.request(self.requester, Some(server), bytes, count)?;
+        testbed.await_with_timeout(&mut request, client.timeout_us)
+    }
+
+    /// Sends each command or transaction to the master of its key.
+    fn route(&mut self, testbed: &mut Testbed, client: &Client, bytes: &[u8]) -> Result<Replies, NoReply> {
+        let mut all = Replies::default();
+        for (part, count) in parts(bytes) {
+            let server = self.server_for(testbed, client, part)?;
+            let mut request = testbed.request(self.requester, Some(&server), part, count)?;
+            request.follows_redirections = true;
+            let result = testbed.await_with_timeout(&mut request, client.timeout_us);
+            if request.server != server
+                || result.as_ref().map_or(true, |(replies, _)| replies.iter().any(is_outdated))
+            {
+                self.masters.clear();
+            }
+            self.last_server = Some(request.server);
+            let (replies, raw) = result?;
+            all.0.extend(replies);
+            all.1.extend(raw);
+        }
+        Ok(all)
+    }
+
+    fn server_for(&mut self, testbed: &mut Testbed, client: &Client, part: &[u8]) -> Result<String, NoReply> {
+        let commands: Vec<Vec<Vec<u8>>> = split_requests(part).map(|(_, args)| args).collect();
+        let slot = commands.iter().find_map(|args| slot_of(args));
+        let name = commands.first().and_then(|args| args.first());
+        let is_follow_up =
+            name.is_some_and(|name| FOLLOW_UPS.iter().any(|it| name.eq_ignore_ascii_case(it.as_bytes())));
+        if let Some(server) = self.last_server.as_ref().filter(|_| slot.is_none() && is_follow_up) {
+            return Ok(server.clone());
+        }
+        if self.masters.is_empty() {
+            self.masters = self.discover(testbed, client)?;
+        }
+        let master = self.masters.iter().find(|(slots, _)| slots.contains(&slot.unwrap_or(0)));
+        Ok(master.unwrap_or(&self.masters[0]).1.clone())
+    }
+
+    /// A Sentinel can be out of date, so its clients ask the server that it names.
+    fn check_role(&self, testbed: &mut Testbed, client: &Client, server: &str) -> Result<(), NoReply> {
+        if testbed.world.sentinels().next().is_none() {
+            return Ok(());
+        }
+        let (replies, _) = self.ask(testbed, client, server, b"*1\r\n$4\r\nROLE\r\n", 1)?;
+        // An error such as NOAUTH is left for the command itself to report.
+        match replies.first().and_then(|reply| reply.as_array()?.first()?.as_bytes()) {
+            Some(b"slave") => Err(format!("{server} is a replica").into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// Asks one node after another for the masters. The result is not empty.
+    fn discover(&mut self, testbed: &mut Testbed, client: &Client) -> Result<Masters, NoReply> {
+        let mut seeds = testbed.addresses();
+        let mut question = Vec::new();
+        if let Some(first) = testbed.world.sentinels().next() {
+            seeds.drain(..first as usize);
+            encode_command(&mut question, &["SENTINEL", "get-master-addr-by-name", MASTER_NAME]);
+        } else if testbed.world.setup().formation.is_some() {
+            encode_command(&mut question, &["CLUSTER", "SLOTS"]);
+        } else {
+            return Ok(vec![(0..=u16::MAX, seeds.swap_remove(0).name)]);
+        }
+        let mut last_error = NoReply::from(String::new());
+        for _ in 0..seeds.len() {
+            let seed = &seeds[self.next_seed % seeds.len()].name;
+            self.next_seed += 1;
+            last_error = match self.ask(testbed, client, seed, &question, 1) {
+                Ok((replies, _)) => match replies.first().and_then(|reply| parse_masters(testbed, reply)) {
+                    Some(masters) => match self.check_role(testbed, client, &masters[0].1) {
+                        Ok(()) => return Ok(masters),
+                        Err(error) => error,
+                    },
+                    None => {
+                        let reply: String = replies.iter().map(Value::to_string).collect();
+                        format!("{seed} replies {}", reply.trim()).into()
+                    }
+                },
+                Err(error) => error,
+            };
+        }
+        Err(NoReply { why: format!("no node names a master; {}", last_error.why), ..last_error })
+    }
+}
+
+fn is_outdated(reply: &Value) -> bool {
+    reply.as_error().is_some_and(|error| OUTDATED.iter().any(|code| error.starts_with(code.as_bytes())))
+}
+
+fn slot_of(args: &[Vec<u8>]) -> Option<u16> {
+    let Resolved::Command(id) = resolve_any(args.first()?, args.get(1).map(Vec::as_slice)) else {
+        return None;
+    };
+    let index = id.takes(args.len()).then(|| keys_of(id, args))?.first()?.index;
+    args.get(index).map(|key| key_slot(key))
+}
+
+/// Parses the reply to `CLUSTER SLOTS` or `SENTINEL get-master-addr-by-name`.
+fn parse_masters(testbed: &Testbed, reply: &Value) -> Option<Masters> {
+    let addresses = testbed.addresses();
+    let name = |port: i64| addresses.iter().find(|at| i64::from(at.port) == port).map(|at| at.name.clone());
+    let items = reply.as_array().filter(|items| !items.is_empty())?;
+    if let Some(port) = items.get(1).and_then(Value::as_bytes) {
+        return Some(vec![(0..=u16::MAX, name(std::str::from_utf8(port).ok()?.parse().ok()?)?)]);
+    }
+    let range = |item: &Value| {
+        let [first, last, master, ..] = item.as_array()? else { return None };
+        let slots = first.as_integer()? as u16..=last.as_integer()? as u16;
+        Some((slots, name(master.as_array()?.get(1)?.as_integer()?)?))
+    };
+    items.iter().map(range).collect()
+}

@@ -1,0 +1,343 @@
+//! Redis servers for the tests of other programs: a cluster, a master with replicas or a single server, in this process.
+//!
+//! The test's client library sends its bytes through sockets ([`Testbed::connect`]), so redirections, retries and pipelines are its own. The
+//! test breaks things with lines of the language for scenarios ([`Testbed::line`]), and virtual time goes on only when it is told to. Every
+//! server has the address 127.0.0.1 and a port of its own, as if all ran on one machine, but each fails by itself.
+//!
+//! A test in Rust begins with [`Servers`]. The npm package drives a [`Testbed`] itself.
+
+mod application;
+mod command;
+mod failure;
+#[cfg(feature = "redis")]
+mod in_process;
+mod options;
+#[cfg(not(target_family = "wasm"))]
+mod ports;
+#[cfg(feature = "redis")]
+pub mod redis_rs;
+mod replies;
+#[cfg(feature = "redis")]
+pub mod search;
+mod servers;
+mod shared_clock;
+mod task;
+
+pub use command::redirection;
+pub use failure::{FAILED_TEST, FailedRun, Failure};
+pub use options::{Options, Shape};
+#[cfg(not(target_family = "wasm"))]
+pub use ports::{Listen, Time};
+pub use servers::Servers;
+pub use task::Task;
+
+use crate::host::NetError;
+use crate::sim::drivers::scenario::{Console, STEPS_MAX, Scenario, TEXT_LEN_MAX, owner_of};
+use crate::sim::machines::trace::Life;
+use crate::sim::model::fault::Action;
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+use application::Owner;
+use command::Requester;
+use replies::Traffic;
+use vitrine_collections::OrdMap;
+
+/// How long [`Testbed::command`] waits for a reply, in virtual microseconds.
+const REPLY_WITHIN_US: u64 = 60_000_000;
+/// How long is between two looks at what came in, in virtual microseconds.
+const LOOK_US: u64 = 20;
+
+/// A server's name and address.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct Address {
+    /// Its name in lines: `A1`.
+    pub name: String,
+    /// Always 127.0.0.1.
+    pub host: String,
+    /// The port for clients.
+    pub port: u16,
+}
+
+/// A connection of a client library to a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Socket(u32);
+
+impl Socket {
+    /// Its number, for who cannot keep the value itself.
+    pub fn number(self) -> u32 {
+        self.0
+    }
+
+    /// The socket with this number.
+    pub fn of_number(number: u32) -> Socket {
+        Socket(number)
+    }
+}
+
+/// Simulated servers inside a test's own process, with the sockets that lead to them.
+pub struct Testbed {
+    world: World,
+    console: Console,
+    /// The sockets of [`Testbed::command`] by requester and server, each with the id of the process that it leads to.
+    own: OrdMap<(Requester, String), (u32, Socket)>,
+    /// Sockets that were closed, whose clients take the owner's next connection.
+    free: Vec<(Owner, Socket)>,
+    /// The client number of the application, once it exists.
+    application: Option<u32>,
+    made: u32,
+    /// The sockets that are open.
+    open: OrdMap<Socket, Traffic>,
+    /// Those that have connected or sent since [`Testbed::answer`] was called last.
+    asking: Vec<Socket>,
+    /// The run has more actions than a scenario can hold, so they are not kept.
+    is_too_long: bool,
+    #[cfg(feature = "redis")]
+    in_process: in_process::State,
+    /// The faults of a search, while its workload runs.
+    #[cfg(feature = "redis")]
+    injector: Option<search::Injector>,
+}
+
+impl Testbed {
+    /// Starts the servers and lets time pass until all of them serve.
+    ///
+    /// # Errors
+    /// What is wrong with the options, or why a server does not start.
+    pub fn new(options: &Options) -> Result<Testbed, String> {
+        let mut world = World::new(options.setup()?)?;
+        world.keep_ledger(true);
+        let mut testbed = Testbed {
+            world,
+            console: Console::new(),
+            own: OrdMap::new(),
+            free: Vec::new(),
+            application: None,
+            made: 0,
+            open: OrdMap::new(),
+            asking: Vec::new(),
+            is_too_long: false,
+            #[cfg(feature = "redis")]
+            in_process: in_process::State::default(),
+            #[cfg(feature = "redis")]
+            injector: None,
+        };
+        for process in &*testbed.world.procs {
+            if let Life::Refused { reason } = &process.life {
+                return Err(format!("{} does not start: {reason}", process.name));
+            }
+        }
+        testbed.until(options.ready_condition()).map_err(|why| options.with_login_hint(why))?;
+        Ok(testbed)
+    }
+
+    /// Servers of other options, to which the same was done at the same instants.
+    #[cfg(not(target_family = "wasm"))]
+    fn again_with(&self, options: &Options) -> Result<Testbed, String> {
+        #[cfg(feature = "redis")]
+        if self.injector.is_some() {
+            return Err("a fault search cannot control clients on real ports: use `Servers::connect`".into());
+        }
+        self.check_length()?;
+        let mut world = Testbed::new(options)?.world;
+        for record in self.world.actions() {
+            world.run_until(record.at_us);
+            world.act(record.action.clone())?;
+        }
+        world.run_until(self.now_us());
+        for (_, terminal) in self.console.terminals() {
+            world.take_terminal_output(terminal);
+        }
+        for &socket in self.open.keys() {
+            world.keep_bytes(socket.0);
+        }
+        Ok(Testbed {
+            world,
+            console: self.console.clone(),
+            own: self.own.clone(),
+            free: self.free.clone(),
+            open: self.open.clone(),
+            asking: Vec::new(),
+            #[cfg(feature = "redis")]
+            in_process: self.in_process.clone(),
+            #[cfg(feature = "redis")]
+            injector: None,
+            ..*self
+        })
+    }
+
+    /// The master that serves a key now. Without a cluster it is the first master.
+    ///
+    /// # Errors
+    /// No server that runs does.
+    pub fn owner(&self, key: &str) -> Result<String, String> {
+        owner_of(&self.world, key).map(str::to_owned)
+    }
+
+    /// The first of the servers that run and follow a master. The master itself may be down.
+    ///
+    /// # Errors
+    /// There is no such master, or it has no replica.
+    pub fn replica_of(&self, master: &str) -> Result<String, String> {
+        let index = self.world.procs.iter().position(|process| process.name.eq_ignore_ascii_case(master));
+        let index = index.ok_or_else(|| format!("there is no node `{master}`"))? as u32;
+        let follows = |&replica: &u32| self.world.master_followed_by(replica) == Some(index);
+        let replica = (0..self.world.procs.len() as u32).find(follows);
+        let replica = replica.ok_or_else(|| format!("no running server is a replica of {master}"))?;
+        Ok(self.world.name_of_host(replica).to_owned())
+    }
+
+    /// The world, to be read.
+    pub fn world(&self) -> &World {
+        &self.world
+    }
+
+    /// All servers, in the order of their ports.
+    pub fn addresses(&self) -> Vec<Address> {
+        let address = |p: &Process| Address { name: p.name.clone(), host: p.ip.clone(), port: p.port };
+        self.world.procs.iter().map(address).collect()
+    }
+
+    /// The virtual time since the beginning, in microseconds.
+    pub fn now_us(&self) -> u64 {
+        self.world.now_us()
+    }
+
+    /// Lets so many virtual microseconds pass.
+    pub fn run_for(&mut self, us: u64) {
+        self.run_until(self.now_us().saturating_add(us));
+    }
+
+    fn run_until(&mut self, until_us: u64) {
+        #[cfg(feature = "redis")]
+        self.inject_before(until_us);
+        self.world.run_until(until_us);
+    }
+
+    /// Lets time pass until one of these sockets has received something or is closed, but no longer than so many virtual microseconds.
+    pub fn run_until_received(&mut self, sockets: &[Socket], us_max: u64) {
+        let until_us = self.now_us().saturating_add(us_max);
+        while self.now_us() < until_us && !sockets.iter().any(|socket| self.has_news(*socket)) {
+            // Nothing arrives before the next event, so a long timeout need not be polled.
+            let next_us = self.world.next_event_at().unwrap_or(until_us).min(until_us);
+            #[cfg(feature = "redis")]
+            let next_us = next_us.min(self.next_fault_us().unwrap_or(u64::MAX));
+            let polls = next_us.saturating_sub(self.now_us()).div_ceil(LOOK_US).max(1);
+            self.run_until(until_us.min(self.now_us().saturating_add(polls.saturating_mul(LOOK_US))));
+        }
+    }
+
+    /// Connects to a server, by its name. What is sent before the connection stands waits for it. Faults on the host `app` apply to it.
+    ///
+    /// # Errors
+    /// There is no such server.
+    pub fn connect(&mut self, server: &str) -> Result<Socket, String> {
+        self.connect_for(Owner::Application, server)
+    }
+
+    fn connect_for(&mut self, owner: Owner, server: &str) -> Result<Socket, String> {
+        let socket = match self.free.iter().rposition(|(of, _)| *of == owner) {
+            Some(at) => self.free.remove(at).1,
+            None => {
+                self.made += 1;
+                let made = self.world.act(Action::AddClient { name: format!("client-{}", self.made) })?;
+                let socket = Socket(made.ok_or("no client was created")?);
+                self.assign(socket, owner);
+                socket
+            }
+        };
+        self.world.keep_bytes(socket.0);
+        if let Err(why) = self.world.act(Action::Connect { client: socket.0, node: server.to_owned() }) {
+            self.free.push((owner, socket));
+            return Err(why);
+        }
+        self.note_connect(socket, owner, server);
+        Ok(socket)
+    }
+
+    /// Sends bytes. They arrive when time passes.
+    pub fn send(&mut self, socket: Socket, bytes: &[u8]) {
+        // A socket that its server has closed takes no more; who reads from it hears of that.
+        let _ = self.world.act(Action::Send { client: socket.0, bytes: bytes.to_vec() });
+        self.note_send(socket, bytes);
+        self.limit_record();
+    }
+
+    /// Forgets the actions of a run that no scenario can hold any more. Servers that run for hours would else keep every byte they were sent.
+    fn limit_record(&mut self) {
+        if self.world.actions.len() > STEPS_MAX || self.world.actions_len > 2 * TEXT_LEN_MAX {
+            self.is_too_long = true;
+            self.world.actions.clear();
+            self.world.actions_len = 0;
+        }
+    }
+
+    fn check_length(&self) -> Result<(), String> {
+        if self.is_too_long {
+            let megabytes = TEXT_LEN_MAX >> 20;
+            return Err(format!(
+                "a scenario holds {STEPS_MAX} actions or {megabytes} MB, and this run has more"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether a server's process takes connections: not one that was killed, or has no power.
+    pub fn is_listening(&self, server: &str) -> bool {
+        self.process(server).is_some_and(|process| process.life.has_process())
+    }
+
+    fn process(&self, server: &str) -> Option<&Process> {
+        self.world.procs.iter().find(|process| process.name == server)
+    }
+
+    /// Whether the connection stands.
+    pub fn is_connected(&self, socket: Socket) -> bool {
+        self.world.client_connected(socket.0)
+    }
+
+    /// Whether something has arrived, or the connection has ended.
+    pub fn has_news(&self, socket: Socket) -> bool {
+        self.world.has_bytes(socket.0) || self.ended(socket).is_some()
+    }
+
+    /// What has arrived since the last call.
+    pub fn receive(&mut self, socket: Socket) -> Vec<u8> {
+        let bytes = self.world.take_bytes(socket.0);
+        if !bytes.is_empty() {
+            self.note_reply(socket);
+        }
+        bytes
+    }
+
+    /// Why the connection has ended, if it has.
+    pub fn ended(&self, socket: Socket) -> Option<NetError> {
+        self.world.client_ended(socket.0)
+    }
+
+    /// Closes a connection.
+    pub fn close(&mut self, socket: Socket) {
+        let Some(traffic) = self.open.remove(&socket) else { return };
+        let _ = self.world.act(Action::Disconnect { client: socket.0 });
+        self.world.take_bytes(socket.0);
+        self.free.push((traffic.owner, socket));
+        self.limit_record();
+    }
+
+    /// The run so far as a scenario, which plays the same everywhere, to the last byte.
+    ///
+    /// # Errors
+    /// It has more actions than a scenario has lines.
+    pub fn scenario(&self) -> Result<Scenario, String> {
+        self.check_length()?;
+        Scenario::of(&self.world)
+    }
+
+    /// The part of an address of the page that opens this run there, up to this instant: `#s=…`
+    ///
+    /// # Errors
+    /// The run is too long for a link. [`Testbed::scenario`] has room for more.
+    pub fn link(&self) -> Result<String, String> {
+        let link = self.scenario()?.to_link().map_err(|error| error.to_string())?;
+        Ok(format!("#s={link}"))
+    }
+}

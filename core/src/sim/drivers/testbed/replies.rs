@@ -1,0 +1,173 @@
+//! The moment that replies take.
+//!
+//! A client library sends bytes and waits. Time must pass until the reply is there, and no longer: a test that holds time still wants no key
+//! to expire meanwhile. The bytes do not tell when that is, because of pipelines, pushes and commands that block. So the simulator looks at the
+//! connection and at the server.
+
+use super::{Owner, Socket, Testbed};
+use crate::host::{ConnId, Input, Output};
+use crate::node::client::Blocked;
+use crate::resp::show_requests;
+use crate::sim::machines::trace::Life;
+use crate::sim::processes::process::Process;
+use vitrine_collections::OrdSet;
+
+/// How long a command gets that waits for other servers, as WAIT does, in virtual microseconds.
+const OTHERS_WITHIN_US: u64 = 10_000;
+/// What a command sets off goes on as long as its events are no further apart than this, in virtual microseconds: the way of a message to a
+/// subscriber on another node, or of a write to a replica.
+const ECHO_GAP_US: u64 = 50;
+/// The same takes no longer than this in all, because a workload never lets the world rest.
+const ECHO_US_MAX: u64 = 500;
+/// How much of the last request is kept, to name it in an error.
+const KEPT_LEN_MAX: usize = 512;
+
+/// What went through a socket last.
+#[derive(Clone)]
+pub(super) struct Traffic {
+    pub owner: Owner,
+    server: String,
+    /// The beginning of what was sent last; empty once something has come back.
+    unanswered: Vec<u8>,
+    /// Whether it stands in `Testbed::asking`.
+    is_asking: bool,
+}
+
+/// What a connection waits for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wait {
+    /// Nothing that comes by itself.
+    Nothing,
+    /// The network, or the server's processor or disk.
+    Work,
+    /// Other servers.
+    Others,
+}
+
+impl Testbed {
+    pub(super) fn note_connect(&mut self, socket: Socket, owner: Owner, server: &str) {
+        let traffic = Traffic { owner, server: server.to_owned(), unanswered: Vec::new(), is_asking: false };
+        self.open.insert(socket, traffic);
+        self.note_send(socket, &[]);
+    }
+
+    pub(super) fn note_send(&mut self, socket: Socket, bytes: &[u8]) {
+        let is_own = self.is_own(socket);
+        let Some(traffic) = self.open.get_mut(&socket) else { return };
+        if traffic.unanswered.is_empty() {
+            traffic.unanswered.extend(&bytes[..bytes.len().min(KEPT_LEN_MAX)]);
+        }
+        if !is_own && !std::mem::replace(&mut traffic.is_asking, true) {
+            self.asking.push(socket);
+        }
+    }
+
+    pub(super) fn note_reply(&mut self, socket: Socket) {
+        if let Some(traffic) = self.open.get_mut(&socket) {
+            traffic.unanswered.clear();
+        }
+    }
+
+    /// Whether any socket of a client library has news.
+    pub(super) fn any_news(&self) -> bool {
+        self.open.keys().any(|&socket| self.has_news(socket) && !self.is_own(socket))
+    }
+
+    /// Whether a socket is one of [`Testbed::command`].
+    pub(super) fn is_own(&self, socket: Socket) -> bool {
+        self.own.values().any(|&(_, own)| own == socket)
+    }
+
+    /// Lets time pass until all that was sent has its replies, but for no more than so many virtual microseconds. No time passes for a reply
+    /// that waits for another client (BLPOP), or for one from a server that cannot be reached.
+    pub fn answer(&mut self, us_max: u64) {
+        let end_us = self.now_us().saturating_add(us_max);
+        let asking = std::mem::take(&mut self.asking);
+        for socket in &asking {
+            self.open.entry(*socket).and_modify(|traffic| traffic.is_asking = false);
+        }
+        self.await_replies(&asking, end_us);
+        let echo_end_us = end_us.min(self.now_us() + ECHO_US_MAX);
+        while self.world.step_until(echo_end_us.min(self.now_us() + ECHO_GAP_US)).is_some() {}
+        // A long message to a subscriber may still be on its way.
+        let is_receiving = |socket: &Socket| self.way(*socket).is_some_and(|way| way.is_moving);
+        let receiving: Vec<Socket> = self.open.keys().copied().filter(is_receiving).collect();
+        self.await_replies(&receiving, end_us);
+    }
+
+    fn await_replies(&mut self, sockets: &[Socket], end_us: u64) {
+        let others_end_us = end_us.min(self.now_us() + OTHERS_WITHIN_US);
+        for &socket in sockets {
+            loop {
+                let until_us = match self.wait_of(socket) {
+                    Wait::Nothing => break,
+                    Wait::Work => end_us,
+                    Wait::Others => others_end_us,
+                };
+                if self.world.step_until(until_us).is_none() {
+                    break;
+                }
+            }
+        }
+    }
+
+    fn way(&self, socket: Socket) -> Option<crate::sim::machines::tcp::Way> {
+        self.world.net.way(self.world.clients.get(socket.0 as usize)?.link.conn?)
+    }
+
+    fn wait_of(&self, socket: Socket) -> Wait {
+        let Some(way) = self.way(socket) else { return Wait::Nothing };
+        let Some(process) = self.world.procs.get(way.to as usize) else { return Wait::Nothing };
+        let is_cut_off = || way.is_opening && !self.world.faults_between(way.from, way.to).is_empty();
+        if process.life == Life::PowerLost || way.is_stuck || is_cut_off() {
+            return Wait::Nothing;
+        }
+        match way.accepted_as {
+            _ if way.is_moving => Wait::Work,
+            Some(conn) if process.life == Life::Running => wait_at(process, conn),
+            _ => Wait::Nothing,
+        }
+    }
+
+    /// A sentence for each server from which a client library waits for a reply.
+    pub(super) fn waiting_clients(&self) -> Vec<String> {
+        let mut named = OrdSet::new();
+        let waiting = self.open.iter().filter(|(socket, traffic)| {
+            !traffic.unanswered.is_empty() && !self.has_news(**socket) && named.insert(&traffic.server)
+        });
+        let sentence = |(_, Traffic { server, unanswered, .. }): (&Socket, &Traffic)| {
+            let command = show_requests(unanswered).into_iter().next().unwrap_or_default();
+            let why = match self.process(server).map(|process| &process.life) {
+                Some(Life::PowerLost) => {
+                    " A server without power does not close its connections, so a client without a timeout \
+                     waits forever. Set one (`socketTimeout` in ioredis and node-redis), or use `kill` \
+                     instead of `crash`."
+                }
+                _ => "",
+            };
+            format!("A client waits for the reply of {server} to `{command}`.{why}")
+        };
+        waiting.map(sentence).collect()
+    }
+}
+
+/// What a process that runs still has to do for one of its connections.
+fn wait_at(process: &Process, conn: ConnId) -> Wait {
+    let has_input = process.pending.iter().any(|(input, _)| {
+        matches!(input, Input::Received { conn: of, .. } | Input::Accepted { conn: of, .. } if *of == conn)
+    });
+    let has_output = process.held.iter().any(|output| {
+        matches!(output, Output::Send { conn: of, .. } | Output::Close { conn: of, .. } if *of == conn)
+    });
+    if has_input || has_output || process.stalled() || process.blocked_on.is_some() {
+        return Wait::Work;
+    }
+    let Some(node) = process.node().filter(|node| node.is_client(conn)) else { return Wait::Nothing };
+    match node.blocked_on(conn) {
+        // A script that has run for too long may never end.
+        _ if node.is_script_running() && !node.is_script_busy() => Wait::Work,
+        None | Some(Blocked::Keys { .. } | Blocked::Paused { .. } | Blocked::Script) => Wait::Nothing,
+        Some(Blocked::Replicas { .. } | Blocked::Shutdown) => Wait::Others,
+        Some(Blocked::Save | Blocked::Migrate | Blocked::ConfigRewrite | Blocked::Reload) => Wait::Work,
+    }
+}

@@ -1,0 +1,177 @@
+//! Generates a schedule from a seed.
+
+use super::schedule::{Schedule, TimedFault};
+use super::trial::Trial;
+use crate::rng::Rng;
+use crate::sim::drivers::scenario::units::show_time;
+use crate::sim::drivers::testbed::application::APP;
+
+const LATENCIES_MS: [u64; 6] = [10, 50, 200, 500, 1000, 3000];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Kill,
+    Crash,
+    Pause,
+    Isolate,
+    Split,
+    Lag,
+    AppCut,
+    AppLatency,
+    AppReset,
+}
+
+const KINDS: [(&str, Kind); 9] = [
+    ("kill", Kind::Kill),
+    ("crash", Kind::Crash),
+    ("pause", Kind::Pause),
+    ("isolate", Kind::Isolate),
+    ("split", Kind::Split),
+    ("lag", Kind::Lag),
+    ("app-cut", Kind::AppCut),
+    ("app-latency", Kind::AppLatency),
+    ("app-reset", Kind::AppReset),
+];
+
+pub(super) struct Generator<'a> {
+    /// The run without faults.
+    baseline: &'a Trial,
+    kinds: Vec<Kind>,
+    max_faults: u32,
+}
+
+fn pick<'a, T>(rng: &mut Rng, items: &'a [T]) -> &'a T {
+    &items[rng.below(items.len() as u64) as usize]
+}
+
+fn between(rng: &mut Rng, start: u64, end: u64) -> u64 {
+    start + rng.below(end.saturating_sub(start).max(1))
+}
+
+impl<'a> Generator<'a> {
+    pub fn new(
+        baseline: &'a Trial,
+        names: Option<&[String]>,
+        max_faults: u32,
+    ) -> Result<Generator<'a>, String> {
+        let topology = &baseline.topology;
+        if topology.masters.is_empty() {
+            return Err("none of the servers is a master".into());
+        }
+        let is_possible = |kind: &Kind| match kind {
+            Kind::Split => topology.nodes.len() > 1,
+            Kind::Lag => !topology.replicas.is_empty(),
+            _ => true,
+        };
+        let all = || KINDS.map(|(name, _)| name).join(", ");
+        let named = |name: &String| match KINDS.iter().find(|(known, _)| known == name) {
+            Some((_, kind)) if is_possible(kind) => Ok(*kind),
+            Some(_) => {
+                Err(format!("the fault `{name}` needs a replica. Add one, or remove it from `faults`"))
+            }
+            None => Err(format!("there is no fault `{name}`. The faults are {}", all())),
+        };
+        let mut kinds: Vec<Kind> = match names {
+            Some([]) => return Err(format!("`faults` is empty. The faults are {}", all())),
+            Some(names) => names.iter().map(named).collect::<Result<_, _>>()?,
+            None => KINDS.iter().map(|(_, kind)| *kind).filter(is_possible).collect(),
+        };
+        // Only these two make a replica miss acknowledged writes, so they are drawn twice as often.
+        kinds.extend(kinds.clone().into_iter().filter(|kind| matches!(kind, Kind::Split | Kind::Lag)));
+        Ok(Generator { baseline, kinds, max_faults })
+    }
+
+    pub fn schedule(&self, seed: u64) -> Schedule {
+        // The servers use the seed itself.
+        let rng = &mut Rng::new(!seed);
+        // Many bugs need several faults in one shard, and only the shards that the workload uses matter to it.
+        let (topology, used) = (&self.baseline.topology, &pick(rng, &self.baseline.requests).server);
+        let its_master =
+            topology.replicas.iter().find(|(_, replica)| replica == used).map(|(master, _)| master);
+        let focus = its_master
+            .or(topology.masters.iter().find(|master| *master == used))
+            .unwrap_or(&topology.masters[0]);
+        let stops_master =
+            |kind: &Kind| matches!(kind, Kind::Kill | Kind::Crash | Kind::Pause | Kind::Isolate);
+        let outages: Vec<Kind> = self.kinds.iter().copied().filter(stops_master).collect();
+        let count = 1 + rng.below(self.max_faults.into()) as usize;
+        let mut faults = Vec::new();
+        while faults.len() < count {
+            let kind = *pick(rng, &self.kinds);
+            let fault = self.fault(rng, kind, focus);
+            let end_us = self.baseline.duration_us.min(fault.at_us + fault.for_us.unwrap_or(0));
+            // A lagging replica loses writes only if its master fails meanwhile.
+            if kind == Kind::Lag && faults.len() + 1 < count && !outages.is_empty() && rng.below(3) > 0 {
+                let outage = *pick(rng, &outages);
+                // Early, so that the workload has time left to see the failover.
+                let latest_us = between(rng, fault.at_us, end_us);
+                faults.push(TimedFault {
+                    at_us: between(rng, fault.at_us, latest_us),
+                    ..self.fault(rng, outage, focus)
+                });
+            }
+            faults.push(fault);
+        }
+        Schedule { seed, faults }
+    }
+
+    fn fault(&self, rng: &mut Rng, kind: Kind, focus: &String) -> TimedFault {
+        let topology = &self.baseline.topology;
+        let master = if rng.below(5) > 0 { focus } else { pick(rng, &topology.masters) };
+        let node = if rng.below(3) > 0 { master } else { pick(rng, &topology.nodes) };
+        let latency = show_time(pick(rng, &LATENCIES_MS) * 1000);
+        let (kill, app_cut) = (format!("kill {node}"), format!("cut {APP} {node}"));
+        let (command, simpler) = match kind {
+            Kind::Kill => (kill, None),
+            Kind::Crash => (format!("crash {node}"), Some(kill)),
+            Kind::Pause => (format!("pause {node}"), None),
+            Kind::Isolate => (format!("cut {node} *"), Some(app_cut)),
+            Kind::Split => {
+                let others: Vec<&str> =
+                    topology.nodes.iter().filter(|it| *it != master).map(String::as_str).collect();
+                let replica = topology.replicas.iter().find(|(of, _)| of == master);
+                let cut = replica.map(|(_, replica)| format!("cut {master} {replica}"));
+                (format!("partition {master} {APP} | {}", others.join(" ")), cut)
+            }
+            Kind::Lag => {
+                let own: Vec<_> = topology.replicas.iter().filter(|(of, _)| of == master).collect();
+                let (master, replica) =
+                    if own.is_empty() { pick(rng, &topology.replicas) } else { *pick(rng, &own) };
+                let cut = format!("cut {master} {replica}");
+                if rng.below(2) == 0 {
+                    (cut, None)
+                } else {
+                    (format!("latency {master} {replica} {latency}"), Some(cut))
+                }
+            }
+            Kind::AppCut if rng.below(2) == 0 => (app_cut, None),
+            Kind::AppCut => (format!("{app_cut} backward"), Some(app_cut)),
+            Kind::AppLatency => (format!("latency {APP} {node} {latency}"), None),
+            Kind::AppReset => (format!("reset {APP} {node}"), None),
+        };
+        let for_us = (!matches!(kind, Kind::AppReset)).then(|| self.duration_us(rng));
+        TimedFault { at_us: self.start_us(rng), command, for_us, simpler }
+    }
+
+    /// Commands take microseconds, so a uniformly random time would almost never interrupt one in a workload that sleeps.
+    fn start_us(&self, rng: &mut Rng) -> u64 {
+        let request = &pick(rng, &self.baseline.requests).us;
+        match rng.below(10) {
+            0..3 => between(rng, request.start, request.end),
+            3 => request.start,
+            // A workload's first commands often matter most, as when it takes a lock.
+            4..6 => 0,
+            _ => between(rng, 0, self.baseline.duration_us),
+        }
+    }
+
+    /// Returns a duration that is brief, too short for a failover, or long enough for one.
+    fn duration_us(&self, rng: &mut Rng) -> u64 {
+        let detection_ms = self.baseline.topology.detection_us / 1000;
+        1000 * match rng.below(10) {
+            0..2 => between(rng, 10, 500),
+            2..5 => between(rng, 500, detection_ms * 3 / 2),
+            _ => between(rng, detection_ms * 3 / 2, detection_ms * 4 + 2000),
+        }
+    }
+}

@@ -1,0 +1,119 @@
+//! Starts the faults of a schedule while the workload advances time.
+
+use super::schedule::TimedFault;
+use crate::sim::drivers::scenario::Command;
+use crate::sim::drivers::scenario::units::show_time;
+use crate::sim::drivers::testbed::application::APP;
+use crate::sim::drivers::testbed::{Task, Testbed};
+use std::collections::VecDeque;
+use std::ops::Range;
+use vitrine_collections::OrderBy;
+
+/// The state of one run of a workload. All times but `start_us` count from its start.
+#[derive(Default)]
+pub(in crate::sim::drivers::testbed) struct Injector {
+    start_us: u64,
+    limit_us: Option<u64>,
+    pending: VecDeque<TimedFault>,
+    pub(super) injected: Vec<TimedFault>,
+    /// A sentence for each fault that was not injected.
+    pub(super) dropped: Vec<String>,
+    pub(super) requests: Vec<RequestSpan>,
+    pub(super) duration_us: u64,
+    /// Whether a command of the workload has succeeded.
+    pub has_answer: bool,
+    pub last_error: Option<String>,
+}
+
+/// When the workload waited for a reply, and from which server.
+pub(super) struct RequestSpan {
+    pub us: Range<u64>,
+    pub server: String,
+}
+
+impl Testbed {
+    pub(super) fn start_injecting(&mut self, mut faults: Vec<TimedFault>, limit_us: Option<u64>) {
+        // Sleeps end on whole milliseconds. Starting on one gives commands the same times with every seed.
+        let wall_us = self.world.setup().wall_us + self.now_us();
+        self.run_for(wall_us.next_multiple_of(1000) - wall_us);
+        faults.order_by_key(|fault| fault.at_us);
+        self.injector = Some(Injector {
+            start_us: self.now_us(),
+            limit_us,
+            pending: faults.into(),
+            ..Injector::default()
+        });
+    }
+
+    pub(super) fn stop_injecting(&mut self) -> Injector {
+        let mut injector = self.injector.take().unwrap_or_default();
+        injector.duration_us = self.now_us() - injector.start_us;
+        let duration = show_time(injector.duration_us);
+        let late = |fault| format!("`{fault}` was not injected, because the workload ended after {duration}");
+        injector.dropped.extend(injector.pending.drain(..).map(late));
+        injector
+    }
+
+    pub(in crate::sim::drivers::testbed) fn next_fault_us(&self) -> Option<u64> {
+        let injector = self.injector.as_ref()?;
+        Some(injector.start_us.saturating_add(injector.pending.front()?.at_us))
+    }
+
+    /// Advances time to each fault that is due before `until_us`, and injects it.
+    pub(in crate::sim::drivers::testbed) fn inject_before(&mut self, until_us: u64) {
+        while let Some(at_us) = self.next_fault_us().filter(|&at_us| at_us < until_us) {
+            self.world.run_until(at_us);
+            self.inject_next();
+        }
+    }
+
+    /// Runs a task while faults are pending. Returns its result if it finishes before the last of them.
+    pub(in crate::sim::drivers::testbed) fn go_on_through_faults(
+        &mut self,
+        task: &mut Task,
+    ) -> Option<Result<String, String>> {
+        while let Some(at_us) = self.next_fault_us() {
+            if let Some(result) = self.go_on(task, at_us.saturating_sub(self.now_us())) {
+                return Some(result);
+            }
+            self.inject_before(at_us.checked_add(1)?);
+        }
+        None
+    }
+
+    fn inject_next(&mut self) {
+        let Some(mut injector) = self.injector.take() else { return };
+        if let Some(fault) = injector.pending.pop_front() {
+            let result = fault.action().and_then(|action| {
+                self.prepare_application(APP, &Command::Act(action.clone()));
+                self.world.act(action)
+            });
+            match result {
+                Ok(_) => injector.injected.push(fault),
+                Err(why) => injector.dropped.push(format!("`{fault}` was not injected: {why}")),
+            }
+        }
+        self.injector = Some(injector);
+    }
+
+    /// Records that the application has waited for a reply from `start_us` until now.
+    pub(in crate::sim::drivers::testbed) fn note_request(&mut self, start_us: u64, server: Option<&String>) {
+        let now_us = self.now_us();
+        let server = server.filter(|server| self.process(server).is_some()).cloned();
+        if let (Some(injector), Some(server)) = (&mut self.injector, server) {
+            let us = start_us - injector.start_us..now_us - injector.start_us;
+            injector.requests.push(RequestSpan { us, server });
+        }
+    }
+
+    pub(in crate::sim::drivers::testbed) fn check_time_limit(&self) -> Result<(), String> {
+        match self.injector {
+            Some(Injector { start_us, limit_us: Some(limit_us), .. })
+                if self.now_us() - start_us > limit_us =>
+            {
+                Err(format!("it is still running after {}s of virtual time", limit_us / 1_000_000))
+            }
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! A fault schedule, and its text.
+
+use crate::sim::drivers::scenario::units::{show_time, time};
+use crate::sim::drivers::scenario::{Command, parse_line};
+use crate::sim::model::fault::Action;
+use std::fmt;
+
+/// The servers' seed, and the faults during one run of the workload.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Schedule {
+    pub seed: u64,
+    pub faults: Vec<TimedFault>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct TimedFault {
+    /// The time since the start of the workload.
+    pub at_us: u64,
+    /// A scenario command, such as `kill A1`.
+    pub command: String,
+    /// `None` for a reset, or if `command` includes the duration.
+    pub for_us: Option<u64>,
+    /// A command that is easier to understand, and may have the same effect.
+    pub simpler: Option<String>,
+}
+
+impl Schedule {
+    pub fn parse(seed: u64, lines: &[String]) -> Result<Schedule, String> {
+        if lines.is_empty() {
+            return Err("`replay` needs at least one fault".into());
+        }
+        Ok(Schedule {
+            seed,
+            faults: lines.iter().map(|line| TimedFault::parse(line)).collect::<Result<_, _>>()?,
+        })
+    }
+}
+
+impl TimedFault {
+    fn parse(line: &str) -> Result<TimedFault, String> {
+        let words = line.trim().strip_prefix("at ").and_then(|rest| rest.trim_start().split_once(' '));
+        let timed = words.and_then(|(at, command)| Some((time(at)?, command)));
+        let (at_us, command) = timed
+            .ok_or_else(|| format!("`{line}` must begin with a time, as in `at 100ms kill A1 for 10s`"))?;
+        let fault = TimedFault { at_us, command: command.to_owned(), for_us: None, simpler: None };
+        fault.action().map_err(|why| format!("`{line}`: {why}"))?;
+        Ok(fault)
+    }
+
+    fn with_duration(&self) -> String {
+        match self.for_us {
+            Some(us) => format!("{} for {}", self.command, show_time(us)),
+            None => self.command.clone(),
+        }
+    }
+
+    pub fn action(&self) -> Result<Action, String> {
+        match parse_line(&self.with_duration()).map_err(|error| error.to_string())? {
+            Command::Act(
+                action @ (Action::Fault { .. } | Action::ResetConnections { .. } | Action::Blackout { .. }),
+            ) => Ok(action),
+            _ => Err("this is not a fault".into()),
+        }
+    }
+}
+
+impl fmt::Display for TimedFault {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        write!(f, "at {} {}", show_time(self.at_us), self.with_duration())
+    }
+}

@@ -1,0 +1,173 @@
+//! Where servers live natively: on a thread of their own. A world cannot go to another thread, but connections must, and real ports are
+//! served while the test waits for its client.
+
+use crate::sim::drivers::testbed::ports::{Listen, Ports, Time};
+use crate::sim::drivers::testbed::{Options, Task, Testbed};
+use std::io::ErrorKind;
+use std::sync::mpsc::{Receiver, Sender, TryRecvError, channel};
+use std::sync::{Arc, OnceLock};
+use std::thread::JoinHandle;
+use std::time::SystemTime;
+
+const PANICKED: &str = "the engine has panicked; its message is printed above";
+
+/// `None` ends the thread.
+type Work = Option<Box<dyn FnOnce(&mut Resident) + Send>>;
+
+/// What the thread has.
+struct Resident {
+    options: Options,
+    testbed: Testbed,
+    ports: Option<Ports>,
+}
+
+#[derive(Clone)]
+pub struct Home(Arc<Door>);
+
+struct Door {
+    work: Sender<Work>,
+    /// Wakes the thread while it waits for its ports.
+    waker: OnceLock<mio::Waker>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl Door {
+    fn send(&self, work: Work) {
+        // A thread that has panicked takes nothing; whoever waits for a result finds that out.
+        let _ = self.work.send(work);
+        let _ = self.waker.get().map(mio::Waker::wake);
+    }
+}
+
+impl Drop for Door {
+    /// The ports are free once the servers are dropped.
+    fn drop(&mut self) {
+        self.send(None);
+        if let Some(thread) =
+            self.thread.take().filter(|own| own.thread().id() != std::thread::current().id())
+        {
+            let _ = thread.join();
+        }
+    }
+}
+
+impl Home {
+    pub fn new(options: Options) -> Result<Home, String> {
+        let (work, inbox) = channel();
+        let (began, hear) = channel();
+        let thread = std::thread::spawn(move || match Testbed::new(&options) {
+            Ok(testbed) => {
+                let _ = began.send(Ok(()));
+                Resident { options, testbed, ports: None }.serve(&inbox);
+            }
+            Err(why) => drop(began.send(Err(why))),
+        });
+        hear.recv().map_err(|error| error.to_string())??;
+        Ok(Home(Arc::new(Door { work, waker: OnceLock::new(), thread: Some(thread) })))
+    }
+
+    fn ask<T: Send + 'static>(&self, work: impl FnOnce(&mut Resident) -> T + Send + 'static) -> Option<T> {
+        let (done, hear) = channel();
+        self.0.send(Some(Box::new(move |resident| drop(done.send(work(resident))))));
+        hear.recv().ok()
+    }
+
+    fn at_home<T: Send + 'static>(&self, work: impl FnOnce(&mut Resident) -> T + Send + 'static) -> T {
+        self.ask(work).expect(PANICKED)
+    }
+
+    pub fn with<T: Send + 'static>(&self, work: impl FnOnce(&mut Testbed) -> T + Send + 'static) -> T {
+        self.at_home(|resident| match &mut resident.ports {
+            Some(ports) => ports.around(&mut resident.testbed, work),
+            None => work(&mut resident.testbed),
+        })
+    }
+
+    /// Runs a line as fast as possible. Also returns how many virtual microseconds it skipped while a client used the ports.
+    pub fn carry_out(
+        &self,
+        task: impl FnOnce() -> Result<Task, String> + Send + 'static,
+    ) -> (Result<String, String>, u64) {
+        self.at_home(|resident| match (task(), &mut resident.ports) {
+            (Err(why), _) => (Err(why), 0),
+            (Ok(task), Some(ports)) => ports.carry_out(&mut resident.testbed, task),
+            (Ok(task), None) => (resident.testbed.finish(task), 0),
+        })
+    }
+
+    /// Runs a line in real time.
+    pub fn wait(
+        &self,
+        task: impl FnOnce() -> Result<Task, String> + Send + 'static,
+    ) -> Result<String, String> {
+        let (done, result) = channel();
+        self.at_home(|resident| {
+            let ports = resident.ports.as_mut().ok_or(
+                "`wait` is for clients on real ports: call `listen` first, or use `until` or `run for`",
+            )?;
+            task().map(|task| ports.start_wait(&mut resident.testbed, task, done))
+        })?;
+        result.recv().expect(PANICKED)
+    }
+
+    pub fn listen(&self, how: Listen) -> Result<(), String> {
+        let waker = self.at_home(move |resident| resident.listen(how))?;
+        let _ = self.0.waker.get_or_init(|| waker).wake();
+        Ok(())
+    }
+
+    pub fn is_alive(&self) -> bool {
+        self.ask(|_| ()).is_some()
+    }
+}
+
+impl Resident {
+    fn serve(mut self, inbox: &Receiver<Work>) {
+        loop {
+            let work = match &mut self.ports {
+                None => inbox.recv().ok().flatten(),
+                Some(ports) => match inbox.try_recv() {
+                    Err(TryRecvError::Empty) => {
+                        ports.wait_and_serve(&mut self.testbed);
+                        continue;
+                    }
+                    received => received.ok().flatten(),
+                },
+            };
+            let Some(work) = work else { return };
+            work(&mut self);
+        }
+    }
+
+    /// The nodes of a cluster tell clients their ports, so the world is made again with the ports that were free.
+    fn listen(&mut self, how: Listen) -> Result<mio::Waker, String> {
+        if self.ports.is_some() {
+            return Err("these servers are already listening".into());
+        }
+        let (mut ports, waker) = Ports::take(self.options.shape.count(), self.options.first_port, how)?;
+        self.options.first_port = ports.first();
+        // Clients compute instants by the real clock, as for EXPIREAT.
+        if how.time == Time::Real && self.options.wall_us == Options::new(self.options.shape).wall_us {
+            let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+            self.options.wall_us = (now.as_micros() as u64).saturating_sub(self.testbed.now_us());
+        }
+        self.testbed = self.testbed.again_with(&self.options)?;
+        ports.begin(&mut self.testbed);
+        self.ports = Some(ports);
+        Ok(waker)
+    }
+}
+
+/// Writes a scenario into a new folder among the temporary files, and gives its path.
+pub fn save(scenario: &str) -> Result<String, String> {
+    for number in 1_u64.. {
+        let folder = std::env::temp_dir().join(format!("vitrine-{}-{number}", std::process::id()));
+        let path = folder.join("failed.vitrine");
+        match std::fs::create_dir(&folder).and_then(|()| std::fs::write(&path, scenario)) {
+            Ok(()) => return Ok(path.display().to_string()),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            Err(error) => return Err(format!("{} cannot be written: {error}", path.display())),
+        }
+    }
+    Err("no unused file name was found".into())
+}

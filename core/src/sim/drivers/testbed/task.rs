@@ -1,0 +1,266 @@
+//! Lines that a test runs: those of the language for scenarios, and four that only make sense here.
+
+use super::command::Request;
+use super::{LOOK_US, REPLY_WITHIN_US, Testbed};
+use crate::resp::Value;
+use crate::resp::quoting::split_args;
+use crate::sim::clients::terminal::{TermKind, TermLine};
+use crate::sim::compat::setup::Setup;
+use crate::sim::drivers::scenario::{
+    Command, Expect, PREFIX, Scenario, Script, TIME_US_MAX, TimeCommand, TimedCommand, When, parse_line,
+    with_exact_names,
+};
+use crate::sim::world::StepKind;
+
+/// How long a condition is waited for where no time is given, in virtual microseconds.
+const UNTIL_WITHIN_US: u64 = 120_000_000;
+/// The most events of one line. No line of a test comes near it; one that never ends is refused.
+const EVENTS_MAX: u64 = 2_000_000_000;
+/// How much time may pass between the arrival of bytes and the look that finds them, in virtual microseconds.
+const NEWS_WITHIN_US: u64 = 50_000;
+
+/// A condition is checked at multiples of this time at most, in virtual microseconds.
+const CHECK_US: u64 = 1_000;
+
+/// A line on its way, for who has something else to do meanwhile: see [`Testbed::go_on`].
+pub struct Task(Stage);
+
+enum Stage {
+    /// The text is read again once the names of the servers are known.
+    Line(String),
+    Owner {
+        key: String,
+    },
+    Replica {
+        master: String,
+    },
+    Version {
+        node: String,
+    },
+    Run {
+        until_us: u64,
+    },
+    Script {
+        script: Box<Script>,
+        is_typed: bool,
+    },
+    /// redis-cli has not printed its answer yet.
+    Answer {
+        until_us: u64,
+    },
+    /// A Redis command of [`Testbed::command_task`].
+    Request(Box<Request>),
+    Replied(Value),
+    Over(Result<String, String>),
+}
+
+impl Task {
+    /// A line of the language for scenarios, or one of these:
+    ///
+    /// - `until CONDITION`: see [`Testbed::until`]
+    /// - `owner KEY`: see [`Testbed::owner`]
+    /// - `replica MASTER`: see [`Testbed::replica_of`]
+    /// - `version NODE`: the name of its [version](crate::sim::World::version_of)
+    ///
+    /// # Errors
+    /// What is wrong with it.
+    pub fn of_line(line: &str) -> Result<Task, String> {
+        let bare = line.trim().trim_start_matches(PREFIX);
+        let (verb, rest) = bare.split_once(char::is_whitespace).unwrap_or((bare, ""));
+        let word = |example: &str| match split_args(rest.as_bytes()).as_deref() {
+            Some([word]) => Ok(String::from_utf8_lossy(word).into_owned()),
+            _ => Err(format!("`{verb}` takes one word, as in `{verb} {example}`")),
+        };
+        match verb.to_ascii_lowercase().as_str() {
+            "until" => return Task::until(rest),
+            "owner" => return Ok(Task(Stage::Owner { key: word("color")? })),
+            "replica" => return Ok(Task(Stage::Replica { master: word("A1")? })),
+            "version" => return Ok(Task(Stage::Version { node: word("A1")? })),
+            _ => {}
+        }
+        match parse(line)? {
+            Command::Time(TimeCommand::Play | TimeCommand::Stop | TimeCommand::Speed { .. }) => {
+                Err("the test controls time here: use `run for` and `run until`".to_owned())
+            }
+            _ => Ok(Task(Stage::Line(line.to_owned()))),
+        }
+    }
+
+    /// A condition to wait for; see [`Testbed::until`].
+    ///
+    /// # Errors
+    /// It is none.
+    pub fn until(condition: &str) -> Result<Task, String> {
+        let mut command = parse(&format!("expect {condition}"))?;
+        if let Command::Expect(Expect { within_us: within @ None, for_us: None, .. }) = &mut command {
+            *within = Some(UNTIL_WITHIN_US);
+        }
+        Ok(Task(Stage::Line(command.to_string())))
+    }
+
+    /// Returns its result if it has finished. The result of a line is a status reply.
+    #[doc(hidden)]
+    pub fn result(&self) -> Option<Result<Value, String>> {
+        match &self.0 {
+            Stage::Replied(reply) => Some(Ok(reply.clone())),
+            Stage::Over(result) => Some(result.clone().map(|text| Value::Status(text.into_bytes()))),
+            _ => None,
+        }
+    }
+
+    /// When it must be continued next, unless a reply arrives earlier.
+    pub(super) fn next_check_us(&self, now_us: u64) -> u64 {
+        match &self.0 {
+            Stage::Run { until_us } => *until_us,
+            Stage::Request(request) => request.deadline_us(),
+            _ => (now_us / CHECK_US + 1) * CHECK_US,
+        }
+    }
+}
+
+fn parse(line: &str) -> Result<Command, String> {
+    parse_line(line).map_err(|error| error.to_string())
+}
+
+impl Testbed {
+    /// Carries out a line of the language for scenarios (docs/SCENARIO.md), such as `crash A1` or `A1> CLUSTER FAILOVER`, with as much time as
+    /// it takes. Gives what redis-cli printed, if the line is for redis-cli. [`Task::of_line`] names four more lines.
+    ///
+    /// # Errors
+    /// What is wrong with the line, why it cannot be done, or what is so instead of what was expected.
+    pub fn line(&mut self, line: &str) -> Result<String, String> {
+        let task = Task::of_line(line)?;
+        self.finish(task)
+    }
+
+    /// Lets time pass until a condition of the language for scenarios holds: `role A2 master`, `cluster ok`.
+    ///
+    /// # Errors
+    /// The condition is none, or does not hold within two minutes of virtual time, if it names no time itself.
+    pub fn until(&mut self, condition: &str) -> Result<(), String> {
+        let task = Task::until(condition)?;
+        self.finish(task).map(|_| ())
+    }
+
+    /// As [`Testbed::command`], for [`Testbed::advance`]. Only one such task may run at a time.
+    ///
+    /// # Errors
+    /// No server is running.
+    #[doc(hidden)]
+    pub fn command_task(&self, server: Option<&str>, args: &[Vec<u8>]) -> Result<Task, String> {
+        Ok(Task(Stage::Request(Box::new(self.command_request(server, args)?))))
+    }
+
+    pub(super) fn finish(&mut self, mut task: Task) -> Result<String, String> {
+        #[cfg(feature = "redis")]
+        if let Some(result) = self.go_on_through_faults(&mut task) {
+            return result;
+        }
+        self.go_on(&mut task, u64::MAX)
+            .unwrap_or_else(|| Err("this takes longer than a test can wait".into()))
+    }
+
+    /// As [`Testbed::go_on`], but it comes back early when a socket has news. So a long time with idle clients takes few calls.
+    pub fn go_on_until_news(&mut self, task: &mut Task, us_max: u64) -> Option<Result<String, String>> {
+        let end_us = self.now_us().saturating_add(us_max);
+        loop {
+            if let Stage::Run { until_us } = task.0 {
+                // Nothing reaches a socket but by the network.
+                let end_us = end_us.min(until_us);
+                while self.world.step_until(end_us).is_some_and(|step| step.what != StepKind::Network) {}
+            }
+            let result = self.go_on(task, NEWS_WITHIN_US.min(end_us - self.now_us()));
+            if result.is_some() || self.now_us() >= end_us || self.any_news() {
+                return result;
+            }
+        }
+    }
+
+    /// Goes on with a line for up to so many virtual microseconds; gives what came of it once it is over.
+    pub fn go_on(&mut self, task: &mut Task, us_max: u64) -> Option<Result<String, String>> {
+        let end_us = self.now_us().saturating_add(us_max);
+        loop {
+            task.0 = match &mut task.0 {
+                Stage::Line(line) => self.begin(line).unwrap_or_else(|why| Stage::Over(Err(why))),
+                Stage::Owner { key } => Stage::Over(self.owner(key)),
+                Stage::Replica { master } => Stage::Over(self.replica_of(master)),
+                Stage::Version { node } => {
+                    let index = self.world.node_named(node);
+                    Stage::Over(
+                        index.map(|index| self.world.procs[index as usize].version().name().to_owned()),
+                    )
+                }
+                Stage::Run { until_us } => {
+                    self.world.run_until(end_us.min(*until_us));
+                    (self.now_us() >= *until_us).then(|| Stage::Over(Ok(String::new())))?
+                }
+                Stage::Script { script, is_typed } => {
+                    script.go_on(&mut self.world, &mut self.console, end_us, EVENTS_MAX);
+                    // Otherwise `until whole` would pass on the process that a `restart` is stopping.
+                    let restarts = self.world.procs.iter_mut().filter_map(|process| process.restart.as_mut());
+                    restarts.for_each(|restart| restart.hides_old_process = true);
+                    match script.refused().or_else(|| script.failures().first()) {
+                        _ if !script.is_over() => return None,
+                        Some(remark) => Stage::Over(Err(format!("{}: {}", remark.line, remark.why))),
+                        None if *is_typed => Stage::Answer { until_us: self.now_us() + REPLY_WITHIN_US },
+                        None => Stage::Over(Ok(String::new())),
+                    }
+                }
+                Stage::Answer { until_us } => Stage::Over(self.await_answer(*until_us, end_us)?),
+                Stage::Request(request) => match self.poll(request).transpose()? {
+                    Ok((mut replies, _)) => Stage::Replied(replies.pop().unwrap_or(Value::Null)),
+                    Err(why) => Stage::Over(Err(why)),
+                },
+                Stage::Replied(reply) => return Some(Ok(reply.to_string())),
+                Stage::Over(result) => return Some(result.clone()),
+            };
+        }
+    }
+
+    fn begin(&mut self, line: &str) -> Result<Stage, String> {
+        let command = parse(&with_exact_names(&self.world, line))?;
+        self.prepare_application(line, &command);
+        if let Some(help) = command.help_text() {
+            return Ok(Stage::Over(Ok(help)));
+        }
+        if let Command::Act(crate::sim::model::fault::Action::AddNode { .. }) = command {
+            return Err("a test's servers get their ports at startup, so none can be added later".into());
+        }
+        if let Command::Time(TimeCommand::RunFor { us: us @ 1000..TIME_US_MAX }) = command {
+            // For Redis a key lives through the millisecond in which it expires. So the time counts from the next whole one, and a key
+            // with `EX 5` is gone after 5 s.
+            let wall_us = self.world.setup().wall_us + self.now_us();
+            return Ok(Stage::Run {
+                until_us: self.now_us() + (wall_us.next_multiple_of(1000) - wall_us) + us,
+            });
+        }
+        let is_typed = matches!(command, Command::Say { .. });
+        // `each>` returns only the last node's output. The rest must not appear in the result of this line.
+        for terminal in self.console.other_last_terminals().filter(|_| is_typed) {
+            self.world.take_terminal_output(terminal);
+        }
+        let steps = vec![TimedCommand { when: When::Next, what: command }];
+        let script = Script::new(&Scenario { steps, ..Scenario::new(Setup::six_nodes(1)) });
+        Ok(Stage::Script { script: Box::new(script), is_typed })
+    }
+
+    /// What redis-cli prints for the last line; `None` if `end_us` comes first.
+    fn await_answer(&mut self, until_us: u64, end_us: u64) -> Option<Result<String, String>> {
+        while self.console.answer(&self.world).is_none() {
+            if self.now_us() >= until_us {
+                return Some(Err(format!("no reply within {} s", REPLY_WITHIN_US / 1_000_000)));
+            }
+            if self.now_us() >= end_us {
+                return None;
+            }
+            self.world.run_for(LOOK_US.min(end_us - self.now_us()));
+        }
+        let terminal = self.console.last_terminal();
+        let printed = terminal.map(|terminal| self.world.take_terminal_output(terminal)).unwrap_or_default();
+        let own =
+            |line: &TermLine| matches!(line.kind, TermKind::Input | TermKind::Redirect | TermKind::Info);
+        let lines: Vec<String> =
+            printed.into_iter().filter(|line| !own(line)).map(|line| line.text).collect();
+        Some(Ok(lines.join("\n")))
+    }
+}

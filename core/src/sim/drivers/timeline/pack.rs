@@ -1,0 +1,156 @@
+//! Checkpoints are kept packed: what nodes have in common is kept once, and of the keys only what differs from the
+//! checkpoint before ([`Db::pack`](crate::store::Db)).
+//!
+//! Ten minutes of a cluster under load need some 50 checkpoints if each is to be less than 200 ms from the next, and
+//! plain clones of six nodes with 10,000 keys take 5 MiB each.
+
+use crate::node::Node;
+use crate::sim::machines::trace::Trace;
+use crate::sim::world::World;
+use crate::store::db::DbPatch;
+use std::rc::Rc;
+use vitrine_collections::OrdMap;
+
+/// What a slim checkpoint keeps of its ledger one by one, in virtual microseconds.
+const SLIM_UNFOLDED_US: u64 = 60_000_000;
+/// How many blocks of 64 KiB are deflated for one checkpoint at the most.
+const DEFLATED_BLOCKS_MAX: usize = 128;
+
+/// A state of a world, packed.
+pub(super) struct Packed {
+    /// All but the keys of its nodes.
+    world: World,
+    /// What the databases of each process lack, by number.
+    patches: Vec<Vec<(usize, DbPatch)>>,
+}
+
+impl Packed {
+    /// Packs a state; `before` is another one of the same run, the nearest at best.
+    pub fn new(mut world: World, before: Option<&Packed>) -> Packed {
+        let nodes: Vec<Option<Rc<Node>>> =
+            world.procs.iter().map(|process| process.shared_node().cloned()).collect();
+        let lenders = lenders(&nodes);
+        let mut patches = Vec::new();
+        for (at, process) in world.procs.iter_mut().enumerate() {
+            patches.push(Vec::new());
+            let base = before.and_then(|before| before.world.procs.get(at)?.shared_node());
+            let (Some(node), Some(base)) = (process.shared_node(), base) else { continue };
+            if Rc::ptr_eq(node, base) || node.databases().iter().all(|db| db.is_empty()) {
+                continue;
+            }
+            let lender = lenders[at].and_then(|lender| nodes[lender].as_ref());
+            let Some(node) = process.node_mut() else { continue };
+            for (number, db) in node.databases_mut().iter_mut().enumerate().filter(|(_, db)| !db.is_empty()) {
+                let Some(base) = base.databases().get(number) else { continue };
+                let known = before.and_then(|before| before.patch(at, number));
+                let patch = db.pack((base, known), lender.and_then(|lender| lender.databases().get(number)));
+                if !patch.is_empty() {
+                    patches[at].push((number, patch));
+                }
+            }
+        }
+        Packed { world, patches }
+    }
+
+    fn patch(&self, process: usize, db: usize) -> Option<&DbPatch> {
+        self.patches.get(process)?.iter().find_map(|(number, patch)| (*number == db).then_some(patch))
+    }
+
+    /// The state as it was.
+    pub fn unpack(&self) -> World {
+        let mut world = self.world.clone();
+        for (process, patches) in
+            world.procs.iter_mut().zip(&self.patches).filter(|(_, patches)| !patches.is_empty())
+        {
+            let Some(node) = process.node_mut() else { continue };
+            for (number, patch) in patches {
+                if let Some(db) = node.databases_mut().get_mut(*number) {
+                    db.unpack(patch);
+                }
+            }
+        }
+        world
+    }
+
+    pub fn at_us(&self) -> u64 {
+        self.world.now_us()
+    }
+
+    pub fn trace(&self) -> &Trace {
+        self.world.trace()
+    }
+
+    /// Begins to keep a ledger in it, or drops it.
+    pub fn keep_ledger(&mut self, on: bool) {
+        let mut world = self.unpack();
+        world.keep_ledger(on);
+        *self = Packed::new(world, None);
+    }
+
+    /// Drops the records of its trace.
+    pub fn forget_records(&mut self) {
+        self.world.s.trace.forget_records();
+    }
+
+    /// Folds its ledger up to the last minute. The counts stay the same.
+    pub fn fold_ledger(&mut self) {
+        if let Some(ledger) = &mut self.world.watch.ledger {
+            ledger.fold(&self.world.procs, SLIM_UNFOLDED_US);
+        }
+    }
+
+    /// Bytes of memory, about, that this state keeps alive and another one of the run does not.
+    pub fn unshared(&self, other: &Packed) -> usize {
+        let one = |(at, patches): (usize, &Vec<(usize, DbPatch)>)| {
+            let each = |(number, patch): &(usize, DbPatch)| patch.unshared(other.patch(at, *number));
+            patches.iter().map(each).sum::<usize>()
+        };
+        self.world.unshared(Some(&other.world)) + self.patches.iter().enumerate().map(one).sum::<usize>()
+    }
+}
+
+/// For each node the first one that has the same history, if that is another.
+fn lenders(nodes: &[Option<Rc<Node>>]) -> Vec<Option<usize>> {
+    let mut first = OrdMap::new();
+    let histories = nodes.iter().enumerate().map(|(at, node)| {
+        let history = node.as_ref()?.replication().replid.clone();
+        let first = *first.entry(history).or_insert(at);
+        (first != at).then_some(first)
+    });
+    histories.collect()
+}
+
+impl World {
+    /// How long all durable files are together, in bytes.
+    pub(super) fn files_len(&self) -> u64 {
+        let disks = self.procs.iter().map(|process| &process.disk);
+        disks.flat_map(|disk| disk.durable_paths().filter_map(|path| disk.durable_len(path))).sum()
+    }
+
+    /// Deflates what append-only files have got since the last checkpoint.
+    pub(super) fn deflate_files(&self) {
+        let mut left = DEFLATED_BLOCKS_MAX;
+        for process in &*self.procs {
+            left -= process.disk.deflate(left);
+        }
+    }
+
+    /// Lets nodes with the same replication stream keep its bytes once.
+    pub(super) fn share_streams(&mut self) {
+        let nodes: Vec<Option<Rc<Node>>> =
+            self.procs.iter().map(|process| process.shared_node().cloned()).collect();
+        let lent = lenders(&nodes).into_iter().enumerate().filter_map(|(at, lender)| {
+            let backlog = |at: usize| nodes[at].as_ref()?.replication().backlog.as_ref();
+            Some((at, backlog(at)?.lendable(backlog(lender?)?)))
+        });
+        let lent: Vec<_> = lent.filter(|(_, blocks)| !blocks.is_empty()).collect();
+        drop(nodes);
+        for (at, blocks) in lent {
+            if let Some(node) = self.procs[at].node_mut()
+                && let Some(backlog) = node.backlog_mut()
+            {
+                backlog.borrow(blocks);
+            }
+        }
+    }
+}

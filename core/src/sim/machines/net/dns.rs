@@ -1,0 +1,157 @@
+//! What the active DNS faults do to lookups. Without one, the name of a host that exists resolves to its present address at once.
+
+use super::Net;
+use super::records::Records;
+use crate::host::resolver::LookupError;
+use crate::rng::Rng;
+use crate::sim::clients::terminal::loopback::is_loopback;
+use crate::sim::model::fault::{ANY_HOST, DnsTrouble};
+use core::net::IpAddr;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// IP addresses by lowercase host name.
+pub(crate) type Addresses = OrdMap<String, String>;
+
+/// One active DNS fault.
+#[derive(Clone, Debug)]
+pub(crate) struct DnsRule {
+    pub trouble: DnsTrouble,
+    /// The host whose lookups it affects, or [`ANY_HOST`].
+    pub host: String,
+    /// The name that it affects, or [`ANY_HOST`].
+    pub name: String,
+    /// What a stale resolver has cached.
+    pub cached: Option<Rc<Addresses>>,
+}
+
+/// What keeps names from resolving as usual.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Dns {
+    /// The active faults, oldest first.
+    pub rules: Vec<DnsRule>,
+    /// The lowercase names of removed nodes.
+    pub deleted: Rc<OrdSet<String>>,
+    /// The names of a Kubernetes cluster.
+    pub records: Option<Rc<Records>>,
+    /// The host that asks, if there are such names.
+    pub asker: String,
+}
+
+impl Dns {
+    pub fn is_empty(&self) -> bool {
+        self.rules.is_empty() && self.deleted.is_empty() && self.records.is_none()
+    }
+
+    /// Returns the faults that affect one host.
+    pub fn on(&self, host: &str) -> Dns {
+        let rules = self.rules.iter().filter(|rule| rule.host == ANY_HOST || rule.host == host);
+        let asker = self.records.as_ref().map(|_| host.to_owned()).unwrap_or_default();
+        Dns {
+            rules: rules.cloned().collect(),
+            deleted: self.deleted.clone(),
+            records: self.records.clone(),
+            asker,
+        }
+    }
+
+    /// Returns what these faults alone do to the lookup of a name. `Ok(Some(_))` is the address that a stale resolver has cached.
+    pub fn under_faults(&self, name: &str) -> Result<Option<&str>, LookupError> {
+        // A fault names a pod without its domain.
+        let short = self.records.as_ref().and_then(|_| name.split('.').next()).unwrap_or(name);
+        let rules = || {
+            self.rules.iter().filter(|rule| rule.name == ANY_HOST || rule.name.eq_ignore_ascii_case(short))
+        };
+        if rules().any(|rule| rule.trouble == DnsTrouble::Hang) {
+            return Err(LookupError::Hangs);
+        }
+        if rules().any(|rule| rule.trouble == DnsTrouble::Fail) {
+            return Err(LookupError::Fails);
+        }
+        Ok(rules()
+            .find_map(|rule| rule.cached.as_ref()?.get(&short.to_ascii_lowercase()))
+            .map(String::as_str))
+    }
+
+    /// Looks a name up under all of these faults. `Ok(Some(_))` is a cached address, and `Ok(None)` means that no fault applies.
+    pub fn look_up(&self, name: &str) -> Result<Option<&str>, LookupError> {
+        // /etc/hosts has `localhost`.
+        if name.parse::<IpAddr>().is_ok() || name.eq_ignore_ascii_case("localhost") {
+            return Ok(None);
+        }
+        let (cached, name) = (self.under_faults(name)?, name.to_ascii_lowercase());
+        match (cached, self.records.as_ref().and_then(|records| records.look_up(&self.asker, &name))) {
+            (None, Some(addresses)) => {
+                addresses.first().map(|ip| Some(ip.as_str())).ok_or(LookupError::Fails)
+            }
+            (None, None) if self.deleted.contains(&name) => Err(LookupError::Fails),
+            _ => Ok(cached),
+        }
+    }
+}
+
+impl Net {
+    /// Returns the present address of each host whose name resolves.
+    pub fn addresses(&self) -> Addresses {
+        let all = self.hosts.iter().map(|host| (host.name.to_ascii_lowercase(), host.ip.clone()));
+        all.filter(|(name, _)| !self.dns.deleted.contains(name)).collect()
+    }
+
+    /// Returns the DNS faults that affect a host.
+    pub fn dns_of(&self, host: u32) -> Dns {
+        self.dns.on(&self.hosts[host as usize].name)
+    }
+
+    /// Looks a name up on the host `from`. `Ok(Some(_))` is an address that the name no longer has.
+    pub fn outdated_address(&self, from: u32, name: &str) -> Result<Option<String>, LookupError> {
+        if self.dns.is_empty() {
+            return Ok(None);
+        }
+        let present = self.resolve(name).map(|host| self.hosts[host as usize].ip.as_str());
+        Ok(self.dns_of(from).look_up(name)?.filter(|&cached| Some(cached) != present).map(str::to_owned))
+    }
+
+    /// Returns all addresses of a name for the host `from`. Only a headless Service has several.
+    pub fn all_addresses(&self, from: u32, name: &str) -> Result<Vec<String>, LookupError> {
+        let dns = self.dns_of(from);
+        let published = dns.records.as_ref().and_then(|records| records.look_up(&dns.asker, name));
+        Ok(match (dns.look_up(name)?, published) {
+            (Some(first), Some(all)) if all.first().is_some_and(|it| it == first) => all.to_vec(),
+            (Some(cached), _) => vec![cached.to_owned()],
+            (None, _) if is_loopback(name) => vec!["127.0.0.1".to_owned()],
+            (None, _) if name.parse::<IpAddr>().is_ok() => vec![name.to_owned()],
+            (None, _) => {
+                self.resolve(name).iter().map(|&host| self.hosts[host as usize].ip.clone()).collect()
+            }
+        })
+    }
+
+    /// Returns the host and the port for a connection to a Service's address, or from a pod to a loopback address.
+    pub fn route_for_pods(
+        &self,
+        rng: &mut Rng,
+        from: u32,
+        address: &str,
+        port: u16,
+    ) -> Option<(Option<u32>, u16)> {
+        let (records, own) = (self.dns.records.as_ref()?, &self.hosts[from as usize]);
+        let (ip, port) = match records.proxies.get(&(address.to_owned(), port)) {
+            // kube-proxy rejects the connection. Nothing listens on port 0.
+            Some(endpoints) if endpoints.is_empty() => return Some((Some(from), 0)),
+            Some(endpoints) => endpoints[rng.below(endpoints.len() as u64) as usize].clone(),
+            None if is_loopback(address) && records.hosts.contains_key(&own.name) => (own.ip.clone(), port),
+            None => return None,
+        };
+        Some((self.reach(&ip, port), port))
+    }
+
+    /// Returns what a client on the host `from` connects to when it is told a name. If the lookup fails, that is the name itself, so that
+    /// the connection fails as the lookup does.
+    pub fn address_for(&self, from: u32, name: &str) -> String {
+        match (self.outdated_address(from, name), self.resolve(name)) {
+            (Ok(Some(outdated)), _) => outdated,
+            (Ok(None), Some(host)) => self.hosts[host as usize].ip.clone(),
+            _ => name.to_owned(),
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! Keepalive: how a connection over which nothing is sent finds out that its other end is out of reach.
+
+use super::{End, Phase};
+use crate::host::NetError;
+use crate::sim::machines::net::{Net, Owner};
+use crate::sim::machines::queue::{ConnRef, Ev, Sched};
+use std::rc::Rc;
+
+impl Net {
+    /// Sets after how many seconds a client's socket gives up; 0 is never.
+    pub(crate) fn set_keepalive(&mut self, conn: ConnRef, seconds: u16) {
+        match self.get(conn).map(|c| &mut c.ends[0].owner) {
+            Some(Owner::App { keepalive_s, .. }) => *keepalive_s = seconds,
+            Some(&mut Owner::Client(client)) => drop(self.client_keepalives.insert(client, (conn, seconds))),
+            _ => {}
+        }
+    }
+
+    /// The keepalive in seconds that one end has chosen for itself, if any.
+    fn chosen_keepalive(&self, conn: ConnRef, end: &End) -> Option<u16> {
+        match end.owner {
+            Owner::App { keepalive_s, .. } => Some(keepalive_s),
+            Owner::Client(client) => {
+                self.client_keepalives.get(&client).filter(|(of, _)| *of == conn).map(|&(_, seconds)| seconds)
+            }
+            _ => None,
+        }
+    }
+
+    /// After how long one end gives up, in microseconds. Without a choice of its own, it has the network's setting.
+    fn keepalive_us(&self, conn: ConnRef, end: &End) -> Option<u64> {
+        match self.chosen_keepalive(conn, end) {
+            Some(0) => None,
+            Some(seconds) => Some(u64::from(seconds) * 1_000_000),
+            None => Some(self.setup.keepalive_us),
+        }
+    }
+
+    /// Starts the keepalive clock of the connections that a change has broken and stops it where they are whole again.
+    pub(crate) fn watch_broken_links(&mut self, s: &mut Sched) {
+        for index in 0..self.conns.len() {
+            let Some(c) = self.conns[index].as_deref() else { continue };
+            if c.phase != Phase::Established {
+                continue;
+            }
+            let (a, b) = (c.ends[0].host, c.ends[1].host);
+            let whole = self.open(a, b) && self.open(b, a);
+            let conn = ConnRef { index: index as u32, generation: self.generations[index] };
+            if whole != c.broken_since_us.is_some() {
+                continue;
+            }
+            let limits_us = [0, 1].map(|side| self.keepalive_us(conn, &c.ends[side]));
+            let Some(c) = self.conns[index].as_mut().map(Rc::make_mut) else { continue };
+            if whole {
+                c.broken_since_us = None;
+            } else {
+                c.broken_since_us = Some(s.now_us);
+                for side in 0..2u8 {
+                    if let Some(us) = limits_us[usize::from(side)] {
+                        s.after(us, Ev::Keepalive { conn, side });
+                    }
+                }
+            }
+        }
+    }
+
+    /// The time for the probes of one end is over.
+    pub(super) fn probe(&mut self, s: &mut Sched, conn: ConnRef, side: usize) {
+        let is_current = self.host_at(conn, side).is_some();
+        let Some(c) = self.conns.get(conn.index as usize).and_then(Option::as_deref).filter(|_| is_current)
+        else {
+            return;
+        };
+        let Some(keepalive_us) = self.keepalive_us(conn, &c.ends[side]) else { return };
+        // Linux sends no probes while it retransmits. Released runs depend on the other ends giving up all the same.
+        if self.chosen_keepalive(conn, &c.ends[side]).is_some() && c.streams[side].unacked > 0 {
+            return;
+        }
+        if c.broken_since_us.is_some_and(|since| s.now_us - since >= keepalive_us) {
+            self.end_with(s, conn, side, NetError::TimedOut);
+        } else if c.ends[1 - side].forgotten {
+            self.end_with(s, conn, side, NetError::Reset);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! What it takes to declare a fault: see [`kinds`](super::kinds), where they all stand.
+
+use crate::sim::drivers::scenario::Verb;
+use crate::sim::drivers::sweep::dice::Drawn;
+
+/// What a fault is about: the node by its name, or the link.
+pub(crate) enum Place<N, L> {
+    /// A process.
+    Process(N),
+    /// The clocks of a host.
+    Clock(N),
+    /// A disk.
+    Disk(N),
+    /// A link.
+    Link(L),
+    /// Several hosts.
+    Network,
+}
+
+/// What is known of a kind of fault without one at hand.
+pub(crate) struct Declared {
+    /// Its rows in the table of the language, with their tools.
+    pub rows: &'static [Verb],
+    /// How the sweep draws it.
+    pub drawn: &'static [Drawn],
+}
+
+/// Declares all faults: the type [`Fault`](super::Fault), the table `DECLARED`, and what either gives. For each kind, in this order:
+///
+/// - `at`: what it is about, a [`Place`];
+/// - `says`: what it is, in words;
+/// - `can` (if there is something to check): whether it can begin now, given the world; that its node or link is there is checked for it;
+/// - `does`: its [`Effect`](super::effect::Effect)s, one at the least;
+/// - `line`: which of its rows writes it, with the arguments;
+/// - `tool` (if it is not the first): which of that row's tools has its icon;
+/// - `rows`: its grammar, help and example, with what palettes and menus show;
+/// - `drawn`: how the sweep draws it.
+///
+/// A new entry has `#[cfg(feature = "unstable")]` after its doc comment, because released programs match the enum exhaustively.
+/// [DNS faults](super::dns) borrow the variants of link faults, and have their own words, effect and rows.
+macro_rules! faults {
+    ($(
+        $(#[doc = $about:literal])*
+        $(#[cfg($cfg:meta)])?
+        $kind:ident { $( $(#[$attr:meta])* $field:ident: $type:ty ),* } => {
+            at: $at:expr,
+            says: $says:expr,
+            $(can: $can:expr,)?
+            does: [$($effect:expr),+],
+            line: $line:expr,
+            $(tool: $tool:expr,)?
+            rows: [$($row:expr),+ $(,)?],
+            drawn: [$($drawn:expr),* $(,)?],
+        }
+    )*) => {
+        /// Something that is wrong with a world for a while. Nodes and hosts are named.
+        #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        #[serde(tag = "kind", rename_all = "kebab-case")]
+        #[allow(missing_docs)] // the fields are named for what they are; each variant has its sentence
+        #[cfg_attr(feature = "unstable", non_exhaustive)]
+        pub enum Fault {
+            $( $(#[doc = $about])* $(#[cfg($cfg)])? $kind { $( $(#[$attr])* $field: $type ),* }, )*
+        }
+
+        /// All kinds of faults.
+        pub(crate) static DECLARED: &[Declared] =
+            &[$( $(#[cfg($cfg)])? Declared { rows: &[$($row),+], drawn: &[$($drawn),*] } ),*];
+
+        #[allow(unused_variables)] // not every answer needs every field
+        impl Fault {
+            pub(crate) fn place(&self) -> Place<&String, &Link> {
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $at, )* }
+            }
+
+            pub(crate) fn place_mut(&mut self) -> Place<&mut String, &mut Link> {
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $at, )* }
+            }
+
+            /// What it is, in words.
+            pub fn words(&self) -> String {
+                if let Some(dns) = self.as_dns() { return dns.words(); }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $says.into(), )* }
+            }
+
+            pub(crate) fn effects(&self) -> Vec<Effect<'_>> {
+                if self.as_dns().is_some() { return vec![Effect::Dns]; }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => vec![$($effect),+], )* }
+            }
+
+            /// The row of the table that writes it, by its key, and the arguments.
+            pub(crate) fn line(&self) -> (&'static str, Args) {
+                if let Some(dns) = self.as_dns() { return dns.line(); }
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => $line, )* }
+            }
+
+            /// Which of that row's tools has its icon.
+            pub(crate) fn tool_number(&self) -> usize {
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => 0 $(+ $tool)?, )* }
+            }
+
+            /// What keeps it from beginning now, besides a node or a link that is not there.
+            pub(super) fn check_kind(&self, world: &World) -> Result<(), String> {
+                match self { $( $(#[cfg($cfg)])? Fault::$kind { $($field),* } => { $( asked(world, $can)?; )? } )* }
+                Ok(())
+            }
+        }
+    };
+}
+
+pub(super) use faults;

@@ -1,0 +1,218 @@
+//! What faults do to a world.
+//!
+//! An [`Effect`] is something that a host could do to a process: nothing in the engine knows of it. Effects that last are asked for anew
+//! whenever a fault begins or ends, each adds its own to what the others say, and so they may overlap in any order.
+
+use crate::sim::machines::clock::RATE_ONE;
+use crate::sim::machines::disk::DiskTrouble;
+use crate::sim::machines::net::rules;
+use crate::sim::model::fault::{ANY_HOST, Fault, Link, Shape};
+use crate::sim::world::World;
+use vitrine_collections::OrdSet;
+
+/// Takes a process away; it is given the node's number.
+type Ending<'a> = Box<dyn Fn(&mut World, u32) + 'a>;
+/// Adds to what is wrong with a disk.
+type OnDisk<'a> = Box<dyn Fn(&mut DiskTrouble, Begun) + 'a>;
+
+/// One thing that a fault does.
+pub(crate) enum Effect<'a> {
+    /// Takes the process away, now. At the end it is started, unless another fault took it away as well.
+    TakesDown(Ending<'a>),
+    /// Sets the wall clock by this, now, and back at the end.
+    SetsClock { by_us: i64 },
+    /// Says something about the process while it lasts.
+    Process(Box<dyn Fn(&mut ProcessTrouble) + 'a>),
+    /// Says something about the clocks while it lasts.
+    Clock(Box<dyn Fn(&mut ClockTrouble) + 'a>),
+    /// Says something about the disk while it lasts.
+    Disk(OnDisk<'a>),
+    /// Is a rule for the segments of a link while it lasts.
+    Link(Link, rules::Effect),
+    /// Parts hosts while it lasts, by the shape that they had when it began.
+    Parts(&'a Shape),
+    /// Is a rule for lookups while it lasts.
+    Dns,
+}
+
+/// What of a world is made anew when a fault begins or ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Aspect {
+    Process,
+    Clock,
+    Disk,
+    Network,
+    Dns,
+}
+
+impl Effect<'_> {
+    fn aspect(&self) -> Aspect {
+        match self {
+            Effect::TakesDown(_) | Effect::Process(_) => Aspect::Process,
+            Effect::SetsClock { .. } | Effect::Clock(_) => Aspect::Clock,
+            Effect::Disk(_) => Aspect::Disk,
+            Effect::Link(..) | Effect::Parts(_) => Aspect::Network,
+            Effect::Dns => Aspect::Dns,
+        }
+    }
+}
+
+pub(crate) fn takes_down<'a>(how: impl Fn(&mut World, u32) + 'a) -> Effect<'a> {
+    Effect::TakesDown(Box::new(how))
+}
+
+pub(crate) fn on_process<'a>(what: impl Fn(&mut ProcessTrouble) + 'a) -> Effect<'a> {
+    Effect::Process(Box::new(what))
+}
+
+pub(crate) fn on_clock<'a>(what: impl Fn(&mut ClockTrouble) + 'a) -> Effect<'a> {
+    Effect::Clock(Box::new(what))
+}
+
+pub(crate) fn on_disk<'a>(what: impl Fn(&mut DiskTrouble, Begun) + 'a) -> Effect<'a> {
+    Effect::Disk(Box::new(what))
+}
+
+pub(crate) fn on_link<'a>(link: &Link, what: rules::Effect) -> Effect<'a> {
+    Effect::Link(link.clone(), what)
+}
+
+/// What a fault of a disk knows of its beginning.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Begun {
+    /// The number that it was given.
+    pub number: u32,
+    /// What the disk held, in bytes.
+    pub used_bytes: u64,
+}
+
+/// What is wrong with a process that is there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ProcessTrouble {
+    /// Whether it stands still, as after SIGSTOP.
+    pub stopped: bool,
+    /// What it computes takes this many times as long.
+    pub slow_factor: u32,
+}
+
+impl Default for ProcessTrouble {
+    fn default() -> ProcessTrouble {
+        ProcessTrouble { stopped: false, slow_factor: 1 }
+    }
+}
+
+/// What is wrong with the clocks of a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ClockTrouble {
+    /// The rate of both, in millionths of the true one.
+    pub rate_ppm: u64,
+    /// The wall clock stands still.
+    pub wall_stands: bool,
+    /// The monotonic clock does, and with it every timer of the process.
+    pub mono_stands: bool,
+}
+
+impl Default for ClockTrouble {
+    fn default() -> ClockTrouble {
+        ClockTrouble { rate_ppm: RATE_ONE, wall_stands: false, mono_stands: false }
+    }
+}
+
+impl ClockTrouble {
+    /// Both clocks run at this part of their rate as well, in millionths.
+    pub fn runs_at(&mut self, rate_ppm: u64) {
+        let product = u128::from(self.rate_ppm) * u128::from(rate_ppm) / u128::from(RATE_ONE);
+        self.rate_ppm = u64::try_from(product).unwrap_or(u64::MAX);
+    }
+
+    /// The clocks stand still, or the wall clock only.
+    pub fn stands_still(&mut self, wall_only: bool) {
+        self.wall_stands = true;
+        self.mono_stands |= !wall_only;
+    }
+}
+
+/// What a fault does by itself.
+impl Fault {
+    pub(crate) fn aspects(&self) -> OrdSet<Aspect> {
+        self.effects().iter().map(Effect::aspect).collect()
+    }
+
+    /// Whether it takes a process away.
+    pub(crate) fn takes_down(&self) -> bool {
+        self.effects().iter().any(|effect| matches!(effect, Effect::TakesDown(_)))
+    }
+
+    /// Whether it sets a wall clock.
+    pub(crate) fn sets_clock(&self) -> bool {
+        self.effects().iter().any(|effect| matches!(effect, Effect::SetsClock { .. }))
+    }
+
+    /// How hosts are parted by it.
+    pub(crate) fn parts(&self) -> Option<&Shape> {
+        let shape = |effect| if let Effect::Parts(shape) = effect { Some(shape) } else { None };
+        self.effects().into_iter().find_map(shape)
+    }
+
+    pub(crate) fn add_to_process(&self, trouble: &mut ProcessTrouble) {
+        for effect in self.effects() {
+            if let Effect::Process(add) = effect {
+                add(trouble);
+            }
+        }
+    }
+
+    pub(crate) fn add_to_clock(&self, trouble: &mut ClockTrouble) {
+        for effect in self.effects() {
+            if let Effect::Clock(add) = effect {
+                add(trouble);
+            }
+        }
+    }
+
+    pub(crate) fn add_to_disk(&self, trouble: &mut DiskTrouble, begun: Begun) {
+        for effect in self.effects() {
+            if let Effect::Disk(add) = effect {
+                add(trouble, begun);
+            }
+        }
+    }
+
+    /// Whether it stops a process that is there.
+    pub(crate) fn stops(&self) -> bool {
+        let mut process = ProcessTrouble::default();
+        self.add_to_process(&mut process);
+        process.stopped
+    }
+
+    /// Whether it may be why nothing comes from one host to another, or comes late.
+    pub(crate) fn silences(&self, here: &str, there: &str) -> bool {
+        let one_of = |name: &str| name == here || name == there || name == ANY_HOST;
+        let node = self.node().unwrap_or_default();
+        let (at_here, at_there) = (node == here, node == there);
+        self.effects().iter().any(|effect| match effect {
+            Effect::Parts(_) => true,
+            Effect::Link(link, _) => one_of(&link.a) && one_of(&link.b),
+            Effect::SetsClock { .. } => at_here || at_there,
+            Effect::Process(add) => {
+                let mut process = ProcessTrouble::default();
+                add(&mut process);
+                at_here || (at_there && process.slow_factor > 1)
+            }
+            Effect::Clock(add) => {
+                let mut clock = ClockTrouble::default();
+                add(&mut clock);
+                at_there || (at_here && clock.rate_ppm != RATE_ONE)
+            }
+            Effect::Disk(add) => {
+                let mut disk = DiskTrouble::default();
+                add(&mut disk, Begun::default());
+                at_there && (disk.stalled || disk.slow_factor > 0)
+            }
+            // The end of the process is known by itself.
+            Effect::TakesDown(_) => false,
+            // So is a lookup that blocks. Hosts that use addresses make none.
+            Effect::Dns => false,
+        })
+    }
+}

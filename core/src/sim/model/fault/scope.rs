@@ -1,0 +1,117 @@
+//! Parts of a world, and which faults are in them.
+
+use crate::sim::model::fault::declare::Place;
+use crate::sim::model::fault::{Fault, Link};
+use serde::{Deserialize, Serialize};
+
+/// A part of a world: what [`Heal`](super::Action::Heal) makes good.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "scope", rename_all = "kebab-case")]
+pub enum Scope {
+    /// All of it.
+    Everything,
+    /// All links, and every partition.
+    Network,
+    /// One link, in both directions. Partitions and faults of many links at once ([`ANY_HOST`](super::ANY_HOST)) go on, unless the link is
+    /// named as they name it.
+    Link {
+        /// A host.
+        a: String,
+        /// The host at the other end.
+        b: String,
+    },
+    /// A node: its process, its clocks, its disk.
+    Node {
+        /// Its name.
+        node: String,
+    },
+    /// A node's process.
+    Process {
+        /// The node's name.
+        node: String,
+    },
+    /// A node's clocks.
+    Clock {
+        /// The node's name.
+        node: String,
+    },
+    /// A node's disk. What was lost stays lost.
+    Disk {
+        /// The node's name.
+        node: String,
+    },
+}
+
+impl Scope {
+    /// Whether a fault lies within this part of the world. Hosts are compared by name as they are written.
+    pub fn covers(&self, fault: &Fault) -> bool {
+        let at = fault.scope();
+        match self {
+            Scope::Everything => true,
+            Scope::Network => matches!(at, Scope::Network | Scope::Link { .. }),
+            Scope::Link { .. } if self.is_dns() => fault.as_dns().is_some(),
+            Scope::Link { a, b } => {
+                matches!(&at, Scope::Link { a: c, b: d } if (a, b) == (c, d) || (a, b) == (d, c))
+            }
+            Scope::Node { node } => fault.node().as_ref() == Some(node),
+            Scope::Process { .. } | Scope::Clock { .. } | Scope::Disk { .. } => *self == at,
+        }
+    }
+}
+
+impl Fault {
+    /// Where it is: the smallest [`Scope`] that covers it.
+    pub fn scope(&self) -> Scope {
+        match self.place() {
+            Place::Process(node) => Scope::Process { node: node.clone() },
+            Place::Clock(node) => Scope::Clock { node: node.clone() },
+            Place::Disk(node) => Scope::Disk { node: node.clone() },
+            Place::Link(link) => Scope::Link { a: link.a.clone(), b: link.b.clone() },
+            Place::Network => Scope::Network,
+        }
+    }
+
+    /// The node that it is about, for faults of processes, clocks and disks.
+    pub fn node(&self) -> Option<String> {
+        match self.place() {
+            Place::Process(node) | Place::Clock(node) | Place::Disk(node) => Some(node.clone()),
+            Place::Link(_) | Place::Network => None,
+        }
+    }
+
+    /// The link that it is about, for faults of the network but partitions.
+    pub fn link(&self) -> Option<&Link> {
+        if let Place::Link(link) = self.place() { Some(link) } else { None }
+    }
+
+    /// The name of its node, or those of the two hosts of its link.
+    pub(crate) fn names_mut(&mut self) -> Vec<&mut String> {
+        match self.place_mut() {
+            Place::Process(node) | Place::Clock(node) | Place::Disk(node) => vec![node],
+            Place::Link(link) => vec![&mut link.a, &mut link.b],
+            Place::Network => Vec::new(),
+        }
+    }
+
+    pub(crate) fn link_mut(&mut self) -> Option<&mut Link> {
+        if let Place::Link(link) = self.place_mut() { Some(link) } else { None }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn scopes_cover_what_is_in_them() {
+        let cut = Fault::Cut { link: Link::one_way("A1", "B1") };
+        let slow = Fault::DiskSlow { node: "A1".into(), factor: 2 };
+        let node = |n: &str| Scope::Node { node: n.into() };
+        assert!(Scope::Link { a: "B1".into(), b: "A1".into() }.covers(&cut));
+        assert!(!Scope::Link { a: "A1".into(), b: "*".into() }.covers(&cut));
+        assert!(Scope::Network.covers(&cut) && !Scope::Network.covers(&slow));
+        assert!(node("A1").covers(&slow) && !node("B1").covers(&slow) && !node("A1").covers(&cut));
+        assert!(!Scope::Clock { node: "A1".into() }.covers(&slow));
+        assert!(Scope::Everything.covers(&cut) && Scope::Everything.covers(&slow));
+    }
+}

@@ -1,0 +1,163 @@
+//! A change to a machine: what a line `size`, `host` or `supervise` says, and how a world executes it.
+
+use super::{Machine, MachinePart, words};
+use crate::sim::compat::marks::{Mark, MarkChange};
+use crate::sim::drivers::scenario::args::Args;
+use crate::sim::drivers::scenario::{read_words, show_words};
+use crate::sim::model::fault::Action;
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::world::World;
+use std::fmt;
+
+/// The node of a change that is for `all`: every server, and with `supervise` every Sentinel too.
+pub const ALL_NODES: &str = "*";
+
+/// A change to one part of a machine. Its text is what follows the node in its scenario line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MachineChange {
+    part: MachinePart,
+    /// As the grammar prints them.
+    words: String,
+}
+
+impl MachineChange {
+    /// Returns the change that gives any machine this part of `machine`.
+    pub fn to(part: MachinePart, machine: &Machine) -> MachineChange {
+        let args = words::args_of(part, machine, true);
+        MachineChange::of_args(part, &args.unwrap_or_else(|| Args::new().flag(words::NONE, true)))
+    }
+
+    /// Reads the words of a line, such as `writes 5MB/s`.
+    ///
+    /// # Errors
+    /// The word that is wrong, and what was expected.
+    pub fn parse(part: MachinePart, text: &str) -> Result<MachineChange, String> {
+        // Exports drop comments but keep marks, so a mark must not hold any text of the user's.
+        if text.contains('#') {
+            return Err("it cannot contain `#`; put remarks on their own line".into());
+        }
+        read_words(words::of(part), text).map(|args| MachineChange::of_args(part, &args))
+    }
+
+    /// The part that it changes.
+    pub fn part(&self) -> MachinePart {
+        self.part
+    }
+
+    /// Changes a machine. `size` and `host` keep the figures that they do not name; `supervise` replaces the supervisor.
+    ///
+    /// # Errors
+    /// Why the result is not valid. The machine is unchanged then.
+    pub fn apply(&self, machine: &mut Machine) -> Result<(), String> {
+        words::apply(self.part, &self.args(), machine)
+    }
+
+    /// Describes it as an event: `A1's size is set: 50GB`.
+    pub(crate) fn in_words(&self, node: &str) -> String {
+        let whose = if node == ALL_NODES { "each node" } else { node };
+        let part = if self.part == MachinePart::Supervisor { "supervisor" } else { self.part.verb() };
+        format!("{whose}'s {part} is set: {self}")
+    }
+
+    pub(crate) fn of_args(part: MachinePart, args: &Args) -> MachineChange {
+        MachineChange { part, words: show_words(words::of(part), args) }
+    }
+
+    pub(crate) fn args(&self) -> Args {
+        read_words(words::of(self.part), &self.words).unwrap_or_default()
+    }
+
+    pub(crate) fn comment(&self) -> String {
+        Mark::Machine(self.part).line(&self.words)
+    }
+
+    /// Returns true if `all` includes a node that runs this program.
+    pub(crate) fn is_for(&self, program: ProgramKind) -> bool {
+        self.part == MachinePart::Supervisor || program.holds_data()
+    }
+
+    /// As [`MachineChange::apply`], for the machine of a node.
+    pub(crate) fn apply_to(
+        &self,
+        node: &str,
+        program: ProgramKind,
+        mut machine: Machine,
+    ) -> Result<Machine, String> {
+        if !self.is_for(program) {
+            program.must_hold_data(node)?;
+        }
+        self.apply(&mut machine).map(|()| machine).map_err(|why| format!("{node}: {why}"))
+    }
+}
+
+impl fmt::Display for MachineChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.words)
+    }
+}
+
+impl Action {
+    /// `size`, `host` or `supervise` during a run, for a node or for [`ALL_NODES`].
+    pub fn set_machine(node: &str, change: &MachineChange) -> Action {
+        Action::WriteConf { node: node.to_owned(), conf: change.comment() }
+    }
+
+    /// The inverse of [`Action::set_machine`]. Such an action has no [`Action::written_conf`].
+    pub fn machine_change(&self) -> Option<(&str, MachineChange)> {
+        let Action::WriteConf { node, conf } = self else { return None };
+        let (Mark::Machine(part), Ok(words)) = Mark::in_line(conf)? else { return None };
+        let change = MachineChange::parse(part, words).ok()?;
+        (change.comment() == *conf).then_some((node, change))
+    }
+}
+
+impl World {
+    /// Returns the nodes that a change is for, each with its new machine.
+    pub(crate) fn plan_machines(
+        &self,
+        node: &str,
+        change: &MachineChange,
+    ) -> Result<Vec<(u32, Machine)>, String> {
+        let named = if node == ALL_NODES { None } else { Some(self.node_named(node)?) };
+        self.present()
+            .filter(|(index, process)| named.map_or(change.is_for(process.kind), |named| named == *index))
+            .map(|(index, process)| {
+                Ok((index, change.apply_to(&process.name, process.kind, process.machine)?))
+            })
+            .collect()
+    }
+
+    /// Executes a change that was checked.
+    pub(crate) fn change_machines(&mut self, node: &str, change: &MachineChange) {
+        for (index, machine) in self.plan_machines(node, change).unwrap_or_default() {
+            self.set_machine(index, machine);
+        }
+    }
+
+    /// Gives a node the parts of a machine that these comments name.
+    pub(crate) fn take_machine_from(&mut self, index: u32, marks: &str) {
+        let before = self.procs[index as usize].machine;
+        let mut machine = before;
+        if MachinePart::ALL.iter().all(|&part| machine.read(part, marks).is_ok()) && machine != before {
+            self.set_machine(index, machine);
+        }
+    }
+
+    /// Gives a node another machine, and writes its comments.
+    pub(crate) fn set_machine(&mut self, index: u32, machine: Machine) {
+        let process = &mut self.procs[index as usize];
+        let before = std::mem::replace(&mut process.machine, machine);
+        process.keep_marks(MarkChange::Incidental);
+        self.collect_changes(index);
+        self.machine_changed(index, &before);
+    }
+
+    /// Called after anything that may have changed a node's machine during a run: a line, a written configuration, `add-node`.
+    pub(crate) fn machine_changed(&mut self, index: u32, before: &Machine) {
+        self.supervisor_changed(index, before.supervisor);
+        if self.procs[index as usize].machine.host != before.host {
+            self.tell_of_kernel(index, false);
+        }
+        self.size_changed(index, before.size);
+    }
+}

@@ -1,0 +1,5 @@
+//! Model.
+
+pub mod fault;
+pub mod files;
+pub mod machine;

@@ -1,0 +1,204 @@
+//! A call and its attempts.
+
+use super::command::Command;
+use crate::host::NetError;
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::observers::ledger::{Missed, WriteRef};
+use serde::{Deserialize, Serialize};
+use smallvec::SmallVec;
+
+/// How many attempts of a call are kept: the first ones and the last.
+const ATTEMPTS_MAX: usize = 64;
+
+/// How an attempt, or a wait before one, came to its end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Outcome {
+    /// It has not ended.
+    Pending,
+    /// The wait is over, and the call goes on.
+    Passed,
+    /// A reply that is no error, in short.
+    Answered(String),
+    /// MOVED: the slot belongs to this node. In a [`Step`](super::Step) it is a name, if a node has the address.
+    Moved(String),
+    /// ASK: this node has the key, and the slot is on its way there.
+    Asked(String),
+    /// Any other error reply.
+    Refused(String),
+    /// Nobody listens on the port.
+    NoListener,
+    /// The other end has closed or reset the connection.
+    Closed,
+    /// The kernel has found no way to the host.
+    Unreachable,
+    /// The client has closed the connection, as it does after a time-out.
+    GivenUp,
+}
+
+impl Outcome {
+    /// What an error reply means.
+    pub(crate) fn of_error(error: &[u8]) -> Outcome {
+        let text = super::command::shortened(&String::from_utf8_lossy(error));
+        match text.split(' ').collect::<Vec<_>>()[..] {
+            ["MOVED", _, address] => Outcome::Moved(address.to_owned()),
+            ["ASK", _, address] => Outcome::Asked(address.to_owned()),
+            _ => Outcome::Refused(text),
+        }
+    }
+
+    /// What the end of a connection means. Without an error, the client has closed it.
+    pub(crate) fn of_close(error: Option<NetError>) -> Outcome {
+        match error {
+            None => Outcome::GivenUp,
+            Some(NetError::Refused) => Outcome::NoListener,
+            Some(NetError::Eof | NetError::Reset) => Outcome::Closed,
+            Some(NetError::TimedOut | NetError::Unreachable) => Outcome::Unreachable,
+        }
+    }
+
+    /// Whether the node has named another one.
+    pub fn redirects(&self) -> bool {
+        matches!(self, Outcome::Moved(_) | Outcome::Asked(_))
+    }
+
+    /// Whether it is a reply of a node.
+    pub fn is_reply(&self) -> bool {
+        self.redirects() || matches!(self, Outcome::Answered(_) | Outcome::Refused(_))
+    }
+}
+
+/// One time that a call was given to a connection.
+#[derive(Clone, Debug)]
+pub(super) struct Attempt {
+    pub node: Option<u32>,
+    /// Its connection, and the number of its last command there.
+    pub place: (ConnRef, u64),
+    pub began_us: u64,
+    /// When its bytes left. A workload gives a call to a connection that is not up yet.
+    pub sent_us: Option<u64>,
+    pub ended_us: Option<u64>,
+    pub outcome: Outcome,
+    /// What it has changed.
+    pub write: Option<WriteRef>,
+}
+
+impl Attempt {
+    pub fn new(node: Option<u32>, place: (ConnRef, u64), at_us: u64, up: bool) -> Attempt {
+        let sent_us = up.then_some(at_us);
+        Attempt {
+            node,
+            place,
+            began_us: at_us,
+            sent_us,
+            ended_us: None,
+            outcome: Outcome::Pending,
+            write: None,
+        }
+    }
+}
+
+/// What the caller got.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Ending {
+    /// A result, in short.
+    Answered(String),
+    /// An error.
+    Failed(String),
+    /// Nothing: its program ended first.
+    Stopped,
+}
+
+/// What a stale read has missed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stale {
+    /// The node that answered.
+    pub read_on: String,
+    /// The node that carried out the newest write that it missed.
+    pub written_on: String,
+    /// How many confirmed writes of the key it missed.
+    pub writes: u64,
+    /// How long before the read the oldest of them was carried out, in microseconds.
+    pub age_us: u64,
+    /// The number of the call that made the newest, if the same client made it.
+    pub call: Option<u64>,
+    /// Whether that write is lost by now.
+    pub is_lost: bool,
+}
+
+/// One command that a client wanted to have carried out.
+#[derive(Clone, Debug)]
+pub struct Call {
+    /// Its number among the calls of its client. No number is used twice in a run.
+    pub number: u64,
+    /// The line of the code that made it, from 1; 0 if there is none.
+    pub line: u32,
+    /// When it was made, in virtual microseconds.
+    pub began_us: u64,
+    /// When it ended, and how.
+    pub end: Option<(u64, Ending)>,
+    /// Whether a node has answered it with MOVED or ASK.
+    pub is_redirected: bool,
+    /// Whether the client has tried it again after an error or a lost connection.
+    pub is_retried: bool,
+    /// How many attempts are not kept. They came before the last one.
+    pub attempts_left_out: u32,
+    /// The write that had failed on the same line and with the same words, if this one follows it.
+    pub(super) repeats: Option<u64>,
+    pub(super) command: Command,
+    pub(super) attempts: SmallVec<[Attempt; 1]>,
+    /// The node that answered the last call for the same slot before it.
+    pub(super) likely_node: Option<u32>,
+    pub(super) missed: Option<Box<Missed>>,
+}
+
+impl Call {
+    /// Its command as people type it, with long words cut.
+    pub fn text(&self) -> &str {
+        &self.command.text
+    }
+
+    /// Whether it may change data.
+    pub fn writes(&self) -> bool {
+        self.command.writes
+    }
+
+    /// Whether it is a read that has missed a confirmed write.
+    pub fn is_stale(&self) -> bool {
+        self.missed.is_some()
+    }
+
+    /// Whether the caller got an error.
+    pub fn has_failed(&self) -> bool {
+        matches!(self.end, Some((_, Ending::Failed(_))))
+    }
+
+    /// How long it took or has taken so far, in microseconds.
+    pub fn took_us(&self, now_us: u64) -> u64 {
+        self.end.as_ref().map_or(now_us, |(at_us, _)| *at_us).saturating_sub(self.began_us)
+    }
+
+    /// Whether it only waits or waited as it was told to, like BLPOP on an empty list.
+    pub fn waits_by_design(&self) -> bool {
+        let is_fine = |last: &Attempt| matches!(last.outcome, Outcome::Pending | Outcome::Answered(_));
+        self.command.blocks
+            && !self.is_retried
+            && !self.has_failed()
+            && self.attempts.last().is_some_and(is_fine)
+    }
+
+    /// How long it was held up, in microseconds. That is all its time, except for a wait that it asked for.
+    pub fn held_us(&self, now_us: u64) -> u64 {
+        match self.attempts.last().filter(|_| self.waits_by_design()) {
+            Some(last) => last.began_us.saturating_sub(self.began_us),
+            None => self.took_us(now_us),
+        }
+    }
+
+    pub(super) fn add(&mut self, attempt: Attempt) {
+        if self.attempts.len() == ATTEMPTS_MAX {
+            self.attempts.pop();
+            self.attempts_left_out += 1;
+        }
+        self.attempts.push(attempt);
+    }
+}

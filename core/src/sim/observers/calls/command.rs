@@ -1,0 +1,112 @@
+//! What the words of a command say about it, and replies in short.
+
+use crate::command_table::{Resolved, flags, keys_of, resolve_any};
+use crate::resp::{Value, encode_command, show_requests};
+use crate::sim::machines::trace::TraceHash;
+use crate::store::slot::key_slot;
+
+/// How many characters of a reply or an error are kept.
+const TEXT_LEN_MAX: usize = 200;
+/// A command is recognised by so many words, and so many bytes of each. Apps tell no more than the beginning of a long one.
+const WORDS_MAX: usize = 8;
+const WORD_LEN_MAX: usize = 64;
+/// How many elements of a list are shown.
+const ELEMENTS_MAX: usize = 8;
+
+/// The command of a call.
+#[derive(Clone, Debug)]
+pub(super) struct Command {
+    pub text: Box<str>,
+    /// See [`likeness`].
+    pub likeness: u64,
+    pub writes: bool,
+    /// Whether it waits until something happens.
+    pub blocks: bool,
+    /// The slot of its first key.
+    pub slot: Option<u16>,
+    /// Its first key, if it only reads.
+    pub reads: Option<Box<[u8]>>,
+}
+
+impl Command {
+    pub fn of(args: &[Vec<u8>]) -> Command {
+        let id = match args.first().map(|name| resolve_any(name, args.get(1).map(Vec::as_slice))) {
+            Some(Resolved::Command(id)) => Some(id),
+            _ => None,
+        };
+        let (name, has) = (id.map_or("", |id| id.name()), |flags| id.is_some_and(|id| id.has(flags)));
+        let key =
+            id.filter(|id| id.takes(args.len())).and_then(|id| args.get(keys_of(id, args).first()?.index));
+        let may_write = matches!(name, "eval" | "evalsha" | "fcall" | "multi" | "exec" | "wait" | "waitaof");
+        let writes = may_write || has(flags::WRITE) || (has(flags::MAY_REPLICATE) && !has(flags::READONLY));
+        let is_told_to = || args.iter().any(|arg| arg.eq_ignore_ascii_case(b"block"));
+        Command {
+            text: shown(args).into(),
+            likeness: likeness(args),
+            writes,
+            blocks: has(flags::BLOCKING) && (!name.starts_with("xread") || is_told_to()),
+            slot: key.map(|key| key_slot(key)),
+            reads: key.filter(|_| has(flags::READONLY)).map(|key| key[..].into()),
+        }
+    }
+}
+
+/// A command as people type it. Libraries send its name in any case.
+fn shown(args: &[Vec<u8>]) -> String {
+    let name = args.first().map(|name| name.to_ascii_uppercase()).unwrap_or_default();
+    let rest = args.iter().skip(1).take(WORDS_MAX).map(|arg| &arg[..arg.len().min(WORD_LEN_MAX)]);
+    let mut bytes = Vec::new();
+    encode_command(&mut bytes, &[&name[..]].into_iter().chain(rest).collect::<Vec<_>>());
+    let text = show_requests(&bytes).concat();
+    if args.len() > WORDS_MAX + 1 { text + " …" } else { text }
+}
+
+/// A hash that is the same for a call and for the command that carries it. Libraries change between EVAL and EVALSHA by themselves.
+pub(super) fn likeness(args: &[Vec<u8>]) -> u64 {
+    let name = args.first().map(|name| name.to_ascii_lowercase()).unwrap_or_default();
+    let is_script = name.starts_with(b"eval");
+    let mut hash = TraceHash::new(0);
+    hash.bytes(if is_script { b"eval" } else { &name });
+    for arg in args.iter().take(WORDS_MAX).skip(if is_script { 2 } else { 1 }) {
+        let arg = &arg[..arg.len().min(WORD_LEN_MAX)];
+        hash.word(arg.len() as u64);
+        hash.bytes(arg);
+    }
+    hash.value()
+}
+
+/// The beginning of a text.
+pub(super) fn shortened(text: &str) -> String {
+    match text.char_indices().nth(TEXT_LEN_MAX) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
+/// A reply in one short line.
+pub(crate) fn text_of(value: &Value) -> String {
+    let list = |shown: Vec<String>, len: usize| {
+        shortened(&format!("[{}{}]", shown.join(", "), if len > ELEMENTS_MAX { ", …" } else { "" }))
+    };
+    match value {
+        Value::Null => "nil".to_owned(),
+        Value::Integer(n) => n.to_string(),
+        Value::Boolean(is) => is.to_string(),
+        Value::Status(bytes)
+        | Value::Error(bytes)
+        | Value::Bulk(bytes)
+        | Value::Double(bytes)
+        | Value::BigNumber(bytes)
+        | Value::Verbatim(_, bytes) => {
+            shortened(&String::from_utf8_lossy(&bytes[..bytes.len().min(4 * TEXT_LEN_MAX + 4)]))
+        }
+        Value::Array(all) | Value::Set(all) | Value::Push(all) => {
+            list(all.iter().take(ELEMENTS_MAX).map(text_of).collect(), all.len())
+        }
+        Value::Map(all) => {
+            let pair = |(key, value): &(Value, Value)| format!("{}: {}", text_of(key), text_of(value));
+            list(all.iter().take(ELEMENTS_MAX).map(pair).collect(), all.len())
+        }
+        Value::Attribute(_, value) => text_of(value),
+    }
+}

@@ -1,0 +1,144 @@
+//! Attempts that a node may still carry out, and reads that may become stale.
+//!
+//! A node counts the commands of each connection, and says with each change which of them made it. So a write is found also when its
+//! reply never arrives, or when the client has long closed the connection.
+
+use super::call::{Attempt, Outcome};
+use super::{Calls, Desk};
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::observers::ledger::{Ledger, Missed, WriteRef};
+use std::ops::RangeInclusive;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// How many writes, and how many reads, are watched at once.
+const FLIGHTS_MAX: usize = 20_000;
+/// With so many writes, those on connections that no longer exist are dropped.
+const SWEEP_FROM: usize = 256;
+
+/// A connection, and the number of a command on it.
+pub(super) type Place = (ConnRef, u64);
+
+/// An attempt that may write.
+#[derive(Clone, Copy)]
+pub(super) struct Flight {
+    /// The number of its first command. A workload sends a transaction as one attempt.
+    first: u64,
+    client: u32,
+    call: u64,
+    /// The place of the attempt itself, which for a command in a transaction is not that of EXEC.
+    place: Place,
+}
+
+/// A read that was sent to a node which lacked a confirmed write of its key.
+#[derive(Clone)]
+struct Suspect {
+    missed: Missed,
+    /// Whether the node still lacked it when it last sent something over the connection.
+    is_stale: bool,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Flights {
+    /// By the place of their last command.
+    writes: Rc<OrdMap<Place, Flight>>,
+    reads: Rc<OrdMap<Place, Suspect>>,
+    /// With so many writes, the next sweep is due.
+    sweep_at: usize,
+}
+
+impl Desk<'_> {
+    /// Adds an attempt to a call. `requests` are the numbers of its commands on the connection, which has selected the database `db`.
+    pub(super) fn try_call(
+        &mut self,
+        number: u64,
+        attempt: Attempt,
+        requests: RangeInclusive<u64>,
+        db: usize,
+    ) {
+        let Some(call) = self.log.get(number) else { return };
+        let place = attempt.place;
+        if let (Some(key), Some(node)) = (&call.command.reads, attempt.node) {
+            if let Some(missed) =
+                self.ledger.missed(node, db, key).filter(|_| self.flights.reads.len() < FLIGHTS_MAX)
+            {
+                Rc::make_mut(&mut self.flights.reads).insert(place, Suspect { missed, is_stale: false });
+            }
+        } else {
+            self.watch(place, Flight { first: *requests.start(), client: self.client, call: number, place });
+        }
+        self.log.add_attempt(number, attempt);
+    }
+
+    fn watch(&mut self, place: Place, flight: Flight) {
+        let writes = Rc::make_mut(&mut self.flights.writes);
+        if writes.len() >= self.flights.sweep_at.max(SWEEP_FROM) {
+            let ended: OrdSet<ConnRef> = self.net.ended.iter().map(|ended| ended.2).collect();
+            writes.retain(|(conn, _), _| self.net.host_at(*conn, 0).is_some() || ended.contains(conn));
+            self.flights.sweep_at = 2 * writes.len();
+        }
+        if writes.len() < FLIGHTS_MAX {
+            writes.insert(place, flight);
+        }
+    }
+
+    /// What the EXEC at a place changes counts for the attempt at another, which its transaction has.
+    pub(super) fn credit(&mut self, exec: Place, queued: Place) {
+        if let Some(&flight) = self.flights.writes.get(&queued) {
+            self.watch(exec, Flight { first: exec.1, ..flight });
+        }
+    }
+
+    /// No node will carry out the command at a place any more.
+    pub(super) fn land(&mut self, place: Place) {
+        if self.flights.writes.contains_key(&place) {
+            Rc::make_mut(&mut self.flights.writes).remove(&place);
+        }
+    }
+
+    /// The attempt at a place has ended. Gives what it has missed, if it is a stale read.
+    pub(super) fn leave_place(&mut self, place: Place, outcome: &Outcome) -> Option<Missed> {
+        if outcome.is_reply() {
+            self.land(place);
+        }
+        self.flights.reads.get(&place)?;
+        Rc::make_mut(&mut self.flights.reads)
+            .remove(&place)
+            .filter(|read| read.is_stale)
+            .map(|read| read.missed)
+    }
+
+    /// Ends the last attempt of a call, if that has not ended.
+    pub(super) fn end_attempt(&mut self, number: u64, outcome: Outcome) {
+        let last = self.log.get(number).and_then(|call| call.attempts.last());
+        if let Some(place) = last.filter(|last| last.ended_us.is_none()).map(|last| last.place) {
+            let missed = self.leave_place(place, &outcome);
+            self.log.end_attempt(number, outcome, missed, self.now_us);
+        }
+    }
+}
+
+impl Calls {
+    /// The command with this number on a connection has changed data.
+    #[inline]
+    pub fn carried_out(&mut self, conn: ConnRef, request: u64, write: WriteRef) {
+        let Some((_, &flight)) = self.flights.writes.range((conn, request)..).next() else { return };
+        if flight.place.0 == conn
+            && flight.first <= request
+            && let Some(client) = self.clients.get_mut(&flight.client)
+        {
+            Rc::make_mut(client).0.carried_out(flight.call, flight.place, write);
+        }
+    }
+
+    /// A node gives out replies for a connection.
+    #[inline]
+    pub fn answers(&mut self, ledger: &Ledger, node: u32, conn: ConnRef) {
+        let places = (conn, 0)..=(conn, u64::MAX);
+        if !self.flights.reads.is_empty() && self.flights.reads.range(places.clone()).next().is_some() {
+            for (_, read) in Rc::make_mut(&mut self.flights.reads).range_mut(places) {
+                read.is_stale = ledger.lacks(node, read.missed.newest);
+            }
+        }
+    }
+}

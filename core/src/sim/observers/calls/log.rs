@@ -1,0 +1,293 @@
+//! The calls of one client, and their counts.
+
+use super::call::{Attempt, Call, Ending, Outcome};
+use super::command::{Command, shortened};
+use super::report::Tally;
+use crate::sim::observers::ledger::{Missed, WriteRef};
+use crate::sim::support::chunks::Chunks;
+use smallvec::SmallVec;
+use std::rc::Rc;
+use vitrine_collections::OrdMap;
+
+/// How many of a client's latest calls are kept.
+pub const CALLS_MAX: usize = 5_000;
+/// How many calls from before these are kept, because they were in trouble or have not ended.
+pub const OLDER_MAX: usize = 1_000;
+/// Of how many confirmed writes of a client it is known whether they are lost.
+const WRITES_MAX: usize = 200_000;
+/// The same of a busy workload. Only some of its operations are followed, and the ledger tells of the others.
+const SAMPLED_WRITES_MAX: usize = 20_000;
+/// How many calls can wait at once. Beyond that, the oldest is no longer followed.
+const OPEN_MAX: usize = CALLS_MAX + OLDER_MAX;
+/// For how many slots the node that answered last is kept.
+const SLOTS_MAX: usize = 256;
+/// How many failed writes are kept to recognise a retry by the code.
+const FAILED_MAX: usize = 256;
+/// A call that is held up for so long is in trouble, in microseconds.
+pub const SLOW_US: u64 = 100_000;
+/// What a call takes beside its own size, about, in bytes.
+const TEXTS_LEN: usize = 120;
+
+#[derive(Clone)]
+pub(super) struct Log {
+    pub started_us: u64,
+    /// The numbers follow one another, and end before `next`.
+    calls: Chunks<Rc<Call>>,
+    next: u64,
+    older: Rc<OrdMap<u64, Rc<Call>>>,
+    /// The numbers of the calls that have not ended, by the client's name for them.
+    open: OrdMap<u64, u64>,
+    /// All but what the ledger decides.
+    pub tally: Tally,
+    /// How many calls it was not told of.
+    pub skipped: u64,
+    /// The writes of its calls, in the order in which they were carried out, each with the call's number and whether it was confirmed.
+    pub writes: Chunks<(WriteRef, u64, bool)>,
+    /// The calls that were carried out more than once, or that repeat one which failed.
+    pub repeated: Chunks<u64>,
+    /// The writes that have failed and were not made again, by their line and likeness.
+    failed: OrdMap<(u32, u64), u64>,
+    /// The node that answered last: for a slot, and for writes or reads.
+    served_by: OrdMap<(Option<u16>, bool), u32>,
+}
+
+impl Log {
+    pub fn new(started_us: u64) -> Log {
+        Log {
+            started_us,
+            calls: Chunks::default(),
+            next: 1,
+            older: Rc::default(),
+            open: OrdMap::new(),
+            tally: Tally::default(),
+            skipped: 0,
+            writes: Chunks::default(),
+            repeated: Chunks::default(),
+            failed: OrdMap::new(),
+            served_by: OrdMap::new(),
+        }
+    }
+
+    pub fn begin_anew(&mut self, now_us: u64) {
+        *self = Log { next: self.next, ..Log::new(now_us) };
+    }
+
+    fn place(&self, number: u64) -> Option<usize> {
+        usize::try_from(number.checked_sub(self.next - self.calls.len() as u64)?).ok()
+    }
+
+    pub fn get(&self, number: u64) -> Option<&Call> {
+        self.place(number).map_or_else(|| self.older.get(&number), |at| self.calls.get(at)).map(Rc::as_ref)
+    }
+
+    fn edit(&mut self, number: u64) -> Option<&mut Call> {
+        match self.place(number) {
+            Some(at) => self.calls.get_mut(at),
+            None => Rc::make_mut(&mut self.older).get_mut(&number),
+        }
+        .map(Rc::make_mut)
+    }
+
+    /// All that are kept, by their numbers.
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Call> {
+        self.older.values().chain(self.calls.iter()).map(Rc::as_ref)
+    }
+
+    /// From when on all calls are kept, in virtual microseconds.
+    pub fn whole_from_us(&self) -> u64 {
+        let first = self.calls.get(0).filter(|_| self.tally.calls > CALLS_MAX as u64);
+        first.map_or(self.started_us, |call| call.began_us)
+    }
+
+    /// Those that have not ended.
+    pub fn open(&self) -> impl Iterator<Item = &Call> {
+        self.open.values().filter_map(|&number| self.get(number))
+    }
+
+    pub fn number_of(&self, id: u64) -> Option<u64> {
+        self.open.get(&id).copied()
+    }
+
+    /// Adds a call, and gives its number.
+    pub fn begin(&mut self, id: u64, line: u32, args: &[Vec<u8>], at_us: u64) -> u64 {
+        if self.open.len() == OPEN_MAX {
+            self.open.pop_first();
+        }
+        let (number, command) = (self.next, Command::of(args));
+        let repeats = self.failed.remove(&(line, command.likeness));
+        if repeats.is_some() {
+            self.note_repeated(number);
+        }
+        self.calls.push(Rc::new(Call {
+            number,
+            line,
+            began_us: at_us,
+            end: None,
+            is_redirected: false,
+            is_retried: false,
+            attempts_left_out: 0,
+            repeats,
+            likely_node: self.served_by.get(&(command.slot, command.writes)).copied(),
+            command,
+            attempts: SmallVec::new(),
+            missed: None,
+        }));
+        self.next += 1;
+        self.open.insert(id, number);
+        self.tally.calls += 1;
+        number
+    }
+
+    /// Drops the oldest call if there is no room for another one. `is_gone` tells a write that is lost, or may be soon.
+    pub fn make_room(&mut self, now_us: u64, is_gone: impl Fn(WriteRef) -> bool) {
+        if self.calls.len() < CALLS_MAX {
+            return;
+        }
+        let is_notable = |call: &&Rc<Call>| {
+            let mut writes = call.attempts.iter().filter_map(|attempt| attempt.write);
+            call.end.is_none() || call.is_troubled(now_us) || writes.any(&is_gone)
+        };
+        if let Some(call) = self.calls.get(0).filter(is_notable) {
+            let older = Rc::make_mut(&mut self.older);
+            if older.len() == OLDER_MAX {
+                older.pop_first();
+            }
+            older.insert(call.number, Rc::clone(call));
+        }
+        self.calls.drop_first();
+    }
+
+    /// The caller has a result. Gives the number of the call.
+    pub fn end(&mut self, id: u64, result: Result<String, String>, now_us: u64) -> Option<u64> {
+        let number = self.open.remove(&id)?;
+        *if result.is_ok() { &mut self.tally.answered } else { &mut self.tally.failed } += 1;
+        let ending = match result {
+            Ok(value) => Ending::Answered(shortened(&value)),
+            Err(error) => Ending::Failed(shortened(&error)),
+        };
+        self.close(number, ending, now_us);
+        let failed = self.get(number).filter(|call| call.has_failed() && call.writes() && call.line > 0);
+        if let Some(words) = failed.map(|call| (call.line, call.command.likeness)) {
+            if self.failed.len() == FAILED_MAX {
+                self.failed.pop_first();
+            }
+            self.failed.insert(words, number);
+        }
+        Some(number)
+    }
+
+    /// Nobody waits for the open calls any more.
+    pub fn stop(&mut self, now_us: u64) {
+        for number in std::mem::take(&mut self.open).into_values() {
+            self.close(number, Ending::Stopped, now_us);
+        }
+    }
+
+    fn close(&mut self, number: u64, ending: Ending, now_us: u64) {
+        let Some(call) = self.edit(number) else { return };
+        call.end = Some((now_us, ending));
+        let held_us = call.held_us(now_us);
+        self.tally.note_time(held_us);
+    }
+
+    pub fn add_attempt(&mut self, number: u64, attempt: Attempt) {
+        let Some(call) = self.edit(number) else { return };
+        let has_failed =
+            |last: &Attempt| !last.outcome.redirects() && !matches!(last.outcome, Outcome::Answered(_));
+        let is_first_retry = !call.is_retried && call.attempts.last().is_some_and(has_failed);
+        call.is_retried |= is_first_retry;
+        call.add(attempt);
+        self.tally.retried += u64::from(is_first_retry);
+    }
+
+    /// The last attempt of a call leaves its client.
+    pub fn leave(&mut self, id: u64, now_us: u64) {
+        if let Some(last) = self.number_of(id).and_then(|number| self.edit(number)?.attempts.last_mut()) {
+            last.sent_us.get_or_insert(now_us);
+        }
+    }
+
+    /// Ends the last attempt of a call. `missed` is what its node lacked when it answered.
+    pub fn end_attempt(&mut self, number: u64, outcome: Outcome, missed: Option<Missed>, now_us: u64) {
+        let Some(call) = self.edit(number) else { return };
+        let Some(last) = call.attempts.last_mut() else { return };
+        let is_answer = matches!(outcome, Outcome::Answered(_));
+        let is_first_redirection = outcome.redirects() && !call.is_redirected;
+        // A script can change data and then end with an error.
+        let confirmed = last.write.filter(|_| outcome.is_reply());
+        (last.ended_us, last.outcome) = (Some(now_us), outcome);
+        let server =
+            last.node.filter(|_| is_answer).map(|node| ((call.command.slot, call.command.writes), node));
+        let is_stale = is_answer && missed.is_some() && !call.is_stale();
+        if is_stale {
+            call.missed = missed.map(Box::new);
+        }
+        call.is_redirected |= is_first_redirection;
+        self.tally.redirected += u64::from(is_first_redirection);
+        self.tally.stale += u64::from(is_stale);
+        if let Some((kind, node)) = server {
+            if self.served_by.len() == SLOTS_MAX && !self.served_by.contains_key(&kind) {
+                self.served_by.pop_last();
+            }
+            self.served_by.insert(kind, node);
+        }
+        if let Some(entry) = confirmed.and_then(|write| self.writes.get_mut(self.place_of_write(write)?)) {
+            entry.2 = true;
+        }
+    }
+
+    /// Where a write is in [`Log::writes`].
+    pub fn place_of_write(&self, write: WriteRef) -> Option<usize> {
+        let first = self.writes.partition_point(|(other, ..)| other.at_us < write.at_us);
+        let mut same_instant =
+            self.writes.iter_from(first).take_while(|(other, ..)| other.at_us == write.at_us);
+        same_instant.position(|(other, ..)| *other == write).map(|at| first + at)
+    }
+
+    fn note_repeated(&mut self, number: u64) {
+        if self.repeated.len() == CALLS_MAX {
+            self.repeated.drop_first();
+        }
+        self.repeated.push(number);
+    }
+
+    /// A node has carried out the attempt at a place.
+    pub fn carried_out(
+        &mut self,
+        number: u64,
+        place: (crate::sim::machines::queue::ConnRef, u64),
+        write: WriteRef,
+    ) {
+        let mut times = 0;
+        if let Some(call) = self.edit(number) {
+            if let Some(attempt) = call.attempts.iter_mut().rfind(|attempt| attempt.place == place) {
+                attempt.write = Some(write);
+            }
+            times = call.attempts.iter().filter(|attempt| attempt.write.is_some()).count();
+        }
+        if times == 2 {
+            self.note_repeated(number);
+        }
+        while self.writes.len() >= if self.skipped > 0 { SAMPLED_WRITES_MAX } else { WRITES_MAX } {
+            self.writes.drop_first();
+        }
+        self.writes.push((write, number, false));
+    }
+
+    /// Bytes of memory, about, that another state of the run does not share.
+    pub fn unshared(&self, other: Option<&Log>) -> usize {
+        let none = Log::new(0);
+        let other = other.unwrap_or(&none);
+        let older = if Rc::ptr_eq(&self.older, &other.older) { 0 } else { self.older.len() };
+        (self.calls.unshared(&other.calls).count() + older) * (size_of::<Call>() + TEXTS_LEN)
+            + self.writes.unshared(&other.writes).count() * size_of::<(WriteRef, u64, bool)>()
+            + (self.open.len() + self.served_by.len() + self.failed.len()) * 32
+    }
+}
+
+impl Call {
+    /// Whether it has failed, is stale, was tried again or was held up. What the ledger decides is in the [`Report`](super::Report).
+    pub fn is_troubled(&self, now_us: u64) -> bool {
+        self.has_failed() || self.is_stale() || self.is_retried || self.held_us(now_us) >= SLOW_US
+    }
+}

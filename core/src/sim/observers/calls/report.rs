@@ -1,0 +1,211 @@
+//! What a world says about the calls of its clients.
+
+use super::call::{Call, Stale};
+use super::log::Log;
+use super::wire::Wire;
+use crate::sim::clients::client::Kind;
+use crate::sim::observers::ledger::{Cause, Risk, Status, Verdicts, WriteRef};
+use crate::sim::world::World;
+use serde::{Deserialize, Serialize};
+use vitrine_collections::OrdSet;
+
+/// A call that is held up for so long counts as slow, in microseconds.
+const LONG_US: u64 = 500_000;
+/// How many tries of the code at one write are looked at, from the last one back.
+const REPEATS_MAX: usize = 32;
+
+/// What makes calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum CallerKind {
+    /// Somebody's JavaScript.
+    Code,
+    /// The clients of a workload.
+    Workload,
+    /// A redis-cli.
+    Terminal,
+}
+
+/// A client whose calls are followed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Caller {
+    /// Its number among the clients of the world.
+    pub client: u32,
+    /// The name of its host.
+    pub name: String,
+    /// What it is.
+    pub kind: CallerKind,
+    /// The node that it belongs to, if it is the terminal of one.
+    pub node: Option<String>,
+    /// When it was last started, in virtual microseconds.
+    pub started_us: u64,
+}
+
+/// The counts of a client's calls since it was last started. A call counts once in each.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    /// All that are followed.
+    pub calls: u64,
+    /// Operations of a busy workload that are not followed. Of these counts, only `lost` has them.
+    pub skipped: u64,
+    /// The caller got a result.
+    pub answered: u64,
+    /// The caller got an error.
+    pub failed: u64,
+    /// Confirmed writes that the ledger calls lost.
+    pub lost: u64,
+    /// Reads that missed a confirmed write.
+    pub stale: u64,
+    /// Answered with MOVED or ASK.
+    pub redirected: u64,
+    /// Tried again after an error or a lost connection.
+    pub retried: u64,
+    /// Carried out more than once, with more than one of the changes still in the data. The library sent it again, or the code did after an error.
+    pub twice: u64,
+    /// Held up for half a second or more.
+    pub slow: u64,
+    /// The longest time for which one was held up, in microseconds. Calls that still wait count too.
+    pub longest_us: u64,
+}
+
+impl Tally {
+    pub(super) fn note_time(&mut self, held_us: u64) {
+        self.longest_us = self.longest_us.max(held_us);
+        self.slow += u64::from(held_us >= LONG_US);
+    }
+}
+
+/// The calls of one client at one instant, with the verdicts of the ledger.
+pub struct Report<'a> {
+    pub(super) world: &'a World,
+    pub(super) wire: &'a Wire,
+    log: &'a Log,
+    client: u32,
+    verdicts: Verdicts<'a>,
+    /// The numbers of calls.
+    lost: OrdSet<u64>,
+    twice: OrdSet<u64>,
+}
+
+impl World {
+    /// The clients whose calls are followed, in the order of their numbers. There are none without a ledger.
+    pub fn callers(&self) -> Vec<Caller> {
+        let caller = |(&client, log): (&u32, &Log)| {
+            let entry = self.clients.get(client as usize)?;
+            let kind = match entry.kind {
+                Kind::Terminal(_) if log.tally.calls == 0 => return None,
+                Kind::Terminal(_) => CallerKind::Terminal,
+                Kind::Load(_) => CallerKind::Workload,
+                _ => CallerKind::Code,
+            };
+            let name = self.net.hosts[entry.link.host as usize].name.clone();
+            let own = if let Kind::Terminal(terminal) = &entry.kind { terminal.own() } else { None };
+            let node = own.map(|place| self.name_at_place(place));
+            Some(Caller { client, name, kind, node, started_us: log.started_us })
+        };
+        self.watch.calls.clients.iter().map(|(client, own)| (client, &own.0)).filter_map(caller).collect()
+    }
+
+    /// The calls of one of [`World::callers`]. Never changes the run.
+    pub fn calls(&self, client: u32) -> Option<Report<'_>> {
+        let (log, wire) = &**self.watch.calls.clients.get(&client)?;
+        let verdicts = self.verdicts()?;
+        let mut lost = OrdSet::new();
+        for (first_us, last_us) in verdicts.times_of_losses() {
+            let first = log.writes.partition_point(|(write, ..)| write.at_us < first_us);
+            let writes = log.writes.iter_from(first).take_while(|(write, ..)| write.at_us <= last_us);
+            let gone =
+                writes.filter(|(write, _, confirmed)| *confirmed && verdicts.status(*write) == Status::Lost);
+            lost.extend(gone.map(|(_, number, _)| *number));
+        }
+        let stays = |write: &WriteRef| {
+            !matches!(verdicts.status(*write), Status::Lost | Status::AtRisk(Risk::Stranded))
+        };
+        let changes =
+            |call: &Call| call.attempts.iter().filter_map(|attempt| attempt.write).filter(stays).count();
+        let is_twice = |call: &Call| {
+            let tries = std::iter::successors(Some(call), |call| log.get(call.repeats?));
+            changes(call) > 0 && tries.take(REPEATS_MAX).map(changes).sum::<usize>() > 1
+        };
+        let twice =
+            log.repeated.iter().copied().filter(|&number| log.get(number).is_some_and(is_twice)).collect();
+        Some(Report { world: self, wire, log, client, verdicts, lost, twice })
+    }
+}
+
+impl<'a> Report<'a> {
+    /// The counts.
+    pub fn tally(&self) -> Tally {
+        let mut tally = Tally {
+            lost: self.lost.len() as u64 + self.lost_beside().len() as u64,
+            twice: self.twice.len() as u64,
+            skipped: self.log.skipped,
+            ..self.log.tally.clone()
+        };
+        self.log.open().for_each(|call| tally.note_time(call.held_us(self.world.now_us())));
+        tally
+    }
+
+    /// When the lost writes of a workload were carried out that no call shows as lost, in virtual microseconds.
+    pub fn lost_beside(&self) -> Vec<u64> {
+        if !matches!(self.world.clients[self.client as usize].kind, Kind::Load(_)) {
+            return Vec::new();
+        }
+        let is_followed = |write: &WriteRef| {
+            let entry = self.log.place_of_write(*write).and_then(|at| self.log.writes.get(at));
+            entry.is_some_and(|(_, number, _)| self.lost.contains(number))
+        };
+        let all = self.verdicts.lost_of(self.client).filter(|write| write.at_us >= self.log.started_us);
+        all.filter(|write| !is_followed(write)).map(|write| write.at_us).collect()
+    }
+
+    /// The calls that are kept, by their numbers.
+    pub fn calls(&self) -> impl DoubleEndedIterator<Item = &'a Call> + use<'a> {
+        self.log.iter()
+    }
+
+    /// The call with a number, if it is kept.
+    pub fn call(&self, number: u64) -> Option<&'a Call> {
+        self.log.get(number)
+    }
+
+    /// When the client was last started, in virtual microseconds.
+    pub fn started_us(&self) -> u64 {
+        self.log.started_us
+    }
+
+    /// From when on all calls are kept, in virtual microseconds. Of earlier ones, only those in trouble are.
+    pub fn whole_from_us(&self) -> u64 {
+        self.log.whole_from_us()
+    }
+
+    /// Whether a call was confirmed, and its write is lost.
+    pub fn is_lost(&self, call: &Call) -> bool {
+        self.lost.contains(&call.number)
+    }
+
+    /// Whether the data has a call's write more than once.
+    pub fn is_twice(&self, call: &Call) -> bool {
+        self.twice.contains(&call.number)
+    }
+
+    /// What the ledger says of the last write that a call has made, and why it is lost if it is.
+    pub fn fate(&self, call: &Call) -> Option<(Status, Option<Cause>)> {
+        let write = call.attempts.iter().rev().find_map(|attempt| attempt.write)?;
+        Some((self.verdicts.status(write), self.verdicts.cause(write)))
+    }
+
+    /// What a read has missed, if it is stale.
+    pub fn stale(&self, call: &Call) -> Option<Stale> {
+        let (missed, last) = (call.missed.as_deref()?, call.attempts.last()?);
+        let name = |node: u32| Some(self.world.procs.get(node as usize)?.name.clone());
+        let entry = self.log.place_of_write(missed.newest).and_then(|at| self.log.writes.get(at));
+        Some(Stale {
+            read_on: name(last.node?)?,
+            written_on: name(missed.writer)?,
+            writes: missed.count,
+            age_us: last.began_us.saturating_sub(missed.oldest_us),
+            call: entry.map(|(_, number, _)| *number),
+            is_lost: self.verdicts.status(missed.newest) == Status::Lost,
+        })
+    }
+}

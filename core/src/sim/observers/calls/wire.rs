@@ -1,0 +1,379 @@
+//! Which bytes on a client's connections belong to which call.
+//!
+//! Each command that leaves is given to a call that has the same words and is on no connection: the one that the library has named, or else the
+//! oldest. A command without such a call is the library's own. Replies come in the order of the commands, with three exceptions: messages
+//! come unasked, SUBSCRIBE has a reply for each channel, and the commands of a transaction are answered by EXEC.
+
+use super::Desk;
+use super::call::{Attempt, Outcome};
+use super::command::{Command, likeness, text_of};
+use super::log::{CALLS_MAX, Log};
+use crate::host::NetError;
+use crate::resp::{Decoder, Value, split_requests};
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::support::chunks::Chunks;
+use crate::store::num::parse_i64;
+use std::collections::VecDeque;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// How many attempts to connect are kept.
+const DIALS_MAX: usize = 1_000;
+/// How many commands of one connection can wait for their replies. Beyond that, the connection is no longer followed.
+const ASKED_MAX: usize = 100_000;
+
+/// The time from the first packet of a connection until it can carry calls.
+#[derive(Clone, Debug)]
+pub(super) struct Dial {
+    pub node: Option<u32>,
+    pub address: String,
+    pub began_us: u64,
+    /// When the connection came up. The library may still wait for the reply to a first command of its own.
+    pub up_us: Option<u64>,
+    pub ended_us: Option<u64>,
+    pub outcome: Outcome,
+}
+
+/// Why a call may be sent, from the most likely reason to the least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Claim {
+    /// It waits, and has no answer.
+    Waits,
+    /// It has failed without an answer. After a time-out, libraries may still have its command in their queue.
+    Failed,
+    /// It has an answer, and its caller does not. A pipeline is sent again as a whole.
+    Answered,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Kind {
+    Other,
+    Exec,
+    /// DISCARD or RESET.
+    Discard,
+    /// A command of this name, of which so many confirmations are still to come.
+    Subscription(Vec<u8>, usize),
+}
+
+/// A command that waits for its reply.
+#[derive(Clone, Debug)]
+struct Asked {
+    /// Its number on the connection, from 1.
+    request: u64,
+    call: Option<u64>,
+    kind: Kind,
+}
+
+#[derive(Clone, Debug)]
+struct Socket {
+    dial: Dial,
+    /// The beginning of a command.
+    unsent: Vec<u8>,
+    requests: u64,
+    asked: VecDeque<Asked>,
+    /// The commands of the transaction that were answered with QUEUED.
+    queued: Vec<Asked>,
+    /// Whether MULTI was sent, and the number of the first write since.
+    multi: Option<Option<u64>>,
+    decoder: Decoder,
+    is_subscribed: bool,
+    db: usize,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Wire {
+    sockets: OrdMap<ConnRef, Socket>,
+    /// The calls that are on no connection, by their likeness.
+    idle: OrdSet<(u64, Claim, u64)>,
+    /// The calls that the library has said it sends now, by their likeness and in that order. They come before the idle ones.
+    named: OrdMap<u64, VecDeque<u64>>,
+    /// Those that have ended, in that order.
+    dials: Chunks<Dial>,
+}
+
+impl Wire {
+    pub fn weight(&self) -> usize {
+        let socket =
+            |socket: &Socket| 256 + socket.asked.len() * size_of::<Asked>() + socket.decoder.buffered();
+        self.sockets.values().map(socket).sum::<usize>() + self.idle.len() * 32
+    }
+
+    /// The attempts to connect that had not ended before an instant.
+    pub fn dials_since(&self, from_us: u64) -> impl Iterator<Item = &Dial> {
+        let first = self.dials.partition_point(|dial| dial.ended_us <= Some(from_us));
+        let is_under_way = |socket: &&Socket| {
+            socket.dial.ended_us.is_none() && (socket.dial.up_us.is_none() || socket.requests > 0)
+        };
+        self.dials
+            .iter_from(first)
+            .chain(self.sockets.values().filter(is_under_way).map(|socket| &socket.dial))
+    }
+
+    /// A call is on no connection, and the library may send it.
+    pub fn expect(&mut self, log: &Log, number: u64) {
+        let Some(call) = log.get(number) else { return };
+        let last = call.attempts.last().map(|last| &last.outcome);
+        let claim = match (&call.end, last) {
+            (_, Some(Outcome::Pending)) => return,
+            (None, Some(Outcome::Answered(_))) => Claim::Answered,
+            (None, _) => Claim::Waits,
+            // A library can still follow a redirection for a call that has timed out.
+            _ if call.has_failed() && !matches!(last, Some(Outcome::Answered(_))) => Claim::Failed,
+            _ => return,
+        };
+        if self.idle.len() >= 3 * CALLS_MAX {
+            self.idle.retain(|&(.., number)| log.get(number).is_some());
+        }
+        self.idle.insert((call.command.likeness, claim, number));
+    }
+
+    /// The library says that it sends a call now.
+    pub fn expect_next(&mut self, log: &Log, number: u64) {
+        let Some(likeness) = log.get(number).map(|call| call.command.likeness) else { return };
+        if [Claim::Waits, Claim::Answered]
+            .into_iter()
+            .any(|claim| self.idle.remove(&(likeness, claim, number)))
+        {
+            let named = self.named.entry(likeness).or_default();
+            if named.len() < CALLS_MAX {
+                named.push_back(number);
+            }
+        }
+    }
+
+    pub fn call_ended(&mut self, log: &Log, number: u64) {
+        let Some(call) = log.get(number) else { return };
+        if let Some(named) = self.named.get_mut(&call.command.likeness) {
+            named.retain(|&other| other != number);
+            if named.is_empty() {
+                self.named.remove(&call.command.likeness);
+            }
+        }
+        for claim in [Claim::Waits, Claim::Answered] {
+            self.idle.remove(&(call.command.likeness, claim, number));
+        }
+        if !self.sockets.is_empty() || !self.dials.is_empty() {
+            self.expect(log, number);
+        }
+    }
+
+    /// Takes the calls for `count` commands that are alike and leave together: oldest first, except that the named ones keep their order.
+    fn claim(&mut self, likeness: u64, count: usize) -> VecDeque<u64> {
+        let mut named = self.named.remove(&likeness).unwrap_or_default();
+        if named.len() > count {
+            self.named.insert(likeness, named.split_off(count));
+        }
+        let of = |claim| self.idle.range((likeness, claim, 0)..=(likeness, claim, u64::MAX));
+        let idle = of(Claim::Waits).chain(of(Claim::Failed).rev()).chain(of(Claim::Answered));
+        let idle: Vec<_> = idle.take(count - named.len()).copied().collect();
+        for entry in &idle {
+            self.idle.remove(entry);
+        }
+        let idle = idle.into_iter().map(|(.., number)| (number, false));
+        let mut all: Vec<(u64, bool)> = idle.chain(named.iter().map(|&number| (number, true))).collect();
+        all.sort_unstable();
+        all.into_iter()
+            .filter_map(|(number, is_named)| if is_named { named.pop_front() } else { Some(number) })
+            .collect()
+    }
+
+    pub fn open(&mut self, desk: &Desk<'_>, conn: ConnRef, host: &str, port: u16) {
+        let dial = Dial {
+            node: desk.net.reach(host, port),
+            address: super::command::shortened(&format!("{host}:{port}")),
+            began_us: desk.now_us,
+            up_us: None,
+            ended_us: None,
+            outcome: Outcome::Pending,
+        };
+        let socket = Socket {
+            dial,
+            unsent: Vec::new(),
+            requests: 0,
+            asked: VecDeque::new(),
+            queued: Vec::new(),
+            multi: None,
+            decoder: Decoder::new(),
+            is_subscribed: false,
+            db: 0,
+        };
+        self.sockets.insert(conn, socket);
+    }
+
+    pub fn connected(&mut self, now_us: u64, conn: ConnRef) {
+        if let Some(socket) = self.sockets.get_mut(&conn) {
+            socket.dial.up_us = Some(now_us);
+        }
+    }
+
+    fn end_dial(&mut self, dial: &mut Dial, outcome: Outcome, now_us: u64) {
+        if dial.ended_us.is_none() {
+            (dial.ended_us, dial.outcome) = (Some(now_us), outcome);
+            if self.dials.len() == DIALS_MAX {
+                self.dials.drop_first();
+            }
+            self.dials.push(dial.clone());
+        }
+    }
+
+    pub fn sent(&mut self, desk: &mut Desk<'_>, conn: ConnRef, bytes: &[u8]) {
+        let Some(mut socket) = self.sockets.remove(&conn) else { return };
+        // Nobody has waited for a connection that stood idle.
+        if socket.requests == 0 && socket.dial.up_us < Some(desk.now_us) {
+            socket.dial.ended_us = socket.dial.up_us;
+        }
+        socket.unsent.extend_from_slice(bytes);
+        let (lens, mut commands): (Vec<usize>, Vec<Vec<Vec<u8>>>) = split_requests(&socket.unsent).unzip();
+        socket.unsent.drain(..lens.iter().sum::<usize>());
+        commands.retain(|args| !args.is_empty());
+        let likenesses: Vec<u64> = commands.iter().map(|args| likeness(args)).collect();
+        let mut counts = OrdMap::<u64, usize>::new();
+        likenesses.iter().for_each(|&likeness| *counts.entry(likeness).or_default() += 1);
+        let mut calls: OrdMap<u64, VecDeque<u64>> =
+            counts.into_iter().map(|(likeness, count)| (likeness, self.claim(likeness, count))).collect();
+        for (args, likeness) in commands.iter().zip(likenesses) {
+            let call = calls.get_mut(&likeness).and_then(VecDeque::pop_front);
+            if call.is_some() {
+                self.end_dial(&mut socket.dial, Outcome::Passed, desk.now_us);
+            }
+            socket.ask(desk, conn, args, call);
+        }
+        if socket.asked.len() <= ASKED_MAX {
+            self.sockets.insert(conn, socket);
+        }
+    }
+
+    pub fn received(&mut self, desk: &mut Desk<'_>, conn: ConnRef, bytes: &[u8]) {
+        let Some(mut socket) = self.sockets.remove(&conn) else { return };
+        self.end_dial(&mut socket.dial, Outcome::Passed, desk.now_us);
+        socket.decoder.feed(bytes);
+        while let Ok(Some(reply)) = socket.decoder.next() {
+            let reply = if let Value::Attribute(_, reply) = reply { *reply } else { reply };
+            for (asked, outcome) in socket.answer(reply) {
+                self.settle(desk, conn, &asked, outcome);
+            }
+        }
+        self.sockets.insert(conn, socket);
+    }
+
+    fn settle(&mut self, desk: &mut Desk<'_>, conn: ConnRef, asked: &Asked, outcome: Outcome) {
+        match asked.call.filter(|&number| desk.log.get(number).is_some()) {
+            Some(number) => {
+                desk.end_attempt(number, outcome);
+                self.expect(desk.log, number);
+            }
+            None => drop(desk.leave_place((conn, asked.request), &outcome)),
+        }
+    }
+
+    pub fn closed(&mut self, desk: &mut Desk<'_>, conn: ConnRef, error: Option<NetError>) {
+        let Some(mut socket) = self.sockets.remove(&conn) else { return };
+        let outcome = Outcome::of_close(error);
+        if socket.dial.up_us.is_none() || socket.requests > 0 {
+            self.end_dial(&mut socket.dial, outcome.clone(), desk.now_us);
+        }
+        for asked in socket.queued.iter().chain(&socket.asked) {
+            self.settle(desk, conn, asked, outcome.clone());
+        }
+    }
+
+    /// The program is over: it has no connections, and sends none of its calls any more.
+    pub fn close_all(&mut self, desk: &mut Desk<'_>) {
+        while let Some(&conn) = self.sockets.keys().next() {
+            self.closed(desk, conn, None);
+        }
+        self.idle.clear();
+        self.named.clear();
+    }
+}
+
+fn outcome_of(reply: &Value) -> Outcome {
+    reply.as_error().map_or_else(|| Outcome::Answered(text_of(reply)), Outcome::of_error)
+}
+
+impl Socket {
+    /// A command leaves.
+    fn ask(&mut self, desk: &mut Desk<'_>, conn: ConnRef, args: &[Vec<u8>], call: Option<u64>) {
+        self.requests += 1;
+        let (request, name) = (self.requests, args[0].to_ascii_lowercase());
+        if let Some(number) = call {
+            let attempt = Attempt::new(self.dial.node, (conn, request), desk.now_us, true);
+            desk.try_call(number, attempt, request..=request, self.db);
+        } else if desk.is_external && Command::of(args).slot.is_some() {
+            // A library's own commands have no keys.
+            desk.log.skipped += 1;
+        }
+        let mut kind = Kind::Other;
+        match &name[..] {
+            b"multi" => self.multi = Some(None),
+            b"exec" => {
+                kind = Kind::Exec;
+                // The ledger counts a transaction as one write, and knows it by its first.
+                if let Some(first) = self.multi.take().flatten() {
+                    desk.credit((conn, request), (conn, first));
+                }
+            }
+            b"discard" | b"reset" => (kind, self.multi) = (Kind::Discard, None),
+            b"select" => {
+                let db = args.get(1).and_then(|db| usize::try_from(parse_i64(db)?).ok());
+                self.db = db.unwrap_or(self.db);
+            }
+            _ if self.multi == Some(None)
+                && call.is_some_and(|n| desk.log.get(n).is_some_and(|c| c.writes())) =>
+            {
+                self.multi = Some(Some(request));
+            }
+            _ if self.multi.is_none() && name.ends_with(b"subscribe") => {
+                kind = Kind::Subscription(name, (args.len() - 1).max(1));
+            }
+            _ => {}
+        }
+        self.asked.push_back(Asked { request, call, kind });
+    }
+
+    /// Whether a reply is a message, or a confirmation that does not end a command.
+    fn comes_unasked(&mut self, reply: &Value) -> bool {
+        let is_push = matches!(reply, Value::Push(_));
+        let words = reply.as_array().unwrap_or_default();
+        let first = words.first().and_then(Value::as_bytes).unwrap_or_default();
+        let was_subscribed = self.is_subscribed;
+        let awaited = match self.asked.front_mut() {
+            Some(Asked { kind: Kind::Subscription(name, left), .. }) if name == first => Some(left),
+            _ => None,
+        };
+        // In RESP3 a subscriber may read keys, and only a push is a message.
+        if first.ends_with(b"subscribe") && !is_push && (was_subscribed || awaited.is_some()) {
+            self.is_subscribed = words.get(2).and_then(Value::as_integer) != Some(0);
+        }
+        match awaited {
+            Some(left) => {
+                *left -= 1;
+                *left > 0
+            }
+            None => {
+                is_push || (was_subscribed && (first.ends_with(b"message") || first.ends_with(b"subscribe")))
+            }
+        }
+    }
+
+    /// The commands that a reply ends.
+    fn answer(&mut self, reply: Value) -> Vec<(Asked, Outcome)> {
+        if self.comes_unasked(&reply) {
+            return Vec::new();
+        }
+        let Some(asked) = self.asked.pop_front() else { return Vec::new() };
+        if matches!(&reply, Value::Status(text) if text == b"QUEUED") {
+            self.queued.push(asked);
+            return Vec::new();
+        }
+        let mut ended = Vec::new();
+        if matches!(asked.kind, Kind::Exec | Kind::Discard) {
+            for (at, queued) in std::mem::take(&mut self.queued).into_iter().enumerate() {
+                let own = reply.as_array().and_then(|all| all.get(at)).or(reply.as_error().map(|_| &reply));
+                let dropped = || Outcome::Refused("the transaction was not executed".to_owned());
+                ended.push((queued, own.map_or_else(dropped, outcome_of)));
+            }
+        }
+        ended.push((asked, outcome_of(&reply)));
+        ended
+    }
+}

@@ -1,0 +1,125 @@
+//! What is left of the far past after [folding](super::fold), beside the counts of writes that somebody still has.
+
+use super::cause::{Cause, Found};
+use super::holding::{LineId, Pos};
+use super::lines::{Detail, Write};
+use std::rc::Rc;
+use vitrine_collections::OrdMap;
+
+/// How many losses of the far past are told apart. Older ones are added up by node and kind of cause.
+pub const LOSSES_MAX: usize = 256;
+/// How many writes of such a loss are listed.
+pub(super) const LISTED_MAX: usize = 32;
+
+/// Writes that were lost together, and that nothing can bring back.
+#[derive(Clone, Debug)]
+pub(super) struct Gone {
+    /// The node that executed them.
+    pub node: u32,
+    /// Their owner at the time of the fold.
+    pub owner: Option<u32>,
+    pub cause: Cause,
+    /// How many losses were added up in it.
+    pub losses: u64,
+    pub count: u64,
+    pub first_us: u64,
+    pub last_us: u64,
+    pub listed: Vec<(LineId, Write, Detail)>,
+}
+
+impl Gone {
+    /// Whether a loss of this node's writes is the same one.
+    pub fn is(&self, node: u32, cause: &Cause) -> bool {
+        (self.node, self.cause.kind, self.cause.at_us) == (node, cause.kind, cause.at_us)
+    }
+
+    /// Its cause as reports tell it.
+    pub fn told(&self) -> Cause {
+        let text = match self.losses {
+            1 => self.cause.text.clone(),
+            losses => {
+                format!("{losses} older losses of the same kind, combined. In the first, {}", self.cause.text)
+            }
+        };
+        Cause { text, ..self.cause.clone() }
+    }
+
+    fn add(&mut self, other: &Gone) {
+        self.count += other.count;
+        self.first_us = self.first_us.min(other.first_us);
+        self.last_us = self.last_us.max(other.last_us);
+        self.listed.extend(other.listed.iter().take(LISTED_MAX - self.listed.len()).cloned());
+    }
+}
+
+/// Checkpoints share it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Archive {
+    /// Oldest first.
+    pub gone: Vec<Rc<Gone>>,
+    /// The causes of lost writes that a file or a stream may still bring back. What happened then may be forgotten.
+    pub causes: OrdMap<Pos, Rc<Found>>,
+    /// When the last fold was, in virtual microseconds.
+    pub folded_us: u64,
+    /// Writes before this instant are folded.
+    pub before_us: u64,
+    /// How many counts the last fold has left.
+    pub counts: usize,
+}
+
+impl Archive {
+    /// Takes in a loss, or the rest of one.
+    pub fn add(&mut self, new: Gone) {
+        match self.gone.iter_mut().rfind(|old| old.is(new.node, &new.cause)) {
+            Some(old) => Rc::make_mut(old).add(&new),
+            None => self.gone.push(Rc::new(new)),
+        }
+    }
+
+    /// Adds up the oldest losses, until `losses_max` are left or no two are alike.
+    pub fn thin(&mut self, losses_max: usize) {
+        let mut surplus = self.gone.len().saturating_sub(losses_max);
+        let mut first_of_kind = OrdMap::new();
+        for gone in std::mem::take(&mut self.gone) {
+            let at = *first_of_kind.entry((gone.node, gone.cause.kind)).or_insert(self.gone.len());
+            match self.gone.get_mut(at).filter(|_| surplus > 0).map(Rc::make_mut) {
+                Some(first) => {
+                    first.add(&gone);
+                    first.losses += gone.losses;
+                    surplus -= 1;
+                }
+                None => self.gone.push(gone),
+            }
+        }
+    }
+
+    /// The loss that took what a node executed at an instant.
+    pub fn loss_at(&self, node: u32, at_us: u64) -> Option<&Gone> {
+        let has = |gone: &&Gone| gone.node == node && (gone.first_us..=gone.last_us).contains(&at_us);
+        self.gone.iter().map(Rc::as_ref).rfind(has)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::observers::ledger::CauseKind;
+
+    #[test]
+    fn the_oldest_losses_are_added_up_by_their_kind() {
+        let mut archive = Archive::default();
+        for at_us in 0..10 {
+            let kind = if at_us % 2 == 0 { CauseKind::UnsyncedTail } else { CauseKind::WipedDisk };
+            let cause = Cause { kind, at_us, record: 0, text: format!("A1 failed at {at_us}") };
+            let (first_us, last_us, listed) = (at_us, at_us, Vec::new());
+            archive.add(Gone { node: 0, owner: None, cause, losses: 1, count: 3, first_us, last_us, listed });
+        }
+        archive.thin(4);
+        assert_eq!(archive.gone.iter().map(|gone| gone.count).collect::<Vec<_>>(), [12, 12, 3, 3]);
+        assert_eq!(
+            archive.gone[0].told().text,
+            "4 older losses of the same kind, combined. In the first, A1 failed at 0"
+        );
+        assert_eq!(archive.loss_at(0, 9).unwrap().told().text, "A1 failed at 9");
+    }
+}

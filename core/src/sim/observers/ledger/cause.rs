@@ -1,0 +1,409 @@
+//! Why a write is lost.
+//!
+//! The owner's data is traced back, from replica to master and through restarts, to where it parted from the data that had the write. A cause
+//! only names nodes on that way, and only what was seen to happen to them.
+
+use crate::sim::machines::disk::Unsynced;
+use crate::sim::machines::trace::Life;
+use crate::sim::observers::ledger::Ledger;
+use crate::sim::observers::ledger::moves::Route;
+use crate::sim::observers::ledger::past::{End, Ended, Happened, Reads, Refusal, What};
+use crate::sim::processes::process::Process;
+use crate::sim::processes::program::ProgramKind;
+use serde::{Deserialize, Serialize};
+use vitrine_collections::OrdMap;
+
+/// The end of a cause if the loss is not certain.
+const MAY_HAVE_IT: &str = "an uploaded file that the ledger does not track, so the write may still exist";
+
+/// The kinds of causes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CauseKind {
+    /// The master ended before the replica that took over had received the write: replication is asynchronous.
+    AsyncReplication,
+    /// A master that others had replaced, or were about to, went on accepting writes and then gave up its dataset for the new
+    /// master's.
+    MinorityMaster,
+    /// The replica that took over had had the write, and had lost it in a restart of its own.
+    StaleReplica,
+    /// The replica that took over had never been synchronised with the master: it had no data, or another master's. Redis asks a replica
+    /// how long it has been without a master, and not which one that was (`clusterHandleSlaveFailover`, cluster.c 7.0.15).
+    NeverSynced,
+    /// The power went before the end of the append-only file was synced, and the master came back without it.
+    UnsyncedTail,
+    /// The same, and the disk kept a part of the unsynced pages.
+    TornTail,
+    /// The power went after an fsync had failed: the kernel counted the pages as clean.
+    FailedFsync,
+    /// The power went, and the disk did not have what it had said was durable.
+    LyingDisk,
+    /// The disk had refused to write the append-only file (full, read-only, errors).
+    RefusedWrite,
+    /// The process was killed while the write was still in its own buffer.
+    Unwritten,
+    /// There is no append-only file, and the last snapshot is older than the write.
+    OldSnapshot,
+    /// There is neither an append-only file nor a snapshot.
+    NoFiles,
+    /// The disk was wiped.
+    WipedDisk,
+    /// The ledger cannot tell. That is a fault of the ledger.
+    Unknown,
+    /// Somebody had the node load files without the write: a copied file, another redis.conf, DEBUG RELOAD.
+    OtherFiles,
+    /// Redis refuses the file that had the write, or reads something else from it.
+    DamagedFile,
+    /// The node was not writing the append-only file that it starts from: that was off, or its first rewrite had not ended.
+    IdleAof,
+    /// The node gave its data up: it was made a replica of a stranger, was reset, or lost a slot whose keys were not moved. Or it
+    /// rejected the command as a replica.
+    Discarded,
+    /// A master that Sentinels had replaced started again as a master, as its redis.conf said, and accepted writes until they made it a replica.
+    ReturnedMaster,
+}
+
+/// Why writes are lost.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cause {
+    /// The kind.
+    pub kind: CauseKind,
+    /// When what decided it happened, in virtual microseconds.
+    pub at_us: u64,
+    /// The last record of the trace at that instant: what it was stands there and just before.
+    pub record: u64,
+    /// A sentence.
+    pub text: String,
+}
+
+/// A cause, behind the index in the past of what decided it. That tells causes of one instant apart.
+pub(super) type Found = (usize, Cause);
+
+/// A dataset that had the write and lost it, with its index in the past.
+#[derive(Clone, Copy)]
+struct Lapse<'a> {
+    index: usize,
+    happened: &'a Happened,
+    ended: &'a Ended,
+}
+
+impl Lapse<'_> {
+    fn cause(self, kind: CauseKind, text: String) -> Found {
+        (self.index, Cause { kind, at_us: self.happened.at_us, record: self.happened.record, text })
+    }
+}
+
+/// The search for the cause of one write's loss.
+struct Inquiry<'a> {
+    ledger: &'a Ledger,
+    procs: &'a [Process],
+    route: &'a Route,
+    written_us: u64,
+    /// Oldest first.
+    lapses: Vec<Lapse<'a>>,
+}
+
+impl Ledger {
+    /// Why nobody has a write.
+    pub(super) fn cause(
+        &self,
+        procs: &[Process],
+        route: &Route,
+        written_us: u64,
+        owner: Option<u32>,
+    ) -> Found {
+        let lapses = self.past.all.iter().enumerate().filter_map(|(index, happened)| match &happened.what {
+            What::Ended(ended) if route.is_in(&ended.from) && !route.is_in(&ended.to) => {
+                Some(Lapse { index, happened, ended })
+            }
+            _ => None,
+        });
+        let inquiry = Inquiry { ledger: self, procs, route, written_us, lapses: lapses.collect() };
+        let (index, mut cause) = self.inquire(&inquiry, owner);
+        // A cause that was folded has the remark already.
+        if let Some(node) =
+            inquiry.restored_from_foreign(owner).filter(|_| !cause.text.ends_with(MAY_HAVE_IT))
+        {
+            cause.text = format!("{}. {} got {MAY_HAVE_IT}", cause.text, inquiry.name(node));
+        }
+        (index, cause)
+    }
+
+    fn inquire(&self, inquiry: &Inquiry<'_>, owner: Option<u32>) -> Found {
+        let Inquiry { route, written_us, .. } = *inquiry;
+        let archive = &self.archive;
+        if let Some(found) = archive.causes.get(&route.pos)
+            && inquiry.lapses.iter().all(|lapse| lapse.happened.at_us <= archive.folded_us)
+        {
+            return Found::clone(found);
+        }
+        // A node's earlier lapses were restarts that the write survived.
+        let last_of_each: OrdMap<u32, Lapse<'_>> =
+            inquiry.in_memory().map(|lapse| (lapse.happened.node, lapse)).collect();
+        let last = last_of_each.into_values().max_by_key(|lapse| (lapse.ended.was_master, lapse.index));
+        let master = owner.or_else(|| Some(self.past.successor(last?.happened.node)));
+        let traced = master.and_then(|master| inquiry.trace_back(master, owner.is_some()));
+        traced.or_else(|| last.map(|last| inquiry.own_loss(last, false))).unwrap_or_else(|| {
+            let text =
+                format!("no node has what {} executed", inquiry.name(self.lines.all[route.pos.line].node));
+            (0, Cause { kind: CauseKind::Unknown, at_us: written_us, record: 0, text })
+        })
+    }
+}
+
+impl<'a> Inquiry<'a> {
+    fn name(&self, node: u32) -> &str {
+        self.procs.get(node as usize).map_or("another server", |process| &process.name)
+    }
+
+    fn in_memory(&self) -> impl DoubleEndedIterator<Item = Lapse<'a>> {
+        self.lapses.iter().copied().filter(|lapse| !lapse.ended.how.is_on_disk())
+    }
+
+    /// The owner, or a node that had the write, if it was later given a file whose writes are not known.
+    fn restored_from_foreign(&self, owner: Option<u32>) -> Option<u32> {
+        let mut nodes = owner.into_iter().chain(self.lapses.iter().map(|lapse| lapse.happened.node));
+        nodes.find(|&node| self.ledger.nodes[node as usize].foreign_us >= Some(self.written_us))
+    }
+
+    /// What happened to a node, for a sentence that begins with its name.
+    fn words(&self, how: &End) -> String {
+        match how {
+            End::Process(_, Some(how)) => (*how).into(),
+            End::Process(Life::Killed, _) => "was killed".into(),
+            End::Process(Life::PowerLost, _) | End::Power(_) => "lost its power".into(),
+            End::Process(Life::Exited { code: 0 }, _) => "was shut down".into(),
+            End::Process(life @ Life::Exited { code }, _) => {
+                life.memory_words().map_or_else(|| format!("exited with code {code}"), str::to_owned)
+            }
+            End::Process(..) => "ended".into(),
+            End::Resync(master) => {
+                format!("discarded it in a full sync from {}", self.name(master.unwrap_or(u32::MAX)))
+            }
+            End::Reload => "replaced its data with its files (DEBUG RELOAD)".into(),
+            End::Reset => "deleted its data (CLUSTER RESET)".into(),
+            End::SlotLost => {
+                "deleted the key when another master took its slot, before the key was moved".into()
+            }
+            End::Wiped => "had its disk wiped".into(),
+            End::Copied { node, path, to_path } => {
+                format!("had its {to_path} replaced by {path} of {}", self.name(*node))
+            }
+            End::Uploaded { path } => format!("had its {path} replaced by an upload"),
+            End::Deleted { path } => format!("had its {path} deleted"),
+            End::Removed => "was removed".into(),
+            End::Flipped => "had bits flipped on its disk".into(),
+            End::Conf => "got a redis.conf that reads other files".into(),
+            End::Installed(version) => format!("was changed to {version}, which does not load its files"),
+        }
+    }
+
+    /// Follows a master's data back to where it parted from the write; `None` if the two have no common past.
+    fn trace_back(&self, mut node: u32, is_running: bool) -> Option<Found> {
+        let past = &self.ledger.past.all;
+        // The earliest promotion on the way so far, and the last that replaced a master with the write.
+        let (mut promotion, mut replaced) = (None::<&Happened>, None);
+        let had_since = |node: u32, index: usize| {
+            self.in_memory().find(|lapse| lapse.happened.node == node && lapse.index >= index)
+        };
+        for (index, happened) in (0..past.len()).rev().zip(past.iter().rev()) {
+            match happened.what {
+                _ if happened.node != node => {}
+                What::Promoted { of, .. } => {
+                    promotion = Some(happened);
+                    replaced = replaced.or(of.and_then(|of| Some((happened, had_since(of, 0)?))));
+                }
+                What::Linked { master } => match (promotion, had_since(master, index)) {
+                    (Some(promotion), Some(lapse)) => return self.takeover(promotion, lapse, true),
+                    _ => node = master,
+                },
+                What::Ended(_) => {
+                    let Some(lapse) = had_since(node, index).filter(|lapse| lapse.index == index) else {
+                        continue;
+                    };
+                    return Some(match promotion.filter(|promotion| promotion.node == node) {
+                        Some(promotion) if !lapse.ended.was_master => self.stale_replica(promotion, lapse),
+                        _ => self.own_loss(lapse, is_running),
+                    });
+                }
+            }
+        }
+        let (promotion, lapse) = replaced?;
+        self.takeover(promotion, lapse, false)
+    }
+
+    /// A replica had the write, lost it, and was promoted.
+    fn stale_replica(&self, promotion: &Happened, lapse: Lapse<'_>) -> Found {
+        let lost = match (self.on_disk(lapse).map(|disk| &disk.ended.how), &lapse.ended.how) {
+            (Some(how), End::Process(..)) | (None, how @ End::Process(..)) => {
+                format!("{} and came back without it", self.words(how))
+            }
+            (_, how) => self.words(how),
+        };
+        let text = format!("{} had the write, {lost}, and then became a master", self.name(promotion.node));
+        lapse.cause(CauseKind::StaleReplica, text)
+    }
+
+    /// A replica that never had the write was promoted, and a node that had it lost it in `first`. `linked`: the replica's data came from that node.
+    fn takeover(&self, promotion: &Happened, first: Lapse<'_>, linked: bool) -> Option<Found> {
+        let What::Promoted { offset, data, .. } = &promotion.what else { return None };
+        let (taker, master) = (self.name(promotion.node), self.name(first.happened.node));
+        let last = self.in_memory().rfind(|lapse| lapse.happened.node == first.happened.node)?;
+        let mut then = self.words(&last.ended.how);
+        if matches!(last.ended.how, End::Process(..)) {
+            then = format!("{then}: {}", self.why_not_in_files(self.on_disk(last).unwrap_or(last).ended).1);
+        }
+        if self.ledger.nodes[promotion.node as usize].rejected.contains(self.route.pos) {
+            let text = format!(
+                "{taker} rejected the write as an unknown command or option, and then became a master; {master} had the write and {then}"
+            );
+            return Some(last.cause(CauseKind::Discarded, text));
+        }
+        if !linked && !data.spans().iter().any(|span| first.ended.from.reach(span.line).is_some()) {
+            let text = format!(
+                "{taker} took over before it had synced with {master}; {master} had the write and {then}"
+            );
+            return Some(last.cause(CauseKind::NeverSynced, text));
+        }
+        if matches!(first.ended.how, End::Process(..)) && first.happened.at_us <= promotion.at_us {
+            let in_stream = self.route.hops.is_empty()
+                && self.ledger.lines.is_stream(self.route.pos.line)
+                && self.route.pos.at > *offset;
+            let write = if in_stream { format!("offset {}", self.route.pos.at) } else { "the write".into() };
+            let ended = self.words(&first.ended.how);
+            let text = format!(
+                "{master} {ended} before {taker} had received {write}: {taker} took over with offset {offset}"
+            );
+            return Some(first.cause(CauseKind::AsyncReplication, text));
+        }
+        let is_watched = self.has_sentinels() && !self.ledger.lines.all[self.route.pos.line].clustered;
+        if is_watched && (promotion.at_us..=self.written_us).contains(&first.ended.started_us) {
+            let text = format!(
+                "{master} restarted as a master and accepted the write, although {taker} had replaced it. Then {master} {then}"
+            );
+            return Some(last.cause(CauseKind::ReturnedMaster, text));
+        }
+        let text = format!(
+            "{master} had the write, {taker} took over without it at offset {offset}, and {master} {then}"
+        );
+        Some(last.cause(CauseKind::MinorityMaster, text))
+    }
+
+    fn has_sentinels(&self) -> bool {
+        self.procs.iter().any(|process| process.kind == ProgramKind::Sentinel)
+    }
+
+    /// How the files of the node lost the write, if they ever had it.
+    fn on_disk(&self, memory: Lapse<'_>) -> Option<Lapse<'a>> {
+        self.lapses
+            .iter()
+            .copied()
+            .rfind(|lapse| lapse.happened.node == memory.happened.node && lapse.ended.how.is_on_disk())
+    }
+
+    /// How the node gave up the write's slot before its process ended. Redis 7.0.15 leaves the keys of a lost slot in its files, so a
+    /// restart brings them back. The end of that later process took nothing, unless the files lost the write too.
+    fn slot_lost_before(&self, memory: Lapse<'_>) -> Option<Lapse<'a>> {
+        let is_it = |lapse: &Lapse<'_>| {
+            lapse.happened.node == memory.happened.node
+                && lapse.index < memory.index
+                && lapse.ended.how == End::SlotLost
+        };
+        let is_harmless = matches!(memory.ended.how, End::Process(..)) && self.on_disk(memory).is_none();
+        self.in_memory().rfind(is_it).filter(|_| is_harmless)
+    }
+
+    /// The sentence for a master that restarted before its Sentinels acted, and then took the write from a replica too.
+    fn followed_into_loss(&self, memory: Lapse<'_>) -> Option<String> {
+        let resync = End::Resync(Some(memory.happened.node));
+        let replica =
+            self.in_memory().find(|lapse| lapse.index > memory.index && lapse.ended.how == resync)?;
+        let mut between = self.ledger.past.all.iter().take(replica.index).skip(memory.index);
+        let was_replaced = between.any(|happened| matches!(happened.what, What::Promoted { .. }));
+        (self.has_sentinels() && memory.ended.was_master && !was_replaced).then(|| {
+            let replica = self.name(replica.happened.node);
+            format!(". It was back before the Sentinels replaced it, so {replica} synced from it and lost the write too")
+        })
+    }
+
+    /// A node lost the write without a takeover. `came_back`: it was a master again afterwards.
+    fn own_loss(&self, memory: Lapse<'_>, came_back: bool) -> Found {
+        let memory = self.slot_lost_before(memory).unwrap_or(memory);
+        let (node, ended) = (self.name(memory.happened.node), self.words(&memory.ended.how));
+        let kind = match memory.ended.how {
+            End::Process(..) => {
+                let decisive = self.on_disk(memory).unwrap_or(memory);
+                let (kind, why) = self.why_not_in_files(decisive.ended);
+                let then = if came_back {
+                    " and came back without the write"
+                } else {
+                    ", and no other node has the write"
+                };
+                let replicas = self.followed_into_loss(memory).unwrap_or_default();
+                return decisive.cause(kind, format!("{node} {ended}{then}: {why}{replicas}"));
+            }
+            End::Reload => CauseKind::OtherFiles,
+            _ => CauseKind::Discarded,
+        };
+        memory.cause(kind, format!("{node} had the write and {ended}"))
+    }
+
+    fn why_not_in_files(&self, ended: &Ended) -> (CauseKind, String) {
+        use CauseKind as K;
+        let since = |refusal: Option<Refusal>| {
+            refusal.filter(|refusal| refusal.at_us >= self.written_us).map(|refusal| refusal.error.strerror())
+        };
+        let (trouble, power) =
+            (ended.trouble, matches!(ended.how, End::Power(_) | End::Process(Life::PowerLost, _)));
+        let is_damaged = matches!(ended.reads, Reads::Damaged { .. });
+        let (kind, why) =
+            match (&ended.how, ended.reads, since(trouble.write_failed), since(trouble.fsync_failed)) {
+                (End::Wiped, ..) => (K::WipedDisk, "its disk was wiped".into()),
+                (End::Removed, ..) => (K::WipedDisk, "it was removed with its disk".into()),
+                (
+                    End::Copied { .. }
+                    | End::Uploaded { .. }
+                    | End::Deleted { .. }
+                    | End::Conf
+                    | End::Installed(_),
+                    ..,
+                ) => (K::OtherFiles, format!("it {}", self.words(&ended.how))),
+                (End::Flipped, ..) => (K::DamagedFile, "bits flipped on its disk".into()),
+                (End::Power(_), .., Some(error)) => (
+                    K::FailedFsync,
+                    format!("the fsync that should have made it durable had failed ({error})"),
+                ),
+                (End::Power(Unsynced::Lost | Unsynced::Kept | Unsynced::Prefix), ..)
+                    if is_damaged && trouble.fsync_failed.is_some() =>
+                {
+                    (K::FailedFsync, "an earlier fsync had failed and left a hole in the file".into())
+                }
+                (End::Power(_), ..) if since(trouble.fsync_lied).is_some() => {
+                    (K::LyingDisk, "the disk had reported an fsync that it did not do".into())
+                }
+                (
+                    End::Power(Unsynced::Prefix | Unsynced::Subset | Unsynced::Torn),
+                    Reads::Aof | Reads::Damaged { .. },
+                    ..,
+                ) => (K::TornTail, "the disk kept only part of the unsynced data".into()),
+                _ if is_damaged => (K::DamagedFile, "one of its files is damaged".into()),
+                (_, Reads::Snapshot, ..) => (K::OldSnapshot, "its last snapshot is older".into()),
+                (_, Reads::Nothing, ..) => {
+                    (K::NoFiles, "it has no snapshot, and its redis.conf reads no append-only file".into())
+                }
+                (_, Reads::IdleAof, ..) => {
+                    (K::IdleAof, "its append-only file was disabled, or was waiting for a rewrite".into())
+                }
+                (End::Process(..), _, Some(error), _) => {
+                    (K::RefusedWrite, format!("the disk write had failed ({error})"))
+                }
+                _ if power => (K::UnsyncedTail, "the end of its append-only file was not synced".into()),
+                _ => (K::Unwritten, "it was still in the process's buffer".to_owned()),
+            };
+        let refused = ended.reads == Reads::Damaged { refused: true };
+        (
+            kind,
+            if refused { format!("{why}, and Redis refuses the files until they are repaired") } else { why },
+        )
+    }
+}

@@ -1,0 +1,328 @@
+//! Which changes the files on a disk would bring back.
+//!
+//! The redis.conf on the disk says which files a start reads, and their [marks](super::marks) say what is in them. Marks cannot say what comes
+//! of a file that is damaged, cut short or copied from elsewhere. Such files are [loaded on trial](super::trial).
+
+use super::dumps::Dumps;
+use super::holding::{Holding, Span};
+use super::marks::Marks;
+use super::trial::{Part, Trial};
+use crate::config::{Config, VersionedConfig};
+use crate::host::{DiskReply, OpId};
+use crate::persist::aof::manifest::Manifest;
+use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::machines::content::Content;
+use crate::sim::machines::disk::{Completion, Disk};
+use crate::sim::support::shared;
+use smallvec::SmallVec;
+use std::cell::RefCell;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// How many bytes of an RDB file tell whether a node accepts its version.
+const RDB_HEAD_LEN: usize = 32;
+
+/// Which of a file's two versions is meant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum View {
+    /// What processes see, and what a killed one finds when it starts again.
+    Cache,
+    /// What a loss of power leaves.
+    Durable,
+}
+
+/// A redis.conf that a server takes.
+#[derive(Debug)]
+pub(super) struct Conf {
+    pub text: String,
+    pub config: VersionedConfig,
+}
+
+impl Conf {
+    fn parse(text: String) -> Option<Rc<Conf>> {
+        VersionedConfig::parse(&text).ok().map(|config| Rc::new(Conf { text, config }))
+    }
+}
+
+/// What a disk operation under way will mean for its file.
+#[derive(Clone, Debug)]
+enum Planned {
+    Snapshot(Holding),
+    /// Changes, each with where it ends in the bytes that are appended.
+    Marks(SmallVec<[(u64, Span); 2]>),
+}
+
+/// What was last worked out for a view. It is kept because that takes time.
+#[derive(Clone, Debug, Default)]
+struct Remembered {
+    conf: Option<Rc<Conf>>,
+    trial: Option<Trial>,
+}
+
+/// What the ledger knows of one disk.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Files {
+    /// The node runs a program without keys, so a dump on its disk is only a backup.
+    pub never_loaded: bool,
+    pub dumps: Dumps,
+    /// By the number of the file.
+    marks: OrdMap<u32, Rc<Marks>>,
+    /// Files that were cut while the device had more of them: what it had, and the marks for that. A loss of power undoes such a cut.
+    uncut: OrdMap<u32, (Content, Rc<Marks>)>,
+    /// Changes in the buffer of the append-only file, by the position at which they end.
+    buffered: VecDeque<(u64, Span)>,
+    /// The position after the last of them.
+    position: u64,
+    /// A few. Each has the number of the process's start and of its operation: the kernel finishes what a killed process has begun.
+    planned: Vec<((u32, OpId), Planned)>,
+    /// The redis.conf of the last process. It stands in for one with a mistake: that stops a start, but takes no data.
+    started_with: String,
+    remembered: [RefCell<Remembered>; 2],
+}
+
+impl Files {
+    /// A process begins.
+    pub fn started(&mut self, conf: &str) {
+        self.buffered.clear();
+        self.position = 0;
+        conf.clone_into(&mut self.started_with);
+    }
+
+    /// A change has gone into the buffer of the append-only file, which is at `position` now.
+    pub fn buffer(&mut self, position: u64, span: Span) {
+        // A PING of the master leaves nothing in the file. It goes with the next byte, so that the spans around it stay one.
+        let end = position + u64::from(position == self.position);
+        self.position = position;
+        match self.buffered.back_mut() {
+            Some((last_end, last)) if *last_end == end && span.follows(*last) => last.up_to = span.up_to,
+            _ => self.buffered.push_back((end, span)),
+        }
+    }
+
+    /// An operation appends the positions `(after, up_to]`. They stay in the buffer, because it may fail.
+    pub fn plan_append(&mut self, op: (u32, OpId), after: u64, up_to: u64) {
+        while self.buffered.front().is_some_and(|&(end, _)| end <= after) {
+            self.buffered.pop_front();
+        }
+        let marks = self.buffered.iter().take_while(|&&(end, _)| end <= up_to);
+        self.planned.push((op, Planned::Marks(marks.map(|&(end, span)| (end - after, span)).collect())));
+    }
+
+    /// An operation creates the file for a snapshot.
+    pub fn plan_snapshot(&mut self, op: (u32, OpId), holding: Holding) {
+        self.planned.push((op, Planned::Snapshot(holding)));
+    }
+
+    /// The snapshot that was planned last has one more change.
+    pub fn add_to_last_snapshot(&mut self, span: Span) {
+        if let Some((_, Planned::Snapshot(holding))) = self.planned.iter_mut().max_by_key(|(op, _)| *op) {
+            holding.add(span);
+        }
+    }
+
+    /// A disk operation is done.
+    pub fn done(&mut self, disk: &Disk, done: &Completion) {
+        // Redis gives a snapshot its name when it is complete.
+        if let (Ok(_), Some(path)) = (&done.result, &done.renamed_to)
+            && let Some(number) = disk.inode(path, false)
+            && let Some(marks) = self.marks.get(&number).filter(|marks| marks.undamaged.is_none())
+            && let Some(holding) = &marks.snapshot
+        {
+            self.dumps.remember(disk, number, holding.clone());
+        }
+        let at = self.planned.iter().rposition(|(op, _)| *op == (done.process, done.id));
+        let planned = at.map(|at| self.planned.remove(at).1);
+        let (Ok(reply), Some(number)) = (&done.result, disk.inode(&done.path, false)) else { return };
+        match (planned, reply) {
+            (Some(Planned::Snapshot(holding)), _) => {
+                self.marks.insert(number, Rc::new(Marks::of_snapshot(holding)));
+            }
+            (Some(Planned::Marks(planned)), &DiskReply::Written(len)) => {
+                let begin = disk.cache_len(number) - len;
+                let marks = shared::own(self.marks.entry(number).or_default());
+                for (end, span) in planned.into_iter().take_while(|&(end, _)| end <= len) {
+                    marks.mark(begin + end, span);
+                }
+            }
+            _ if done.op == "create" => drop(self.marks.remove(&number)),
+            _ if done.op == "truncate" => self.truncated(disk, number),
+            _ => {}
+        }
+    }
+
+    fn truncated(&mut self, disk: &Disk, number: u32) {
+        let (Some(cache), Some(durable)) = (disk.content(number, false), disk.content(number, true)) else {
+            return;
+        };
+        let is_longer = durable.len() > cache.len() && durable.common_prefix(cache) == cache.len();
+        let keeps_uncut = is_longer && self.uncut(number, durable).is_none();
+        let Some(marks) = self.marks.get_mut(&number).map(Rc::make_mut) else { return };
+        if keeps_uncut {
+            let mut uncut = marks.clone();
+            uncut.cut(durable.len());
+            uncut.shortened = true;
+            self.uncut.insert(number, (durable.clone(), Rc::new(uncut)));
+        }
+        marks.cut(cache.len());
+    }
+
+    /// The marks of a file from before a cut, if this is what it had then.
+    fn uncut(&self, number: u32, content: &Content) -> Option<Rc<Marks>> {
+        let (had, marks) = self.uncut.get(&number)?;
+        (had.len() == content.len() && had.common_prefix(content) == had.len()).then(|| Rc::clone(marks))
+    }
+
+    /// The marks for a copy of a file.
+    pub fn marks_for_copy(&self, disk: &Disk, path: &str) -> Marks {
+        let marks = disk.inode(path, false).and_then(|number| self.marks.get(&number));
+        let mut marks = marks.map(|marks| Marks::clone(marks)).unwrap_or_default();
+        marks.copied = true;
+        marks
+    }
+
+    /// The disk has changed, and no process did it. `copy` are the marks of the file that is new.
+    pub fn changed(&mut self, before: &Disk, after: &Disk, mut copy: Option<Marks>) {
+        self.forget_removed(after);
+        for number in after.inode_numbers() {
+            if let Some(marks) = after.content(number, false).and_then(|new| self.uncut(number, new)) {
+                self.marks.insert(number, marks);
+                continue;
+            }
+            match (before.content(number, false), after.content(number, false)) {
+                (Some(old), Some(new)) => {
+                    Rc::make_mut(self.marks.entry(number).or_default()).changed(old, new)
+                }
+                _ => self.marks.extend(copy.take().map(|marks| (number, Rc::new(marks)))),
+            }
+        }
+    }
+
+    pub fn forget_removed(&mut self, disk: &Disk) {
+        self.marks.retain(|&number, _| disk.has_inode(number));
+        self.uncut.retain(|&number, _| disk.has_inode(number));
+    }
+
+    /// Bytes of memory, about, that the marks take and that another state of the disk does not share.
+    pub fn unshared(&self, other: Option<&Files>) -> usize {
+        let none = Marks::default();
+        let theirs = |number| other.and_then(|other| other.marks.get(number)).map_or(&none, Rc::as_ref);
+        self.marks.iter().map(|(number, marks)| marks.ends.unshared(&theirs(number).ends)).sum()
+    }
+
+    /// What each file has, also those that no start would read: somebody may copy them back, or upload a snapshot that is gone.
+    pub fn holdings(&self) -> impl Iterator<Item = Holding> {
+        let planned = self.planned.iter().filter_map(|(_, planned)| match planned {
+            Planned::Snapshot(holding) => Some(holding.clone()),
+            Planned::Marks(_) => None,
+        });
+        planned.chain(self.dumps.holdings()).chain(self.marks.values().map(|marks| {
+            let mut holding = Holding::default();
+            marks.add_to(&mut holding, u64::MAX);
+            holding
+        }))
+    }
+
+    /// The redis.conf of the next start.
+    pub fn conf(&self, disk: &Disk, view: View) -> Option<Rc<Conf>> {
+        if self.never_loaded {
+            return None;
+        }
+        let number = disk.inode(CONF_PATH, view == View::Durable);
+        let mut remembered = self.remembered[view as usize].borrow_mut();
+        let bytes = number.map(|number| disk.read_inode(number, view == View::Durable)).unwrap_or_default();
+        if let Some(conf) = remembered.conf.as_ref().filter(|conf| conf.text.as_bytes() == bytes) {
+            return Some(Rc::clone(conf));
+        }
+        let conf = Conf::parse(String::from_utf8_lossy(&bytes).into_owned())
+            .or_else(|| Conf::parse(self.started_with.clone()))?;
+        remembered.conf = Some(Rc::clone(&conf));
+        Some(conf)
+    }
+
+    /// The numbers of the foreign files that a start would read.
+    pub fn foreign(&self, disk: &Disk) -> OrdSet<u32> {
+        let is_foreign = |number: &u32| self.marks.get(number).is_some_and(|marks| marks.foreign);
+        let conf = self.conf(disk, View::Cache);
+        let paths = conf.and_then(|conf| data_paths(disk, View::Cache, &conf.config, conf.config.appendonly));
+        paths.iter().flatten().filter_map(|path| disk.inode(path, false)).filter(is_foreign).collect()
+    }
+
+    /// What a start would bring back; `None` if Redis would refuse the files.
+    pub fn bring_back(&self, disk: &Disk, view: View) -> Option<Holding> {
+        let conf = self.conf(disk, view)?;
+        self.load_unless(disk, view, &conf.config, conf.config.appendonly, |first| {
+            conf.config.refuses_rdb(&first.read(0, RDB_HEAD_LEN))
+        })
+    }
+
+    /// What loading the append-only file, or else the RDB file, gives; `None` if Redis refuses it.
+    pub fn load(&self, disk: &Disk, view: View, config: &Config, aof: bool) -> Option<Holding> {
+        self.load_unless(disk, view, config, aof, |_| false)
+    }
+
+    /// The same, but `None` if the version of the first file is refused.
+    fn load_unless(
+        &self,
+        disk: &Disk,
+        view: View,
+        config: &Config,
+        aof: bool,
+        is_refused: impl Fn(&Content) -> bool,
+    ) -> Option<Holding> {
+        let paths = data_paths(disk, view, config, aof)?;
+        let part = |path: String| {
+            let number = disk.inode(&path, view == View::Durable)?;
+            let content = disk.content(number, view == View::Durable)?;
+            let (seen, marks) = match self.uncut(number, content).filter(|_| view == View::Durable) {
+                Some(marks) => (content, marks),
+                None => (disk.content(number, false)?, self.marks.get(&number).cloned().unwrap_or_default()),
+            };
+            Some(Part { path, number, content, seen, marks })
+        };
+        let parts: Vec<Part<'_>> = paths.into_iter().map(part).collect::<Option<_>>()?;
+        if parts.first().is_some_and(|first| is_refused(first.content)) {
+            return None;
+        }
+        let mut holding = Holding::default();
+        parts.iter().for_each(|part| part.marks.add_to(&mut holding, part.content.len()));
+        if holding.is_empty() || !Trial::is_needed(&parts, config) {
+            return Some(holding);
+        }
+        let conf = format!(
+            "{}\nappendonly {}\ndbfilename {}\n",
+            self.conf(disk, view)?.text,
+            if aof { "yes" } else { "no" },
+            crate::config::text::quote(config.dbfilename.as_bytes()),
+        );
+        let [own, other] = [view as usize, 1 - view as usize].map(|view| &self.remembered[view]);
+        let earlier =
+            [own, other].iter().find_map(|earlier| earlier.borrow().trial.clone()?.carried_on(&conf, &parts));
+        let trial = earlier.unwrap_or_else(|| Trial::run(conf, disk, view, &parts));
+        own.borrow_mut().trial.insert(trial).holding(&parts)
+    }
+}
+
+/// The files of the append-only file, or else the RDB file; `None` if the manifest cannot be read.
+fn data_paths(disk: &Disk, view: View, config: &Config, aof: bool) -> Option<Vec<String>> {
+    if aof { aof_paths(disk, view, config) } else { Some(present(disk, view, &config.dbfilename)) }
+}
+
+fn present(disk: &Disk, view: View, path: &str) -> Vec<String> {
+    disk.inode(path, view == View::Durable).map(|_| path.to_owned()).into_iter().collect()
+}
+
+/// The files of an append-only file in their order; `None` if the manifest cannot be read.
+fn aof_paths(disk: &Disk, view: View, config: &Config) -> Option<Vec<String>> {
+    let in_folder = |name: &str| format!("{}/{name}", config.appenddirname);
+    let durable = view == View::Durable;
+    let of_redis_6 = || present(disk, view, &config.appendfilename);
+    let Some(number) = disk.inode(&in_folder(&Manifest::file_name(&config.appendfilename)), durable) else {
+        return Some(of_redis_6());
+    };
+    let manifest = Manifest::parse(&disk.read_inode(number, durable)).ok()?;
+    let paths: Vec<String> = manifest.files().map(|file| in_folder(&file.name)).collect();
+    // Redis writes the manifest for an old file first, and moves the file then.
+    let half_moved = paths == [in_folder(&config.appendfilename)] && disk.inode(&paths[0], durable).is_none();
+    Some(if half_moved { of_redis_6() } else { paths })
+}

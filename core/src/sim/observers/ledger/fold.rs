@@ -1,0 +1,258 @@
+//! Folding the far past, so that a ledger does not grow with the length of its run.
+//!
+//! Every fault puts borders between writes, and most begin a line. No count of old writes spans a border, and every dataset has a span for
+//! every line. So under steady faults all of that would grow without end.
+//!
+//! Only the present datasets decide what becomes of a write. So old writes that the same datasets have are *alike*, wherever they were
+//! written. They move to the first place of their kind, its *anchor*, and are counted by key there. Writes that nothing can bring back go into
+//! the [archive](super::archive) with their cause. A line that is left without writes *retires*: memories drop its spans.
+
+use super::archive::{Archive, Gone, LISTED_MAX, LOSSES_MAX};
+use super::cause::{CauseKind, Found};
+use super::follow::Known;
+use super::holding::{Holding, KeyId, LineId, Pos};
+use super::lines::{Block, Detail, KEYS_MAX, Piece, Write};
+use super::moves::{Moves, Route};
+use super::survey::Survey;
+use super::{Ledger, Status};
+use crate::sim::processes::process::Process;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// Nothing is folded that is younger than this, in virtual microseconds.
+pub const UNFOLDED_US: u64 = 600_000_000;
+/// The least time between two folds, in virtual microseconds.
+const PERIOD_US: u64 = 120_000_000;
+/// So many new counts of old writes are a reason to fold.
+const COUNTS_MAX: usize = 50_000;
+/// A fold leaves so many restarts, promotions and synchronisations, and two for each node. Twice as many, or as many new lines, are a
+/// reason to fold.
+const KEPT_ENDS: usize = 128;
+
+/// Which holdings have a place, by their numbers.
+type Holders = Rc<[u32]>;
+
+/// What writes with one anchor have in common: their holders, whether they were made in a cluster, and the loss that took them.
+type Kind = (Holders, bool, Option<(LineId, CauseKind, u64)>);
+
+/// The places of a key's hops, and whether it is settled.
+type Way = (Vec<Pos>, bool);
+
+fn way(route: &Route) -> Way {
+    (route.hops.iter().map(|hop| hop.pos).collect(), route.settled)
+}
+
+/// The writes of a line, as one count for each key at each anchor.
+///
+/// They are counted as they come. A list of all would take megabytes in one piece, and WebAssembly's memory would grow by that for good.
+#[derive(Default)]
+struct Counts(OrdMap<(i64, KeyId), Write>);
+
+impl Counts {
+    fn add(&mut self, write: Write) {
+        let kept = self.0.entry((write.at, write.key)).or_insert(Write { count: 0, ..write });
+        (kept.count, kept.at_us) = (kept.count + write.count, kept.at_us.max(write.at_us));
+    }
+
+    fn into_block(mut self, line: LineId, moves: &Moves) -> Block {
+        if self.0.len() > KEYS_MAX {
+            for write in std::mem::take(&mut self.0).into_values() {
+                let stays = moves.route(Pos { line, at: write.at }, write.key).hops.is_empty();
+                self.add(if stays { Write { key: write.key.any_of_slot(), ..write } } else { write });
+            }
+        }
+        let mut writes: Vec<Write> = self.0.into_values().collect();
+        writes.sort_unstable_by_key(|write| (write.at, write.at_us, write.key));
+        writes.shrink_to_fit();
+        Block { first: writes.first().map_or(0, |write| write.at), writes, ..Block::default() }
+    }
+}
+
+/// What a fold makes of the old writes.
+#[derive(Default)]
+struct Folded {
+    /// How many blocks at the front of each line it replaces.
+    blocks: OrdMap<LineId, usize>,
+    kept: OrdMap<LineId, Counts>,
+    gone: Vec<Gone>,
+    causes: OrdMap<Pos, Rc<Found>>,
+    /// The lines that retire, each with the anchors of its pieces.
+    retired: OrdMap<LineId, Vec<Piece>>,
+}
+
+/// A fold under way.
+struct Fold<'a> {
+    survey: Survey<'a>,
+    /// All that is in a dataset, or may get there.
+    holdings: Vec<Holding>,
+    borders: OrdSet<Pos>,
+    /// The lines whose streams nodes still send or receive.
+    streams: OrdSet<LineId>,
+    /// By the line of a piece and the border at its end.
+    holders: OrdMap<(LineId, Option<Pos>), Holders>,
+    anchors: OrdMap<Kind, Pos>,
+    /// For the writes of a key that has moved since the anchor of their kind.
+    anchors_of_moved: OrdMap<(Kind, KeyId, Way), Pos>,
+    folded: Folded,
+}
+
+impl<'a> Fold<'a> {
+    fn new(ledger: &'a Ledger, procs: &'a [Process]) -> Fold<'a> {
+        let survey = Survey::new(ledger, procs);
+        let mut holdings: Vec<Holding> =
+            survey.datasets.iter().map(|(.., holding)| holding.clone()).collect();
+        holdings.extend(ledger.nodes.iter().flat_map(Known::holdings_at_rest));
+        holdings.extend(ledger.shipped.values().map(|(_, holding)| holding.clone()));
+        holdings.extend(ledger.transfers.values().flat_map(super::transfers::Transfer::holdings));
+        let intact: Vec<Holding> =
+            holdings.iter().filter_map(|holding| Some(holding.spoiled.as_ref()?.intact.clone())).collect();
+        holdings.extend(intact);
+        let streams = ledger.nodes.iter().map(Known::stream);
+        let before = streams.clone().filter_map(|line| Some(ledger.lines.all[line].continues?.line));
+        Fold {
+            borders: holdings.iter().flat_map(Holding::borders).collect(),
+            streams: streams.chain(before).collect(),
+            survey,
+            holdings,
+            holders: OrdMap::new(),
+            anchors: OrdMap::new(),
+            anchors_of_moved: OrdMap::new(),
+            folded: Folded::default(),
+        }
+    }
+
+    fn holders(&mut self, pos: Pos) -> Holders {
+        let piece = (pos.line, self.borders.range(pos..).next().copied());
+        let all = (0..).zip(&self.holdings).filter(|(_, holding)| holding.contains(pos));
+        Rc::clone(self.holders.entry(piece).or_insert_with(|| all.map(|(number, _)| number).collect()))
+    }
+
+    /// Takes in the blocks of all lines, up to the first that is too young or waits for a reply.
+    fn take_blocks(&mut self, before_us: u64) {
+        let ledger = self.survey.ledger;
+        let pending: OrdSet<Pos> = ledger.pending_places().collect();
+        for line in ledger.lines.in_use() {
+            let is_due = |block: &&Rc<Block>| {
+                let places = Pos { line, at: block.first }..=Pos { line, at: block.last() };
+                block.writes.iter().rev().all(|write| write.at_us < before_us)
+                    && pending.range(places).next().is_none()
+            };
+            for block in ledger.lines.all[line].blocks.iter().take_while(is_due) {
+                *self.folded.blocks.entry(line).or_default() += 1;
+                for (at, write) in block.writes.iter().enumerate() {
+                    self.take(line, write, block.details.get(at));
+                }
+            }
+        }
+    }
+
+    fn take(&mut self, line: LineId, write: &Write, detail: Option<&Detail>) {
+        let ledger = self.survey.ledger;
+        let route = ledger.moves.route(Pos { line, at: write.at }, write.key);
+        let verdict = self.survey.verdict_on(&route);
+        let found = (verdict.status == Status::Lost).then(|| self.survey.cause(line, write, &verdict));
+        if let Some((_, cause)) = found
+            && !self.streams.contains(&line)
+            && !self.holdings.iter().any(|holding| route.is_in(holding))
+        {
+            let (node, at_us) = (ledger.lines.all[line].node, write.at_us);
+            let gone = &mut self.folded.gone;
+            if write.count > 0 && !gone.last().is_some_and(|last| last.is(node, cause)) {
+                let (owner, cause, listed) = (verdict.owner, cause.clone(), Vec::new());
+                gone.push(Gone {
+                    node,
+                    owner,
+                    cause,
+                    losses: 1,
+                    count: 0,
+                    first_us: at_us,
+                    last_us: 0,
+                    listed,
+                });
+            }
+            if let Some(last) = gone.last_mut().filter(|_| write.count > 0) {
+                last.count += write.count;
+                (last.first_us, last.last_us) = (last.first_us.min(at_us), last.last_us.max(at_us));
+                let detail = detail.filter(|_| last.listed.len() < LISTED_MAX);
+                last.listed.extend(detail.map(|detail| (line, *write, detail.clone())));
+            }
+            return;
+        }
+        let loss = found.map(|(_, cause)| (line, cause.kind, cause.at_us));
+        let kind = (self.holders(route.pos), ledger.lines.all[line].clustered, loss);
+        let mut anchor = *self.anchors.entry(kind.clone()).or_insert(route.pos);
+        if way(&ledger.moves.route(anchor, write.key)) != way(&route) {
+            anchor = *self.anchors_of_moved.entry((kind, write.key, way(&route))).or_insert(route.pos);
+        }
+        if let Some((_, cause)) = found {
+            // The numbers of what happened change, and this one must not be among them.
+            let number = usize::MAX - self.folded.causes.len();
+            self.folded.causes.entry(anchor).or_insert_with(|| Rc::new((number, cause.clone())));
+        }
+        self.folded.kept.entry(anchor.line).or_default().add(Write { at: anchor.at, ..*write });
+    }
+
+    /// Finds the lines that nothing needs any more. Calls still name their places, so each piece says where its writes went.
+    fn retire_lines(&mut self) {
+        let ledger = self.survey.ledger;
+        let held = self.anchors.iter().rev().filter(|((holders, ..), _)| !holders.is_empty());
+        let anchors: OrdMap<Holders, Pos> =
+            held.map(|((holders, ..), &pos)| (holders.clone(), pos)).collect();
+        for line in ledger.lines.of_streams() {
+            let of_line = &ledger.lines.all[line];
+            let is_needed = of_line.blocks.len() > self.folded.blocks.get(&line).copied().unwrap_or(0)
+                || self.folded.kept.contains_key(&line)
+                || self.streams.contains(&line)
+                || ledger.moves.stretches.contains_key(&line);
+            if !is_needed {
+                let all = Pos { line, at: i64::MIN }..=Pos { line, at: i64::MAX };
+                let ends: Vec<Pos> = self.borders.range(all).copied().collect();
+                let pieces = ends.into_iter().map(|end| (end.at, anchors.get(&self.holders(end)).copied()));
+                let pieces = pieces.collect();
+                self.folded.retired.insert(line, pieces);
+            }
+        }
+    }
+}
+
+impl Ledger {
+    fn kept_ends(&self) -> usize {
+        KEPT_ENDS + 2 * self.nodes.len()
+    }
+
+    /// Whether enough has come together for a fold.
+    pub(super) fn needs_fold(&self) -> bool {
+        self.now.0 >= self.archive.folded_us + PERIOD_US
+            && self.now.0 > UNFOLDED_US
+            && (self.past.all.len().max(self.lines.new_since_fold()) > 2 * self.kept_ends()
+                || self.lines.old_counts() > self.archive.counts + COUNTS_MAX.max(self.archive.counts))
+    }
+
+    /// Folds all that is older than `age_us`. Only between two events: it asks every node for its role. A ledger that can be searched stays
+    /// as it is, because its values go by the places of writes.
+    pub(crate) fn fold(&mut self, procs: &[Process], age_us: u64) {
+        self.is_fold_due = false;
+        if self.values.is_some() {
+            return;
+        }
+        let before_us = self.now.0.saturating_sub(age_us).max(self.archive.before_us);
+        let mut fold = Fold::new(self, procs);
+        fold.take_blocks(before_us);
+        fold.retire_lines();
+        let Folded { blocks, mut kept, gone, causes, retired } = fold.folded;
+        let mut counts = 0;
+        for (line, replaced) in blocks {
+            let block = kept.remove(&line).map(|kept| kept.into_block(line, &self.moves));
+            counts += block.as_ref().map_or(0, |block| block.writes.len());
+            self.lines.all[line].replace_front(replaced, block);
+        }
+        self.lines.retire(retired);
+        self.nodes.iter_mut().for_each(|known| known.forget_retired(&self.lines));
+        self.past.forget(before_us, self.kept_ends(), causes.keys().copied());
+        let mut archive =
+            Archive { gone: self.archive.gone.clone(), causes, folded_us: self.now.0, before_us, counts };
+        gone.into_iter().for_each(|gone| archive.add(gone));
+        archive.thin(LOSSES_MAX);
+        self.archive = Rc::new(archive);
+    }
+}

@@ -1,0 +1,439 @@
+//! Following the data: what the notes of a node, and what is done to its disk, mean for its datasets.
+
+use super::dumps::fingerprint;
+use super::files::{Files, View};
+use super::holding::{Holding, KeyId, LineId, Pos, Span};
+use super::lines::{Detail, Lines, Write};
+use super::marks::Marks;
+use super::moves::Hop;
+use super::past::{End, Ended, Happened, Reads, Refusal, Trouble, What};
+use super::{Ledger, WriteRef};
+use crate::host::{DiskError, DiskRequest, OpId};
+use crate::node::Node;
+use crate::note::{Change, Emptied, Note, Source};
+use crate::persist::aof::AofState;
+use crate::sim::machines::disk::{Completion, Disk};
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::processes::process::Process;
+use crate::sim::support::chunks::Chunks;
+use std::rc::Rc;
+use vitrine_collections::OrdSet;
+
+/// How many snapshots of a master are remembered until a replica has heard of them.
+const SENT_MAX: usize = 1024;
+
+/// What the ledger keeps of a node.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Known {
+    /// Empty while there is no process, and until all is loaded.
+    pub memory: Holding,
+    pub files: Files,
+    /// The changes of its masters that it did not understand.
+    pub rejected: Holding,
+    /// The master that it follows, or followed when its process ended.
+    pub follows: Option<u32>,
+    pub trouble: Trouble,
+    /// When it last got a foreign file to start from, in virtual microseconds.
+    pub foreign_us: Option<u64>,
+    /// When its last process began.
+    started_us: u64,
+    /// The line of its replication id.
+    stream: LineId,
+    writes_aof: bool,
+    saves_next_change: bool,
+    /// What the next base of its append-only file has.
+    base: Holding,
+    /// The last snapshots for its replicas, each with its place in the stream.
+    sent: Chunks<(Pos, Holding)>,
+    /// The snapshot that its master has announced, and the file for it.
+    incoming: (Holding, Option<Rc<str>>),
+    /// What it had before it made room for that snapshot, until that is loaded.
+    flushed: Holding,
+}
+
+impl Known {
+    /// What is in none of its three datasets, but may get there.
+    pub fn holdings_at_rest(&self) -> impl Iterator<Item = Holding> {
+        let sent = self.sent.last().map(|(_, holding)| holding);
+        self.files
+            .holdings()
+            .chain([&self.base, &self.incoming.0, &self.flushed].into_iter().chain(sent).cloned())
+    }
+
+    /// The line of its replication id.
+    pub fn stream(&self) -> LineId {
+        self.stream
+    }
+
+    /// Drops what it knows of lines that have retired.
+    pub fn forget_retired(&mut self, lines: &Lines) {
+        self.memory.forget(|line| lines.is_retired(line));
+        self.rejected.forget(|line| lines.is_retired(line));
+        while self.sent.len() > 1 && self.sent.get(0).is_some_and(|(pos, _)| lines.is_retired(pos.line)) {
+            self.sent.drop_first();
+        }
+    }
+
+    /// What a start would read, if it would bring this back.
+    fn reads(&self, disk: &Disk, brought: Option<&Holding>) -> Reads {
+        let Some(conf) = self.files.conf(disk, View::Cache) else { return Reads::Nothing };
+        match brought {
+            None => Reads::Damaged { refused: true },
+            Some(holding) if holding.spoiled.is_some() => Reads::Damaged { refused: false },
+            _ if conf.config.appendonly && self.writes_aof => Reads::Aof,
+            _ if conf.config.appendonly => Reads::IdleAof,
+            _ if disk.inode(&conf.config.dbfilename, false).is_some() => Reads::Snapshot,
+            _ => Reads::Nothing,
+        }
+    }
+}
+
+impl Ledger {
+    /// A process begins, or is there when the ledger begins. The data that it has by then is no write's.
+    pub(crate) fn started(&mut self, index: u32, node: &Node, follows: Option<u32>) {
+        self.nodes[index as usize].started_us = self.now.0;
+        self.nodes[index as usize].files.started(&node.options().conf_text);
+        self.look(index, node, follows);
+        if let Some(master) = follows.filter(|_| node.replication().link_up()) {
+            self.remember(index, What::Linked { master });
+        }
+    }
+
+    /// Looks at a node at the end of its turn.
+    pub(crate) fn look(&mut self, index: u32, node: &Node, follows: Option<u32>) {
+        let known = &mut self.nodes[index as usize];
+        known.follows = follows.or(known.follows);
+        known.writes_aof = node.aof_state() == AofState::On;
+        if !known.flushed.is_empty() && !node.loading() {
+            self.resync_ended(index);
+        }
+    }
+
+    /// Takes in a note of a node. `client` is who sent a change, and by which connection.
+    pub(crate) fn note(
+        &mut self,
+        procs: &[Process],
+        index: u32,
+        node: &Node,
+        note: Note,
+        client: Option<(ConnRef, u32)>,
+    ) {
+        let (known, process) = (&mut self.nodes[index as usize], &procs[index as usize]);
+        match note {
+            Note::History { id, continues } => {
+                let continues = continues.map(|(older, at)| Pos { line: self.lines.named(&older), at });
+                known.stream = self.lines.named(&id);
+                let line = &mut self.lines.all[known.stream];
+                line.continues = line.continues.or(continues.filter(|older| older.line != known.stream));
+            }
+            Note::Changed(change) => self.changed(index, node, change, client),
+            Note::Applied { after, up_to, position } => {
+                for span in self.lines.origins(Span { line: known.stream, after, up_to }) {
+                    self.add(index, span, position);
+                }
+            }
+            Note::Rejected { after, up_to } => {
+                let spans = self.lines.origins(Span { line: known.stream, after, up_to });
+                spans.into_iter().for_each(|span| known.rejected.add(span));
+            }
+            Note::Appends { op, after, up_to } => known.files.plan_append((process.starts, op), after, up_to),
+            Note::Rewrites => known.base = known.memory.clone(),
+            Note::SendsSnapshot { offset } => {
+                if known.sent.len() == SENT_MAX {
+                    known.sent.drop_first();
+                }
+                known.sent.push((Pos { line: known.stream, at: offset }, known.memory.clone()));
+            }
+            Note::ReceivesSnapshot { id, offset, file } => {
+                let pos = Pos { line: self.lines.named(&id), at: offset };
+                self.nodes[index as usize].incoming = (self.snapshot_for(index, pos), file);
+            }
+            Note::Emptied(why) => self.emptied(index, why),
+            Note::Loaded(source) => self.loaded(index, node, &process.disk, source),
+            Note::LoadedInPart(keys) => {
+                let whole = known.files.load(&process.disk, View::Cache, node.config(), false);
+                self.hop_here(index, keys.iter().map(KeyId::of), true, &whole.unwrap_or_default());
+            }
+            Note::StartedAsMaster if known.follows.is_some() => {
+                self.promoted(index, node.replication().offset)
+            }
+            Note::StartedAsMaster => {}
+            Note::Promoted { offset } => self.promoted(index, offset),
+            Note::Linked => {
+                if let Some(master) = known.follows {
+                    self.remember(index, What::Linked { master });
+                }
+            }
+            Note::Ships { key, checksum } => {
+                let ids = self.moves.with_former_names(std::slice::from_ref(&key), node.databases());
+                self.shipped.insert((key.1, checksum), (ids, known.memory.clone()));
+            }
+            Note::Dropped(keys) => self.dropped(index, self.moves.with_former_names(&keys, node.databases())),
+            Note::Renamed { from, to } => self.moves.renamed(from, to),
+            Note::SavesNextChange => known.saves_next_change = true,
+            Note::TookSlot { slot, from } => self.took_slot(procs, slot, &from),
+            Note::DroppedEverywhere(changes) => self.dropped_everywhere(index, node, changes),
+            Note::Exports { job, keys } => self.export_began(index, node, job, &keys),
+            Note::Imported { job, from, slots, change } => {
+                let span = self.place(index, &change);
+                self.add(index, span, change.position);
+                self.import_ended(procs, &job, &from, &slots, span.end());
+            }
+        }
+    }
+
+    /// Changes are in a node's memory, and with a `position` in the buffer of its append-only file.
+    fn add(&mut self, index: u32, span: Span, position: Option<u64>) {
+        let known = &mut self.nodes[index as usize];
+        known.memory.add(span);
+        if std::mem::take(&mut known.saves_next_change) {
+            known.files.add_to_last_snapshot(span);
+        }
+        if let Some(position) = position {
+            known.files.buffer(position, span);
+        }
+    }
+
+    /// Gives a node's change its place on a line.
+    fn place(&mut self, index: u32, change: &Change) -> Span {
+        let in_stream = Pos { line: self.nodes[index as usize].stream, at: change.offset };
+        self.lines.place(index, change.streamed.then_some(in_stream))
+    }
+
+    fn changed(&mut self, index: u32, node: &Node, change: Change, client: Option<(ConnRef, u32)>) {
+        let span = self.place(index, &change);
+        let (known, pos) = (&self.nodes[index as usize], span.end());
+        for key in self.moves.with_former_names(&change.moved, node.databases()) {
+            self.moves.hop(key, Hop { pos, arrives: false }, &known.memory);
+        }
+        self.add(index, span, change.position);
+        if let Some(place) = &change.transferred {
+            self.transferred(place, change.key.as_ref().map(KeyId::of), span);
+            if place.arrives {
+                return;
+            }
+        }
+        if let (Some((_, name)), Some(checksum), None) = (&change.key, change.checksum, client)
+            && let Some((keys, from)) = self.shipped.remove(&(name.clone(), checksum))
+        {
+            return keys.into_iter().for_each(|key| self.moves.hop(key, Hop { pos, arrives: true }, &from));
+        }
+        // `redis-cli --cluster add-node` copies the cluster's functions to the new node, even if there are none.
+        let is_copy = (change.command, change.commands) == ("function|restore", 1)
+            && node.cluster().is_some_and(|cluster| cluster.myself().slots.ranges().is_empty());
+        if change.commands == 0 || is_copy {
+            return;
+        }
+        if let Some(values) = &mut self.values {
+            values.record(pos, &change);
+        }
+        let keyless = if change.command.starts_with("function") { KeyId::FUNCTIONS } else { KeyId::NONE };
+        let key = change.key.as_ref().map_or(keyless, KeyId::of);
+        let detail = Detail {
+            client: client.map_or(u32::MAX, |(_, client)| client),
+            commands: change.commands,
+            command: change.command,
+            key: change.key.unwrap_or_default().1,
+            offset: change.offset,
+        };
+        let line = &mut self.lines.all[pos.line];
+        line.clustered = node.config().cluster_enabled;
+        line.push(Write { at: pos.at, at_us: self.now.0, key, count: 0 }, detail);
+        self.newest = Some(WriteRef { pos, key, at_us: self.now.0 });
+        if let Some((conn, _)) = client {
+            self.replies.entry(conn).or_default().executed.push(pos);
+        }
+    }
+
+    /// Keys arrive in a node's memory, or leave it, with the writes that `from` has. No replica and no file is told.
+    fn hop_here(&mut self, index: u32, keys: impl Iterator<Item = KeyId>, arrives: bool, from: &Holding) {
+        let mut keys = keys.peekable();
+        if keys.peek().is_some() {
+            let span = self.lines.place(index, None);
+            keys.for_each(|key| self.moves.hop(key, Hop { pos: span.end(), arrives }, from));
+            self.add(index, span, None);
+        }
+    }
+
+    /// What the snapshot has that a replica was told of. It has nothing if it is older than the ledger.
+    fn snapshot_for(&self, replica: u32, pos: Pos) -> Holding {
+        let master = self.nodes[replica as usize].follows.and_then(|master| self.nodes.get(master as usize));
+        let mut sent = master.into_iter().chain(&self.nodes).flat_map(|known| known.sent.iter().rev());
+        sent.find(|(at, _)| *at == pos).map(|(_, holding)| holding.clone()).unwrap_or_default()
+    }
+
+    fn dropped(&mut self, index: u32, keys: OrdSet<KeyId>) {
+        if let Some(values) = &mut self.values {
+            values.dropped.extend(&keys);
+            values.first_dropped_us.entry(index).or_insert(self.now.0);
+        }
+        let from = self.nodes[index as usize].memory.clone();
+        self.hop_here(index, keys.into_iter(), false, &from);
+        let to = self.nodes[index as usize].memory.clone();
+        self.ended(index, from, to, End::SlotLost, Reads::Nothing);
+    }
+
+    fn dropped_everywhere(&mut self, index: u32, node: &Node, changes: Vec<Change>) {
+        let from = self.nodes[index as usize].memory.clone();
+        changes.into_iter().for_each(|change| self.changed(index, node, change, None));
+        let to = self.nodes[index as usize].memory.clone();
+        self.ended(index, from, to, End::SlotLost, Reads::Nothing);
+    }
+
+    fn emptied(&mut self, index: u32, why: Emptied) {
+        let known = &mut self.nodes[index as usize];
+        let from = std::mem::take(&mut known.memory);
+        let how = match why {
+            // Most snapshots bring back all that went for them, and are the cause of nothing.
+            Emptied::Resync if known.incoming.0.covers(&from) => return known.flushed.add_all(&from),
+            Emptied::Resync => End::Resync(known.follows),
+            Emptied::Reload => End::Reload,
+            Emptied::Reset => End::Reset,
+        };
+        self.ended(index, from, Holding::default(), how, Reads::Nothing);
+    }
+
+    /// The snapshot that a node has made room for is loaded, or never will be.
+    fn resync_ended(&mut self, index: u32) {
+        let known = &mut self.nodes[index as usize];
+        let (from, to, how) =
+            (std::mem::take(&mut known.flushed), known.memory.clone(), End::Resync(known.follows));
+        self.ended(index, from, to, how, Reads::Nothing);
+    }
+
+    fn loaded(&mut self, index: u32, node: &Node, disk: &Disk, source: Source) {
+        let known = &mut self.nodes[index as usize];
+        let mut loaded = match source {
+            Source::Socket => known.incoming.0.clone(),
+            file => {
+                known.files.load(disk, View::Cache, node.config(), file == Source::Aof).unwrap_or_default()
+            }
+        };
+        known.memory.add_all(&loaded);
+        known.forget_retired(&self.lines);
+        if let Some(spoiled) = loaded.spoiled.take() {
+            self.hop_here(index, spoiled.keys.iter().copied(), false, &loaded);
+            self.hop_here(index, spoiled.keys.iter().copied(), true, &spoiled.intact);
+            if let Some(values) = &mut self.values {
+                values.spoiled.extend(&spoiled.keys);
+            }
+        }
+    }
+
+    fn promoted(&mut self, index: u32, offset: i64) {
+        let known = &mut self.nodes[index as usize];
+        let what = What::Promoted { of: known.follows.take(), offset, data: known.memory.clone() };
+        self.remember(index, what);
+    }
+
+    /// A slot was taken from the node with this id.
+    fn took_slot(&mut self, procs: &[Process], slot: u16, from: &str) {
+        for (known, process) in self.nodes.iter().zip(procs) {
+            let Some(node) = process.node() else { continue };
+            let Some(me) =
+                node.cluster().map(|cluster| cluster.myself()).filter(|me| me.name.as_str() == from)
+            else {
+                continue;
+            };
+            let left = node.keys_of_slots([slot]);
+            self.moves.hand_over(slot, &known.memory, self.moves.with_former_names(&left, node.databases()));
+            if me.slots.ranges().iter().all(|&range| range == (slot, slot)) {
+                self.moves.hand_over(KeyId::NONE.slot(), &known.memory, [KeyId::FUNCTIONS].into());
+            }
+        }
+    }
+
+    fn remember(&mut self, node: u32, what: What) {
+        self.past.push(Happened { node, at_us: self.now.0, record: self.now.1, what });
+    }
+
+    fn ended(&mut self, index: u32, from: Holding, to: Holding, how: End, reads: Reads) {
+        if how == End::SlotLost || !to.covers(&from) {
+            let Known { follows, trouble, started_us, .. } = self.nodes[index as usize];
+            let was_master = follows.is_none();
+            self.remember(
+                index,
+                What::Ended(Ended { from, to, how, was_master, started_us, trouble, reads }),
+            );
+        }
+    }
+
+    /// A node asks for a disk operation, in its process of this number.
+    pub(crate) fn asked(&mut self, index: u32, op: (u32, OpId), request: &DiskRequest) {
+        let DiskRequest::Create { path } = request else { return };
+        let known = &mut self.nodes[index as usize];
+        let snapshot = if known.incoming.1.as_ref() == Some(path) {
+            &known.incoming.0
+        } else if path.starts_with("temp-rewriteaof-") {
+            &known.base
+        } else if path.starts_with("temp-") && path.ends_with(".rdb") {
+            &known.memory
+        } else {
+            return;
+        };
+        known.files.plan_snapshot(op, snapshot.clone());
+    }
+
+    /// A disk operation of a node is done.
+    pub(crate) fn done(&mut self, index: u32, disk: &Disk, done: &Completion) {
+        let known = &mut self.nodes[index as usize];
+        known.files.done(disk, done);
+        let refusal = |error| Some(Refusal { at_us: self.now.0, error });
+        let is_aof = done.path.ends_with(".aof") || done.path.ends_with(".incr");
+        let lies = disk.trouble.fsync_lies || disk.trouble.renames_lost;
+        match (done.op, &done.result) {
+            ("fsync" | "fsync-dir", Ok(_)) if lies => known.trouble.fsync_lied = refusal(DiskError::Io),
+            ("fsync", &Err(error)) if is_aof => known.trouble.fsync_failed = refusal(error),
+            ("append", &Err(error)) if is_aof => known.trouble.write_failed = refusal(error),
+            _ => {}
+        }
+    }
+
+    /// A node's process is over.
+    pub(crate) fn process_ended(&mut self, index: u32, process: &Process) {
+        self.resync_ended(index);
+        let known = &mut self.nodes[index as usize];
+        let reads = known.reads(&process.disk, known.files.bring_back(&process.disk, View::Cache).as_ref());
+        let from = std::mem::take(&mut known.memory);
+        self.ended(
+            index,
+            from,
+            Holding::default(),
+            End::Process(process.life.clone(), process.ended_by),
+            reads,
+        );
+    }
+
+    /// The marks for the file that an upload has put on a disk.
+    fn marks_for_upload(&self, before: &Disk, after: &Disk) -> Option<Marks> {
+        let number = after.inode_numbers().find(|&number| !before.has_inode(number))?;
+        let content = after.content(number, false)?;
+        let print = fingerprint(content);
+        let snapshot = self.nodes.iter().find_map(|known| known.files.dumps.find(print));
+        let mut marks = snapshot.cloned().map(Marks::of_snapshot).unwrap_or_default();
+        (marks.copied, marks.foreign) = (true, snapshot.is_none() && content.len() > 0);
+        Some(marks)
+    }
+
+    /// A node's disk was `before`, and has changed without its process.
+    pub(crate) fn disk_changed(&mut self, procs: &[Process], index: u32, before: &Disk, how: End) {
+        let copy = match &how {
+            End::Copied { node, path, .. } => {
+                let disk = if *node == index { before } else { &procs[*node as usize].disk };
+                Some(self.nodes[*node as usize].files.marks_for_copy(disk, path))
+            }
+            End::Uploaded { .. } => self.marks_for_upload(before, &procs[index as usize].disk),
+            _ => None,
+        };
+        let (known, disk) = (&mut self.nodes[index as usize], &procs[index as usize].disk);
+        let from = known.files.bring_back(before, View::Cache).unwrap_or_default();
+        let foreign = known.files.foreign(before);
+        known.files.changed(before, disk, copy);
+        if !known.files.foreign(disk).is_subset(&foreign) {
+            known.foreign_us = Some(self.now.0);
+        }
+        let to = known.files.bring_back(disk, View::Cache);
+        let reads = known.reads(disk, to.as_ref());
+        self.ended(index, from, to.unwrap_or_default(), how, reads);
+    }
+}

@@ -1,0 +1,179 @@
+//! Which changes a dataset has, as a few ranges of places on [lines](super::lines).
+
+use crate::note::DbKey;
+use crate::sim::machines::trace::TraceHash;
+use crate::sim::support::shared;
+use crate::store::slot::{SLOTS, key_slot};
+use std::rc::Rc;
+use vitrine_collections::OrdSet;
+
+/// The number of a line.
+pub(super) type LineId = usize;
+
+/// The place of one change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Pos {
+    pub line: LineId,
+    pub at: i64,
+}
+
+/// The places `(after, up_to]` of a line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Span {
+    pub line: LineId,
+    pub after: i64,
+    pub up_to: i64,
+}
+
+impl Span {
+    /// Its last place.
+    pub fn end(self) -> Pos {
+        Pos { line: self.line, at: self.up_to }
+    }
+
+    /// Whether it begins where another ends.
+    pub fn follows(self, other: Span) -> bool {
+        self.line == other.line && self.after == other.up_to
+    }
+}
+
+/// A key in eight bytes: its slot, then 48 bits of a hash of its database and name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct KeyId(pub u64);
+
+impl KeyId {
+    /// For writes without a key, such as FLUSHALL. They are in a slot behind the last one.
+    pub const NONE: KeyId = KeyId((SLOTS as u64) << 48);
+
+    /// For writes to libraries of functions, which no slot takes along.
+    pub const FUNCTIONS: KeyId = KeyId(KeyId::NONE.0 + 1);
+
+    pub fn of((db, key): &DbKey) -> KeyId {
+        let mut hash = TraceHash::new(*db as u64);
+        hash.bytes(key);
+        KeyId(u64::from(key_slot(key)) << 48 | hash.value() >> 16)
+    }
+
+    pub fn slot(self) -> u16 {
+        (self.0 >> 48) as u16
+    }
+
+    /// Stands for any key of the same slot.
+    pub fn any_of_slot(self) -> KeyId {
+        KeyId(self.0 >> 48 << 48)
+    }
+}
+
+/// Keys that damaged files bring back with other values than were written.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Spoiled {
+    pub keys: OrdSet<KeyId>,
+    /// What stands in the files before the damage. Of these keys' changes, only those count.
+    pub intact: Holding,
+}
+
+/// The changes that went into a dataset.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Holding {
+    /// In order; no two touch.
+    spans: Rc<Vec<Span>>,
+    pub spoiled: Option<Rc<Spoiled>>,
+}
+
+impl Holding {
+    pub fn spans(&self) -> &[Span] {
+        &self.spans
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.spans.is_empty()
+    }
+
+    fn span_of(&self, pos: Pos) -> Option<&Span> {
+        let span = self.spans.get(self.spans.partition_point(|span| span.end() < pos))?;
+        (span.line == pos.line && span.after < pos.at).then_some(span)
+    }
+
+    pub fn contains(&self, pos: Pos) -> bool {
+        self.span_of(pos).is_some()
+    }
+
+    /// Whether it has all that another has.
+    pub fn covers(&self, other: &Holding) -> bool {
+        let has = |span: &Span| self.span_of(span.end()).is_some_and(|own| own.after <= span.after);
+        other.spans.iter().all(has) && (self.spoiled.is_none() || self.spoiled == other.spoiled)
+    }
+
+    /// The last place of a line that it has.
+    pub fn reach(&self, line: LineId) -> Option<i64> {
+        let up_to_line = &self.spans[..self.spans.partition_point(|span| span.line <= line)];
+        up_to_line.last().filter(|span| span.line == line).map(|span| span.up_to)
+    }
+
+    /// What counts of it for one key.
+    pub fn for_key(&self, key: KeyId) -> &Holding {
+        self.spoiled
+            .as_ref()
+            .filter(|spoiled| spoiled.keys.contains(&key))
+            .map_or(self, |spoiled| &spoiled.intact)
+    }
+
+    /// The places behind which it begins or ceases to have changes.
+    pub fn borders(&self) -> impl Iterator<Item = Pos> {
+        let intact = self.spoiled.iter().flat_map(|spoiled| spoiled.intact.spans());
+        self.spans.iter().chain(intact).flat_map(|span| [Pos { line: span.line, at: span.after }, span.end()])
+    }
+
+    pub fn add(&mut self, span: Span) {
+        let spans = shared::own(&mut self.spans);
+        // Nearly every change follows the last one.
+        if let Some(last) = spans.last_mut().filter(|last| span.follows(**last)) {
+            last.up_to = last.up_to.max(span.up_to);
+            return;
+        }
+        let first = spans.partition_point(|own| (own.line, own.up_to) < (span.line, span.after));
+        let end = spans.partition_point(|own| (own.line, own.after) <= (span.line, span.up_to));
+        if first == end {
+            spans.insert(first, span);
+        } else {
+            spans[first].after = span.after.min(spans[first].after);
+            spans[first].up_to = span.up_to.max(spans[end - 1].up_to);
+            spans.drain(first + 1..end);
+        }
+    }
+
+    /// Drops the spans of some lines.
+    pub fn forget(&mut self, is_gone: impl Fn(LineId) -> bool) {
+        if self.spans.iter().any(|span| is_gone(span.line)) {
+            self.spans = Rc::new(self.spans.iter().filter(|span| !is_gone(span.line)).copied().collect());
+        }
+    }
+
+    pub fn add_all(&mut self, other: &Holding) {
+        other.spans.iter().for_each(|&span| self.add(span));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rng::Rng;
+
+    #[test]
+    fn spans_are_the_set_of_their_places() {
+        let mut rng = Rng::new(1);
+        for _ in 0..200 {
+            let (mut holding, mut set) = (Holding::default(), OrdSet::new());
+            for _ in 0..12 {
+                let (before, len) = (holding.clone(), set.len());
+                let (line, after) = (rng.below(3) as usize, rng.below(30) as i64);
+                let up_to = after + 1 + rng.below(8) as i64;
+                holding.add(Span { line, after, up_to });
+                set.extend((after + 1..=up_to).map(|at| Pos { line, at }));
+                assert_eq!((holding.covers(&before), before.covers(&holding)), (true, len == set.len()));
+            }
+            let places = (0..3).flat_map(|line| (0..40).map(move |at| Pos { line, at }));
+            assert_eq!(places.filter(|&pos| holding.contains(pos)).collect::<OrdSet<_>>(), set);
+        }
+    }
+}

@@ -1,0 +1,359 @@
+//! Lines: the writes of a world, each at a place of its own.
+//!
+//! Each replication id has a line, on which places are offsets. So the offsets that a replica applies say which writes it got. Each node has
+//! one more line, on which places are a count, for changes that go into no stream: it has no replicas, or is a replica that takes writes.
+
+use super::holding::{KeyId, LineId, Pos, Span};
+use super::moves::Moves;
+use crate::sim::support::shared::own;
+use smallvec::SmallVec;
+use std::cell::RefCell;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// Writes in a new block.
+const BLOCK_LEN: usize = 256;
+/// How many writes all lines together keep one by one. Older ones are counted by key.
+pub const WRITES_MAX: usize = 200_000;
+/// How many keys a block of old writes tells apart. Beyond that they are counted by slot.
+pub(super) const KEYS_MAX: usize = 500_000;
+
+/// A write, or the last of several old ones to the same key that are all in the same datasets.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Write {
+    pub at: i64,
+    pub at_us: u64,
+    pub key: KeyId,
+    /// How many acknowledged writes it stands for.
+    pub count: u64,
+}
+
+/// What lists show of a write.
+#[derive(Clone, Debug)]
+pub(super) struct Detail {
+    pub client: u32,
+    pub commands: u32,
+    pub command: &'static str,
+    pub key: Box<[u8]>,
+    pub offset: i64,
+}
+
+/// Acknowledged writes of a block that share their fate.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Group {
+    pub first: Write,
+    pub count: u64,
+    pub last_us: u64,
+}
+
+/// Writes that follow one another; never none. Checkpoints share blocks.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Block {
+    /// The place of the first write that it counts.
+    pub first: i64,
+    pub writes: Vec<Write>,
+    /// One for each write, until all datasets have them or they are old.
+    pub details: Vec<Detail>,
+    /// How the last survey grouped the writes, with a hash of all that this depended on.
+    pub groups: RefCell<Option<(u64, Rc<[Group]>)>>,
+}
+
+impl Block {
+    /// The place of its last write.
+    pub fn last(&self) -> i64 {
+        self.writes.last().map_or(self.first, |write| write.at)
+    }
+
+    /// The block, to change its writes.
+    fn edit(block: &mut Rc<Block>) -> &mut Block {
+        let block = own(block);
+        *block.groups.get_mut() = None;
+        block
+    }
+
+    fn drop_details(block: &mut Rc<Block>) {
+        if !block.details.is_empty() {
+            Rc::make_mut(block).details = Vec::new();
+        }
+    }
+
+    /// Two blocks that no dataset tells apart, as one.
+    fn merged(&self, next: &Block, line: LineId, moves: &Moves) -> Block {
+        let way = |write: &Write| {
+            let route = moves.route(Pos { line, at: write.at }, write.key);
+            (route.hops, route.settled)
+        };
+        let count_by_key = |writes: &mut Vec<Write>| {
+            writes.sort_unstable_by_key(|write| (write.key, write.at));
+            writes.dedup_by(|later, kept| {
+                let same = later.key == kept.key && way(later) == way(kept);
+                if same {
+                    *kept = Write { count: kept.count + later.count, ..*later };
+                }
+                same
+            });
+        };
+        let mut writes = [&self.writes[..], &next.writes].concat();
+        count_by_key(&mut writes);
+        if writes.len() > KEYS_MAX {
+            for write in writes.iter_mut().filter(|write| way(write).0.is_empty()) {
+                write.key = write.key.any_of_slot();
+            }
+            count_by_key(&mut writes);
+        }
+        writes.sort_unstable_by_key(|write| write.at);
+        writes.shrink_to_fit();
+        Block { first: self.first, writes, ..Block::default() }
+    }
+}
+
+/// A piece of a line that has retired: its last place, and the anchor of the writes that were there.
+pub(super) type Piece = (i64, Option<Pos>);
+
+/// The changes of one node under one replication id, or outside of any stream.
+#[derive(Clone, Debug, Default)]
+pub(super) struct WriteLine {
+    /// The node that writes on it.
+    pub node: u32,
+    /// Whether that was a node of a cluster.
+    pub clustered: bool,
+    /// The place of its last change; 0 before the first.
+    pub head: i64,
+    /// Up to this place its stream is that of another line: its node was promoted there, or restarted from a snapshot.
+    pub continues: Option<Pos>,
+    pub blocks: Vec<Rc<Block>>,
+    /// How many of the blocks are old, and may be merged.
+    old: usize,
+    /// Its pieces, if it has retired.
+    retired: Option<Rc<[Piece]>>,
+}
+
+impl WriteLine {
+    /// Adds a write behind all others.
+    pub fn push(&mut self, write: Write, detail: Detail) {
+        if self.blocks[self.old..].last().is_none_or(|block| block.writes.len() == BLOCK_LEN) {
+            // A line that has filled a block will fill the next.
+            let room = if self.blocks.is_empty() { 0 } else { BLOCK_LEN };
+            let (writes, details) = (Vec::with_capacity(room), Vec::with_capacity(room));
+            self.blocks.push(Rc::new(Block { first: write.at, writes, details, ..Block::default() }));
+        }
+        if let Some(block) = self.blocks.last_mut().map(Block::edit) {
+            block.writes.push(write);
+            block.details.push(detail);
+        }
+    }
+
+    /// The reply to a write has reached its client.
+    pub fn acknowledge(&mut self, at: i64) {
+        // From the end: it is nearly always one of the last writes.
+        if let Some(block) = self.blocks.iter_mut().rfind(|block| block.first <= at).map(Block::edit)
+            && let Some(write) = block.writes.iter_mut().rfind(|write| write.at <= at)
+            && write.at == at
+        {
+            write.count += 1;
+        }
+    }
+
+    /// Drops the details of full blocks up to a place.
+    pub fn drop_details(&mut self, up_to: i64) {
+        let blocks = self.blocks[self.old..].iter_mut();
+        blocks
+            .take_while(|block| block.writes.len() == BLOCK_LEN && block.last() <= up_to)
+            .for_each(Block::drop_details);
+    }
+
+    /// Puts a block of old writes, or none, in the place of the first `count` blocks.
+    pub fn replace_front(&mut self, count: usize, block: Option<Block>) {
+        self.old = self.old.saturating_sub(count) + usize::from(block.is_some());
+        self.blocks.splice(..count, block.map(Rc::new));
+        self.blocks.shrink_to_fit();
+    }
+
+    /// Merges old blocks with no border in or between them. Only blocks of about one size are merged, so each write is copied a few times only.
+    fn merge(&mut self, line: LineId, borders: &OrdSet<Pos>, moves: &Moves) {
+        let mut merged: Vec<Rc<Block>> = Vec::new();
+        for mut block in self.blocks.drain(..self.old) {
+            while let Some(before) = merged.pop_if(|before| {
+                let both = Pos { line, at: before.first }..Pos { line, at: block.last() };
+                before.writes.len() <= 2 * block.writes.len() && borders.range(both).next().is_none()
+            }) {
+                block = Rc::new(before.merged(&block, line, moves));
+            }
+            merged.push(block);
+        }
+        self.old = merged.len();
+        self.blocks.splice(..0, merged);
+    }
+}
+
+/// All lines.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Lines {
+    pub all: Vec<WriteLine>,
+    /// Each node's own line.
+    own: Vec<LineId>,
+    by_replid: OrdMap<Rc<str>, LineId>,
+    /// How many lines there were at the last fold, and which of these have not retired.
+    folded: (usize, Vec<LineId>),
+}
+
+impl Lines {
+    /// The lines that have not retired, in order.
+    pub fn in_use(&self) -> impl DoubleEndedIterator<Item = LineId> + Clone {
+        self.folded.1.iter().copied().chain(self.folded.0..self.all.len())
+    }
+
+    /// Those of them that have a replication id.
+    pub fn of_streams(&self) -> impl Iterator<Item = LineId> {
+        self.by_replid.values().copied()
+    }
+
+    /// How many lines have begun since the last fold.
+    pub fn new_since_fold(&self) -> usize {
+        self.all.len() - self.folded.0
+    }
+
+    /// How many counts all old blocks have.
+    pub fn old_counts(&self) -> usize {
+        let old = self.in_use().flat_map(|line| &self.all[line].blocks[..self.all[line].old]);
+        old.map(|block| block.writes.len()).sum()
+    }
+
+    pub fn is_retired(&self, line: LineId) -> bool {
+        self.all[line].retired.is_some()
+    }
+
+    /// Lets lines retire, each with the anchors of its pieces.
+    pub fn retire(&mut self, lines: OrdMap<LineId, Vec<Piece>>) {
+        self.by_replid.retain(|_, line| !lines.contains_key(line));
+        self.folded = (self.all.len(), self.in_use().filter(|line| !lines.contains_key(line)).collect());
+        for (line, pieces) in lines {
+            self.all[line].retired = Some(pieces.into());
+        }
+    }
+
+    /// The place that stands for a write now: its own, unless its line has retired. `None` if no dataset had it then.
+    pub fn present_place(&self, mut pos: Pos) -> Option<Pos> {
+        while let Some(pieces) = &self.all[pos.line].retired {
+            pos = pieces.iter().find(|(last, _)| pos.at <= *last)?.1?;
+        }
+        Some(pos)
+    }
+
+    /// Gives one more node its own line.
+    pub fn add_node(&mut self) {
+        self.own.push(self.all.len());
+        self.all.push(WriteLine::default());
+    }
+
+    /// Whether the places of a line are offsets of a replication stream.
+    pub fn is_stream(&self, line: LineId) -> bool {
+        self.own.binary_search(&line).is_err()
+    }
+
+    /// The line of a replication id.
+    pub fn named(&mut self, replid: &Rc<str>) -> LineId {
+        *self.by_replid.entry(Rc::clone(replid)).or_insert_with(|| {
+            self.all.push(WriteLine::default());
+            self.all.len() - 1
+        })
+    }
+
+    /// Gives a node's change its place: where it ends in a stream, else the next on the node's own line. The span begins at the change before.
+    pub fn place(&mut self, node: u32, in_stream: Option<Pos>) -> Span {
+        let is_free = |pos: &Pos| {
+            let line = &self.all[pos.line];
+            line.head == 0 || line.node == node && line.head < pos.at
+        };
+        let own = self.own[node as usize];
+        let own = Pos { line: own, at: self.all[own].head + 1 };
+        let pos = in_stream.filter(is_free).unwrap_or(own);
+        let line = &mut self.all[pos.line];
+        line.node = node;
+        Span { line: pos.line, after: std::mem::replace(&mut line.head, pos.at), up_to: pos.at }
+    }
+
+    /// The lines that a part of a stream was written on, oldest first.
+    pub fn origins(&self, mut span: Span) -> SmallVec<[Span; 1]> {
+        let mut spans = SmallVec::new();
+        while let Some(older) = self.all[span.line].continues.filter(|older| span.after < older.at) {
+            if older.at < span.up_to {
+                spans.push(Span { after: older.at, ..span });
+            }
+            span = Span { line: older.line, after: span.after, up_to: span.up_to.min(older.at) };
+        }
+        spans.push(span);
+        spans.reverse();
+        spans
+    }
+
+    /// Counts by key what is older than the newest `writes_max` writes. No count spans one of the `borders`.
+    pub fn age(&mut self, writes_max: usize, borders: impl FnOnce() -> OrdSet<Pos>, moves: &Moves) {
+        let full = |line: &WriteLine| (line.blocks.len() - line.old).saturating_sub(1);
+        let in_use: Vec<LineId> = self.in_use().collect();
+        let full_blocks: usize = in_use.iter().map(|&line| full(&self.all[line])).sum();
+        let too_many = full_blocks.saturating_sub(writes_max / BLOCK_LEN);
+        for _ in 0..too_many {
+            let lines = in_use.iter().map(|&id| (id, &self.all[id])).filter(|(_, line)| full(line) > 0);
+            if let Some((id, _)) = lines.min_by_key(|(_, line)| line.blocks[line.old].writes[0].at_us) {
+                let line = &mut self.all[id];
+                Block::drop_details(&mut line.blocks[line.old]);
+                line.old += 1;
+            }
+        }
+        if too_many > 0 {
+            let borders = borders();
+            in_use.into_iter().for_each(|id| self.all[id].merge(id, &borders, moves));
+        }
+    }
+
+    /// Bytes of memory, about, that another state of the run does not share.
+    pub fn unshared(&self, other: Option<&Lines>) -> usize {
+        let theirs = other.into_iter().flat_map(|other| &other.all).flat_map(|line| &line.blocks);
+        let theirs: OrdSet<*const Block> = theirs.map(Rc::as_ptr).collect();
+        let own = self
+            .all
+            .iter()
+            .flat_map(|line| &line.blocks)
+            .filter(|block| !theirs.contains(&Rc::as_ptr(block)));
+        let len = |block: &Rc<Block>| {
+            block.writes.capacity() * size_of::<Write>() + block.details.capacity() * size_of::<Detail>()
+        };
+        own.map(len).sum::<usize>() + size_of_val(&self.all[..])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_promoted_replica_passes_on_what_its_master_wrote() {
+        let mut lines = Lines::default();
+        let (old, new) = (lines.named(&"old".into()), lines.named(&"new".into()));
+        lines.all[new].continues = Some(Pos { line: old, at: 100 });
+        let span = |line, after, up_to| Span { line, after, up_to };
+        assert_eq!(lines.origins(span(new, 80, 90))[..], [span(old, 80, 90)]);
+        assert_eq!(lines.origins(span(new, 80, 120))[..], [span(old, 80, 100), span(new, 100, 120)]);
+        assert_eq!(lines.origins(span(new, 100, 120))[..], [span(new, 100, 120)]);
+    }
+
+    #[test]
+    fn old_writes_take_little_room_and_are_counted_right_on_both_sides_of_a_border() {
+        let mut lines = Lines::default();
+        lines.add_node();
+        for n in 0..20_000 {
+            let at = lines.place(0, None).up_to;
+            let detail = Detail { client: 0, commands: 1, command: "set", key: Box::default(), offset: 0 };
+            lines.all[0].push(Write { at, at_us: n, key: KeyId(n % 10), count: 0 }, detail);
+            lines.all[0].acknowledge(at);
+            lines.age(1000, || [Pos { line: 0, at: 7770 }].into(), &Moves::default());
+        }
+        let writes: Vec<&Write> = lines.all[0].blocks.iter().flat_map(|block| &block.writes).collect();
+        assert!(writes.len() < 1200, "{}", writes.len());
+        let count = |up_to| {
+            writes.iter().filter(|w| w.key == KeyId(3) && w.at <= up_to).map(|w| w.count).sum::<u64>()
+        };
+        assert_eq!((count(7770), count(20_000)), (777, 2000));
+    }
+}

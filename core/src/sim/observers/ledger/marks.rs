@@ -1,0 +1,114 @@
+//! Which changes one file has.
+//!
+//! A snapshot has those of the dataset that it was made of. An incremental file has a mark for each change, at the byte where it ends, so its
+//! length says which it has. Marks belong to the file and not to its name: renames do not matter, and a copy gets a copy of them.
+
+use super::ends::Ends;
+use super::holding::{Holding, Span};
+use crate::sim::machines::content::Content;
+
+/// The marks of one file. They take less memory than the file does.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Marks {
+    /// What it has as a whole, if it is a snapshot.
+    pub snapshot: Option<Holding>,
+    pub ends: Ends,
+    /// Marks whose changes follow one another on one line: the index of the first, and the span of all.
+    runs: Vec<(usize, Span)>,
+    /// The file as it was written, as far as it went when it was last damaged.
+    pub undamaged: Option<Content>,
+    /// Somebody put it there, so it may not load.
+    pub copied: bool,
+    /// It was uploaded, and is no snapshot that the ledger knows. It may have writes that the marks do not show.
+    pub foreign: bool,
+    /// Its end was lost, perhaps within a command.
+    pub shortened: bool,
+}
+
+impl Marks {
+    pub fn of_snapshot(holding: Holding) -> Marks {
+        Marks { snapshot: Some(holding), ..Marks::default() }
+    }
+
+    /// A change ends at the byte `end`.
+    pub fn mark(&mut self, end: u64, span: Span) {
+        match self.runs.last_mut() {
+            Some((_, run)) if span.follows(*run) => run.up_to = span.up_to,
+            _ => self.runs.push((self.ends.len(), span)),
+        }
+        self.ends.push((end, span.up_to));
+    }
+
+    /// How many marks the first `len` bytes have, and their runs.
+    fn within(&self, len: u64) -> (usize, Vec<(usize, Span)>) {
+        let (count, at) = self.ends.within(len).unwrap_or_default();
+        let mut runs = self.runs[..self.runs.partition_point(|&(first, _)| first < count)].to_vec();
+        if let Some((_, run)) = runs.last_mut() {
+            run.up_to = at;
+        }
+        (count, runs)
+    }
+
+    /// Adds what the first `len` bytes have.
+    pub fn add_to(&self, holding: &mut Holding, len: u64) {
+        if let Some(snapshot) = self.snapshot.as_ref().filter(|_| len > 0) {
+            holding.add_all(snapshot);
+        }
+        self.within(len).1.into_iter().for_each(|(_, span)| holding.add(span));
+    }
+
+    /// An incremental file ends at `len` now.
+    pub fn cut(&mut self, len: u64) {
+        let (count, runs) = self.within(len);
+        self.runs = runs;
+        self.ends.truncate(count);
+        if let Some(undamaged) = &mut self.undamaged {
+            undamaged.set_len(len.min(undamaged.len()));
+        }
+    }
+
+    /// The file as it was written, given how processes see it.
+    pub fn as_written(&self, seen: &Content) -> Content {
+        let Some(mut written) = self.undamaged.clone() else { return seen.clone() };
+        written.write_at(written.len(), &seen.read(written.len(), usize::MAX));
+        written
+    }
+
+    /// The file has changed, and no process did it.
+    pub fn changed(&mut self, before: &Content, after: &Content) {
+        let same = before.common_prefix(after);
+        if same == before.len() && same == after.len() {
+            return;
+        }
+        self.shortened |= after.len() < before.len();
+        if same < after.len() || self.snapshot.is_some() {
+            self.undamaged = Some(self.as_written(before));
+        }
+        if self.snapshot.is_none() {
+            self.cut(after.len());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mark_counts_once_its_last_byte_is_there() {
+        let span = |line, after, up_to| Span { line, after, up_to };
+        let within = |marks: &Marks, len| {
+            let mut holding = Holding::default();
+            marks.add_to(&mut holding, len);
+            holding.spans().to_vec()
+        };
+        let mut marks = Marks::default();
+        (1..=500).for_each(|n| marks.mark(n as u64 * 10, span(0, n - 1, n)));
+        assert_eq!(within(&marks, 9), []);
+        assert_eq!(within(&marks, 10), [span(0, 0, 1)]);
+        marks.cut(1005);
+        marks.mark(1020, span(1, 0, 7));
+        assert_eq!(within(&marks, 1019), [span(0, 0, 100)]);
+        assert_eq!(within(&marks, 5000), [span(0, 0, 100), span(1, 0, 7)]);
+    }
+}

@@ -1,0 +1,240 @@
+//! The ledger: where every acknowledged write is, whether it is safe, and if it is lost, why.
+//!
+//! Each node has three datasets: the one in memory, the one that its files would bring back after a kill, and the one that they would bring
+//! back after a loss of power. Each write has a place on a line (`lines.rs`), and a dataset is a few ranges of places (`holding.rs`). The ranges
+//! go where the data goes: into a stream, a snapshot, a file, a copy of that file (`follow.rs`, `files.rs`), or with one key (`moves.rs`, `transfers.rs`).
+//! An uploaded snapshot is known by its bytes (`dumps.rs`).
+//! Nothing is concluded from a replication id or a role. What comes of a damaged file cannot be known, so it is loaded on trial (`trial.rs`).
+//! Tests compare all of this with a search of the values (`search.rs`). The far past is folded, so that the ledger stays small (`fold.rs`).
+//!
+//! docs/LEDGER.md says what *safe*, *at risk* and *lost* mean, and what the limits are.
+
+mod archive;
+mod cause;
+mod dumps;
+mod ends;
+mod files;
+mod fold;
+mod follow;
+mod holding;
+mod lines;
+mod marks;
+mod moves;
+mod owners;
+mod past;
+mod report;
+mod search;
+mod single;
+mod survey;
+mod transfers;
+mod trial;
+mod unreadable;
+
+pub use archive::LOSSES_MAX;
+pub use cause::{Cause, CauseKind};
+pub use fold::UNFOLDED_US;
+pub use lines::WRITES_MAX;
+pub use past::ENDS_MAX;
+pub(crate) use past::End;
+pub use report::{Entry, Holds, Loss, Ribbon, Risk, Status, Summary, WriteView};
+pub use search::Searched;
+pub(crate) use single::{Missed, Verdicts, WriteRef};
+pub(crate) use unreadable::is_frozen;
+
+use crate::conns::ConnHasher;
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::processes::process::Process;
+use archive::Archive;
+use files::View;
+use follow::Known;
+use holding::{Holding, KeyId, LineId, Pos};
+use lines::Lines;
+use moves::Moves;
+use past::Past;
+use std::collections::{HashMap, VecDeque};
+use std::hash::BuildHasherDefault;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// How often the ledger drops what it no longer needs, in virtual microseconds.
+const TRIM_PERIOD_US: u64 = 1_000_000;
+
+/// The names of a key that MIGRATE has sent, and what its source had.
+type Shipment = (OrdSet<KeyId>, Holding);
+
+/// A connection of a client.
+#[derive(Clone, Debug, Default)]
+struct Replies {
+    sent: u64,
+    received: u64,
+    /// Writes whose reply has not left the node.
+    executed: Vec<Pos>,
+    /// Writes whose reply has left, with the byte of the stream of replies where it ends.
+    waiting: VecDeque<(u64, Pos)>,
+}
+
+impl Replies {
+    fn places(&self) -> impl Iterator<Item = Pos> {
+        self.executed.iter().copied().chain(self.waiting.iter().map(|&(_, pos)| pos))
+    }
+}
+
+/// The ledger of a world; [`World::ledger_summary`](crate::sim::World::ledger_summary) reads it.
+#[derive(Clone, Debug, Default)]
+pub struct Ledger {
+    lines: Lines,
+    nodes: Vec<Known>,
+    moves: Moves,
+    past: Past,
+    archive: Rc<Archive>,
+    /// Whether [`Ledger::fold`] is to be called after this event.
+    pub(crate) is_fold_due: bool,
+    /// By the name of the key and the checksum of its payload.
+    shipped: OrdMap<(Box<[u8]>, u64), Shipment>,
+    /// Atomic slot migrations, by name.
+    transfers: OrdMap<String, transfers::Transfer>,
+    /// Looked up three times for each write. Nothing depends on its order.
+    replies: HashMap<ConnRef, Replies, BuildHasherDefault<ConnHasher>>,
+    /// What each write found and left, if the ledger is to be compared with a search.
+    values: Option<search::Values>,
+    /// How many writes were acknowledged.
+    acknowledged: u64,
+    /// The write that the last note told of.
+    newest: Option<WriteRef>,
+    trimmed_us: u64,
+    /// The instant and the trace's last record.
+    now: (u64, u64),
+}
+
+impl Ledger {
+    pub(crate) fn new(procs: &[Process]) -> Ledger {
+        let mut ledger = Ledger::default();
+        procs.iter().for_each(|process| ledger.add_node(process));
+        ledger
+    }
+
+    pub(crate) fn add_node(&mut self, process: &Process) {
+        let mut known = Known::default();
+        known.files.never_loaded = !process.kind.holds_data();
+        self.nodes.push(known);
+        self.lines.add_node();
+    }
+
+    /// A new node has the number of a removed one. It is in no shard yet.
+    pub(crate) fn replace_node(&mut self, index: u32) {
+        self.nodes[index as usize].follows = None;
+    }
+
+    /// The instant of what comes next, and the number of the trace's last record.
+    pub(crate) fn at(&mut self, now_us: u64, record: u64) {
+        self.now = (now_us, record);
+    }
+
+    /// A node gives out bytes for a client.
+    pub(crate) fn sent(&mut self, conn: ConnRef, len: usize) {
+        let replies = self.replies.entry(conn).or_default();
+        replies.sent += len as u64;
+        let end = replies.sent;
+        for &pos in &replies.executed {
+            replies.waiting.push_back((end, pos));
+        }
+        replies.executed.clear();
+    }
+
+    /// Bytes of a node have reached a client.
+    pub(crate) fn received(&mut self, conn: ConnRef, len: usize) {
+        let Some(replies) = self.replies.get_mut(&conn) else { return };
+        replies.received += len as u64;
+        while let Some(&(_, pos)) = replies.waiting.front().filter(|(end, _)| *end <= replies.received) {
+            replies.waiting.pop_front();
+            self.acknowledged += 1;
+            self.lines.all[pos.line].acknowledge(pos.at);
+            if let Some(values) = &mut self.values {
+                values.acknowledged.insert(pos);
+            }
+        }
+    }
+
+    /// How many executed writes wait for their reply to reach a client.
+    pub fn pending(&self) -> u64 {
+        self.replies.values().map(|r| (r.executed.len() + r.waiting.len()) as u64).sum()
+    }
+
+    /// Their places.
+    fn pending_places(&self) -> impl Iterator<Item = Pos> {
+        self.replies.values().flat_map(Replies::places)
+    }
+
+    /// Whether an fsync of a node's append-only file has ever failed.
+    pub(crate) fn saw_fsync_fail(&self, index: usize) -> bool {
+        self.nodes[index].trouble.fsync_failed.is_some()
+    }
+
+    /// When a node first deleted keys with their slot. Only a ledger that can be searched knows.
+    pub(crate) fn first_dropped_us(&self, index: u32) -> Option<u64> {
+        self.values.as_ref()?.first_dropped_us.get(&index).copied()
+    }
+
+    /// All datasets that have a change, by node and kind.
+    fn datasets(&self, procs: &[Process]) -> Vec<(u32, Holds, Holding)> {
+        let mut all = Vec::new();
+        if self.lines.in_use().all(|line| self.lines.all[line].blocks.is_empty()) {
+            return all;
+        }
+        for (node, (known, process)) in (0..).zip(self.nodes.iter().zip(procs)) {
+            all.push((node, Holds::Memory, known.memory.clone()));
+            for (kind, view) in [(Holds::Cache, View::Cache), (Holds::Durable, View::Durable)] {
+                all.extend(known.files.bring_back(&process.disk, view).map(|holding| (node, kind, holding)));
+            }
+        }
+        all.retain(|(.., holding)| !holding.is_empty());
+        all
+    }
+
+    /// Whether it is time for [`Ledger::trim`].
+    pub(crate) fn trim_due(&self) -> bool {
+        self.now.0 >= self.trimmed_us + TRIM_PERIOD_US
+    }
+
+    /// Forgets closed connections, removed files and the details of writes that are everywhere, and counts old writes by key.
+    pub(crate) fn trim(&mut self, procs: &[Process], open: impl Fn(ConnRef) -> bool) {
+        self.trimmed_us = self.now.0;
+        self.replies.retain(|&conn, _| open(conn));
+        self.forget_ended_transfers(procs);
+        for (known, process) in self.nodes.iter_mut().zip(procs) {
+            known.files.forget_removed(&process.disk);
+        }
+        let datasets = self.datasets(procs);
+        let mut floors: OrdMap<LineId, i64> = OrdMap::new();
+        for (.., holding) in &datasets {
+            for span in holding.spans().iter().filter(|span| holding.reach(span.line) == Some(span.up_to)) {
+                let floor = floors.entry(span.line).or_insert(span.up_to);
+                *floor = span.up_to.min(*floor);
+            }
+        }
+        floors.into_iter().for_each(|(line, floor)| self.lines.all[line].drop_details(floor));
+        let borders = || {
+            let mut borders = (*self.past.borders).clone();
+            let in_transfer = self.transfers.values().flat_map(transfers::Transfer::holdings);
+            let at_rest = self.nodes.iter().flat_map(Known::holdings_at_rest).chain(in_transfer);
+            for holding in at_rest.chain(datasets.into_iter().map(|(.., holding)| holding)) {
+                borders.extend(holding.borders());
+            }
+            let pending = self.replies.values().flat_map(Replies::places);
+            borders.extend(pending.flat_map(|pos| [Pos { at: pos.at - 1, ..pos }, pos]));
+            borders
+        };
+        self.lines.age(WRITES_MAX, borders, &self.moves);
+        self.is_fold_due = self.values.is_none() && self.needs_fold();
+    }
+
+    /// Bytes of memory, about, that its writes take and that another state of the run does not share.
+    pub(crate) fn unshared(&self, other: Option<&Ledger>) -> usize {
+        let files = |(at, known): (usize, &Known)| {
+            known.files.unshared(other.and_then(|other| Some(&other.nodes.get(at)?.files)))
+        };
+        self.lines.unshared(other.map(|other| &other.lines))
+            + self.past.unshared(other.map(|other| &other.past))
+            + self.nodes.iter().enumerate().map(files).sum::<usize>()
+    }
+}

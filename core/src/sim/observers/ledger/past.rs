@@ -1,0 +1,208 @@
+//! What happened to the datasets, as far as it can be the cause of a loss.
+
+use super::holding::{Holding, Pos};
+use crate::host::DiskError;
+use crate::sim::machines::disk::Unsynced;
+use crate::sim::machines::trace::Life;
+use crate::sim::support::chunks::Chunks;
+use std::rc::Rc;
+use vitrine_collections::OrdSet;
+
+/// How many ends of datasets, promotions and synchronisations are remembered, to name causes.
+pub const ENDS_MAX: usize = 16_384;
+
+/// How a dataset came to hold less than before.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum End {
+    /// Its process ended; what ended it, if [`Life`] does not say that.
+    Process(Life, Option<&'static str>),
+    /// It gave way to the snapshot of this master.
+    Resync(Option<u32>),
+    /// DEBUG RELOAD replaced it.
+    Reload,
+    /// CLUSTER RESET emptied it.
+    Reset,
+    /// Its node deleted the keys of a slot that another had taken.
+    SlotLost,
+    /// Its host lost power; what the disk kept of the unsynced bytes.
+    Power(Unsynced),
+    /// Somebody emptied the disk.
+    Wiped,
+    /// Somebody copied a file of a node onto the disk.
+    Copied { node: u32, path: String, to_path: String },
+    /// Somebody put a file from outside onto the disk.
+    Uploaded { path: String },
+    /// Somebody deleted a file or a folder.
+    Deleted { path: String },
+    /// Its machine was taken away.
+    Removed,
+    /// Bits flipped on the disk.
+    Flipped,
+    /// Somebody wrote a redis.conf that reads other files.
+    Conf,
+    /// Another version was installed, which reads the files differently.
+    Installed(crate::version::Version),
+}
+
+impl End {
+    /// Whether it happens to files, and not to a memory.
+    pub(super) fn is_on_disk(&self) -> bool {
+        !matches!(self, End::Process(..) | End::Resync(_) | End::Reload | End::Reset | End::SlotLost)
+    }
+}
+
+/// Trouble that a node had with its disk.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Refusal {
+    pub at_us: u64,
+    pub error: DiskError,
+}
+
+/// The last trouble of each kind.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Trouble {
+    /// An fsync of the append-only file failed.
+    pub fsync_failed: Option<Refusal>,
+    /// A write to it failed.
+    pub write_failed: Option<Refusal>,
+    /// The disk said that an fsync had succeeded, and that made nothing durable.
+    pub fsync_lied: Option<Refusal>,
+}
+
+/// What the next start of a node reads.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Reads {
+    #[default]
+    Nothing,
+    Snapshot,
+    /// The append-only file that the process was writing.
+    Aof,
+    /// An append-only file that it was not writing.
+    IdleAof,
+    /// Files that Redis refuses, or that give other values than were written.
+    Damaged {
+        refused: bool,
+    },
+}
+
+/// A dataset that came to hold less: in the memory of a node, or on its disk.
+#[derive(Clone, Debug)]
+pub(super) struct Ended {
+    pub from: Holding,
+    pub to: Holding,
+    pub how: End,
+    pub was_master: bool,
+    /// When the node's process had begun.
+    pub started_us: u64,
+    pub trouble: Trouble,
+    pub reads: Reads,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum What {
+    Ended(Ended),
+    /// A replica of `of` became a master, at this offset and with this data.
+    Promoted {
+        of: Option<u32>,
+        offset: i64,
+        data: Holding,
+    },
+    /// A replica has its master's data, and follows its stream.
+    Linked {
+        master: u32,
+    },
+}
+
+/// Something that happened to a node.
+#[derive(Clone, Debug)]
+pub(super) struct Happened {
+    pub node: u32,
+    pub at_us: u64,
+    /// The last record of the trace at that instant.
+    pub record: u64,
+    pub what: What,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Past {
+    /// Oldest first.
+    pub all: Chunks<Happened>,
+    /// Writes on two sides of such a place may be lost for different causes.
+    pub borders: Rc<OrdSet<Pos>>,
+}
+
+impl Past {
+    /// Who has a master's place after all promotions.
+    pub fn successor(&self, master: u32) -> u32 {
+        self.all.iter().fold(master, |master, happened| match happened.what {
+            What::Promoted { of, .. } if of == Some(master) => happened.node,
+            _ => master,
+        })
+    }
+
+    /// Forgets what happened before an instant, except for the last `kept`. Writes at the places `apart` have causes of their own.
+    pub fn forget(&mut self, before_us: u64, kept: usize, apart: impl Iterator<Item = Pos>) {
+        while self.all.len() > kept && self.all.get(0).is_some_and(|first| first.at_us < before_us) {
+            self.all.drop_first();
+        }
+        let mut borders: OrdSet<Pos> = apart.flat_map(|pos| [Pos { at: pos.at - 1, ..pos }, pos]).collect();
+        for happened in &self.all {
+            if let What::Ended(ended) = &happened.what {
+                borders.extend(ended.from.borders().chain(ended.to.borders()));
+            }
+        }
+        self.borders = Rc::new(borders);
+    }
+
+    /// Bytes of memory, about, that another state of the run does not share.
+    pub fn unshared(&self, other: Option<&Past>) -> usize {
+        let none = Chunks::default();
+        let spans = |happened: &Happened| match &happened.what {
+            What::Ended(ended) => size_of_val(ended.from.spans()) + size_of_val(ended.to.spans()),
+            What::Promoted { data, .. } => size_of_val(data.spans()),
+            What::Linked { .. } => 0,
+        };
+        let own = self.all.unshared(other.map_or(&none, |other| &other.all));
+        own.map(|happened| size_of::<Happened>() + spans(happened)).sum()
+    }
+
+    pub fn push(&mut self, happened: Happened) {
+        match &happened.what {
+            What::Ended(ended) => {
+                Rc::make_mut(&mut self.borders).extend(ended.from.borders().chain(ended.to.borders()))
+            }
+            // A replica may synchronise again and again for minutes. That must not push out what happened to others.
+            &What::Linked { master } => {
+                let last =
+                    self.all.iter().rev().find(|last| last.node == happened.node || last.node == master);
+                if last
+                    .is_some_and(|last| matches!(last.what, What::Linked { master: same } if same == master))
+                {
+                    return;
+                }
+            }
+            What::Promoted { .. } => {}
+        }
+        if self.all.len() == ENDS_MAX {
+            self.all.drop_first();
+        }
+        self.all.push(happened);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replica_that_tries_again_and_again_pushes_nothing_out() {
+        let mut past = Past::default();
+        let mut push = |node, what| past.push(Happened { node, at_us: 0, record: 0, what });
+        push(0, What::Promoted { of: None, offset: 0, data: Holding::default() });
+        for _ in 0..ENDS_MAX {
+            push(1, What::Linked { master: 0 });
+            push(2, What::Linked { master: 0 });
+        }
+        assert_eq!(past.all.iter().map(|happened| happened.node).collect::<Vec<_>>(), [0, 1, 2]);
+    }
+}

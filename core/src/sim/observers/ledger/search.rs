@@ -1,0 +1,250 @@
+//! The ledger against a search: what the memories really hold, and what a second node really loads from each disk.
+//!
+//! A value does not say which writes made it. So the nodes record what each write found in its key and what it left there. The writes to a key
+//! that the ledger puts into a dataset must then make a chain: each found what the one before left, and the last left what is there now. One
+//! write too many or too few breaks the chain. The counts of the summary must be those of all writes judged one by one.
+//!
+//! The search is for workloads whose keys change only as the first key of a write: it knows nothing of expiry, eviction or FLUSHALL.
+
+use crate::note::{Change, DbKey, NO_VALUE, Value};
+use crate::sim::observers::check::reload;
+use crate::sim::observers::ledger::files::View;
+use crate::sim::observers::ledger::holding::{KeyId, Pos};
+use crate::sim::observers::ledger::moves::Route;
+use crate::sim::observers::ledger::owners::masters;
+use crate::sim::observers::ledger::survey::Survey;
+use crate::sim::observers::ledger::trial::LONG_AGO;
+use crate::sim::observers::ledger::{Holds, Ledger, Status};
+use crate::sim::world::World;
+use crate::store::Db;
+use crate::store::digest::value_digest;
+use std::cmp::Reverse;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// How many differences a search lists.
+const DIFFERENCES_MAX: usize = 10;
+
+/// What a write found in its key, and what it left.
+#[derive(Clone, Copy, Debug)]
+struct ValueChange {
+    pos: Pos,
+    found: Value,
+    left: Value,
+}
+
+/// Every write of a run.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Values {
+    /// Oldest first.
+    steps: OrdMap<Option<DbKey>, Vec<ValueChange>>,
+    pub acknowledged: OrdSet<Pos>,
+    /// Keys that a node has loaded with a value that nobody wrote.
+    pub spoiled: OrdSet<KeyId>,
+    /// Keys that a master deleted with their slot. Its replicas and its files still have them.
+    pub dropped: OrdSet<KeyId>,
+    /// When the first of them went, in virtual microseconds, by node.
+    pub first_dropped_us: OrdMap<u32, u64>,
+}
+
+impl Values {
+    pub fn record(&mut self, pos: Pos, change: &Change) {
+        let [found, left] = change.values.unwrap_or_default();
+        self.steps.entry(change.key.clone()).or_default().push(ValueChange { pos, found, left });
+    }
+}
+
+/// What came of a search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Searched {
+    /// How many writes were looked for, each in all memories and on all disks.
+    pub writes: u64,
+    /// How many were not: they have no key, or their key has a value that no write left, from a damaged file or a slot that was taken without its keys.
+    pub left_out: u64,
+    /// Where the ledger says something else than the search finds, as sentences.
+    pub differences: Vec<String>,
+}
+
+impl Ledger {
+    /// Whether nodes must say what each write found and left.
+    pub(crate) fn wants_values(&self) -> bool {
+        self.values.is_some()
+    }
+}
+
+impl World {
+    /// Begins a new ledger that [`World::search_ledger`] can check. It takes memory for every write, and never changes the run.
+    pub fn keep_searchable_ledger(&mut self) {
+        self.keep_ledger(false);
+        self.keep_ledger(true);
+        if let Some(ledger) = &mut self.watch.ledger {
+            ledger.values = Some(Values::default());
+        }
+        self.tell_nodes();
+    }
+
+    /// Compares the ledger with what is in all memories, and with what each disk brings back after a kill and after a loss of power. `None`
+    /// without [`World::keep_searchable_ledger`].
+    pub fn search_ledger(&self) -> Option<Searched> {
+        let survey = self.survey()?;
+        let values = survey.ledger.values.as_ref()?;
+        let datasets = survey.real_datasets();
+        let (mut searched, mut counts) = (Searched::default(), OrdMap::new());
+        for (key, steps) in &values.steps {
+            let id = key.as_ref().map_or(KeyId::NONE, KeyId::of);
+            let mut chains: OrdMap<(u32, Holds), Vec<&ValueChange>> = OrdMap::new();
+            let owners = survey.real_owners(id);
+            for step in steps {
+                let route = survey.ledger.moves.route(step.pos, id);
+                let verdict = survey.verdict_on(&route);
+                verdict.held.iter().for_each(|&dataset| chains.entry(dataset).or_default().push(step));
+                *counts.entry(verdict.status).or_default() +=
+                    u64::from(values.acknowledged.contains(&step.pos));
+                if !survey.is_owner(&route, verdict.owner, &verdict.held, &owners) {
+                    searched.differences.push(format!(
+                        "slot {} is served by the nodes {owners:?}, not by {:?}",
+                        id.slot(),
+                        verdict.owner
+                    ));
+                }
+            }
+            let Some((db, name)) =
+                key.as_ref().filter(|_| !values.spoiled.contains(&id) && !survey.spoiled.contains(&id))
+            else {
+                searched.left_out += steps.len() as u64;
+                continue;
+            };
+            searched.writes += steps.len() as u64;
+            for (dataset, dbs) in &datasets {
+                let value = dbs.get(*db).map_or(NO_VALUE, |db| value_digest(db, name));
+                let chain = chains.remove(dataset).unwrap_or_default();
+                // Master and replica differ from then on, so a write of one finds and leaves other values on the other.
+                let left = std::iter::once(NO_VALUE).chain(chain.iter().map(|step| step.left));
+                if values.dropped.contains(&id) && left.zip(&chain).any(|(left, next)| left != next.found) {
+                    searched.left_out += chain.len() as u64;
+                } else if let Err(why) = check_chain(&chain, value, steps) {
+                    let node = &self.procs[dataset.0 as usize].name;
+                    searched.differences.push(format!(
+                        "{} on {node} ({:?}): {why}",
+                        name.escape_ascii(),
+                        dataset.1
+                    ));
+                }
+            }
+        }
+        let summary = self.ledger_counts()?;
+        let risks = summary.risks.iter().map(|(&risk, &count)| (Status::AtRisk(risk), count));
+        let mut said: OrdMap<Status, u64> =
+            risks.chain([(Status::Safe, summary.safe), (Status::Lost, summary.lost)]).collect();
+        [&mut said, &mut counts].into_iter().for_each(|counts| counts.retain(|_, count| *count > 0));
+        if said != counts {
+            searched
+                .differences
+                .insert(0, format!("the summary says {said:?}, and the writes one by one are {counts:?}"));
+        }
+        searched.differences.truncate(DIFFERENCES_MAX);
+        Some(searched)
+    }
+}
+
+impl Survey<'_> {
+    /// The databases of each dataset. A memory that is half way through loading, a script or a MIGRATE is left out.
+    fn real_datasets(&self) -> Vec<((u32, Holds), Vec<Db>)> {
+        let mut all = Vec::new();
+        for (index, (process, known)) in (0..).zip(self.procs.iter().zip(&self.ledger.nodes)) {
+            match process.node() {
+                Some(node) if node.loading() || node.is_within_change() => {}
+                node => all.push((
+                    (index, Holds::Memory),
+                    node.map(|node| node.databases().to_vec()).unwrap_or_default(),
+                )),
+            }
+            for (kind, disk) in
+                [(Holds::Cache, &process.disk), (Holds::Durable, &process.disk.after_power_loss())]
+            {
+                let conf = known.files.conf(disk, View::Cache);
+                let loaded = conf.and_then(|conf| reload::load(&conf.text, disk, LONG_AGO).ok());
+                all.push(((index, kind), loaded.map(|(node, _)| node.into_databases()).unwrap_or_default()));
+            }
+        }
+        all
+    }
+
+    /// The master of a cluster that serves a key's slot, and the one that it moves the slot to.
+    fn real_owners(&self, key: KeyId) -> Vec<u32> {
+        let members = || masters(self.procs).filter_map(|(index, node)| Some((index, node.cluster()?)));
+        let claims = members()
+            .filter(|(_, cluster)| key != KeyId::NONE && cluster.myself().slots.contains(key.slot()));
+        let Some((owner, cluster)) =
+            claims.max_by_key(|&(index, cluster)| (cluster.myself().config_epoch, Reverse(index)))
+        else {
+            return Vec::new();
+        };
+        let targets = members()
+            .filter(|(_, other)| cluster.migrating().any(|to| to == (key.slot(), other.myself().name)));
+        std::iter::once(owner).chain(targets.map(|(index, _)| index)).collect()
+    }
+
+    /// Whether the ledger's owner of a write is one that serves it, and has it if any of those does.
+    fn is_owner(&self, route: &Route, owner: Option<u32>, held: &[(u32, Holds)], of_slot: &[u32]) -> bool {
+        let has = |node: &u32| held.contains(&(*node, Holds::Memory));
+        let by_slot = self.ledger.lines.all[route.pos.line].clustered && route.key != KeyId::NONE;
+        if by_slot && !of_slot.is_empty() {
+            return owner == of_slot.iter().copied().find(has).or(of_slot.first().copied());
+        }
+        // A key whose slot nobody claims is served only outside of the cluster.
+        let serving = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
+        let serving: Vec<u32> =
+            serving.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
+        owner.is_none_or(|owner| serving.contains(&owner))
+            && owner.as_ref().is_some_and(has) == serving.iter().any(has)
+    }
+}
+
+/// Whether these writes, out of `all` writes to a key, lead to its value.
+fn check_chain(chain: &[&ValueChange], value: Value, all: &[ValueChange]) -> Result<(), String> {
+    let writer =
+        |value: Value| all.iter().rfind(|step| step.left == value && value != NO_VALUE).map(|step| step.pos);
+    let first = chain.first().map_or(value, |step| step.found);
+    // What the very first write found came from files that are older than the ledger.
+    if let Some(pos) = writer(first).filter(|_| first != all[0].found) {
+        return Err(format!("the write at {pos:?} is there, and the ledger does not say so"));
+    }
+    if let Some(pair) = chain.windows(2).find(|pair| pair[0].left != pair[1].found) {
+        return Err(format!(
+            "the write at {:?} did not find what the one at {:?} left",
+            pair[1].pos, pair[0].pos
+        ));
+    }
+    match chain.last() {
+        Some(last) if last.left != value => {
+            Err(format!("the value is from {:?}, and the ledger says from {:?}", writer(value), last.pos))
+        }
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_writes_that_led_to_a_value_are_its_chain() {
+        // The third write was lost, and the fourth found what the second had left.
+        let all = [(0, 1), (1, 2), (2, 3), (2, 4)].map(|(found, left)| ValueChange {
+            pos: Pos { line: 0, at: left.into() },
+            found: [found; 20],
+            left: [left; 20],
+        });
+        for (value, right) in [(0, 0b0000), (1, 0b0001), (3, 0b0111), (4, 0b1011)] {
+            for chosen in 0..16 {
+                let chain: Vec<&ValueChange> =
+                    (0..4).filter(|n| chosen >> n & 1 == 1).map(|n| &all[n]).collect();
+                assert_eq!(
+                    check_chain(&chain, [value; 20], &all).is_ok(),
+                    chosen == right,
+                    "{value} {chosen:04b}"
+                );
+            }
+        }
+    }
+}

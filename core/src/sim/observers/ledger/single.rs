@@ -1,0 +1,185 @@
+//! What the ledger says of single writes, for the observer of [calls](crate::sim::observers::calls).
+
+use super::Ledger;
+use super::cause::Cause;
+use super::holding::{KeyId, LineId, Pos};
+use super::lines::{Block, Write};
+use super::report::Status;
+use super::survey::Survey;
+use crate::sim::world::World;
+
+/// How many blocks of writes of one line are searched for what a read has missed, from the newest on.
+const SEARCHED_MAX: usize = 32;
+
+/// Names a write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct WriteRef {
+    pub(super) pos: Pos,
+    pub(super) key: KeyId,
+    /// When it was executed, in virtual microseconds.
+    pub at_us: u64,
+}
+
+impl WriteRef {
+    fn of(line: LineId, write: &Write) -> WriteRef {
+        WriteRef { pos: Pos { line, at: write.at }, key: write.key, at_us: write.at_us }
+    }
+
+    fn write(self) -> Write {
+        Write { at: self.pos.at, at_us: self.at_us, key: self.key, count: 1 }
+    }
+}
+
+/// The latest acknowledged writes of a key, which a node does not have.
+#[derive(Clone, Debug)]
+pub(crate) struct Missed {
+    pub newest: WriteRef,
+    /// The node that executed it.
+    pub writer: u32,
+    pub oldest_us: u64,
+    pub count: u64,
+}
+
+impl Ledger {
+    /// The write that the last note told of, once.
+    pub(crate) fn take_newest(&mut self) -> Option<WriteRef> {
+        self.newest.take()
+    }
+
+    /// The same write at the place that stands for it now.
+    fn at_present(&self, write: WriteRef) -> WriteRef {
+        WriteRef { pos: self.lines.present_place(write.pos).unwrap_or(write.pos), ..write }
+    }
+
+    /// Whether a write is not in a node's memory.
+    pub(crate) fn lacks(&self, node: u32, write: WriteRef) -> bool {
+        let route = self.moves.route(self.at_present(write).pos, write.key);
+        !route.settled && self.nodes.get(node as usize).is_some_and(|known| !route.is_in(&known.memory))
+    }
+
+    /// Whether no node has a write in its memory.
+    pub(crate) fn is_in_no_memory(&self, write: WriteRef) -> bool {
+        let route = self.moves.route(self.at_present(write).pos, write.key);
+        !route.settled && !self.nodes.iter().any(|known| route.is_in(&known.memory))
+    }
+
+    /// The acknowledged writes of a key that a node lacks, and that are newer than all that it has.
+    pub(crate) fn missed(&self, node: u32, db: usize, key: &[u8]) -> Option<Missed> {
+        let (known, key) = (self.nodes.get(node as usize)?, KeyId::of(&(db, key.into())));
+        // The other shards of a cluster have other keys, and so have servers that have nothing to do with each other.
+        let is_related = |id: LineId| {
+            let line = &self.lines.all[id];
+            let follows = self.nodes.get(line.node as usize).and_then(|writer| writer.follows);
+            let shares = |line: LineId| known.memory.reach(line).is_some();
+            [Some(node), known.follows].contains(&Some(line.node))
+                || follows == Some(node)
+                || shares(id)
+                || line.continues.is_some_and(|older| shares(older.line))
+        };
+        let blocks = || {
+            let lines = self.lines.in_use().map(|id| (id, &self.lines.all[id]));
+            let lines = lines.filter(|(id, line)| !line.blocks.is_empty() && is_related(*id));
+            lines.flat_map(|(id, line)| {
+                line.blocks.iter().rev().take(SEARCHED_MAX).map(move |block| (id, &**block))
+            })
+        };
+        let of_key = |(line, block): (LineId, &Block)| -> Vec<(WriteRef, u64)> {
+            let writes = block.writes.iter().filter(|write| write.key == key && write.count > 0);
+            writes.map(|write| (WriteRef::of(line, write), write.count)).collect()
+        };
+        let is_held = |&(line, block): &(LineId, &Block)| {
+            let spans = known.memory.spans();
+            spans
+                .iter()
+                .any(|span| span.line == line && span.after < block.first && block.last() <= span.up_to)
+        };
+        let mut missed: Vec<_> = blocks().filter(|block| !is_held(block)).flat_map(of_key).collect();
+        missed.retain(|(write, _)| self.lacks(node, *write));
+        let oldest_us = missed.iter().map(|(write, _)| write.at_us).min()?;
+        let later =
+            blocks().filter(|(_, block)| block.writes.last().is_some_and(|last| last.at_us >= oldest_us));
+        let had = later.flat_map(of_key).filter(|(write, _)| !self.lacks(node, *write));
+        let order = |write: &WriteRef| (write.at_us, write.pos);
+        let had = had.map(|(write, _)| order(&write)).max();
+        missed.retain(|(write, _)| Some(order(write)) > had);
+        let newest = missed.iter().map(|(write, _)| *write).max_by_key(order)?;
+        Some(Missed {
+            newest,
+            writer: self.lines.all[newest.pos.line].node,
+            oldest_us: missed.iter().map(|(write, _)| write.at_us).min()?,
+            count: missed.iter().map(|(_, count)| count).sum(),
+        })
+    }
+}
+
+/// The verdicts at one instant.
+pub(crate) struct Verdicts<'a> {
+    survey: Survey<'a>,
+    /// The blocks that have lost writes, each with the instants of the first and the last of these.
+    losses: Vec<(LineId, &'a Block, u64, u64)>,
+}
+
+impl World {
+    pub(crate) fn verdicts(&self) -> Option<Verdicts<'_>> {
+        let survey = self.survey()?;
+        let with_loss = |(line, block)| {
+            let groups = survey.groups(line, block);
+            let lost =
+                groups.iter().filter(|group| survey.verdict(line, &group.first).status == Status::Lost);
+            let times = lost.map(|group| (group.first.at_us, group.last_us));
+            let (first_us, last_us) = times.reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
+            // An old write stands for earlier ones.
+            Some((line, block, if block.details.is_empty() { 0 } else { first_us }, last_us))
+        };
+        let losses = survey.blocks().filter_map(with_loss).collect();
+        Some(Verdicts { survey, losses })
+    }
+}
+
+impl Verdicts<'_> {
+    pub fn status(&self, write: WriteRef) -> Status {
+        let write = self.survey.ledger.at_present(write);
+        self.survey.verdict(write.pos.line, &write.write()).status
+    }
+
+    /// Why a write is lost, if it is.
+    pub fn cause(&self, write: WriteRef) -> Option<Cause> {
+        let ledger = self.survey.ledger;
+        let archived = ledger.archive.loss_at(ledger.lines.all[write.pos.line].node, write.at_us);
+        let write = ledger.at_present(write);
+        let verdict = self.survey.verdict(write.pos.line, &write.write());
+        (verdict.status == Status::Lost).then(|| match archived {
+            Some(gone) => gone.told(),
+            None => self.survey.cause(write.pos.line, &write.write(), &verdict).1.clone(),
+        })
+    }
+
+    /// Stretches of time that do not overlap. All lost writes were executed in one of them.
+    pub fn times_of_losses(&self) -> Vec<(u64, u64)> {
+        let mut times: Vec<_> =
+            self.losses.iter().map(|&(.., first_us, last_us)| (first_us, last_us)).collect();
+        times.extend(self.survey.ledger.archive.gone.iter().map(|gone| (gone.first_us, gone.last_us)));
+        times.sort_unstable();
+        times.dedup_by(|later, kept| {
+            let overlaps = later.0 <= kept.1;
+            if overlaps {
+                kept.1 = kept.1.max(later.1);
+            }
+            overlaps
+        });
+        times
+    }
+
+    /// The lost writes of a client that are still kept one by one.
+    pub fn lost_of(&self, client: u32) -> impl Iterator<Item = WriteRef> {
+        let own = self.losses.iter().flat_map(move |&(line, block, ..)| {
+            let listed = block.writes.iter().zip(&block.details);
+            let own = listed.filter(move |(write, detail)| detail.client == client && write.count > 0);
+            own.map(move |(write, _)| WriteRef::of(line, write))
+        });
+        let archived = self.survey.ledger.archive.gone.iter().flat_map(|gone| &gone.listed);
+        let archived = archived.filter(move |(.., detail)| detail.client == client);
+        let archived = archived.map(|(line, write, _)| WriteRef::of(*line, write));
+        archived.chain(own.filter(|write| self.status(*write) == Status::Lost))
+    }
+}

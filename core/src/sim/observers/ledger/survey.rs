@@ -1,0 +1,234 @@
+//! The verdicts at one instant.
+//!
+//! The page asks many times a second, so writes are not judged one by one. The ends of all datasets cut the lines into a few pieces. Writes
+//! share their fate if they are in the same piece, their keys have moved alike and their slots are served alike. Each block of writes remembers
+//! its groups of such writes until a border in it, a slot or a key moves.
+
+use super::cause::Found;
+use super::holding::{Holding, KeyId, LineId, Pos};
+use super::lines::{Block, Group, Write};
+use super::moves::Route;
+use super::owners::{Owners, Serving, masters};
+use super::{Holds, Ledger, Risk, Status};
+use crate::sim::machines::trace::TraceHash;
+use crate::sim::processes::named_masters;
+use crate::sim::processes::process::Process;
+use smallvec::SmallVec;
+use std::cell::{OnceCell, RefCell};
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// All that a verdict depends on.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Fate {
+    piece: (LineId, usize),
+    slots: usize,
+    /// The piece of each hop, and whether the key arrives there.
+    hops: SmallVec<[((LineId, usize), bool); 2]>,
+    settled: bool,
+    spoiled: Option<KeyId>,
+}
+
+/// What is said of a write.
+pub(super) struct Verdict {
+    pub status: Status,
+    pub owner: Option<u32>,
+    /// In order.
+    pub held: Vec<(u32, Holds)>,
+    cause: OnceCell<Found>,
+}
+
+/// A look at a ledger and the nodes of its world.
+pub(super) struct Survey<'a> {
+    pub ledger: &'a Ledger,
+    pub procs: &'a [Process],
+    pub datasets: Vec<(u32, Holds, Holding)>,
+    /// For each line, the datasets that have a part of it.
+    holders: OrdMap<LineId, OrdSet<usize>>,
+    /// In order. A piece ends at each.
+    borders: Vec<Pos>,
+    owners: Owners,
+    /// The servers that Sentinels watch, each with the master that they name.
+    named: OrdMap<u32, u32>,
+    pub spoiled: OrdSet<KeyId>,
+    /// A hash of what the groups of all blocks depend on.
+    stamp: TraceHash,
+    verdicts: RefCell<OrdMap<Fate, Rc<Verdict>>>,
+}
+
+impl<'a> Survey<'a> {
+    pub fn new(ledger: &'a Ledger, procs: &'a [Process]) -> Survey<'a> {
+        let datasets = ledger.datasets(procs);
+        let mut borders: Vec<Pos> = ledger.past.borders.iter().copied().collect();
+        let (mut holders, mut spoiled) = (OrdMap::<_, OrdSet<_>>::new(), OrdSet::<KeyId>::new());
+        for (number, (.., holding)) in datasets.iter().enumerate() {
+            borders.extend(holding.borders());
+            spoiled.extend(holding.spoiled.iter().flat_map(|spoiled| &spoiled.keys));
+            for span in holding.spans() {
+                holders.entry(span.line).or_default().insert(number);
+            }
+        }
+        borders.sort_unstable();
+        borders.dedup();
+        let owners = Owners::of(procs);
+        let mut stamp = TraceHash::new(ledger.moves.stamp);
+        owners.ranges.iter().for_each(|&(first, set)| stamp.word((set as u64) << 16 | u64::from(first)));
+        spoiled.iter().for_each(|key| stamp.word(key.0));
+        let mut survey = Survey {
+            ledger,
+            procs,
+            datasets,
+            holders,
+            borders,
+            owners,
+            named: named_masters::serving(procs),
+            spoiled,
+            stamp,
+            verdicts: RefCell::default(),
+        };
+        for (&line, &(first, last)) in &ledger.moves.stretches {
+            survey.stamp = survey.stamp_with_borders(line, first, last);
+        }
+        survey
+    }
+
+    fn piece(&self, pos: Pos) -> (LineId, usize) {
+        (pos.line, self.borders.partition_point(|&border| border < pos))
+    }
+
+    /// The stamp, and the borders between two places of a line.
+    fn stamp_with_borders(&self, line: LineId, first: i64, last: i64) -> TraceHash {
+        let mut stamp = self.stamp;
+        let [first, last] = [first, last].map(|at| self.piece(Pos { line, at }).1);
+        stamp.word((last - first) as u64);
+        self.borders[first..last].iter().for_each(|border| stamp.word(border.at as u64));
+        stamp
+    }
+
+    fn route(&self, line: LineId, write: &Write) -> Route {
+        self.ledger.moves.route(Pos { line, at: write.at }, write.key)
+    }
+
+    fn fate(&self, route: &Route) -> Fate {
+        Fate {
+            piece: self.piece(route.pos),
+            slots: self.owners.set_of(route.key.slot()),
+            hops: route.hops.iter().map(|hop| (self.piece(hop.pos), hop.arrives)).collect(),
+            settled: route.settled,
+            spoiled: self.spoiled.get(&route.key).copied(),
+        }
+    }
+
+    /// All blocks, line by line, oldest first.
+    pub fn blocks(&self) -> impl DoubleEndedIterator<Item = (LineId, &'a Block)> + use<'a> {
+        let lines = &self.ledger.lines;
+        lines.in_use().flat_map(|id| lines.all[id].blocks.iter().map(move |block| (id, &**block)))
+    }
+
+    /// The acknowledged writes of a block by their fate, in the order of their first writes.
+    pub fn groups(&self, line: LineId, block: &Block) -> Rc<[Group]> {
+        let stamp = self.stamp_with_borders(line, block.first, block.last()).value();
+        if let Some((_, groups)) = block.groups.borrow().as_ref().filter(|(of, _)| *of == stamp) {
+            return Rc::clone(groups);
+        }
+        let mut groups = OrdMap::new();
+        for write in block.writes.iter().filter(|write| write.count > 0) {
+            let group = groups.entry(self.fate(&self.route(line, write))).or_insert(Group {
+                first: *write,
+                count: 0,
+                last_us: 0,
+            });
+            group.count += write.count;
+            group.last_us = group.last_us.max(write.at_us);
+        }
+        let mut groups: Vec<Group> = groups.into_values().collect();
+        groups.sort_unstable_by_key(|group| group.first.at);
+        Rc::clone(&block.groups.borrow_mut().insert((stamp, groups.into())).1)
+    }
+
+    pub fn verdict(&self, line: LineId, write: &Write) -> Rc<Verdict> {
+        self.verdict_on(&self.route(line, write))
+    }
+
+    pub fn verdict_on(&self, route: &Route) -> Rc<Verdict> {
+        let mut verdicts = self.verdicts.borrow_mut();
+        Rc::clone(verdicts.entry(self.fate(route)).or_insert_with(|| Rc::new(self.judge(route))))
+    }
+
+    /// Why a lost write is lost. Writes that share their fate share the cause of the one that is asked about first.
+    pub fn cause<'v>(&self, line: LineId, write: &Write, verdict: &'v Verdict) -> &'v Found {
+        verdict.cause.get_or_init(|| {
+            self.ledger.cause(self.procs, &self.route(line, write), write.at_us, verdict.owner)
+        })
+    }
+
+    fn judge(&self, route: &Route) -> Verdict {
+        let lines = route.hops.iter().map(|hop| hop.pos.line).chain([route.pos.line]);
+        let holders: OrdSet<usize> =
+            lines.filter_map(|line| self.holders.get(&line)).flatten().copied().collect();
+        let datasets = holders.into_iter().map(|number| &self.datasets[number]);
+        let held: Vec<(u32, Holds)> = datasets
+            .filter(|(.., holding)| route.is_in(holding))
+            .map(|&(node, kind, _)| (node, kind))
+            .collect();
+        let owner = self.owner(route, &held);
+        let status = if route.settled { Status::Safe } else { self.status(owner, &held) };
+        Verdict { status, owner, held, cause: OnceCell::new() }
+    }
+
+    /// How a write is that these datasets have.
+    pub fn status(&self, owner: Option<u32>, held: &[(u32, Holds)]) -> Status {
+        let in_memory = |node: u32| held.contains(&(node, Holds::Memory));
+        let owner = match owner {
+            _ if held.is_empty() => return Status::Lost,
+            None => return Status::AtRisk(Risk::NoOwner),
+            Some(owner) if !in_memory(owner) => return Status::AtRisk(Risk::Stranded),
+            Some(owner) => owner,
+        };
+        let shard = (0..)
+            .zip(&self.ledger.nodes)
+            .filter(|&(node, known)| node == owner || known.follows == Some(owner))
+            .filter(|&(node, _)| !self.procs[node as usize].removed);
+        let lead: i32 = shard.map(|(node, _)| if in_memory(node) { 1 } else { -1 }).sum();
+        match (lead > 0, held.contains(&(owner, Holds::Durable))) {
+            (true, true) => Status::Safe,
+            (false, true) => Status::AtRisk(Risk::Failover),
+            (true, false) => Status::AtRisk(Risk::PowerLoss),
+            (false, false) => Status::AtRisk(Risk::FailoverOrPowerLoss),
+        }
+    }
+
+    /// Whether the Sentinels name another running master than this server.
+    pub fn is_replaced(&self, server: u32) -> bool {
+        self.named.get(&server).is_some_and(|&master| master != server)
+    }
+
+    /// The master that clients ask for the key of a write.
+    fn owner(&self, route: &Route, held: &[(u32, Holds)]) -> Option<u32> {
+        let has = |node: &u32| held.contains(&(*node, Holds::Memory));
+        let last = route.hops.iter().rfind(|hop| hop.arrives).map_or(route.pos, |hop| hop.pos);
+        let writer = self.ledger.lines.all[last.line].node;
+        let by_slot = self.ledger.lines.all[route.pos.line].clustered && route.key < KeyId::NONE;
+        let Serving { owner, target } = self.owners.sets[self.owners.set_of(route.key.slot())];
+        if by_slot && owner.is_some() {
+            return owner.filter(has).or(target.filter(has)).or(owner);
+        }
+        let masters = masters(self.procs).filter(|(_, node)| !by_slot || node.cluster().is_none());
+        let masters: Vec<u32> =
+            masters.map(|(index, _)| index).filter(|&index| !self.is_replaced(index)).collect();
+        let reach = |node: u32| self.ledger.nodes[node as usize].memory.reach(last.line);
+        let related = masters.iter().copied().filter(|node| has(node) || reach(*node).is_some());
+        // Several may be masters: one that has the write comes first, then the one that has most of what its writer wrote.
+        let rank = |node: &u32| (has(node), has(node) && *node == writer, reach(*node), *node == writer);
+        let named = self.named.get(&writer).copied().filter(|node| masters.contains(node));
+        related.max_by_key(rank).or(named).or_else(|| self.heirs(writer).find(|node| masters.contains(node)))
+    }
+
+    /// A node, its master, that one's master and so on; then the replica that was promoted in its place.
+    fn heirs(&self, node: u32) -> impl Iterator<Item = u32> {
+        let nodes = &self.ledger.nodes;
+        let followed =
+            std::iter::successors(Some(node), |&node| nodes.get(node as usize)?.follows).take(nodes.len());
+        followed.chain([self.ledger.past.successor(node)])
+    }
+}

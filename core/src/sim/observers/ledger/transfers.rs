@@ -1,0 +1,108 @@
+//! Atomic slot migrations: which writes each command of a source brings to the target.
+//!
+//! A key of the snapshot arrives with all writes that the source had when it took the snapshot. A command of the stream brings only its own
+//! write. Each arrival is a hop (`moves.rs`) at the place of the target's change, so the target's replicas and files have it or lack it.
+
+use super::Ledger;
+use super::holding::{Holding, KeyId, Pos, Span};
+use super::moves::Hop;
+use crate::node::Node;
+use crate::note::{DbKey, Transferred};
+use crate::sim::processes::process::Process;
+use std::collections::{BTreeMap, VecDeque};
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// A migration whose source has taken its snapshot.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Transfer {
+    /// What the source had then.
+    snapshot: Holding,
+    /// The keys of the snapshot, each with all names that its writes have.
+    names: Rc<BTreeMap<KeyId, OrdSet<KeyId>>>,
+    /// The key that arrived last. A large one takes several commands.
+    last_key: Option<KeyId>,
+    /// The writes since then that have not arrived, each with the number of its last command in the stream.
+    stream: VecDeque<(u64, KeyId, Holding)>,
+}
+
+impl Transfer {
+    /// What it may yet bring to the target.
+    pub fn holdings(&self) -> impl Iterator<Item = Holding> {
+        std::iter::once(self.snapshot.clone()).chain(self.stream.iter().map(|(.., write)| write.clone()))
+    }
+}
+
+impl Ledger {
+    /// A source has taken a snapshot of these keys.
+    pub(super) fn export_began(&mut self, index: u32, node: &Node, job: String, keys: &[DbKey]) {
+        let names_of =
+            |key| (KeyId::of(key), self.moves.with_former_names(std::slice::from_ref(key), node.databases()));
+        let snapshot = self.nodes[index as usize].memory.clone();
+        let names =
+            if snapshot.is_empty() { Rc::default() } else { Rc::new(keys.iter().map(names_of).collect()) };
+        self.transfers.insert(job, Transfer { snapshot, names, ..Transfer::default() });
+    }
+
+    /// A change of `key` at `span` has gone into a source's stream, or is a target's copy of something that the source sent.
+    pub(super) fn transferred(&mut self, place: &Transferred, key: Option<KeyId>, span: Span) {
+        let Some((transfer, key)) = self.transfers.get_mut(&place.job).zip(key) else { return };
+        if !place.arrives {
+            let mut write = Holding::default();
+            write.add(span);
+            return transfer.stream.push_back((place.commands, key, write));
+        }
+        if place.commands > 0 {
+            return self.stream_arrived(&place.job, place.commands, span.end());
+        }
+        let continues = transfer.last_key.replace(key) == Some(key);
+        for &name in transfer.names.get(&key).into_iter().flatten() {
+            if continues {
+                self.moves.undo_arrival(name);
+            }
+            self.moves.hop(name, Hop { pos: span.end(), arrives: true }, &transfer.snapshot);
+        }
+        if let Some(values) = self.values.as_mut().filter(|_| continues) {
+            values.spoiled.insert(key);
+        }
+    }
+
+    /// The commands of a stream up to this number have arrived at `pos`.
+    fn stream_arrived(&mut self, job: &str, commands: u64, pos: Pos) {
+        let Some(transfer) = self.transfers.get_mut(job) else { return };
+        let count = transfer.stream.partition_point(|(number, ..)| *number <= commands);
+        for (_, key, write) in transfer.stream.drain(..count) {
+            self.moves.hop(key, Hop { pos, arrives: true }, &write);
+        }
+    }
+
+    /// A target has taken its slots at `pos`. Writes to keys that were gone before the snapshot have nothing left to lose.
+    pub(super) fn import_ended(&mut self, procs: &[Process], job: &str, from: &str, slots: &[u16], pos: Pos) {
+        self.stream_arrived(job, u64::MAX, pos);
+        let Some(transfer) = self.transfers.remove(job).filter(|transfer| !transfer.snapshot.is_empty())
+        else {
+            return;
+        };
+        let mut left: OrdMap<u16, OrdSet<KeyId>> = OrdMap::new();
+        for &name in transfer.names.values().flatten() {
+            left.entry(name.slot()).or_default().insert(name);
+        }
+        for &slot in slots {
+            self.moves.hand_over(slot, &transfer.snapshot, left.remove(&slot).unwrap_or_default());
+        }
+        let mut nodes = procs.iter().filter_map(|process| Some(process.node()?.cluster()?.myself()));
+        let source = nodes.find(|node| node.name.as_str() == from);
+        if source.is_some_and(|source| source.slots.iter().all(|slot| slots.binary_search(&slot).is_ok())) {
+            self.moves.hand_over(KeyId::NONE.slot(), &transfer.snapshot, [KeyId::FUNCTIONS].into());
+        }
+    }
+
+    /// Forgets the migrations that both sides have given up.
+    pub(super) fn forget_ended_transfers(&mut self, procs: &[Process]) {
+        if !self.transfers.is_empty() {
+            let running: Vec<_> =
+                procs.iter().filter_map(Process::node).flat_map(Node::slot_migrations).collect();
+            self.transfers.retain(|job, _| running.iter().any(|migration| migration.id == *job));
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Loading doubtful files on trial, with a second node on a copy of the disk.
+//!
+//! Redis may refuse a damaged file, cut it, or load it with other values. To find those values the files are loaded twice: as they are, and as
+//! they were written. A result is used for as long as what is appended cannot change it.
+
+use super::files::View;
+use super::holding::{Holding, KeyId, Spoiled};
+use super::marks::Marks;
+use crate::config::Config;
+use crate::host::Now;
+use crate::node::Node;
+use crate::note::DbKey;
+use crate::sim::machines::content::Content;
+use crate::sim::machines::disk::Disk;
+use crate::sim::observers::check::reload;
+use crate::store::digest::value_digest;
+use std::rc::Rc;
+use vitrine_collections::OrdSet;
+
+/// The clocks of a trial: no key has expired yet, because expiry loses no write.
+pub(super) const LONG_AGO: Now = Now { mono_us: 0, wall_us: 0 };
+
+/// One of the files that a start reads.
+pub(super) struct Part<'a> {
+    pub path: String,
+    pub number: u32,
+    /// What the start would read.
+    pub content: &'a Content,
+    /// What processes see at present.
+    pub seen: &'a Content,
+    pub marks: Rc<Marks>,
+}
+
+impl Part<'_> {
+    /// The first byte that is not as it was written. An incremental file may end early; a snapshot may not.
+    fn damaged_at(&self) -> Option<u64> {
+        let differs = |written: &Content| {
+            let len = if self.marks.snapshot.is_some() {
+                written.len()
+            } else {
+                written.len().min(self.content.len())
+            };
+            Some(self.content.common_prefix(written)).filter(|&same| same < len)
+        };
+        self.marks.undamaged.iter().chain([self.seen]).filter_map(differs).min()
+    }
+}
+
+/// What came of loading.
+#[derive(Clone, Debug)]
+struct Outcome {
+    /// Where Redis cut the last file, because it ends within a command.
+    cut_at: Option<u64>,
+    /// The keys that have other values than were written.
+    spoiled: Rc<OrdSet<DbKey>>,
+}
+
+/// A trial, and what it was made with.
+#[derive(Clone, Debug)]
+pub(super) struct Trial {
+    conf: String,
+    files: Vec<(u32, Content)>,
+    /// The last words of the log if Redis refused the files.
+    outcome: Result<Outcome, String>,
+}
+
+impl Trial {
+    /// Whether marks cannot tell what comes of these files.
+    pub fn is_needed(parts: &[Part<'_>], config: &Config) -> bool {
+        parts.iter().enumerate().any(|(index, part)| {
+            let may_end_early = index + 1 == parts.len() && config.aof_load_truncated;
+            let is_short = part.marks.shortened || part.content.len() < part.seen.len();
+            part.marks.copied || part.damaged_at().is_some() || is_short && !may_end_early
+        })
+    }
+
+    pub fn run(conf: String, disk: &Disk, view: View, parts: &[Part<'_>]) -> Trial {
+        let disk = if view == View::Durable { disk.after_power_loss() } else { disk.clone() };
+        let outcome = reload::load(&conf, &disk, LONG_AGO).map(|(node, mut disk)| {
+            let cut_at = parts
+                .last()
+                .and_then(|last| Some(disk.cache_len(last.number)).filter(|&len| len < last.content.len()));
+            let mut spoiled = OrdSet::new();
+            let damaged: Vec<&Part<'_>> = parts.iter().filter(|part| part.damaged_at().is_some()).collect();
+            for part in &damaged {
+                let len = if part.marks.snapshot.is_some() {
+                    usize::MAX
+                } else {
+                    disk.cache_len(part.number) as usize
+                };
+                disk.preload(&part.path, &part.marks.as_written(part.seen).read(0, len));
+            }
+            if !damaged.is_empty()
+                && let Ok((twin, _)) = reload::load(&conf, &disk, LONG_AGO)
+            {
+                spoiled = differing_keys(&node, &twin);
+            }
+            Outcome { cut_at, spoiled: Rc::new(spoiled) }
+        });
+        Trial { conf, files: files_of(parts), outcome }
+    }
+
+    /// The trial for the files as they are now, if only commands were appended that cannot change its outcome.
+    pub fn carried_on(self, conf: &str, parts: &[Part<'_>]) -> Option<Trial> {
+        let still_holds = |((number, old), part): (&(u32, Content), &Part<'_>)| {
+            if *number != part.number || old.common_prefix(part.content) < old.len() {
+                return false;
+            }
+            let new = part.content.read(old.len(), usize::MAX);
+            new.is_empty()
+                || match &self.outcome {
+                    Err(why) => !why.contains("Unexpected end of file") && part.marks.snapshot.is_none(),
+                    Ok(Outcome { cut_at, spoiled }) => {
+                        cut_at.is_none()
+                            && new == part.seen.read(old.len(), new.len())
+                            && !spoiled.iter().any(|(_, key)| may_replace(&new, key))
+                    }
+                }
+        };
+        let holds = self.conf == conf
+            && self.files.len() == parts.len()
+            && self.files.iter().zip(parts).all(still_holds);
+        holds.then(|| Trial { files: files_of(parts), ..self })
+    }
+
+    /// What the files bring back; `None` if Redis refuses them.
+    pub fn holding(&self, parts: &[Part<'_>]) -> Option<Holding> {
+        let Outcome { cut_at, spoiled } = self.outcome.as_ref().ok()?;
+        let (mut holding, mut intact) = (Holding::default(), None);
+        for (index, part) in parts.iter().enumerate() {
+            if let Some(at) = part.damaged_at().filter(|_| intact.is_none()) {
+                let len = if part.marks.snapshot.is_some() { 0 } else { at };
+                part.marks.add_to(intact.insert(holding.clone()), len);
+            }
+            let len = cut_at.filter(|_| index + 1 == parts.len()).unwrap_or(part.content.len());
+            part.marks.add_to(&mut holding, len);
+        }
+        if let Some(intact) = intact.filter(|_| !spoiled.is_empty()) {
+            holding.spoiled =
+                Some(Rc::new(Spoiled { keys: spoiled.iter().map(KeyId::of).collect(), intact }));
+        }
+        Some(holding)
+    }
+}
+
+/// Whether some commands may take the damage out of a key's value: they name the key, and not only to add to it.
+fn may_replace(commands: &[u8], key: &[u8]) -> bool {
+    const ADDING: [&[u8]; 5] = [b"INCR", b"INCRBY", b"APPEND", b"LPUSH", b"RPUSH"];
+    let named = [format!("\r\n${}\r\n", key.len()).as_bytes(), key].concat();
+    let mut places = (0..commands.len()).filter(|&at| commands[at..].starts_with(&named));
+    places.any(|at| {
+        !ADDING.iter().any(|verb| commands[at.saturating_sub(verb.len())..at].eq_ignore_ascii_case(verb))
+    })
+}
+
+fn files_of(parts: &[Part<'_>]) -> Vec<(u32, Content)> {
+    parts.iter().map(|part| (part.number, part.content.clone())).collect()
+}
+
+fn differing_keys(a: &Node, b: &Node) -> OrdSet<DbKey> {
+    let differs =
+        |(db, key): &DbKey| value_digest(&a.databases()[*db], key) != value_digest(&b.databases()[*db], key);
+    a.all_keys().chain(b.all_keys()).filter(differs).collect()
+}

@@ -1,0 +1,130 @@
+//! Acknowledged writes that are not lost yet, but that clients cannot read and may never read again.
+//!
+//! The ledger calls a write lost only when no node has it. A write that is left on the disk of a replaced master is still "at risk", so a
+//! check that nothing is lost must look at these too.
+
+use super::survey::{Survey, Verdict};
+use super::{Holds, Risk, Status};
+use crate::sim::machines::trace::Life;
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+use std::fmt;
+use vitrine_collections::{OrdMap, OrdSet};
+
+/// Writes that the same node lacks.
+#[derive(Clone, Debug)]
+pub(crate) struct Unreadable {
+    pub count: u64,
+    /// Whether that node is their master. Otherwise no master serves them, and the node may become it.
+    is_stranded: bool,
+    lacking: String,
+    holders: Vec<String>,
+}
+
+impl fmt::Display for Unreadable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Unreadable { count, lacking, .. } = self;
+        let (writes, them) = if *count == 1 { ("write is", "it") } else { ("writes are", "them") };
+        let holders = self.holders.join(", ");
+        write!(f, "{count} acknowledged {writes} unreadable and only on {holders}: ")?;
+        if self.is_stranded {
+            write!(f, "the master {lacking} lacks {them}, and a sync with {lacking} discards {them}")
+        } else {
+            write!(f, "no master serves {them}, and {lacking} lacks {them} if it becomes the master")
+        }
+    }
+}
+
+/// Returns true if a process answers nobody until a fault ends.
+pub(crate) fn is_frozen(process: &Process) -> bool {
+    process.life == Life::Paused || (process.blocked_on.is_some() && process.disk.trouble.stalled)
+}
+
+impl Survey<'_> {
+    /// Returns the owner if it lacks a write that others have. If there is no owner or it is frozen, returns a node of the shard that
+    /// lacks the write.
+    fn lacking(&self, verdict: &Verdict) -> Option<u32> {
+        let is_served = verdict.owner.is_some_and(|owner| !is_frozen(&self.procs[owner as usize]));
+        match verdict.status {
+            Status::AtRisk(Risk::Stranded) => verdict.owner,
+            Status::AtRisk(_) if !is_served => {
+                let master_of = |node: u32| self.ledger.nodes[node as usize].follows.unwrap_or(node);
+                let masters = verdict.held.iter().map(|&(node, _)| master_of(node));
+                // A promoted replica no longer follows its old master, but it is still of that shard.
+                let masters: OrdSet<u32> =
+                    masters.flat_map(|master| [master, self.ledger.past.successor(master)]).collect();
+                let lacks = |(node, process): (u32, &Process)| {
+                    let is_up = process.node().is_some_and(|running| !running.loading());
+                    let place = if is_up { Holds::Memory } else { Holds::Cache };
+                    let in_shard = !process.removed && masters.contains(&master_of(node));
+                    (in_shard && !verdict.held.contains(&(node, place))).then_some(node)
+                };
+                (0..).zip(self.procs).find_map(lacks)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl World {
+    /// Returns the writes that their master lacks, or that a node lacks which may become their master.
+    pub(crate) fn unreadable_writes(&self) -> Vec<Unreadable> {
+        let Some(survey) = self.survey() else { return Vec::new() };
+        let mut found: OrdMap<(u32, bool), (u64, OrdSet<u32>)> = OrdMap::new();
+        for (line, block) in survey.blocks() {
+            for group in survey.groups(line, block).iter() {
+                let verdict = survey.verdict(line, &group.first);
+                let Some(lacking) = survey.lacking(&verdict) else { continue };
+                let is_stranded = verdict.status == Status::AtRisk(Risk::Stranded);
+                let (count, holders) = found.entry((lacking, is_stranded)).or_default();
+                *count += group.count;
+                holders.extend(verdict.held.iter().map(|&(node, _)| node));
+            }
+        }
+        let name = |node: u32| self.procs[node as usize].name.clone();
+        let mut all = Vec::new();
+        for ((lacking, is_stranded), (count, holders)) in found {
+            let holders = holders.into_iter().map(name).collect();
+            all.push(Unreadable { count, is_stranded, lacking: name(lacking), holders });
+        }
+        all
+    }
+
+    /// Returns how many of those writes no master serves.
+    #[doc(hidden)]
+    pub fn unserved_writes(&self) -> u64 {
+        self.unreadable_writes().iter().filter(|writes| !writes.is_stranded).map(|writes| writes.count).sum()
+    }
+
+    /// Returns an upper bound for a client's writes since `since_us` that are lost or unreadable. The ledger does not know the client of an
+    /// old write, so those count for every client.
+    pub(crate) fn missing_writes_of(&self, client: u32, since_us: u64) -> u64 {
+        let Some(survey) = self.survey() else { return 0 };
+        let is_missing =
+            |verdict: &Verdict| verdict.status == Status::Lost || survey.lacking(verdict).is_some();
+        let mut count = 0;
+        for (line, block) in survey.blocks() {
+            if !survey.groups(line, block).iter().any(|group| is_missing(&survey.verdict(line, &group.first)))
+            {
+                continue;
+            }
+            for (at, write) in block.writes.iter().enumerate().filter(|(_, write)| write.at_us >= since_us) {
+                let is_own = block.details.get(at).is_none_or(|detail| detail.client == client);
+                if is_own && is_missing(&survey.verdict(line, write)) {
+                    count += write.count;
+                }
+            }
+        }
+        for gone in survey.ledger.archive.gone.iter().filter(|gone| gone.last_us >= since_us) {
+            let of_others = gone.listed.iter().filter(|(.., detail)| detail.client != client);
+            count += gone.count.saturating_sub(of_others.count() as u64);
+        }
+        count
+    }
+
+    /// Returns true if a damaged file has changed a value, and the ledger has folded the writes that would tell which of them it affects.
+    pub(crate) fn has_damage_among_folded_writes(&self) -> bool {
+        self.ledger().is_some_and(|ledger| ledger.archive.counts > 0)
+            && self.survey().is_some_and(|survey| !survey.spoiled.is_empty())
+    }
+}

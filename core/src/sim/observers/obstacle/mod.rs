@@ -1,0 +1,195 @@
+//! What is in a node's way, in words. "Why?" on the page and the error of a failed test say the same.
+//!
+//! Directives and commands stand between backticks.
+
+mod rejection;
+pub mod sentinel;
+
+use crate::cluster::waits::TakeoverWait;
+use crate::event::Event;
+use crate::node::Node;
+use crate::sim::machines::trace::Life;
+use crate::sim::model::fault::{Fault, FaultEntry, Scope};
+use crate::sim::observers::view::TapeKind;
+use crate::sim::world::World;
+use crate::version::Behavior;
+
+/// Returns whether a fault is of a kind that lets nothing through.
+fn is_barrier(entry: &FaultEntry) -> bool {
+    matches!(entry.fault, Fault::Partition { .. } | Fault::Cut { .. } | Fault::Hold { .. })
+}
+
+/// Milliseconds as `2.4 s` or `20 s`.
+pub fn seconds(ms: i64) -> String {
+    format!("{}\u{a0}s", (ms as f64 / 100.0).round().max(1.0) / 10.0)
+}
+
+impl World {
+    /// What keeps a process from running, as a clause with its name; `None` if it runs.
+    pub fn trouble_of(&self, node: u32) -> Option<String> {
+        let process = self.procs.get(node as usize)?;
+        let what = match process.life {
+            _ if process.removed => "was removed",
+            Life::Running => return None,
+            Life::Paused => "was paused",
+            Life::Killed => "was killed",
+            Life::PowerLost => "lost power",
+            Life::Exited { code: 0 } => "shut down",
+            Life::Exited { .. } => process.life.memory_words().unwrap_or("exited with an error"),
+            Life::Refused { .. } => "refused to start",
+        };
+        Some(format!("{} {}", process.name, process.ended_by.filter(|_| !process.removed).unwrap_or(what)))
+    }
+
+    /// Why nothing comes from another node, in brackets; empty if nothing is in the way. A fault that only may delay or drop a message is
+    /// called a possible cause.
+    pub fn silence_of(&self, here: u32, other: u32) -> String {
+        if let Some(blocker) = self.blocker_of(here, other) {
+            return format!(" ({blocker})");
+        }
+        let fault = self.faults_between(here, other).into_iter().rfind(|entry| !is_barrier(entry));
+        fault.map_or_else(String::new, |fault| format!(" (possible cause: {})", fault.text))
+    }
+
+    /// Returns what certainly keeps a node from answering a host, as a clause.
+    #[doc(hidden)]
+    pub fn blocker_of(&self, here: u32, other: u32) -> Option<String> {
+        let process = self.procs.get(other as usize)?;
+        if let Some(trouble) = self.trouble_of(other) {
+            return Some(trouble);
+        }
+        let faults = self.faults_between(here, other);
+        let is_open = self.net.open(here, other) && self.net.open(other, here);
+        let has_both = |entry: &&FaultEntry| {
+            let has = |host| entry.sides.iter().flatten().any(|name| name == self.name_of_host(host));
+            entry.sides.is_empty() || (has(here) && has(other))
+        };
+        let barrier = faults.iter().filter(|entry| !is_open && is_barrier(entry)).max_by_key(has_both);
+        let waits_for_disk =
+            process.blocked_on.is_some() || process.node().map_or(process.stalled(), Node::waits_for_disk);
+        let disk =
+            || faults.iter().rfind(|entry| waits_for_disk && matches!(entry.scope, Scope::Disk { .. }));
+        if let Some(fault) = barrier.or_else(disk) {
+            return Some(fault.text.clone());
+        }
+        if let Some(name) = self.hanging_lookup(other) {
+            return Some(format!("{} is blocked in a DNS lookup of {name}", process.name));
+        }
+        if let Some(fault) = self.dns_blocker(here).filter(|_| self.master_followed_by(here) == Some(other)) {
+            return Some(fault);
+        }
+        let (hold, now_us) = (process.node()?.status().hold?, self.clocks_of(other).mono_us);
+        let lasts = hold.took_us.is_none_or(|took_us| now_us < hold.since_us.saturating_add(took_us));
+        lasts.then(|| {
+            format!("{} is busy with {}", process.name, hold.command.replace('|', " ").to_uppercase())
+        })
+    }
+
+    /// Returns whether a node holds back its clients' writes, or else all their commands: after CLIENT PAUSE, in a failover or a shutdown.
+    #[doc(hidden)]
+    pub fn pauses_clients(&self, node: u32, writes: bool) -> bool {
+        self.node_at(node).is_some_and(|node| node.paused(writes))
+    }
+
+    /// The name of a replica's master, or the address if no node is there.
+    pub fn master_name(&self, replica: u32) -> String {
+        let link = || self.node_at(replica)?.status().master;
+        self.master_followed_by(replica)
+            .map(|master| self.name_of_host(master).to_owned())
+            .or_else(|| link().map(|link| format!("{}:{}", link.host, link.port)))
+            .unwrap_or_else(|| "an unknown master".into())
+    }
+
+    fn master_node(&self, replica: u32) -> Option<&Node> {
+        self.node_at(self.master_followed_by(replica)?)
+    }
+
+    /// Whether its master has promised a replica a full resynchronisation.
+    pub fn awaits_snapshot(&self, replica: u32) -> bool {
+        let Some(process) = self.procs.get(replica as usize) else { return false };
+        let replicas = self.master_node(replica).map(|master| master.status().replicas).unwrap_or_default();
+        replicas.iter().any(|replica| replica.ip == process.ip && replica.state != "online")
+    }
+
+    /// What a replica in a full resynchronisation waits for, to follow its name.
+    pub fn needs_copy(&self, replica: u32) -> String {
+        let config = self.master_node(replica).map(Node::config);
+        let link = self.node_at(replica).and_then(|node| node.status().master);
+        let has_begun =
+            link.is_some_and(|link| link.syncing && link.received.is_none_or(|(read, _)| read > 0));
+        let delay = config
+            .filter(|config| !has_begun && config.repl_diskless_sync && config.repl_diskless_sync_delay > 0);
+        let delay = delay.map_or_else(String::new, |config| {
+            format!(", which starts after `repl-diskless-sync-delay {}`", config.repl_diskless_sync_delay)
+        });
+        format!("needs a full sync from {}{delay}", self.master_name(replica))
+    }
+
+    /// What keeps a replica in a cluster from taking over, as a clause that names the rule (`clusterHandleSlaveFailover`); `None` if it has no
+    /// reason to take over.
+    pub fn takeover_obstacle(&self, replica: u32) -> Option<String> {
+        let node = self.node_at(replica)?;
+        let wait = node.takeover_wait(self.clocks_of(replica))?;
+        let (name, master) = (self.name_of_host(replica), self.master_name(replica));
+        let silence = self.master_followed_by(replica).map(|master| self.silence_of(replica, master));
+        let silence = silence.unwrap_or_default();
+        Some(match wait {
+            TakeoverWait::Forbidden => {
+                "`cluster-replica-no-failover yes` makes it wait for `CLUSTER FAILOVER FORCE`".into()
+            }
+            TakeoverWait::DataTooOld => format!(
+                "it has been disconnected from {master} for longer than `cluster-replica-validity-factor {}` \
+                 allows, so it waits for {master} or for `CLUSTER FAILOVER FORCE`",
+                node.config().cluster_replica_validity_factor
+            ),
+            TakeoverWait::MasterSilent if silence.is_empty() && node.version().has(Behavior::BroadcastsRole) => {
+                format!("{master} has not responded, and the request is sent only once")
+            }
+            TakeoverWait::MasterSilent if silence.is_empty() => format!(
+                "{master} has not responded, probably because a master ignores the request until a PING or \
+                 PONG has told it that {name} is its replica, and the request is sent only once"
+            ),
+            TakeoverWait::MasterSilent => format!("it needs a reply from {master}{silence}"),
+            TakeoverWait::Behind if self.awaits_snapshot(replica) => {
+                format!("it {}", self.needs_copy(replica))
+            }
+            TakeoverWait::Behind => format!("it must first catch up with {master}{silence}"),
+            TakeoverWait::Retry { every_ms, .. } => format!(
+                "with `cluster-node-timeout {}` a node starts at most one election in {}, {}",
+                node.config().cluster_node_timeout,
+                seconds(every_ms),
+                match node.version().has(Behavior::RestartsElections) {
+                    true => "unless `CLUSTER FAILOVER FORCE` is called or another master takes its epoch",
+                    false => "even if it won the last one",
+                }
+            ),
+            TakeoverWait::Turn => match node.cluster()?.election_step_ms(node.config().cluster_node_timeout) {
+                Some(step_ms) => format!(
+                    "unless it is first in line, a replica waits {step_ms} to {twice} ms before it asks for votes, \
+                     {twice} ms more for each replica ahead of it, and {step_ms} ms more for each failed shard ahead of its own",
+                    twice = 2 * step_ms
+                ),
+                None => "a replica waits 0.5 to 1 s before it asks for votes, and 1 s more for each fresher replica".into(),
+            },
+            TakeoverWait::Votes { got, needed } => format!(
+                "it has {got} of the {needed} {} that it needs, and asks only once in an election{}",
+                if needed == 1 { "vote" } else { "votes" },
+                self.refused_vote(replica, node).unwrap_or_default()
+            ),
+        })
+    }
+
+    /// Why a master has refused its vote in a replica's last election, in the words of its log.
+    fn refused_vote(&self, replica: u32, node: &Node) -> Option<String> {
+        let own = self.tape_after(0).filter(|change| change.node == Some(replica));
+        let asked =
+            own.filter(|change| matches!(change.what, TapeKind::Node { event: Event::Candidate { .. } }));
+        let asked_us = asked.last()?.at_us;
+        let start = format!("Failover auth denied to {}", node.cluster()?.myself().name);
+        self.procs.iter().find_map(|voter| {
+            let mut lines = voter.log.iter().filter(|line| line.at_us >= asked_us);
+            let why = lines.find_map(|line| Some(line.text.strip_prefix(&start)?.split_once(": ")?.1))?;
+            Some(format!(" ({} refused with “{why}”)", voter.name))
+        })
+    }
+}

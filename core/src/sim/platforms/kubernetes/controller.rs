@@ -1,0 +1,276 @@
+//! The controllers, which create and delete pods until a workload is as its manifest says.
+//!
+//! The rules for a StatefulSet are those of Kubernetes. A Deployment replaces a pod in its slot, so it has no surge.
+
+use super::kubelet;
+use super::pod::Pod;
+use super::setup::{nodes_of, slot_name};
+use super::{Kind, Slot};
+use crate::sim::processes::nodes::NewNode;
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::world::World;
+use vitrine_kubernetes::image::Image;
+use vitrine_kubernetes::manifest::{Update, Workload, suffix_of};
+
+impl World {
+    /// Returns the slot of a pod, with its nodes. They are added if the world lacks them.
+    pub(super) fn ensure_slot(&mut self, workload: &Workload, ordinal: u32) -> Result<usize, String> {
+        let is_wanted = |slot: &Slot| slot.workload == workload.name && slot.ordinal == ordinal;
+        let known = self.cluster().slots.iter().position(is_wanted);
+        if let Some(slot) =
+            known.filter(|&it| !self.cluster().slots[it].nodes.is_empty() || !workload.has_nodes())
+        {
+            return Ok(slot);
+        }
+        let mut nodes = Vec::new();
+        for (container, name, conf) in nodes_of(workload, ordinal) {
+            let (kind, port) = (ProgramKind::of_conf(&conf), ProgramKind::of_conf(&conf).ports(&conf));
+            let existing = self.node_index(&name).filter(|&node| !self.is_removed(node));
+            if existing.is_none() {
+                let (ip, conf) = (Some(self.fresh_address()), Some(conf));
+                let new = NewNode { name: name.clone(), ip, conf, unstarted: true, ..NewNode::default() };
+                self.plan_node(&new)?;
+                self.add_node(&new);
+            }
+            let node = self.node_named(&name)?;
+            let is_taken = self.cluster().slot_of_node(node).is_some();
+            let process = &mut self.procs[node as usize];
+            if process.kind != kind || is_taken {
+                return Err(format!(
+                    "{name} is the name of another node; rename the workload `{}`",
+                    workload.name
+                ));
+            }
+            (process.is_pod, process.ended_by) = (true, Some(kubelet::WAITS));
+            process.port = port.map_or(0, |ports| ports.client);
+            self.net.hosts[node as usize].own_ports = vec![process.port];
+            nodes.push((container.name.clone(), node));
+        }
+        let slots = &mut self.cluster_mut().slots;
+        let slot = known.unwrap_or(slots.len());
+        if known.is_none() {
+            slots.push(Slot {
+                kind: workload.kind,
+                workload: workload.name.clone(),
+                ordinal,
+                template: workload.template.clone(),
+                nodes: Vec::new(),
+                client: None,
+                pod: None,
+                generations: 0,
+                has_succeeded: false,
+                has_used_address: false,
+                machine: None,
+                memory: Default::default(),
+            });
+        }
+        (slots[slot].nodes, slots[slot].has_used_address) = (nodes, false);
+        self.attach_claims(slot);
+        self.note_images(slot);
+        Ok(slot)
+    }
+
+    /// Gives the nodes of a slot the versions of their images, even if they never start.
+    fn note_images(&mut self, slot: usize) {
+        let Slot { template, nodes, .. } = &self.cluster().slots[slot];
+        let image =
+            |name: &String| template.containers.iter().find(|it| it.name == *name).map(|it| &it.image);
+        let versions: Vec<_> =
+            nodes.iter().map(|(name, node)| (*node, image(name).map(|it| Image::of(it).version()))).collect();
+        for (node, version) in versions {
+            self.procs[node as usize].image = version;
+        }
+    }
+
+    pub(super) fn create_pod(&mut self, workload: &Workload, ordinal: u32) {
+        let slot = match self.ensure_slot(workload, ordinal) {
+            Ok(slot) => slot,
+            Err(why) => {
+                super::remember(&mut self.cluster_mut().gaps, &format!("A pod is missing: {why}."));
+                return;
+            }
+        };
+        let (now_us, uid) = (self.s.now_us, self.cluster_mut().next_id());
+        let own = &mut self.cluster_mut().slots[slot];
+        if !matches!(workload.update, Update::Rolling { partition, .. } if ordinal < partition) {
+            own.template = workload.template.clone();
+        }
+        own.generations += 1;
+        let (revision, mut labels) = (&own.template.revision, own.template.labels.clone());
+        let suffix = suffix_of(&format!("{} {ordinal} {}", workload.name, own.generations), 5);
+        let name = match workload.kind {
+            Kind::StatefulSet | Kind::Pod => slot_name(workload.kind, &workload.name, ordinal),
+            Kind::Deployment => format!("{}-{revision}-{suffix}", workload.name),
+            Kind::Job => format!("{}-{suffix}", workload.name),
+        };
+        labels.extend(
+            match workload.kind {
+                Kind::StatefulSet => vec![
+                    ("statefulset.kubernetes.io/pod-name", name.clone()),
+                    ("apps.kubernetes.io/pod-index", ordinal.to_string()),
+                    ("controller-revision-hash", format!("{}-{revision}", workload.name)),
+                ],
+                Kind::Deployment => vec![("pod-template-hash", revision.clone())],
+                Kind::Job => vec![("job-name", workload.name.clone())],
+                Kind::Pod => Vec::new(),
+            }
+            .into_iter()
+            .map(|(key, value)| (key.to_owned(), value)),
+        );
+        own.pod = Some(Pod::new(uid, name, labels, own, now_us));
+        self.note_images(slot);
+        for (claim, _) in self.claims_of(slot) {
+            self.cluster_mut().deleted_claims.remove(&claim);
+        }
+        self.pods_changed();
+    }
+
+    /// Takes the next step for each workload.
+    pub(super) fn reconcile(&mut self) {
+        let manifest = self.cluster().manifest.clone();
+        for workload in &manifest.workloads {
+            let slots = self.cluster().slots.iter().enumerate();
+            let mut slots: Vec<(u32, usize)> = slots
+                .filter(|it| it.1.workload == workload.name)
+                .map(|(slot, it)| (it.ordinal, slot))
+                .collect();
+            slots.sort_unstable();
+            if slots.iter().all(|it| self.cluster().slots[it.1].generations == 0)
+                && self.awaits_wave(workload)
+            {
+                continue;
+            }
+            match workload.kind {
+                Kind::StatefulSet | Kind::Deployment => self.reconcile_replicas(workload, &slots),
+                Kind::Job | Kind::Pod => self.reconcile_single(workload, slots.first().map(|it| it.1)),
+            }
+        }
+    }
+
+    /// Returns true while the workloads of an earlier wave are not ready.
+    fn awaits_wave(&self, workload: &Workload) -> bool {
+        let all = &self.cluster().manifest.workloads;
+        let mut statuses = all.iter().zip(self.pod_workloads());
+        !self.cluster().has_settled
+            && statuses
+                .any(|(other, it)| other.wave < workload.wave && it.ready < it.wanted && it.succeeded == 0)
+    }
+
+    /// A Job replaces a pod that has failed, after a back-off. Nothing replaces a bare pod.
+    fn reconcile_single(&mut self, workload: &Workload, slot: Option<usize>) {
+        let is_missing = |own: &Slot| {
+            own.pod.is_none() && !own.has_succeeded && (own.generations == 0 || own.kind == Kind::Job)
+        };
+        let Some(slot) = slot.filter(|&slot| !is_missing(&self.cluster().slots[slot])) else {
+            return self.create_pod(workload, 0);
+        };
+        let running = self.pod(slot).filter(|pod| !pod.has_finished()).zip(workload.deadline_us);
+        if running.map(|(pod, us)| pod.created_us + us).is_some_and(|at_us| self.is_due(at_us)) {
+            let name = &workload.name;
+            self.pod_gap(
+                slot,
+                &format!("`{name}` exceeds its `activeDeadlineSeconds`, so Kubernetes would stop it."),
+            );
+        }
+        let failures = self.cluster().slots[slot].generations;
+        let failed_us = self.pod(slot).and_then(Pod::failed_us).filter(|_| workload.kind == Kind::Job);
+        let retry_us = failed_us.map(|at_us| at_us + (kubelet::BACKOFF_US << (failures - 1).min(5)));
+        if failures <= workload.retries
+            && workload.template.restart_policy == "Never"
+            && retry_us.is_some_and(|at_us| self.is_due(at_us))
+        {
+            self.finish_deletion(slot);
+            self.create_pod(workload, 0);
+        }
+    }
+
+    /// Whether a slot's pod has been ready for `minReadySeconds`.
+    fn is_available(&mut self, workload: &Workload, slot: usize) -> bool {
+        let since_us = self.pod(slot).filter(|pod| !pod.is_terminating()).and_then(|pod| pod.ready_since_us);
+        since_us.is_some_and(|since_us| self.is_due(since_us + workload.min_ready_us))
+    }
+
+    /// `slots` are the ordinals and numbers of its slots, in order.
+    fn reconcile_replicas(&mut self, workload: &Workload, slots: &[(u32, usize)]) {
+        let (wanted, excess) = slots.split_at(slots.partition_point(|it| it.0 < workload.replicas));
+        let is_old = |world: &World, slot: usize| {
+            world.pod(slot).is_some_and(|pod| pod.template.revision != workload.template.revision)
+        };
+        if workload.update == Update::Recreate && slots.iter().any(|it| is_old(self, it.1)) {
+            return slots.iter().for_each(|it| self.begin_deletion(it.1, None));
+        }
+        let mut unavailable = 0;
+        for ordinal in 0..workload.replicas {
+            let slot = wanted.iter().find(|it| it.0 == ordinal).map(|it| it.1);
+            if slot.is_none_or(|slot| self.pod(slot).is_none()) {
+                self.create_pod(workload, ordinal);
+            }
+            unavailable += u32::from(!slot.is_some_and(|slot| self.is_available(workload, slot)));
+            if unavailable > 0 && workload.is_ordered {
+                return;
+            }
+        }
+        for &(_, slot) in excess.iter().rev() {
+            if self.pod(slot).is_some() {
+                self.begin_deletion(slot, None);
+                if workload.is_ordered {
+                    return;
+                }
+            } else {
+                if workload.deletes_scaled_claims {
+                    self.delete_own_claims(slot);
+                }
+                // A world cannot be stored without nodes.
+                if workload.replicas > 0 {
+                    self.remove_slot_nodes(slot);
+                }
+            }
+        }
+        let Update::Rolling { partition, unavailable: allowed } = workload.update else { return };
+        let is_stateful = workload.kind == Kind::StatefulSet;
+        for &(_, slot) in wanted.iter().rev().take_while(|it| it.0 >= partition) {
+            let is_available = self.is_available(workload, slot);
+            // A parallel StatefulSet waits only for the pods that it has passed.
+            let has_room = is_stateful && allowed == 1 || unavailable < allowed || !is_available;
+            if is_old(self, slot) && has_room {
+                self.begin_deletion(slot, None);
+                unavailable += u32::from(is_available);
+            }
+            if is_stateful && allowed == 1 && (is_old(self, slot) || !is_available) {
+                return;
+            }
+        }
+    }
+
+    /// Removes the nodes of a pod that was scaled away. Its claims wait for the next pod with its name.
+    fn remove_slot_nodes(&mut self, slot: usize) {
+        if self.cluster().slots[slot].nodes.is_empty() {
+            return;
+        }
+        self.detach_claims(slot);
+        for (_, node) in std::mem::take(&mut self.cluster_mut().slots[slot].nodes) {
+            self.procs[node as usize].is_pod = false;
+            self.remove_node(node);
+        }
+        self.pods_changed();
+    }
+
+    /// Returns true if all pods are ready and up to date, and all Jobs have succeeded. Also true without pods.
+    #[doc(hidden)]
+    pub fn pods_are_settled(&self) -> bool {
+        let Some(cluster) = &*self.kubernetes else { return true };
+        cluster.manifest.workloads.iter().zip(self.pod_workloads()).all(|(workload, status)| {
+            let updated = match workload.update {
+                Update::Rolling { partition, .. } => status.wanted.saturating_sub(partition),
+                Update::Recreate => status.wanted,
+                Update::OnDelete => 0,
+            };
+            match workload.kind {
+                Kind::Job => status.succeeded > 0,
+                _ => {
+                    status.pods == status.wanted && status.ready == status.wanted && status.updated >= updated
+                }
+            }
+        })
+    }
+}

@@ -1,0 +1,111 @@
+//! Mistakes that show only once a pod runs, and that would not stop it here.
+
+use super::server::values_of;
+use super::tasks::Place;
+use crate::sim::clients::terminal::loopback::is_loopback;
+use crate::sim::world::World;
+use vitrine_kubernetes::manifest::ServicePort;
+use vitrine_kubernetes::path::{is_system_folder, join};
+
+/// The default ports of a server and of a Sentinel.
+const DEFAULT_PORTS: [u16; 2] = [6379, 26379];
+
+impl World {
+    /// A node listens on all addresses and needs no folders, so settings that would stop a real server are gaps.
+    pub(super) fn note_ignored_settings(
+        &mut self,
+        place: Place,
+        conf: &str,
+        folder: &str,
+        is_official: bool,
+    ) {
+        let bind = conf.lines().rfind(|line| line.trim_start().starts_with("bind "));
+        let is_local = |address: &str| is_loopback(address.trim_matches(['-', '"']));
+        if bind.is_some_and(|line| line.split_whitespace().skip(1).all(is_local)) {
+            self.pod_gap(
+                place.0,
+                "A server binds only to loopback, so nothing outside of its pod can reach it.",
+            );
+        }
+        let own = self.names_of_pod(place.0).map(|it| it.0);
+        if values_of(conf, "cluster-announce-hostname").last().is_some_and(|name| Some(name) == own)
+            && values_of(conf, "cluster-preferred-endpoint-type").last().is_some_and(|it| it == "hostname")
+        {
+            self.pod_gap(place.0, "A server announces its pod's bare name, which real clients cannot resolve. Announce `POD.SERVICE`.");
+        }
+        let files = self.files_at(Some(place));
+        // A server opens these itself, and not through its container's shell.
+        let opened = ["aclfile", "dbfilename", "cluster-config-file"].map(|it| values_of(conf, it).last());
+        for path in opened.iter().flatten().map(|path| join(folder, path)).chain([join(folder, "dump.rdb")]) {
+            files.gap_at(&path).iter().for_each(|gap| self.pod_gap(place.0, gap));
+        }
+        let log = values_of(conf, "logfile").last().filter(|path| !path.is_empty());
+        for needed in [folder.to_owned()].into_iter().chain(log.map(|path| join(&join(folder, &path), "..")))
+        {
+            // The runtime creates a container's `workingDir`.
+            let working = self.pod(place.0).and_then(|pod| pod.container(place.1).folder.as_ref());
+            let mut known =
+                files.files.keys().chain(files.mounts.iter().map(|mount| &mount.0)).chain(working);
+            let exists = known.any(|path| format!("{path}/").starts_with(&format!("{needed}/")));
+            if is_official && !exists && needed != "/data" && !is_system_folder(&needed) {
+                self.pod_gap(
+                    place.0,
+                    &format!("Nothing creates the folder `{needed}`, so a real server would exit."),
+                );
+            }
+        }
+    }
+
+    /// A node starts despite a line that it cannot use, such as an invalid `user`.
+    pub(super) fn note_unusable_lines(&mut self, slot: usize, node: u32) {
+        let lines = self.node_at(node).into_iter().flat_map(|node| &node.config().missing);
+        // Modules are an assumption.
+        let reasons: Vec<&str> = lines.map(|it| it.why).filter(|why| !why.starts_with("modules")).collect();
+        for why in reasons {
+            self.pod_gap(
+                slot,
+                &format!(
+                    "A server starts without a line of its configuration: {why}. Its log names the line."
+                ),
+            );
+        }
+    }
+
+    /// Notes a port of a Service that is meant for Redis, and leads to a port on which a pod does not listen. Workloads may not notice,
+    /// because they get their addresses from a Sentinel or the cluster.
+    pub(super) fn note_closed_targets(&mut self) {
+        let (cluster, mut gaps) = (self.cluster(), Vec::new());
+        for (slot, pod) in cluster.pods().filter(|it| it.1.is_ready() && !it.1.is_terminating()) {
+            let processes = || cluster.slots[slot].nodes.iter().map(|it| &self.procs[it.1 as usize]);
+            if processes().next().is_none() || !processes().all(|it| it.life.has_process()) {
+                continue;
+            }
+            let listens = |port: u16| processes().any(|it| it.port == port);
+            for service in
+                cluster.manifest.services.iter().filter(|it| !it.is_headless && it.selects(&pod.labels))
+            {
+                // A Service for the servers often lists the Sentinels' port too, and the reverse.
+                let leads_there = |it: &ServicePort| pod.template.port(&it.target).is_some_and(listens);
+                let is_meant = |it: &&ServicePort| {
+                    listens(it.port)
+                        || DEFAULT_PORTS.contains(&it.port) && !service.ports.iter().any(leads_there)
+                };
+                // A pod that lacks a named port is no endpoint, which is right if other pods have it.
+                let is_for_others = |it: &ServicePort| {
+                    let mut selected = cluster
+                        .slots
+                        .iter()
+                        .map(|slot| &slot.template)
+                        .filter(|other| service.selects(&other.labels));
+                    pod.template.port(&it.target).is_none()
+                        && selected.any(|other| other.port(&it.target).is_some())
+                };
+                gaps.extend(service.ports.iter().filter(is_meant).filter(|it| !leads_there(it) && !is_for_others(it)).map(|it| {
+                    let (name, port, target) = (&service.name, it.port, &it.target);
+                    (slot, format!("The Service `{name}` sends port {port} to `{target}`, where a pod that it selects does not listen. Fix its `targetPort`."))
+                }));
+            }
+        }
+        gaps.iter().for_each(|(slot, gap)| self.pod_gap(*slot, gap));
+    }
+}

@@ -1,0 +1,387 @@
+//! The life of a pod and of its containers: start, restart with back-off, and termination.
+
+use super::Kind;
+use super::pod::{Pod, Run, Stage, State, Stop};
+use super::probes::ProbeState;
+use super::scheduler::machine_name;
+use super::tasks::{Place, Purpose};
+use crate::sim::drivers::scenario::units::show_time;
+use crate::sim::machines::trace::Life;
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_kubernetes::SECOND_US;
+use vitrine_kubernetes::container::Task;
+use vitrine_kubernetes::manifest::{Handler, Role, expand};
+
+/// From scheduling to the first container. The image is assumed to be on the machine, and volumes to attach at once.
+const SANDBOX_US: u64 = 2 * SECOND_US;
+/// The kubelet notices the end of a container this much later.
+const RELIST_US: u64 = SECOND_US;
+/// The first restart is immediate. The second waits for this long, and each later one for twice as long.
+pub(super) const BACKOFF_US: u64 = 10 * SECOND_US;
+const BACKOFF_US_MAX: u64 = 300 * SECOND_US;
+/// A container that has run for this long resets its back-off.
+const STABLE_US: u64 = 600 * SECOND_US;
+/// The least time from SIGTERM to SIGKILL.
+const GRACE_US_MIN: u64 = 2 * SECOND_US;
+/// The exit code after SIGKILL.
+pub(super) const KILLED: i32 = 137;
+/// The exit code after SIGTERM.
+const TERMINATED: i32 = 143;
+/// Why a node is down, in words that follow its name.
+pub(super) const WAITS: &str = "is waiting for its container to start it";
+
+const DELETED: [&str; 2] =
+    ["was stopped because its pod was deleted", "was killed at the end of its pod's grace period"];
+pub(super) const UNHEALTHY: [&str; 2] =
+    ["was stopped by the kubelet after failed probes", "was killed by the kubelet after failed probes"];
+
+impl World {
+    pub(super) fn run(&self, (slot, at): Place) -> Option<&Run> {
+        self.pod(slot)?.runs.get(at)
+    }
+
+    pub(super) fn run_mut(&mut self, (slot, at): Place) -> Option<&mut Run> {
+        self.pod_mut(slot)?.runs.get_mut(at)
+    }
+
+    pub(super) fn place_of_node(&self, node: u32) -> Option<Place> {
+        let slot = self.cluster().slot_of_node(node)?;
+        Some((slot, self.pod(slot)?.runs.iter().position(|run| run.node == Some(node))?))
+    }
+
+    /// Records an event about a container. `{}` in the text stands for its name.
+    pub(super) fn container_event(&mut self, place: Place, reason: &'static str, text: &str) {
+        let Some(pod) = self.pod(place.0) else { return };
+        let (node, text) = (pod.runs[place.1].node, text.replacen("{}", &pod.container(place.1).name, 1));
+        self.pod_event((place.0, node), reason, text);
+    }
+
+    /// Does what is due for a pod.
+    pub(super) fn advance_pod(&mut self, slot: usize) {
+        let Some(pod) = self.pod(slot) else { return };
+        let (stage, containers) = (pod.stage, pod.first_main()..pod.runs.len());
+        if pod.is_terminating() {
+            // Only the kubelet can confirm that the containers are gone.
+            if stage != Stage::PowerLost && pod.runs.iter().all(|run| !matches!(run.state, State::Running(_)))
+            {
+                return self.finish_deletion(slot);
+            }
+            (0..containers.end).for_each(|at| self.advance_container((slot, at)));
+        } else {
+            match stage {
+                Stage::Pending(has_told) => self.schedule(slot, has_told),
+                Stage::Creating(at_us) if self.is_due(at_us) => self.create_sandbox(slot),
+                Stage::Initializing(at) => self.advance_container((slot, at)),
+                Stage::Running => containers.clone().for_each(|at| self.advance_container((slot, at))),
+                Stage::Creating(_) | Stage::PowerLost => {}
+            }
+        }
+        let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
+        let is_ready =
+            pod.stage == Stage::Running && containers.into_iter().all(|at| pod.runs[at].is_ready());
+        if is_ready != pod.is_ready() {
+            pod.ready_since_us = is_ready.then_some(now_us);
+            let (reason, text) =
+                if is_ready { ("Ready", "The pod is ready") } else { ("NotReady", "The pod is not ready") };
+            self.pod_event((slot, None), reason, text.to_owned());
+            self.pods_changed();
+        }
+    }
+
+    fn set_stage(&mut self, slot: usize, stage: Stage) {
+        if let Some(pod) = self.pod_mut(slot) {
+            pod.stage = if stage == Stage::Initializing(pod.first_main()) { Stage::Running } else { stage };
+        }
+        self.pods_changed();
+    }
+
+    fn schedule(&mut self, slot: usize, has_told: bool) {
+        let machine = match self.choose_machine(slot) {
+            Ok(machine) => machine,
+            Err(_) if has_told => return,
+            Err(why) => {
+                self.pod_event((slot, None), "FailedScheduling", why);
+                return self.set_stage(slot, Stage::Pending(true));
+            }
+        };
+        let own = &mut self.cluster_mut().slots[slot];
+        let (before, nodes) = (own.machine.replace(machine), own.nodes.clone());
+        own.pod.iter_mut().for_each(|pod| pod.machine = Some(machine));
+        if before.is_some_and(|before| before != machine) {
+            self.leave_machine(slot);
+        }
+        for (_, node) in nodes {
+            self.procs[node as usize].zone = self.zone_label(&machine_name(machine));
+        }
+        self.pod_event(
+            (slot, None),
+            "Scheduled",
+            format!("Successfully assigned the pod to {}", machine_name(machine)),
+        );
+        self.set_stage(slot, Stage::Creating(self.s.now_us + SANDBOX_US));
+    }
+
+    fn create_sandbox(&mut self, slot: usize) {
+        let ip = self.assign_address(slot);
+        let own = &self.cluster().slots[slot];
+        if own.nodes.is_empty() && own.client.is_none() {
+            let client = self.add_plain_client(format!("job/{}", own.workload));
+            self.cluster_mut().slots[slot].client = Some(client);
+        }
+        self.pod_event((slot, None), "SandboxCreated", format!("The pod has the address {ip}"));
+        self.clear_sandbox(slot);
+        let Some(pod) = self.pod_mut(slot) else { return };
+        pod.ip = Some(ip);
+        pod.runs.iter_mut().for_each(|run| run.state = State::Waiting(0));
+        self.set_stage(slot, Stage::Initializing(0));
+    }
+
+    /// Returns true while the user decides when a node starts again: it has no power, or is in a `restart`, a `shutdown` or a timed fault.
+    fn is_held_down(&self, node: u32) -> bool {
+        self.procs[node as usize].life == Life::PowerLost || self.is_stopped_by_hand(node)
+    }
+
+    fn advance_container(&mut self, place: Place) {
+        let Some(&Run { state, stop, node, .. }) = self.run(place) else { return };
+        match (state, stop) {
+            (State::Waiting(at_us), _) => {
+                // A postStart hook blocks the kubelet's work on its pod.
+                let is_free =
+                    |pod: &Pod| !pod.is_terminating() && !pod.runs.iter().any(|run| run.is_starting);
+                let may_start = self.pod(place.0).is_some_and(is_free);
+                if may_start && self.is_due(at_us) && !node.is_some_and(|node| self.is_held_down(node)) {
+                    self.start_container(place);
+                }
+            }
+            (State::Running(_), Some(stop)) if self.is_due(stop.kill_at_us) => match stop.is_signalled {
+                true => {
+                    self.container_event(
+                        place,
+                        "Killing",
+                        "The grace period is over, sending SIGKILL to container {}",
+                    );
+                    self.end_container(place, KILLED);
+                }
+                false => {
+                    self.end_tasks(|task| task.place == Some(place) && task.purpose == Purpose::PreStop);
+                    self.container_event(
+                        place,
+                        "FailedPreStopHook",
+                        "The preStop hook of container {} used up the grace period",
+                    );
+                    self.signal_container(place);
+                }
+            },
+            (State::Running(since_us), _) => self.advance_probes(place, since_us),
+            (State::Ended, _) => {}
+        }
+    }
+
+    fn start_container(&mut self, place: Place) {
+        let (now_us, log_lines, manifest) = (self.s.now_us, self.log_lines, self.cluster().manifest.clone());
+        let (Some(environment), Some(pod)) = (self.environment_of(place), self.pod_mut(place.0)) else {
+            return;
+        };
+        let template = pod.template.clone();
+        let is_init = place.1 < pod.first_main();
+        let container = template.init_containers.iter().chain(&template.containers).nth(place.1);
+        let (Some(container), run) = (container, &mut pod.runs[place.1]) else { return };
+        let expanded =
+            |words: &[String]| words.iter().map(|word| expand(word, &environment.variables)).collect();
+        let task = Task::Main { command: expanded(&container.command), args: expanded(&container.args) };
+        let gaps = manifest.start_gaps(&template, container, &environment.variables);
+        run.restarts += u32::from(run.last_exit.is_some_and(|exit| !is_init || exit.1 != 0));
+        (run.log_starts, run.manifest) = ([run.log_starts[1], log_lines], manifest);
+        (run.state, run.environment, run.forwards_signals) =
+            (State::Running(now_us), Rc::new(environment), false);
+        run.probes = ProbeState::at_start(container, now_us);
+        for gap in &gaps {
+            super::remember(&mut self.cluster_mut().gaps, gap);
+        }
+        self.container_event(place, "Started", "Started container {}");
+        if container.role != Role::Passive {
+            self.spawn(Some(place), Purpose::Main, task);
+            let is_starting = self.run_hook(place, container.post_start.as_ref(), Purpose::PostStart);
+            self.run_mut(place).into_iter().for_each(|run| run.is_starting = is_starting);
+        }
+        self.pods_changed();
+    }
+
+    /// Starts a hook. Returns false if there is nothing to wait for.
+    fn run_hook(&mut self, place: Place, hook: Option<&Handler>, purpose: Purpose) -> bool {
+        let command = match hook {
+            Some(Handler::Exec(command)) => command.clone(),
+            Some(Handler::Sleep(us)) => vec!["sleep".to_owned(), (us / SECOND_US).to_string()],
+            _ => return false,
+        };
+        self.spawn(Some(place), purpose, Task::Exec { command, input: None, has_terminal: false });
+        true
+    }
+
+    /// Begins to stop a container: preStop, then SIGTERM, and SIGKILL at `kill_at_us`.
+    pub(super) fn stop_container(&mut self, place: Place, kill_at_us: u64, words: [&'static str; 2]) {
+        let Some(run) = self.run_mut(place).filter(|run| matches!(run.state, State::Running(_))) else {
+            return;
+        };
+        if let Some(stop) = &mut run.stop {
+            stop.kill_at_us = stop.kill_at_us.min(kill_at_us);
+            return;
+        }
+        run.stop = Some(Stop { kill_at_us, is_signalled: false, words });
+        self.container_event(place, "Killing", "Stopping container {}");
+        let container =
+            self.pod(place.0).map(|pod| pod.container(place.1)).filter(|it| it.role != Role::Passive);
+        let hook = container.and_then(|container| container.pre_stop.clone());
+        if kill_at_us <= self.s.now_us || !self.run_hook(place, hook.as_ref(), Purpose::PreStop) {
+            self.signal_container(place);
+        }
+        self.pods_changed();
+    }
+
+    /// Sends SIGTERM to a container's first process.
+    pub(super) fn signal_container(&mut self, place: Place) {
+        let now_us = self.s.now_us;
+        let Some(Run { stop: Some(stop), node, forwards_signals, .. }) = self.run_mut(place) else { return };
+        (stop.is_signalled, stop.kill_at_us) = (true, stop.kill_at_us.max(now_us + GRACE_US_MIN));
+        let (node, forwards_signals) = (*node, *forwards_signals);
+        match node.filter(|&node| self.procs[node as usize].life.has_process()) {
+            Some(node) if forwards_signals => self.terminate(node, false),
+            Some(_) => self.container_event(
+                place,
+                "Killing",
+                "The shell of container {} does not pass SIGTERM on to its server",
+            ),
+            None if self.pod(place.0).is_some_and(|pod| pod.container(place.1).handles_sigterm) => {
+                self.end_container(place, TERMINATED)
+            }
+            None => self.container_event(place, "Killing", "The script of container {} ignores SIGTERM"),
+        }
+        self.pods_changed();
+    }
+
+    /// Notes why a node's process is ending, if the kubelet is the reason.
+    pub(super) fn explain_end(&mut self, node: u32) {
+        let stop = self.place_of_node(node).and_then(|place| self.run(place)?.stop);
+        let (now_us, process) = (self.s.now_us, &mut self.procs[node as usize]);
+        process.ended_by = stop.and_then(|stop| match process.life {
+            Life::Exited { code: 0 } => Some(stop.words[0]),
+            Life::Killed if stop.kill_at_us <= now_us => Some(stop.words[1]),
+            _ => None,
+        });
+    }
+
+    /// A container's first process has ended, so all its other processes are killed.
+    pub(super) fn end_container(&mut self, place @ (slot, at): Place, code: i32) {
+        let Some(&Run { state: State::Running(since_us), node, .. }) = self.run(place) else { return };
+        self.end_tasks(|task| task.place == Some(place));
+        if let Some(node) = node.filter(|&node| self.procs[node as usize].life.has_process()) {
+            self.end_process(node, Life::Killed);
+            self.cluster_mut().ended.retain(|ended| ended.0 != node);
+        }
+        self.clear_container(place);
+        let workload = self.cluster().manifest.workload(&self.cluster().slots[slot].workload);
+        let retries = workload.filter(|it| it.kind == Kind::Job).map_or(u32::MAX, |job| job.retries);
+        let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
+        let (is_init, policy) = (at < pod.first_main(), pod.template.restart_policy.as_str());
+        let restarts = !pod.is_terminating()
+            && policy != "Never"
+            && pod.runs[at].restarts < retries
+            && (code != 0 || !is_init && policy == "Always");
+        let run = &mut pod.runs[at];
+        run.is_starting = false;
+        let delay_us = if now_us - since_us >= STABLE_US { 0 } else { run.backoff_us };
+        (run.last_exit, run.stop, run.probes) = (Some((now_us, code)), None, Default::default());
+        run.state = if restarts { State::Waiting(now_us + delay_us.max(RELIST_US)) } else { State::Ended };
+        if restarts {
+            run.backoff_us = (2 * delay_us).clamp(BACKOFF_US, BACKOFF_US_MAX);
+        }
+        if pod.has_finished() && pod.failed_us().is_none() {
+            self.cluster_mut().slots[slot].has_succeeded = true;
+        }
+        if is_init && code == 0 {
+            let later = self.pod_mut(slot).into_iter().flat_map(|pod| &mut pod.runs[at + 1..]);
+            later.for_each(|run| run.state = State::Waiting(now_us + RELIST_US));
+            self.set_stage(slot, Stage::Initializing(at + 1));
+        } else if restarts && delay_us > 0 {
+            let text = format!(
+                "Back-off {} restarting failed container {{}} (exit code {code})",
+                show_time(delay_us)
+            );
+            self.container_event(place, "BackOff", &text);
+        } else {
+            self.container_event(place, "Exited", &format!("Container {{}} exited with code {code}"));
+        }
+        self.pods_changed();
+    }
+
+    /// A node has lost power. If it was its pod's last one, the machine is gone for that pod.
+    pub(super) fn container_lost_power(&mut self, node: u32) {
+        let Some(place @ (slot, _)) = self.place_of_node(node) else { return };
+        self.end_container(place, 255);
+        let is_off = |it: &(String, u32)| it.1 == node || self.procs[it.1 as usize].life == Life::PowerLost;
+        if self.cluster().slots[slot].nodes.iter().all(is_off)
+            && self.pod(slot).is_some_and(|it| it.machine.is_some())
+        {
+            (0..self.pod(slot).map_or(0, |pod| pod.runs.len()))
+                .for_each(|at| self.end_container((slot, at), 255));
+            self.set_stage(slot, Stage::PowerLost);
+            self.update_machine_power(slot);
+        }
+    }
+
+    /// Starts a node's container without back-off. After a power loss, the pod gets a new sandbox.
+    pub(super) fn start_container_by_hand(&mut self, node: u32) {
+        let Some(place @ (slot, _)) = self.place_of_node(node) else { return };
+        if self.pod(slot).is_some_and(|pod| pod.stage == Stage::PowerLost) {
+            self.release_address(slot);
+            self.set_stage(slot, Stage::Creating(self.s.now_us + SANDBOX_US));
+            return self.update_machine_power(slot);
+        }
+        if !self.procs[node as usize].life.has_process() {
+            self.end_container(place, KILLED);
+        }
+        if let Some(Run { state: State::Waiting(at_us), .. }) = self.run_mut(place) {
+            *at_us = 0;
+        }
+    }
+
+    /// Begins to delete a pod. A grace period of 0 also removes a pod whose machine is down.
+    pub(super) fn begin_deletion(&mut self, slot: usize, grace_us: Option<u64>) {
+        let (now_us, Some(pod)) = (self.s.now_us, self.pod_mut(slot)) else { return };
+        let deadline_us = now_us.saturating_add(grace_us.unwrap_or(pod.template.grace_us));
+        if pod
+            .deadline_us
+            .is_some_and(|set_us| grace_us.is_none() || set_us <= deadline_us && deadline_us > now_us)
+        {
+            return;
+        }
+        let (containers, is_new) = (0..pod.runs.len(), pod.deadline_us.replace(deadline_us).is_none());
+        if pod.stage == Stage::PowerLost && deadline_us == now_us {
+            pod.stage = Stage::Running;
+        }
+        if is_new {
+            self.pod_event((slot, None), "Deleting", "The pod is being deleted".to_owned());
+        }
+        containers.for_each(|at| self.stop_container((slot, at), deadline_us, DELETED));
+        self.pods_changed();
+    }
+
+    /// Removes a pod whose containers have ended.
+    pub(super) fn finish_deletion(&mut self, slot: usize) {
+        self.end_tasks(|task| task.place.is_some_and(|place| place.0 == slot));
+        self.release_address(slot);
+        self.clear_pod(slot);
+        let own = &mut self.cluster_mut().slots[slot];
+        own.pod = None;
+        for (_, node) in own.nodes.clone() {
+            // What kept the old pod down does not apply to the next one.
+            self.forget_downtime(&self.procs[node as usize].name.clone());
+            self.procs[node as usize].restart = None;
+            self.procs[node as usize].zone = None;
+            self.power_on(node);
+        }
+        self.delete_doomed_claims();
+        self.pods_changed();
+    }
+}

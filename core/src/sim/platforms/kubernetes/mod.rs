@@ -1,0 +1,311 @@
+//! Kubernetes: the controllers, the scheduler, the kubelet and the Services of a manifest (docs/KUBERNETES.md).
+//!
+//! Each container with a server or a Sentinel is a node. A slot is the place of one pod in its workload: it keeps its nodes when the
+//! pod is replaced. A machine is a zone.
+//!
+//! There is one timer. The rest of the world only leaves notes here and sets that timer, so nothing in this module is re-entered.
+//!
+//! The page loads this code on demand. So each entry point is `#[inline(never)]`, and xtask/split/src/parts.rs lists it.
+
+mod api;
+mod cluster_tool;
+mod connections;
+mod container_view;
+mod controller;
+mod gaps;
+mod kubelet;
+mod pod;
+mod probes;
+mod scheduler;
+mod server;
+mod services;
+mod setup;
+mod tasks;
+mod view;
+mod volumes;
+
+pub use crate::sim::clients::terminal::shell::{ShellResult, is_kubectl};
+pub use crate::sim::compat::manifest::{ACCEPT_GAPS, Addresses, MARK, Options, accepts_gaps, carry};
+pub use vitrine_kubernetes::kubectl;
+pub use vitrine_kubernetes::manifest::{Kind, Manifest};
+pub use vitrine_kubernetes::status::{ContainerStatus, MachineStatus, PodEvent, PodStatus, WorkloadStatus};
+pub use volumes::LINKS_PATH;
+
+use crate::host::LogLevel;
+use crate::sim::machines::queue::Ev;
+use crate::sim::machines::trace::Life;
+use crate::sim::model::fault::Action;
+use crate::sim::model::machine::MachinePart;
+use crate::sim::support::chunks::Chunks;
+use crate::sim::world::World;
+use pod::Pod;
+use std::rc::Rc;
+use tasks::Task;
+use vitrine_collections::{OrdMap, OrdSet};
+use vitrine_kubernetes::manifest::Template;
+
+/// What the lines of Kubernetes in a node's log begin with.
+pub const LOG_PREFIX: &str = "kubernetes: ";
+/// The exit status of a kubectl command that is not simulated.
+pub const UNSUPPORTED: i32 = 125;
+/// How many events are kept.
+const EVENTS_MAX: usize = 1000;
+/// How many gaps and how many assumptions are kept.
+const NOTES_MAX: usize = 40;
+
+/// The place of a pod in its workload.
+#[derive(Clone)]
+struct Slot {
+    kind: Kind,
+    workload: String,
+    ordinal: u32,
+    /// The template of its last pod.
+    template: Rc<Template>,
+    /// The node of each container that has one, by the container's name.
+    nodes: Vec<(String, u32)>,
+    /// The client whose host a pod without nodes uses.
+    client: Option<u32>,
+    pod: Option<Pod>,
+    /// How many pods it has had.
+    generations: u32,
+    /// Whether one of its pods has run to its end, as a Job's should.
+    has_succeeded: bool,
+    /// Whether its nodes' address has been a pod's.
+    has_used_address: bool,
+    /// The machine of its last pod.
+    machine: Option<usize>,
+    /// The files that no disk holds, by location (see [`volumes`]).
+    memory: OrdMap<String, Rc<[u8]>>,
+}
+
+/// The state of Kubernetes.
+#[derive(Clone)]
+pub(crate) struct Cluster {
+    manifest: Rc<Manifest>,
+    /// The text of the manifest, until something changes it.
+    text: Option<Rc<str>>,
+    options: Options,
+    slots: Vec<Slot>,
+    /// When kubectl last changed an object, in virtual microseconds.
+    changed_us: u64,
+    /// The machines whose pods have all lost power.
+    powerless: OrdSet<usize>,
+    /// Whether each machine is cordoned.
+    cordoned: Vec<bool>,
+    tasks: OrdMap<u32, Task>,
+    /// The files on the operator's machine.
+    operator_files: OrdMap<String, Rc<[u8]>>,
+    /// The last number that a task or a pod got.
+    last_id: u32,
+    /// How many addresses have been given out.
+    addresses: u32,
+    /// The addresses that pods no longer use, each with the slot that had it.
+    freed: Vec<(String, usize)>,
+    /// The claims that are deleted once no pod uses them.
+    doomed_claims: OrdSet<String>,
+    /// Those that are gone, until a new pod needs them.
+    deleted_claims: OrdSet<String>,
+    /// The nodes whose process has ended since the timer last went off, and how.
+    ended: Vec<(u32, Life)>,
+    /// The nodes that were started by hand, or have got power, since then.
+    started: Vec<u32>,
+    events: Chunks<PodEvent>,
+    gaps: Rc<Vec<String>>,
+    assumptions: Rc<Vec<String>>,
+    /// The first gap of the last line in a terminal. It says nothing about the manifest.
+    shell_gap: Option<Rc<str>>,
+    /// Whether the Services must be computed again.
+    is_dirty: bool,
+    /// Whether all pods have been ready at once.
+    has_settled: bool,
+    /// When the timer in the queue goes off.
+    pub timer_us: Option<u64>,
+}
+
+impl Cluster {
+    fn next_id(&mut self) -> u32 {
+        self.last_id += 1;
+        self.last_id
+    }
+
+    fn pods(&self) -> impl Iterator<Item = (usize, &Pod)> {
+        self.slots.iter().enumerate().filter_map(|(slot, it)| Some((slot, it.pod.as_ref()?)))
+    }
+
+    fn slot_of_pod(&self, name: &str) -> Option<usize> {
+        self.pods().find(|(_, pod)| pod.name == name).map(|(slot, _)| slot)
+    }
+
+    fn slot_of_node(&self, node: u32) -> Option<usize> {
+        self.slots.iter().position(|slot| slot.nodes.iter().any(|it| it.1 == node))
+    }
+
+    /// About how many bytes a checkpoint takes for it.
+    pub fn weight(&self) -> usize {
+        (self.slots.len() * 2 + self.tasks.len()) << 10
+    }
+}
+
+fn remember(notes: &mut Rc<Vec<String>>, text: &str) -> bool {
+    let is_new = notes.len() < NOTES_MAX && !notes.iter().any(|note| note == text);
+    if is_new {
+        Rc::make_mut(notes).push(text.to_owned());
+    }
+    is_new
+}
+
+impl World {
+    fn cluster(&self) -> &Cluster {
+        self.kubernetes.as_deref().expect("only a world with pods gets here")
+    }
+
+    fn cluster_mut(&mut self) -> &mut Cluster {
+        self.kubernetes.as_deref_mut().expect("only a world with pods gets here")
+    }
+
+    fn pod(&self, slot: usize) -> Option<&Pod> {
+        self.cluster().slots[slot].pod.as_ref()
+    }
+
+    fn pod_mut(&mut self, slot: usize) -> Option<&mut Pod> {
+        self.cluster_mut().slots[slot].pod.as_mut()
+    }
+
+    /// Makes the timer go off no later than this.
+    fn wake_pods_at(&mut self, at_us: u64) {
+        let at_us = at_us.max(self.s.now_us);
+        if at_us != u64::MAX && self.cluster().timer_us.is_none_or(|set_us| at_us < set_us) {
+            self.cluster_mut().timer_us = Some(at_us);
+            self.s.at(at_us, Ev::Pods);
+        }
+    }
+
+    /// Returns true if an instant has come, and otherwise sets the timer for it.
+    fn is_due(&mut self, at_us: u64) -> bool {
+        let is_due = at_us <= self.s.now_us;
+        if !is_due {
+            self.wake_pods_at(at_us);
+        }
+        is_due
+    }
+
+    /// A pod has changed, so everything gets another look at this instant.
+    fn pods_changed(&mut self) {
+        self.cluster_mut().is_dirty = true;
+        self.wake_pods_at(0);
+    }
+
+    /// The timer goes off. Returns false if it was moved.
+    #[inline(never)]
+    pub(crate) fn wake_pods(&mut self) -> bool {
+        let now_us = self.s.now_us;
+        if self.cluster_mut().timer_us.take_if(|at_us| *at_us == now_us).is_none() {
+            return false;
+        }
+        for (node, life) in std::mem::take(&mut self.cluster_mut().ended) {
+            self.server_ended(node, &life);
+        }
+        self.advance_tasks();
+        for node in std::mem::take(&mut self.cluster_mut().started) {
+            self.start_container_by_hand(node);
+        }
+        (0..self.cluster().slots.len()).for_each(|slot| self.advance_pod(slot));
+        self.reconcile();
+        if std::mem::take(&mut self.cluster_mut().is_dirty) {
+            self.publish_services();
+            self.note_closed_targets();
+            self.cluster_mut().has_settled |= self.pods_are_settled();
+            self.form_pods();
+        }
+        true
+    }
+
+    /// The operator forms a cluster once its servers run.
+    fn form_pods(&mut self) {
+        let Some(formation) = self.setup.formation.as_ref().filter(|_| self.former.is_none()) else { return };
+        if formation.shards.iter().flat_map(|shard| &shard.nodes).all(|name| self.node(name).is_some()) {
+            self.begin_formation(formation.clone());
+        }
+    }
+
+    /// A pod's process has ended, or its host has lost power.
+    #[inline(never)]
+    pub(crate) fn pod_process_ended(&mut self, node: u32) {
+        let life = self.procs[node as usize].life.clone();
+        self.explain_end(node);
+        self.cluster_mut().ended.push((node, life));
+        self.pods_changed();
+    }
+
+    /// A pod's node is started by hand, or by the end of a fault.
+    #[inline(never)]
+    pub(crate) fn start_pod_process(&mut self, node: u32) {
+        self.power_on(node);
+        self.cluster_mut().started.push(node);
+        self.pods_changed();
+    }
+
+    fn power_on(&mut self, node: u32) {
+        self.net.set_power(&mut self.s, node, true);
+        if self.procs[node as usize].life == Life::PowerLost {
+            self.procs[node as usize].ended_by = Some(kubelet::WAITS);
+            self.set_life(node, Life::Exited { code: 0 });
+        }
+    }
+
+    /// Records an event, also in the log of a container's node or else of the pod's first node. It becomes the cause of what follows.
+    fn pod_event(&mut self, (slot, node): (usize, Option<u32>), reason: &'static str, text: String) {
+        let Some(pod) = self.pod(slot).map(|pod| pod.name.clone()) else { return };
+        if let Some(node) = node.or(self.cluster().slots[slot].nodes.first().map(|it| it.1)) {
+            // No warning: the process's own last warning says why it has exited.
+            self.log(node, LogLevel::Notice, format!("{LOG_PREFIX}{text}"));
+            self.s.trace.cause = self.s.trace.last_id();
+        }
+        let is_warning = reason.starts_with("Failed") || ["Unhealthy", "BackOff"].contains(&reason);
+        let event = PodEvent { at_us: self.s.now_us, pod, reason, is_warning, text };
+        let events = &mut self.cluster_mut().events;
+        if events.len() == EVENTS_MAX {
+            events.drop_first();
+        }
+        events.push(event);
+    }
+
+    /// Records something that a pod did and that is not simulated.
+    fn pod_gap(&mut self, slot: usize, text: &str) {
+        if remember(&mut self.cluster_mut().gaps, text) {
+            self.pod_event((slot, None), "FailedSimulation", format!("Not simulated: {text}"));
+        }
+    }
+
+    /// Refuses an action that the manifest would undo, or that has a kubectl command.
+    #[inline(never)]
+    pub(crate) fn check_for_pods(&self, action: &Action) -> Result<(), String> {
+        let is_pod = |name: &str| self.node_index(name).is_some_and(|node| self.procs[node as usize].is_pod);
+        let (node, remedy) = match action {
+            Action::WriteConf { node, .. } => match action.machine_change() {
+                Some((_, change)) if change.part() != MachinePart::Supervisor => return Ok(()),
+                Some(_) if node == crate::sim::model::machine::ALL_NODES => {
+                    return Err("the kubelet supervises pods; change the probes in the manifest".into());
+                }
+                Some(_) => (node, "change the probes in the manifest"),
+                None => (node, "change the manifest with `kubectl patch` or `kubectl apply`"),
+            },
+            Action::Restart { node, conf: Some(_), .. } => {
+                (node, "use `kubectl patch` or `kubectl set image`")
+            }
+            Action::Readdress { node, .. } => (node, "`kubectl delete pod` gives it a new address"),
+            Action::RemoveNode { node } => (node, "use `kubectl scale`"),
+            Action::AddNode { node } if node.like.is_some() || node.conf.is_none() || is_pod(&node.name) => {
+                return Err(
+                    "pods come from the manifest; use `kubectl scale`, or give a new name and `conf`".into(),
+                );
+            }
+            Action::Zone { nodes, .. } => match nodes.iter().find(|node| is_pod(node)) {
+                Some(node) => (node, "its zone is its machine, and `kubectl drain` moves it"),
+                None => return Ok(()),
+            },
+            _ => return Ok(()),
+        };
+        if is_pod(node) { Err(format!("{node} runs in a pod; {remedy}")) } else { Ok(()) }
+    }
+}

@@ -1,0 +1,172 @@
+//! What a container is given at its start, and how its script starts a node.
+
+use super::Kind;
+use super::kubelet::KILLED;
+use super::scheduler::{machine_address, machine_name};
+use super::services::service_address;
+use super::tasks::{Place, Wait};
+use crate::config::text::split_args;
+use crate::sim::compat::marks;
+use crate::sim::compat::sentinels::CONF_MARK;
+use crate::sim::compat::versions::marked;
+use crate::sim::machines::trace::Life;
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_kubernetes::container::{Environment, Server};
+use vitrine_kubernetes::image::{Family, Image};
+use vitrine_kubernetes::path::join;
+
+/// Returns the value of each line with this directive.
+pub(super) fn values_of<'a>(conf: &'a str, directive: &'a str) -> impl Iterator<Item = String> + 'a {
+    let words = conf.lines().filter_map(|line| split_args(line.trim().as_bytes()));
+    words.filter_map(move |words| match &words[..] {
+        [name, value] if name.eq_ignore_ascii_case(directive.as_bytes()) => {
+            Some(String::from_utf8_lossy(value).into_owned())
+        }
+        _ => None,
+    })
+}
+
+impl World {
+    /// A pod's host name, and the Service that is its subdomain.
+    pub(super) fn names_of_pod(&self, slot: usize) -> Option<(String, String)> {
+        let (own, pod) = (&self.cluster().slots[slot], self.pod(slot)?);
+        Some(match self.cluster().manifest.workload(&own.workload) {
+            Some(workload) if own.kind == Kind::StatefulSet => (pod.name.clone(), workload.service.clone()),
+            _ if pod.template.hostname.is_empty() => (pod.name.clone(), String::new()),
+            _ => (pod.template.hostname.clone(), pod.template.subdomain.clone()),
+        })
+    }
+
+    /// The variables that the kubelet sets for each Service with an address.
+    fn service_variables(&self) -> Vec<(String, String)> {
+        let mut variables = Vec::new();
+        for (at, service) in
+            self.cluster().manifest.services.iter().enumerate().filter(|it| !it.1.is_headless)
+        {
+            let (ip, Some(first)) = (service_address(at), service.ports.first()) else { continue };
+            let mut set = |suffix: &str, value| {
+                variables
+                    .push((format!("{}_{suffix}", service.name).to_uppercase().replace('-', "_"), value));
+            };
+            set("SERVICE_HOST", ip.clone());
+            set("SERVICE_PORT", first.port.to_string());
+            set("PORT", format!("tcp://{ip}:{}", first.port));
+            for port in service.ports.iter().filter(|port| !port.name.is_empty()) {
+                set(&format!("SERVICE_PORT_{}", port.name), port.port.to_string());
+            }
+        }
+        variables
+    }
+
+    pub(super) fn environment_of(&self, (slot, at): Place) -> Option<Environment> {
+        let (manifest, pod) = (&self.cluster().manifest, self.pod(slot)?);
+        let (container, ip, (hostname, subdomain)) =
+            (pod.container(at), pod.ip.clone()?, self.names_of_pod(slot)?);
+        let field = |path: &str| {
+            let (map, key) = path.split_once('[').unwrap_or((path, ""));
+            let key = key.trim_matches([']', '\'', '"']);
+            match map {
+                "metadata.name" => Some(pod.name.clone()),
+                "metadata.namespace" => Some(manifest.namespace.clone()),
+                "metadata.uid" => Some(pod.uid.to_string()),
+                "metadata.labels" => pod.labels.get(key).cloned(),
+                "metadata.annotations" => pod.template.annotations.get(key).cloned(),
+                "spec.nodeName" => pod.machine.map(machine_name),
+                "status.podIP" | "status.podIPs" => Some(ip.clone()),
+                "status.hostIP" | "status.hostIPs" => pod.machine.map(machine_address),
+                _ => None,
+            }
+            .unwrap_or_default()
+        };
+        let links = if pod.template.has_service_links { self.service_variables() } else { Vec::new() };
+        let variables = manifest.variables(container, links, &field);
+        let fqdn = match subdomain.is_empty() {
+            true => hostname.clone(),
+            false => format!("{hostname}.{subdomain}.{}.svc.cluster.local", manifest.namespace),
+        };
+        Some(Environment {
+            image: container.image.clone(),
+            variables,
+            folder: container.folder.clone(),
+            hostname,
+            fqdn,
+            namespace: manifest.namespace.clone(),
+            ip,
+        })
+    }
+
+    /// A job starts a server, and waits for its end.
+    pub(super) fn serve(&mut self, id: u32, place: Option<Place>, server: Server) {
+        let kind = if server.is_sentinel { ProgramKind::Sentinel } else { ProgramKind::Redis };
+        let node =
+            place.and_then(|place| self.run(place)?.node).filter(|&it| self.procs[it as usize].kind == kind);
+        let is_free = |&node: &u32| !self.procs[node as usize].life.has_process();
+        let (Some(place), Some(node)) = (place, node.filter(is_free)) else {
+            let why = "A container starts a server that its command does not name, or several. Give each server a container.";
+            place.iter().for_each(|place| self.pod_gap(place.0, why));
+            self.program_printed(id, 1, &format!("{why}\n"));
+            return self.program_exited(id, 1);
+        };
+        let Some(container) = self.pod(place.0).map(|pod| pod.container(place.1)) else { return };
+        let (version, limit_bytes) = (Image::of(&container.image).version(), container.memory_limit_bytes);
+        let image = Image::of(&container.image);
+        let is_official = image.family() == Family::Official;
+        let allows_channels = !image.is_valkey() && image.release().is_some_and(|release| release.0 == 6);
+        let (directives, comments) = self.added_conf(node);
+        // A file that a server has rewritten has the marks of its last start.
+        let own = marks::strip(server.conf.strip_prefix(CONF_MARK).unwrap_or(&server.conf));
+        let mark = if server.is_sentinel { CONF_MARK } else { "" };
+        let mut conf = format!("{mark}{}\n{directives}", own.trim_end());
+        let folder = values_of(&conf, "dir").fold(server.folder.clone(), |folder, dir| join(&folder, &dir));
+        if values_of(&conf, "dir").last().as_ref() != Some(&folder) {
+            conf += &format!("dir {}\n", crate::config::text::quote(folder.as_bytes()));
+        }
+        // Redis 6 is simulated as 7.0, which changed this default.
+        if allows_channels && values_of(&conf, "acl-pubsub-default").next().is_none() {
+            conf += "acl-pubsub-default allchannels\n";
+        }
+        self.note_ignored_settings(place, &conf, &folder, is_official);
+        let conf = marked(&conf, version);
+        let mut machine = self.procs[node as usize].machine;
+        if limit_bytes.is_some()
+            && kind.holds_data()
+            && machine.host.and_then(|it| it.limit_bytes) != limit_bytes
+        {
+            machine.host.get_or_insert_default().limit_bytes = limit_bytes;
+            self.set_machine(node, machine);
+        }
+        self.mount_for_server(place, node, &conf, server.conf_path.as_deref(), &folder);
+        // Workloads and panels read ports, passwords and the mode from the setup.
+        Rc::make_mut(&mut self.setup).nodes[node as usize].conf = machine.mark(&(conf + &comments));
+        self.run_mut(place).into_iter().for_each(|run| run.forwards_signals = server.gets_signals);
+        self.procs[node as usize].has_conf_file = server.conf_path.is_some();
+        self.await_until(id, Wait::Server, u64::MAX);
+        self.forget_downtime(&self.procs[node as usize].name.clone());
+        let before = (self.procs[node as usize].ip.clone(), self.procs[node as usize].port);
+        self.start_with(node, None);
+        self.note_unusable_lines(place.0, node);
+        self.move_terminals(&before, &(before.0.clone(), self.procs[node as usize].port));
+        if !self.procs[node as usize].life.has_process() {
+            self.pod_process_ended(node);
+        }
+        self.pods_changed();
+    }
+
+    /// Tells the job that started a server how it has ended.
+    pub(super) fn server_ended(&mut self, node: u32, life: &Life) {
+        let code = match life {
+            Life::PowerLost => return self.container_lost_power(node),
+            Life::Exited { code } => *code,
+            Life::Refused { .. } => 1,
+            _ => KILLED,
+        };
+        let Some(place) = self.place_of_node(node) else { return };
+        self.run_mut(place).into_iter().for_each(|run| run.was_out_of_memory = life.memory_words().is_some());
+        let mut tasks = self.cluster().tasks.iter();
+        let waiting =
+            tasks.find(|it| it.1.place == Some(place) && matches!(it.1.wait, Wait::Server)).map(|it| *it.0);
+        waiting.into_iter().for_each(|id| self.program_exited(id, code));
+    }
+}

@@ -1,0 +1,119 @@
+//! Services: which names resolve, and which pods are behind each address.
+
+use super::pod::Pod;
+use crate::sim::machines::net::records::{PodHost, Records};
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_kubernetes::manifest::Service;
+use vitrine_kubernetes::status::ServiceStatus;
+
+/// The address of the Service with this number.
+pub(super) fn service_address(number: usize) -> String {
+    format!("10.96.{}.{}", 1 + number / 250, number % 250 + 1)
+}
+
+/// Returns a pod's address if it is an endpoint of a Service.
+fn endpoint<'a>(service: &Service, pod: &'a Pod) -> Option<&'a String> {
+    let is_published = service.has_unready && !pod.has_finished() || pod.is_ready() && !pod.is_terminating();
+    pod.ip.as_ref().filter(|_| is_published && service.selects(&pod.labels))
+}
+
+impl World {
+    /// The pods behind one port of a Service. Without a ready one, kube-proxy uses those that are terminating but still pass their probes.
+    fn backends(&self, service: &Service, target: &str) -> Vec<(String, u16)> {
+        let pods = || self.cluster().pods().map(|it| it.1);
+        let ready: Vec<_> = pods()
+            .filter_map(|it| Some((endpoint(service, it)?.clone(), it.template.port(target)?)))
+            .collect();
+        let serving = pods().filter(|pod| pod.is_ready() && service.selects(&pod.labels));
+        match ready.is_empty() && !service.is_headless {
+            true => serving.filter_map(|pod| Some((pod.ip.clone()?, pod.template.port(target)?))).collect(),
+            false => ready,
+        }
+    }
+
+    pub(super) fn service_statuses(&self) -> Vec<ServiceStatus> {
+        let status = |(at, service): (usize, &Service)| ServiceStatus {
+            name: service.name.clone(),
+            ip: (!service.is_headless).then(|| service_address(at)),
+            endpoints: service.ports.iter().flat_map(|port| self.backends(service, &port.target)).collect(),
+        };
+        self.cluster().manifest.services.iter().enumerate().map(status).collect()
+    }
+
+    /// Whether clients reach a pod. They use a Service with an address if it has one, or else a headless one, or else its own address.
+    fn is_served(&self, pod: &Pod, port: u16) -> bool {
+        let leads_there = |service: &&Service| {
+            // A wrong `targetPort`, or a label that was changed, must not make the Service count as absent.
+            let has_port =
+                service.ports.iter().any(|it| it.port == port || pod.template.port(&it.target) == Some(port));
+            (service.selects(&pod.labels) || service.selects(&pod.template.labels))
+                && (service.is_headless || has_port)
+        };
+        let services = || self.cluster().manifest.services.iter().filter(leads_there);
+        let is_behind = |service: &Service| {
+            let mut backends = service.ports.iter().flat_map(|port| self.backends(service, &port.target));
+            backends.any(|backend| backend.1 == port && Some(backend.0) == pod.ip)
+        };
+        match services().any(|service| !service.is_headless) {
+            true => services().filter(|service| !service.is_headless).any(is_behind),
+            false => services().next().is_none() || services().any(|it| endpoint(it, pod).is_some()),
+        }
+    }
+
+    /// Gives the network the current names and endpoints.
+    pub(super) fn publish_services(&mut self) {
+        let cluster = self.cluster();
+        let mut records = Records { namespace: cluster.manifest.namespace.clone(), ..Records::default() };
+        for (at, service) in cluster.manifest.services.iter().enumerate() {
+            let ip = service_address(at);
+            let mut addresses: Vec<String> = match service.is_headless {
+                true => cluster.pods().filter_map(|it| endpoint(service, it.1).cloned()).collect(),
+                false => vec![ip.clone()],
+            };
+            // CoreDNS shuffles its replies, and a server takes the first address. So that must not always be pod 0's.
+            let turn = cluster.pods().fold(self.setup.seed, |sum, it| sum.wrapping_add(it.1.uid.into()));
+            let by = turn % addresses.len().max(1) as u64;
+            addresses.rotate_left(by as usize);
+            for port in service.ports.iter().filter(|_| !service.is_headless) {
+                records.proxies.insert((ip.clone(), port.port), self.backends(service, &port.target));
+            }
+            let mut selected = cluster.slots.iter().filter(|slot| service.selects(&slot.template.labels));
+            let first =
+                selected.find_map(|slot| slot.nodes.first()).map(|it| self.procs[it.1 as usize].ip.clone());
+            records.meant.insert(service.name.clone(), first.unwrap_or(ip));
+            records.published.insert(service.name.clone(), addresses);
+        }
+        for (slot, own) in cluster.slots.iter().enumerate() {
+            let hosts = own
+                .nodes
+                .iter()
+                .map(|it| it.1)
+                .chain(own.client.map(|it| self.clients[it as usize].link.host));
+            let (hostname, subdomain) = self.names_of_pod(slot).unwrap_or_else(|| {
+                let service = cluster.manifest.workload(&own.workload).map(|it| it.service.clone());
+                (format!("{}-{}", own.workload, own.ordinal), service.unwrap_or_default())
+            });
+            let (key, pod) = (format!("{hostname}.{subdomain}"), own.pod.as_ref());
+            for host in hosts.map(|host| &self.net.hosts[host as usize]) {
+                let port = host.own_ports.first().copied().unwrap_or_default();
+                let is_served = pod.is_some_and(|pod| pod.ip.is_some() && self.is_served(pod, port));
+                let entry = PodHost {
+                    own_names: [hostname.clone(), format!("{key}.{}.svc.cluster.local", records.namespace)],
+                    ip: host.ip.clone(),
+                    is_served,
+                };
+                records.hosts.insert(host.name.clone(), entry);
+                records.meant.insert(key.clone(), host.ip.clone());
+            }
+            // CoreDNS serves these names for a Service with an address too, although only headless ones are documented.
+            let service = cluster.manifest.services.iter().find(|service| service.name == subdomain);
+            let ip = service.zip(pod).and_then(|(service, pod)| endpoint(service, pod));
+            records.published.extend(ip.map(|ip| (key, vec![ip.clone()])));
+        }
+        if self.net.dns.records.as_deref() != Some(&records) {
+            self.net.dns.records = Some(Rc::new(records));
+            self.settle_dns();
+        }
+    }
+}

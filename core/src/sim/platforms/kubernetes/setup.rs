@@ -1,0 +1,200 @@
+//! How a manifest becomes a setup, and how a world begins from it.
+//!
+//! A pod's own configuration comes from its start script. Any directive that its node has in the setup is added to that, like an argument.
+
+use super::{Cluster, Manifest};
+use crate::sim::compat::manifest::{Addresses, Options, carry, without_manifest};
+use crate::sim::compat::marks;
+use crate::sim::compat::sentinels::CONF_MARK;
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::processes::program::ProgramKind;
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_collections::OrderBy;
+use vitrine_kubernetes::manifest::{Container, Kind, Role, Workload, write_objects};
+
+/// The address with this number.
+pub(super) fn pod_address(number: u32) -> String {
+    format!("10.{}.{}.{}", 244 + number / 62_500 % 10, number / 250 % 250, number % 250 + 2)
+}
+
+pub(super) fn slot_name(kind: Kind, workload: &str, ordinal: u32) -> String {
+    if kind == Kind::Pod { workload.to_owned() } else { format!("{workload}-{ordinal}") }
+}
+
+/// The containers of a pod that are nodes, servers first, each with its node's name and first configuration.
+pub(super) fn nodes_of(workload: &Workload, ordinal: u32) -> Vec<(&Container, String, String)> {
+    let mut containers: Vec<&Container> =
+        workload.template.containers.iter().filter(|it| it.is_node()).collect();
+    containers.order_by_key(|container| container.role != Role::Server);
+    let pod = slot_name(workload.kind, &workload.name, ordinal);
+    let mut nodes: Vec<(&Container, String, String)> = Vec::new();
+    for container in containers {
+        let name = if nodes.is_empty() { pod.clone() } else { format!("{pod}-{}", container.name) };
+        let (mark, port) = if container.role == Role::Sentinel { (CONF_MARK, 26379) } else { ("", 6379) };
+        // The nodes of a pod share an address, so a setup needs different ports for them.
+        let port = port + nodes.iter().filter(|it| it.0.role == container.role).count();
+        nodes.push((container, name, format!("{mark}port {port}\n")));
+    }
+    nodes
+}
+
+/// Splits what a node's configuration in the setup has beyond its first one: directives, and comments that are no marks.
+fn additions(conf: &str) -> (String, String) {
+    let conf = marks::strip(&without_manifest(conf));
+    let added = conf.strip_prefix(CONF_MARK).unwrap_or(&conf).lines();
+    let added = added.skip_while(|line| line.starts_with("port ")).map(|line| format!("{line}\n"));
+    added.partition(|line| !line.starts_with('#'))
+}
+
+impl Setup {
+    /// Returns a setup whose nodes are the pods of a manifest.
+    ///
+    /// # Errors
+    /// What is wrong with the manifest.
+    #[doc(hidden)]
+    #[inline(never)]
+    pub fn of_manifest(seed: u64, manifest: &str, options: Options) -> Result<Setup, String> {
+        let parsed = Manifest::parse(manifest)?;
+        let pods = parsed.workloads.iter().flat_map(|it| (0..it.replicas).map(move |ordinal| (it, ordinal)));
+        let mut nodes = Vec::new();
+        for (number, (workload, ordinal)) in (0..).zip(pods.filter(|pod| pod.0.has_nodes())) {
+            let node = |(_, name, conf)| NodeSetup { name, ip: pod_address(number), conf };
+            nodes.extend(nodes_of(workload, ordinal).into_iter().map(node));
+        }
+        let first = nodes.first_mut().ok_or(
+            "the manifest has no pod that runs Redis or Valkey; add its StatefulSet or Deployment, with `replicas` above 0",
+        )?;
+        let lines = manifest.trim_start_matches('\u{feff}').lines().flat_map(|line| [line, "\n"]);
+        first.conf += &carry(&lines.collect::<String>(), options);
+        let setup = Setup { nodes, formation: None, ..Setup::six_nodes(seed) };
+        setup.check().map(|()| setup)
+    }
+
+    /// Returns it with another manifest, and perhaps another choice of addresses. The nodes keep what the setup adds to their configuration.
+    ///
+    /// # Errors
+    /// What is wrong with the manifest.
+    #[doc(hidden)]
+    pub fn with_manifest(&self, manifest: &str, addresses: Option<Addresses>) -> Result<Setup, String> {
+        let mut options = self.manifest().map(|it| it.1).unwrap_or_default();
+        options.addresses = addresses.unwrap_or(options.addresses);
+        let mut nodes = Setup::of_manifest(self.seed, manifest, options)?.nodes;
+        for old in &self.nodes {
+            match nodes.iter_mut().find(|node| node.name == old.name) {
+                Some(node) => node.conf.clone_from(&old.conf),
+                None => nodes.push(old.clone()),
+            }
+        }
+        nodes.iter_mut().for_each(|node| node.conf = without_manifest(&node.conf));
+        nodes[0].conf += &carry(manifest, options);
+        Ok(Setup { nodes, ..self.clone() })
+    }
+}
+
+impl World {
+    /// Creates the state of Kubernetes if the setup has a manifest. The nodes exist, and none has started.
+    #[inline(never)]
+    pub(crate) fn begin_pods(&mut self) -> Result<(), String> {
+        let Some((text, options)) = self.setup.manifest() else { return Ok(()) };
+        let manifest = Rc::new(Manifest::parse(&text)?);
+        let apart = manifest
+            .workloads
+            .iter()
+            .filter(|it| it.template.avoids.iter().any(|own| own.matches(&it.template.labels)));
+        let needed = apart.map(|workload| workload.replicas as usize + 1).max().unwrap_or(0).max(3);
+        *self.kubernetes = Some(Box::new(Cluster {
+            manifest: manifest.clone(),
+            text: Some(text.into()),
+            options,
+            slots: Vec::new(),
+            changed_us: 0,
+            powerless: Default::default(),
+            cordoned: vec![false; options.machines.map_or(needed, usize::from)],
+            tasks: Default::default(),
+            operator_files: Default::default(),
+            last_id: 0,
+            addresses: 0,
+            freed: Vec::new(),
+            doomed_claims: Default::default(),
+            deleted_claims: Default::default(),
+            ended: Vec::new(),
+            started: Vec::new(),
+            events: Default::default(),
+            gaps: Default::default(),
+            assumptions: Default::default(),
+            shell_gap: None,
+            is_dirty: true,
+            has_settled: false,
+            timer_us: None,
+        }));
+        let have_run = (0..self.procs.len() as u32).any(|node| self.data_folder(node).is_some());
+        for workload in &manifest.workloads {
+            // A workload that was scaled to 0 keeps its nodes, for their claims.
+            let is_kept =
+                |world: &World, at| world.node_index(&slot_name(workload.kind, &workload.name, at)).is_some();
+            let mut ordinal = 0;
+            while ordinal < workload.replicas
+                || workload.replicas == 0 && workload.kind != Kind::Pod && is_kept(self, ordinal)
+            {
+                let slot = self.ensure_slot(workload, ordinal)?;
+                // Stored pods return as after a power loss: all at once, and with their Jobs done.
+                match workload.kind {
+                    Kind::Job => self.cluster_mut().slots[slot].has_succeeded = have_run,
+                    _ if have_run && ordinal < workload.replicas => self.create_pod(workload, ordinal),
+                    _ => {}
+                }
+                ordinal += 1;
+            }
+        }
+        Rc::make_mut(&mut self.setup)
+            .nodes
+            .iter_mut()
+            .for_each(|node| node.conf = without_manifest(&node.conf));
+        self.pods_changed();
+        Ok(())
+    }
+
+    /// What the first setup adds to the configuration of a pod's node: directives, and comments. Later pods are like the first.
+    pub(super) fn added_conf(&self, node: u32) -> (String, String) {
+        let cluster = self.cluster();
+        let first_of_kind = cluster.slot_of_node(node).and_then(|slot| {
+            let slot = &cluster.slots[slot];
+            let first = cluster.slots.iter().find(|other| other.workload == slot.workload)?;
+            first.nodes.get(slot.nodes.iter().position(|it| it.1 == node)?).map(|it| it.1)
+        });
+        let conf = |node: u32| Some(additions(&self.origin.setup.nodes.get(node as usize)?.conf));
+        conf(node).or_else(|| Some((conf(first_of_kind?)?.0, String::new()))).unwrap_or_default()
+    }
+
+    /// Makes a setup with the current nodes carry the current manifest, in place of what their pods have written.
+    #[inline(never)]
+    pub(crate) fn put_manifest_into(&self, setup: &mut Setup) {
+        for node in &mut setup.nodes {
+            let Some(index) = self.node_index(&node.name).filter(|&it| self.procs[it as usize].is_pod) else {
+                continue;
+            };
+            let (process, (directives, comments)) = (&self.procs[index as usize], self.added_conf(index));
+            let mark = if process.kind == ProgramKind::Sentinel { CONF_MARK } else { "" };
+            node.conf = process.machine.mark(&format!("{mark}port {}\n{directives}{comments}", process.port));
+        }
+        if let Some(first) = setup.nodes.first_mut() {
+            first.conf += &carry(&self.manifest_text().unwrap_or_default(), self.cluster().options);
+        }
+    }
+
+    /// Decides which addresses pods get from now on, unless the setup has. Returns whether it did. This is no action, so a replay
+    /// needs the same choice in its setup.
+    #[doc(hidden)]
+    pub fn choose_pod_addresses(&mut self, addresses: Addresses) -> bool {
+        let open = self.kubernetes.as_mut().filter(|it| it.options.addresses == Addresses::Mixed);
+        open.map(|cluster| cluster.options.addresses = addresses).is_some()
+    }
+
+    /// The manifest as it is now. It is the original text until kubectl changes an object.
+    #[doc(hidden)]
+    pub fn manifest_text(&self) -> Option<String> {
+        let cluster = self.kubernetes.as_ref()?;
+        Some(cluster.text.as_deref().map_or_else(|| write_objects(&cluster.manifest.objects), str::to_owned))
+    }
+}

@@ -1,0 +1,439 @@
+//! Drives the jobs of containers and terminals: it executes their effects, and answers their requests.
+
+use super::cluster_tool::ClusterTool;
+use super::{UNSUPPORTED, remember};
+use crate::host::{LogLevel, NetError};
+use crate::resp::Decoder;
+use crate::sim::clients::client::Kind;
+use crate::sim::clients::terminal::lost_words;
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::processes::process::LOG_LINES_MAX;
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_kubernetes::container::{self, Answer, Effect, Files, Input, Job, Request};
+use vitrine_kubernetes::kubectl::{Exec, Kubectl, Next};
+
+/// How many jobs can run at once.
+const TASKS_MAX: usize = 4000;
+/// How much output is kept for a job's caller, in bytes.
+const OUTPUT_LEN_MAX: usize = 1 << 20;
+/// Each step of a job takes at least this long, so that no loop stops the clock.
+pub(super) const STEP_US: u64 = 50;
+
+/// A container: its slot, and its number in the pod.
+pub(super) type Place = (usize, usize);
+
+/// Who waits for a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Main,
+    /// A background process of another task. The flag says whether it writes to the container's log.
+    Fork(u32, bool),
+    Probe {
+        kind: usize,
+        until_us: u64,
+    },
+    PostStart,
+    PreStop,
+    /// The kubectl of this task has started it.
+    Exec(u32),
+    /// A line in this terminal.
+    Line(u32),
+}
+
+/// What a job waits for.
+#[derive(Clone)]
+pub(super) enum Wait {
+    /// It is resumed with this answer when it is due.
+    Answered(Answer),
+    Connection,
+    Reply,
+    Server,
+    Forks,
+    /// It is polled when it is due.
+    Kubectl(Box<Kubectl>, Option<String>),
+    /// The job that `kubectl exec` has started.
+    Exec,
+    ClusterTool(Box<ClusterTool>),
+}
+
+#[derive(Clone)]
+pub(super) struct Task {
+    job: Job,
+    /// `None` on the operator's machine.
+    pub place: Option<Place>,
+    pub purpose: Purpose,
+    pub wait: Wait,
+    pub due_us: u64,
+    deadline_us: u64,
+    pub conn: Option<(ConnRef, Decoder)>,
+    /// The last files that it was given. A job keeps all its inputs, so equal ones are shared.
+    files: Rc<Files>,
+    /// The standard output and error of the program that it waits for; `None` if they go straight to its own.
+    collected: Option<[String; 2]>,
+    /// Its own output that has not been passed on, by stream.
+    unwritten: [String; 2],
+}
+
+fn append(text: &mut String, more: &str) {
+    if text.len() < OUTPUT_LEN_MAX {
+        text.push_str(more);
+    }
+}
+
+impl World {
+    pub(super) fn task(&mut self, id: u32) -> Option<&mut Task> {
+        self.cluster_mut().tasks.get_mut(&id)
+    }
+
+    pub(super) fn spawn(&mut self, place: Option<Place>, purpose: Purpose, task: container::Task) {
+        let environment = place.and_then(|place| self.run(place)).map(|run| run.environment.clone());
+        let job = Job::new(task, environment.unwrap_or_default(), self.s.rng.next_u64());
+        self.add_task(place, purpose, job);
+    }
+
+    fn add_task(&mut self, place: Option<Place>, purpose: Purpose, job: Job) {
+        let (id, due_us) = (self.cluster_mut().next_id(), self.s.now_us + STEP_US);
+        let (wait, files, unwritten) = (Wait::Answered(Answer::Done), Rc::default(), Default::default());
+        let task = Task {
+            job,
+            place,
+            purpose,
+            wait,
+            due_us,
+            deadline_us: u64::MAX,
+            conn: None,
+            files,
+            collected: None,
+            unwritten,
+        };
+        self.cluster_mut().tasks.insert(id, task);
+        self.wake_pods_at(due_us);
+    }
+
+    /// Runs a line of a terminal in the operator's shell. `None` interrupts the one that runs.
+    #[inline(never)]
+    pub(crate) fn run_shell_line(&mut self, terminal: u32, line: Option<String>) {
+        let running =
+            self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Line(terminal)).map(|it| *it.0);
+        running.into_iter().for_each(|id| drop(self.remove_task(id)));
+        self.cluster_mut().shell_gap = None;
+        line.into_iter()
+            .for_each(|line| self.spawn(None, Purpose::Line(terminal), container::Task::Line(line)));
+    }
+
+    /// Kills jobs. Only a `kubectl exec` that waits for one is told.
+    pub(super) fn end_tasks(&mut self, is_wanted: impl Fn(&Task) -> bool) {
+        let ids: Vec<u32> =
+            self.cluster().tasks.iter().filter(|it| is_wanted(it.1)).map(|it| *it.0).collect();
+        for id in ids {
+            if let Some(Task { purpose: Purpose::Exec(caller), .. }) = self.remove_task(id) {
+                self.end_exec(caller, super::kubelet::KILLED);
+            }
+        }
+    }
+
+    fn remove_task(&mut self, id: u32) -> Option<Task> {
+        self.abandon_request(id);
+        let task = self.cluster_mut().tasks.remove(&id)?;
+        if task.place.is_none() {
+            self.end_tasks(|other| matches!(other.purpose, Purpose::Fork(parent, _) if parent == id));
+        }
+        Some(task)
+    }
+
+    fn abandon_request(&mut self, id: u32) {
+        self.disconnect_task(id);
+        let started =
+            self.cluster().tasks.iter().find(|it| it.1.purpose == Purpose::Exec(id)).map(|it| *it.0);
+        started.into_iter().for_each(|exec| drop(self.remove_task(exec)));
+    }
+
+    /// Makes a task wait, at most until an instant.
+    pub(super) fn await_until(&mut self, id: u32, wait: Wait, due_us: u64) {
+        let Some(task) = self.task(id) else { return };
+        (task.wait, task.due_us) = (wait, due_us);
+        self.wake_pods_at(due_us);
+    }
+
+    pub(super) fn answer_task(&mut self, id: u32, answer: Answer) {
+        self.await_until(id, Wait::Answered(answer), self.s.now_us + STEP_US);
+    }
+
+    /// The program that a task waits for has ended.
+    pub(super) fn program_exited(&mut self, id: u32, status: i32) {
+        let [output, errors] = self.task(id).and_then(|task| task.collected.take()).unwrap_or_default();
+        self.answer_task(id, Answer::Exited { status, output, errors });
+    }
+
+    /// That program prints something.
+    pub(super) fn program_printed(&mut self, id: u32, stream: usize, text: &str) {
+        match self.task(id).map(|task| &mut task.collected) {
+            Some(Some(collected)) => append(&mut collected[stream], text),
+            _ => self.print(id, stream, text),
+        }
+    }
+
+    pub(super) fn advance_tasks(&mut self) {
+        let now_us = self.s.now_us;
+        let limit = |task: &Task| {
+            if let Purpose::Probe { until_us, .. } = task.purpose { until_us } else { u64::MAX }
+        };
+        let instants = |(&id, task): (&u32, &Task)| (id, limit(task), task.deadline_us, task.due_us);
+        for (id, limit_us, deadline_us, due_us) in
+            self.cluster().tasks.iter().map(instants).collect::<Vec<_>>()
+        {
+            let first_us = limit_us.min(deadline_us).min(due_us);
+            if !self.is_due(first_us) {
+                continue;
+            }
+            if limit_us <= now_us {
+                self.print(id, 1, "\ncommand timed out\n");
+                self.finish_task(id, 124);
+            } else if due_us <= deadline_us {
+                self.poll_task(id);
+            } else {
+                self.abandon_request(id);
+                self.resume_task(id, Answer::TimedOut);
+            }
+            if let Some((_, limit_us, deadline_us, _)) = self.cluster().tasks.get_key_value(&id).map(instants)
+            {
+                self.wake_pods_at(limit_us.min(deadline_us));
+            }
+        }
+    }
+
+    fn poll_task(&mut self, id: u32) {
+        let Some(task) = self.task(id) else { return };
+        task.due_us = u64::MAX;
+        match std::mem::replace(&mut task.wait, Wait::Exec) {
+            Wait::Answered(answer) => self.resume_task(id, answer),
+            Wait::Kubectl(kubectl, input) => self.poll_kubectl(id, kubectl, input),
+            Wait::ClusterTool(tool) => self.poll_cluster_tool(id, tool),
+            wait => task.wait = wait,
+        }
+    }
+
+    fn resume_task(&mut self, id: u32, answer: Answer) {
+        let Some(place) = self.task(id).map(|task| task.place) else { return };
+        let (files, now_us, wall_us) =
+            (self.files_at(place), self.s.now_us, self.setup.wall_us + self.s.now_us);
+        let Some(task) = self.task(id) else { return };
+        if *task.files != files {
+            task.files = Rc::new(files);
+        }
+        let output = task.job.resume(Input { answer, now_us, wall_us, files: task.files.clone() });
+        (task.deadline_us, task.due_us) =
+            (output.deadline_us.map_or(u64::MAX, |it| it.max(now_us + 1)), u64::MAX);
+        let purpose = task.purpose;
+        // What the operator runs fails before their eyes. It says nothing about the manifest.
+        let noted = place.filter(|_| !matches!(purpose, Purpose::Exec(_)));
+        for effect in output.effects {
+            match effect {
+                Effect::Print(text) => self.print(id, 0, &text),
+                Effect::PrintError(text) => self.print(id, 1, &text),
+                Effect::Write { path, text } => self.write_at(place, &path, text.as_bytes()),
+                Effect::Copy { from, to } => self.copy_at(place, &from, &to),
+                Effect::Remove(path) => self.remove_at(place, &path),
+                Effect::Fork(job) if self.cluster().tasks.len() < TASKS_MAX => {
+                    let logs = matches!(purpose, Purpose::Main | Purpose::Fork(_, true));
+                    self.add_task(place, Purpose::Fork(id, logs), job);
+                }
+                Effect::Fork(_) => {
+                    noted.iter().for_each(|it| self.pod_gap(it.0, "A script starts too many processes."))
+                }
+                Effect::Disconnect => self.disconnect_task(id),
+                Effect::Gap(text) if noted.is_none() => {
+                    self.cluster_mut().shell_gap.get_or_insert(text.into());
+                }
+                Effect::Gap(text) => noted.iter().for_each(|place| self.pod_gap(place.0, &text)),
+                Effect::Assumption(text) => drop(remember(&mut self.cluster_mut().assumptions, &text)),
+            }
+        }
+        self.begin_request(id, place, output.request);
+    }
+
+    fn begin_request(&mut self, id: u32, place: Option<Place>, request: Request) {
+        let now_us = self.s.now_us;
+        let collects = !matches!(request, Request::Kubectl { is_direct: true, .. });
+        self.task(id).into_iter().for_each(|task| task.collected = collects.then(Default::default));
+        match request {
+            Request::Sleep(us) => {
+                self.await_until(id, Wait::Answered(Answer::Done), now_us.saturating_add(us.max(STEP_US)))
+            }
+            Request::Resolve(name) => {
+                let (addresses, delay_us) = self.resolve_for(id, &name);
+                let qualified = self.net.dns.records.as_ref().map_or(name.clone(), |it| it.qualified(&name));
+                self.await_until(
+                    id,
+                    Wait::Answered(Answer::Addresses(addresses, qualified)),
+                    now_us + delay_us,
+                );
+            }
+            Request::Connect { host, port } => match self.connect_task(id, &host, port) {
+                Ok(()) => self.await_until(id, Wait::Connection, u64::MAX),
+                Err((why, delay_us)) => {
+                    self.await_until(id, Wait::Answered(Answer::Failed(why)), now_us + delay_us)
+                }
+            },
+            Request::Send(args) if self.send_for(id, &args) => self.await_reply(id),
+            Request::Send(_) => self.answer_task(id, Answer::Failed(lost_words(NetError::Eof).to_owned())),
+            Request::ClusterTool { args, input } => self.begin_cluster_tool(id, &args, &input),
+            Request::Serve(server) => self.serve(id, place, server),
+            Request::Wait => {
+                self.await_until(id, Wait::Forks, u64::MAX);
+                self.look_at_forks(id, 0);
+            }
+            Request::Kubectl { args, input, .. } => {
+                self.poll_kubectl(id, Box::new(Kubectl::new(&args, input.clone())), input)
+            }
+            Request::Exit(status) => self.finish_task(id, status),
+        }
+    }
+
+    fn has_forks(&self, id: u32) -> bool {
+        self.cluster()
+            .tasks
+            .values()
+            .any(|task| matches!(task.purpose, Purpose::Fork(parent, _) if parent == id))
+    }
+
+    /// Ends a `wait` if the task has no background process left.
+    fn look_at_forks(&mut self, id: u32, status: i32) {
+        if !self.has_forks(id)
+            && self.cluster().tasks.get(&id).is_some_and(|task| matches!(task.wait, Wait::Forks))
+        {
+            self.program_exited(id, status);
+        }
+    }
+
+    fn finish_task(&mut self, id: u32, mut status: i32) {
+        // A terminal's shell ends with its line, and would take its background jobs along.
+        if self.task(id).is_some_and(|task| task.place.is_none()) && self.has_forks(id) {
+            const WHY: &str = "A background job that outlasts its line is not simulated. End the line with `wait`, or remove the `&`.";
+            self.cluster_mut().shell_gap.get_or_insert(WHY.into());
+            self.print(id, 1, &format!("{WHY}\n"));
+            status = UNSUPPORTED;
+        }
+        for stream in 0..2 {
+            if self
+                .task(id)
+                .is_some_and(|task| task.purpose == Purpose::Main && !task.unwritten[stream].is_empty())
+            {
+                self.print(id, stream, "\n");
+            }
+        }
+        let Some(Task { place, purpose, unwritten, .. }) = self.remove_task(id) else { return };
+        match (purpose, place) {
+            (Purpose::Line(terminal), _) => self.end_shell_line(terminal, status),
+            (Purpose::Fork(parent, _), _) => self.look_at_forks(parent, status),
+            (Purpose::Exec(caller), _) => self.end_exec(caller, status),
+            (Purpose::Main, Some(place)) => self.end_container(place, status),
+            (Purpose::Probe { kind, .. }, Some(place)) => {
+                let output = unwritten.concat();
+                self.end_probe(place, kind, if status == 0 { Ok(()) } else { Err(&output) })
+            }
+            (Purpose::PostStart, Some(place)) if status == 0 => {
+                self.run_mut(place).into_iter().for_each(|run| run.is_starting = false);
+                self.pods_changed();
+            }
+            (Purpose::PostStart, Some(place)) => {
+                self.container_event(
+                    place,
+                    "FailedPostStartHook",
+                    "The postStart hook of container {} failed",
+                );
+                self.restart_unhealthy(place);
+            }
+            (Purpose::PreStop, Some(place)) => {
+                match status {
+                    0 => self.container_event(
+                        place,
+                        "Killing",
+                        "The preStop hook of container {} has finished",
+                    ),
+                    _ => self.container_event(
+                        place,
+                        "FailedPreStopHook",
+                        "The preStop hook of container {} failed",
+                    ),
+                }
+                self.signal_container(place);
+            }
+            _ => {}
+        }
+    }
+
+    /// A job writes to its standard output (0) or error (1).
+    fn print(&mut self, id: u32, stream: usize, text: &str) {
+        let Some(task) = self.task(id).filter(|_| !text.is_empty()) else { return };
+        match (task.purpose, task.place) {
+            (Purpose::Exec(caller), _) => self.program_printed(caller, stream, text),
+            (Purpose::Line(terminal), _) => {
+                let now_us = self.s.now_us;
+                if let Kind::Terminal(terminal) = &mut self.clients[terminal as usize].kind {
+                    terminal.shell_printed(now_us, stream == 1, text);
+                }
+            }
+            (Purpose::Main | Purpose::Fork(_, true), Some(place)) => {
+                let unwritten = &mut task.unwritten[stream];
+                append(unwritten, text);
+                let lines: String = unwritten.drain(..unwritten.rfind('\n').map_or(0, |at| at + 1)).collect();
+                lines.lines().filter(|line| !line.is_empty()).for_each(|line| self.log_output(place, line));
+            }
+            _ => append(&mut task.unwritten[stream], text),
+        }
+    }
+
+    fn log_output(&mut self, place: Place, line: &str) {
+        let line = crate::sim::machines::trace::cut(line.to_owned());
+        if let Some(node) = self.run(place).and_then(|run| run.node) {
+            return self.log(node, LogLevel::Notice, line);
+        }
+        self.log_lines += 1;
+        let entry = (self.log_lines, self.s.now_us, line);
+        let Some(run) = self.run_mut(place) else { return };
+        if run.log.len() == LOG_LINES_MAX {
+            run.log.drop_first();
+        }
+        run.log.push(entry);
+    }
+
+    fn poll_kubectl(&mut self, id: u32, mut kubectl: Box<Kubectl>, input: Option<String>) {
+        let step = kubectl.poll(&mut super::api::Server(self));
+        self.program_printed(id, 1, &step.errors);
+        self.program_printed(id, 0, &step.output);
+        match step.next {
+            Next::Exit(status) => self.program_exited(id, status),
+            Next::Sleep(us) => self.await_until(
+                id,
+                Wait::Kubectl(kubectl, input),
+                self.s.now_us.saturating_add(us.max(STEP_US)),
+            ),
+            Next::Exec(Exec { pod, container, command, passes_input, has_terminal }) => {
+                let place = self.place_named(&pod, &container);
+                let task =
+                    container::Task::Exec { command, input: input.filter(|_| passes_input), has_terminal };
+                self.await_until(id, Wait::Exec, u64::MAX);
+                self.spawn(place, Purpose::Exec(id), task);
+            }
+            Next::Unsupported(why) => {
+                match self.task(id).and_then(|task| task.place) {
+                    Some((slot, _)) => {
+                        self.pod_gap(slot, "A script in a pod runs a kubectl command that is not simulated.")
+                    }
+                    None => drop(self.cluster_mut().shell_gap.get_or_insert(why.as_str().into())),
+                }
+                self.program_printed(id, 1, &format!("{why}\n"));
+                self.program_exited(id, UNSUPPORTED);
+            }
+        }
+    }
+
+    fn end_exec(&mut self, caller: u32, status: i32) {
+        if status != 0 {
+            self.program_printed(caller, 1, &format!("command terminated with exit code {status}\n"));
+        }
+        self.program_exited(caller, status);
+    }
+}

@@ -1,0 +1,219 @@
+//! What observers can ask about pods. All of it is empty in a world without a manifest.
+
+use super::pod::{Pod, Stage, State};
+use super::scheduler::{machine_address, machine_name};
+use super::{
+    ContainerStatus, MachineStatus, Manifest, PodEvent, PodStatus, ShellResult, Slot, WorkloadStatus,
+};
+use crate::sim::clients::client::Kind;
+use crate::sim::world::World;
+use vitrine_collections::OrderBy;
+use vitrine_kubernetes::SECOND_US;
+use vitrine_kubernetes::manifest::{Source, Workload};
+
+/// Pods that are not ready after this long no longer count as starting.
+const STARTING_US_MAX: u64 = 600 * SECOND_US;
+
+/// What kubectl shows for a container that does not run.
+fn reason(pod: &Pod, at: usize) -> Option<&'static str> {
+    let run = &pod.runs[at];
+    let (ended_us, code) = run.last_exit.filter(|_| !matches!(run.state, State::Running(_)))?;
+    Some(match run.state {
+        State::Waiting(at_us) if at_us > ended_us + SECOND_US => "CrashLoopBackOff",
+        _ if run.was_out_of_memory => "OOMKilled",
+        _ if code == 0 => "Completed",
+        _ => "Error",
+    })
+}
+
+fn status_column(pod: &Pod) -> String {
+    let is_created = || pod.runs[pod.first_main()..].iter().any(|run| run.log_starts[1] != u64::MAX);
+    match pod.stage {
+        _ if pod.is_terminating() => "Terminating".into(),
+        Stage::Pending(_) => "Pending".into(),
+        Stage::PowerLost => "Unknown".into(),
+        Stage::Creating(_) if pod.first_main() == 0 => "ContainerCreating".into(),
+        Stage::Creating(_) => format!("Init:0/{}", pod.first_main()),
+        Stage::Initializing(at) => match reason(pod, at).filter(|reason| *reason != "Completed") {
+            Some(reason) => format!("Init:{reason}"),
+            None => format!("Init:{at}/{}", pod.first_main()),
+        },
+        Stage::Running if !is_created() => "PodInitializing".into(),
+        Stage::Running => {
+            (pod.first_main()..pod.runs.len()).find_map(|at| reason(pod, at)).unwrap_or("Running").into()
+        }
+    }
+}
+
+fn status_of(slot: &Slot, pod: &Pod) -> PodStatus {
+    let container = |at: usize| {
+        let (run, container) = (&pod.runs[at], pod.container(at));
+        ContainerStatus {
+            name: container.name.clone(),
+            image: container.image.clone(),
+            node: run.node,
+            is_running: matches!(run.state, State::Running(_)),
+            is_ready: if at < pod.first_main() { run.state == State::Ended } else { run.is_ready() },
+            restarts: run.restarts,
+            last_exit: run.last_exit,
+        }
+    };
+    let phase = match pod.stage {
+        _ if pod.failed_us().is_some() => "Failed",
+        _ if pod.has_finished() => "Succeeded",
+        Stage::Running | Stage::PowerLost => "Running",
+        _ => "Pending",
+    };
+    PodStatus {
+        name: pod.name.clone(),
+        uid: pod.uid,
+        kind: slot.kind,
+        owner: slot.workload.clone(),
+        labels: pod.labels.clone(),
+        machine: pod.machine.map(machine_name),
+        ip: pod.ip.clone(),
+        phase: phase.to_owned(),
+        status: status_column(pod),
+        is_ready: pod.is_ready(),
+        is_terminating: pod.is_terminating(),
+        has_empty_dir: pod
+            .template
+            .volumes
+            .iter()
+            .any(|it| matches!(it.source, Source::EmptyDir | Source::Memory)),
+        created_us: pod.created_us,
+        init_containers: (0..pod.first_main()).map(container).collect(),
+        containers: (pod.first_main()..pod.runs.len()).map(container).collect(),
+    }
+}
+
+#[doc(hidden)]
+impl World {
+    /// Returns true if the world has a manifest.
+    pub fn has_pods(&self) -> bool {
+        self.kubernetes.is_some()
+    }
+
+    /// Returns true if a node is a container of a pod, even while that pod is being replaced.
+    pub fn is_pod(&self, node: u32) -> bool {
+        self.procs.get(node as usize).is_some_and(|process| process.is_pod)
+    }
+
+    /// The objects as they are now.
+    pub fn manifest(&self) -> Option<&Manifest> {
+        Some(&self.kubernetes.as_ref()?.manifest)
+    }
+
+    /// The same objects. They are at another address after each change.
+    pub fn shared_manifest(&self) -> Option<&std::rc::Rc<Manifest>> {
+        Some(&self.kubernetes.as_ref()?.manifest)
+    }
+
+    /// Returns true until the pods have settled for the first time, but for no more than 10 minutes.
+    #[inline(never)]
+    pub fn pods_are_starting(&self) -> bool {
+        let is_early = self.s.now_us - self.setup.start_us < STARTING_US_MAX;
+        is_early && self.kubernetes.as_ref().is_some_and(|cluster| !cluster.has_settled)
+    }
+
+    /// All pods, by name.
+    pub fn pods(&self) -> Vec<PodStatus> {
+        let slots = self.kubernetes.iter().flat_map(|cluster| &cluster.slots);
+        let mut pods: Vec<_> = slots.filter_map(|slot| Some(status_of(slot, slot.pod.as_ref()?))).collect();
+        pods.order_by(|a, b| a.name.cmp(&b.name));
+        pods
+    }
+
+    /// The pod that a node is in now.
+    pub fn pod_of(&self, node: u32) -> Option<PodStatus> {
+        let cluster = self.kubernetes.as_ref()?;
+        let slot = &cluster.slots[cluster.slot_of_node(node)?];
+        Some(status_of(slot, slot.pod.as_ref()?))
+    }
+
+    /// The workload of a node, and the name of its container.
+    pub fn workload_of(&self, node: u32) -> Option<(&Workload, &str)> {
+        let cluster = self.kubernetes.as_ref()?;
+        let slot = &cluster.slots[cluster.slot_of_node(node)?];
+        Some((cluster.manifest.workload(&slot.workload)?, &slot.nodes.iter().find(|it| it.1 == node)?.0))
+    }
+
+    /// The simulated workloads, in the order of the manifest.
+    pub fn pod_workloads(&self) -> Vec<WorkloadStatus> {
+        let Some(cluster) = &*self.kubernetes else { return Vec::new() };
+        let status = |workload: &Workload| {
+            let count = |is_counted: &dyn Fn(&Pod) -> bool| {
+                cluster
+                    .pods()
+                    .filter(|it| cluster.slots[it.0].workload == workload.name && is_counted(it.1))
+                    .count() as u32
+            };
+            WorkloadStatus {
+                kind: workload.kind,
+                name: workload.name.clone(),
+                wanted: workload.replicas,
+                pods: count(&|_| true),
+                ready: count(&|pod| pod.is_ready() && !pod.is_terminating()),
+                updated: count(&|pod| {
+                    pod.template.revision == workload.template.revision && !pod.is_terminating()
+                }),
+                succeeded: cluster
+                    .slots
+                    .iter()
+                    .filter(|it| it.workload == workload.name && it.has_succeeded)
+                    .count() as u32,
+                revision: workload.template.revision.clone(),
+            }
+        };
+        cluster.manifest.workloads.iter().map(status).collect()
+    }
+
+    /// The machines that pods can run on.
+    pub fn pod_machines(&self) -> Vec<MachineStatus> {
+        let machines = self.kubernetes.iter().flat_map(|cluster| &cluster.cordoned).enumerate();
+        let status = |(at, &is_cordoned)| MachineStatus {
+            name: machine_name(at),
+            ip: machine_address(at),
+            is_cordoned,
+            is_ready: self.machine_has_power(at),
+        };
+        machines.map(status).collect()
+    }
+
+    /// The latest events, oldest first.
+    pub fn pod_events(&self) -> impl DoubleEndedIterator<Item = &PodEvent> {
+        self.kubernetes.iter().flat_map(|cluster| cluster.events.iter())
+    }
+
+    /// What the manifest lacks, and what its scripts have run so far that is not simulated. Each gap must prevent a pass.
+    pub fn pod_gaps(&self) -> impl Iterator<Item = &String> {
+        self.kubernetes.iter().flat_map(|cluster| {
+            let known = &cluster.manifest.gaps;
+            known.iter().chain(cluster.gaps.iter().filter(|gap| !known.contains(gap)))
+        })
+    }
+
+    /// The first gap and its remedy, unless the user has accepted the gaps.
+    pub fn open_pod_gap(&self) -> Option<String> {
+        // Every scenario asks, and must not make the page load the code for pods.
+        self.kubernetes.as_ref()?;
+        let gap = self.pod_gaps().next().filter(|_| !self.first_setup().accepts_gaps())?;
+        Some(format!(
+            "{gap} To accept what is not simulated, add the line `{}` to the manifest.",
+            super::ACCEPT_GAPS
+        ))
+    }
+
+    /// What is modelled or left out, and does not prevent a pass.
+    pub fn pod_assumptions(&self) -> impl Iterator<Item = &String> {
+        self.kubernetes.iter().flat_map(|it| it.manifest.assumptions.iter().chain(it.assumptions.iter()))
+    }
+
+    /// The result of the last kubectl line in a terminal. It is complete once the terminal is no longer busy.
+    pub fn shell_result(&self, terminal: u32) -> Option<&ShellResult> {
+        match &self.clients.get(terminal as usize)?.kind {
+            Kind::Terminal(terminal) => terminal.shell_result(),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,430 @@
+//! The files of a pod.
+//!
+//! A **location** names a file independently of any container's mounts: `/claims/data/dump.rdb`, `/volumes/tmp/x`, or
+//! `/containers/redis/tmp/x`. Its first folder says how long it lives. Files that survive a power loss are on the disk of the pod's first
+//! node, under their locations; the others are in [`Slot::memory`](super::Slot).
+//!
+//! A node knows nothing of this. It has relative paths for its data, and fixed ones for its configuration. So at each start, **links**
+//! connect these paths to locations. They are kept on its disk, so that they survive a reload of the page.
+
+use super::server::values_of;
+use super::tasks::Place;
+use crate::persist::crc64::crc64;
+use crate::sim::compat::marks;
+use crate::sim::compat::sentinels::CONF_MARK;
+use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::observers::ledger::End;
+use crate::sim::world::World;
+use std::rc::Rc;
+use vitrine_collections::{OrdMap, OrderBy};
+use vitrine_kubernetes::container::{File, Files};
+use vitrine_kubernetes::manifest::{Mount, Source, Template};
+use vitrine_kubernetes::path::{inside, join};
+
+/// Where a node's disk has its links, one on each line.
+pub const LINKS_PATH: &str = "/etc/redis.mounts";
+/// Scripts cannot read a longer file, in bytes.
+const TEXT_LEN_MAX: u64 = 1 << 20;
+/// A running container sees a changed ConfigMap or Secret this much later, and through `subPath` never.
+const VOLUME_SYNC_US: u64 = 60_000_000;
+const CLAIMS: &str = "/claims";
+const HOST: &str = "/host";
+const EMPTY_DIRS: &str = "/volumes";
+const MEMORY: &str = "/memory";
+const CONTAINERS: &str = "/containers";
+
+/// Connects a path on a node's disk to a location.
+#[derive(Clone, PartialEq)]
+struct Link {
+    /// Empty for the folder that relative paths are in. The node's disk then holds those files themselves.
+    path: String,
+    location: String,
+    /// Any other path has a copy. This is its checksum when the two were last equal.
+    checksum: u64,
+}
+
+/// The location of a volume; `None` if ConfigMaps and Secrets supply its files.
+fn root_of(template: &Template, volume: &str) -> Option<String> {
+    let folder = match template.volume(volume).map_or(&Source::EmptyDir, |it| &it.source) {
+        Source::Claim(claim) => return Some(format!("{CLAIMS}/{claim}")),
+        Source::EmptyDir => EMPTY_DIRS,
+        Source::Memory => MEMORY,
+        Source::HostPath => HOST,
+        Source::ClaimTemplate => CLAIMS,
+        Source::Objects(_) => return None,
+    };
+    Some(format!("{folder}/{volume}"))
+}
+
+/// What a server's copy of a file holds, without the simulator's marks.
+fn unmarked(bytes: &[u8]) -> String {
+    let text = String::from_utf8_lossy(bytes);
+    marks::strip(text.strip_prefix(CONF_MARK).unwrap_or(&text))
+}
+
+fn as_file(path: &str, len: u64, read: impl FnOnce() -> Option<Vec<u8>>) -> File {
+    let is_text = len <= TEXT_LEN_MAX && !path.ends_with(".rdb") && !path.ends_with(".aof");
+    let text = is_text.then(read).flatten().and_then(|bytes| String::from_utf8(bytes).ok());
+    text.map_or(File::Opaque(len), |text| File::Text(text.into()))
+}
+
+impl World {
+    fn links(&self, node: u32) -> Vec<Link> {
+        let text = self.procs[node as usize].disk.read_file(LINKS_PATH).unwrap_or_default();
+        let link = |line: &str| {
+            let [path, location, checksum] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
+            Some(Link {
+                path: path.to_owned(),
+                location: location.to_owned(),
+                checksum: checksum.parse().ok()?,
+            })
+        };
+        String::from_utf8_lossy(&text).lines().filter_map(link).collect()
+    }
+
+    fn set_links(&mut self, node: u32, links: &[Link]) {
+        if self.links(node) != links {
+            let text: String =
+                links.iter().map(|it| format!("{}\t{}\t{}\n", it.path, it.location, it.checksum)).collect();
+            self.procs[node as usize].disk.preload(LINKS_PATH, text.as_bytes());
+            self.collect_changes(node);
+        }
+    }
+
+    pub(super) fn data_folder(&self, node: u32) -> Option<String> {
+        self.links(node).into_iter().find(|link| link.path.is_empty()).map(|link| link.location)
+    }
+
+    fn slot_nodes(&self, slot: usize) -> Vec<u32> {
+        self.cluster().slots[slot].nodes.iter().map(|it| it.1).collect()
+    }
+
+    /// The files on the disks of a pod, by location: the node, the path there, and the length.
+    fn stored_files(&self, slot: usize) -> OrdMap<String, (u32, String, u64)> {
+        let mut files = OrdMap::new();
+        for node in self.slot_nodes(slot) {
+            let folder = self.data_folder(node);
+            for (path, len) in self.procs[node as usize].disk.lengths() {
+                let is_location = [CLAIMS, HOST, EMPTY_DIRS].iter().any(|root| inside(path, root).is_some());
+                let location = match folder.as_ref().filter(|_| !path.starts_with('/')) {
+                    Some(folder) => format!("{folder}/{path}"),
+                    None if is_location => path.to_owned(),
+                    None => continue,
+                };
+                files.insert(location, (node, path.to_owned(), len));
+            }
+        }
+        files
+    }
+
+    fn memory_of(&mut self, slot: Option<usize>) -> &mut OrdMap<String, Rc<[u8]>> {
+        let cluster = self.cluster_mut();
+        slot.map_or(&mut cluster.operator_files, |slot| &mut cluster.slots[slot].memory)
+    }
+
+    fn read_location(&mut self, slot: Option<usize>, location: &str) -> Option<Vec<u8>> {
+        let stored = slot.and_then(|slot| self.stored_files(slot).remove(location));
+        let stored = stored.and_then(|(node, path, _)| self.procs[node as usize].disk.read_file(&path));
+        stored.or_else(|| self.memory_of(slot).get(location).map(|bytes| bytes.to_vec()))
+    }
+
+    fn write_location(&mut self, slot: Option<usize>, location: &str, bytes: &[u8]) {
+        let nodes = slot.map(|slot| self.slot_nodes(slot)).unwrap_or_default();
+        let linked =
+            |&node: &u32| Some((node, inside(location, &self.data_folder(node)?)?.get(1..)?.to_owned()));
+        let is_durable = inside(location, CONTAINERS).or(inside(location, MEMORY)).is_none();
+        let first = nodes.first().filter(|_| is_durable).map(|&node| (node, location.to_owned()));
+        match nodes.iter().find_map(linked).or(first) {
+            Some((node, path)) => self.change_disk(node, End::Uploaded { path: path.clone() }, |disk, _| {
+                disk.preload(&path, bytes)
+            }),
+            None => drop(self.memory_of(slot).insert(location.to_owned(), bytes.into())),
+        }
+    }
+
+    /// Removes a file, or a folder with its files. `how` tells the ledger why; `None` is a script.
+    fn remove_location(&mut self, slot: Option<usize>, location: &str, how: Option<End>) {
+        self.memory_of(slot).retain(|path, _| inside(path, location).is_none());
+        let Some(slot) = slot else { return };
+        let files = self.stored_files(slot);
+        for node in self.slot_nodes(slot) {
+            let files = files.iter().filter(|it| it.1.0 == node && inside(it.0, location).is_some());
+            let paths: Vec<&String> = files.map(|it| &it.1.1).collect();
+            if let Some(&first) = paths.first() {
+                let how = how.clone().unwrap_or(End::Deleted { path: first.clone() });
+                self.change_disk(node, how, |disk, _| paths.iter().for_each(|path| disk.delete(path)));
+            }
+        }
+    }
+
+    /// Copies what the servers of a pod have written to their linked files back to the locations.
+    fn sync_links(&mut self, slot: usize) {
+        for node in self.slot_nodes(slot) {
+            let mut links = self.links(node);
+            for link in links.iter_mut().filter(|link| !link.path.is_empty()) {
+                let Some(text) = self.procs[node as usize].disk.read_file(&link.path).map(|it| unmarked(&it))
+                else {
+                    continue;
+                };
+                if std::mem::replace(&mut link.checksum, crc64(text.as_bytes())) != link.checksum {
+                    self.write_location(Some(slot), &link.location, text.as_bytes());
+                }
+            }
+            self.set_links(node, &links);
+        }
+    }
+
+    /// The mounts of a container, each with its `subPath` as a suffix.
+    fn mounts_of(&self, place: Place) -> Vec<(&Mount, String)> {
+        let (Some(pod), Some(run)) = (self.pod(place.0), self.run(place)) else { return Vec::new() };
+        let mounts = pod.container(place.1).mounts.iter();
+        mounts.map(|mount| (mount, mount.suffix(&run.environment.variables))).collect()
+    }
+
+    /// The location of a path in a container, and whether it can be written. `None` in a ConfigMap or a Secret.
+    fn locate(&self, place: Option<Place>, path: &str) -> Option<(String, bool)> {
+        let Some(place) = place else { return Some((path.to_owned(), true)) };
+        let (pod, mounts) = (self.pod(place.0)?, self.mounts_of(place));
+        let fitting =
+            mounts.iter().filter_map(|(mount, suffix)| Some((mount, suffix, inside(path, &mount.path)?)));
+        Some(match fitting.min_by_key(|it| it.2.len()) {
+            Some((mount, suffix, rest)) => {
+                (root_of(&pod.template, &mount.volume)? + suffix + rest, !mount.is_read_only)
+            }
+            None => {
+                (format!("{CONTAINERS}/{}{}", pod.container(place.1).name, path.trim_end_matches('/')), true)
+            }
+        })
+    }
+
+    fn is_writable(&self, place: Place, path: &str) -> bool {
+        let has_read_only_root =
+            self.pod(place.0).is_some_and(|pod| pod.container(place.1).has_read_only_root);
+        // The official image declares /data as a volume.
+        let is_root =
+            |location: &str| inside(location, CONTAINERS).is_some() && inside(path, "/data").is_none();
+        self.locate(Some(place), path).is_some_and(|it| it.1 && !(has_read_only_root && is_root(&it.0)))
+    }
+
+    /// The files that a job sees.
+    pub(super) fn files_at(&mut self, place: Option<Place>) -> Files {
+        let in_memory = |(path, bytes): (&String, &Rc<[u8]>)| {
+            (path.clone(), as_file(path, bytes.len() as u64, || Some(bytes.to_vec())))
+        };
+        let mut all: OrdMap<String, File> = self.memory_of(None).iter().map(in_memory).collect();
+        let Some(place @ (slot, at)) = place else { return Files { files: all, ..Files::default() } };
+        self.sync_links(slot);
+        all = self.cluster().slots[slot].memory.iter().map(in_memory).collect();
+        for (location, (node, path, len)) in self.stored_files(slot) {
+            all.insert(location, as_file(&path, len, || self.procs[node as usize].disk.read_file(&path)));
+        }
+        let (mut files, Some(pod)) = (Files::default(), self.pod(slot)) else { return Files::default() };
+        let mut mount =
+            |target: &str, root: &str, source: &OrdMap<String, File>| {
+                files.files.retain(|path, _| inside(path, target).is_none());
+                let target = target.trim_end_matches('/');
+                files.files.extend(source.iter().filter_map(|(path, file)| {
+                    Some((format!("{target}{}", inside(path, root)?), file.clone()))
+                }));
+            };
+        mount("/", &format!("{CONTAINERS}/{}", pod.container(at).name), &all);
+        let mut mounts = self.mounts_of(place);
+        mounts.order_by_key(|it| it.0.path.len());
+        for (it, suffix) in &mounts {
+            match (root_of(&pod.template, &it.volume), pod.template.volume(&it.volume).map(|it| &it.source)) {
+                (Some(root), _) => mount(&it.path, &(root + suffix), &all),
+                (None, Some(Source::Objects(sources))) => {
+                    let cluster = self.cluster();
+                    let is_synced = suffix.is_empty() && self.s.now_us >= cluster.changed_us + VOLUME_SYNC_US;
+                    let manifest = if is_synced { &cluster.manifest } else { &pod.runs[at].manifest };
+                    let objects = manifest.files_in(sources).into_iter();
+                    mount(
+                        &it.path,
+                        suffix,
+                        &objects.map(|(path, text)| (format!("/{path}"), File::Text(text.into()))).collect(),
+                    );
+                }
+                (None, _) => {}
+            }
+        }
+        let is_read_only = |it: &Mount| it.is_read_only || root_of(&pod.template, &it.volume).is_none();
+        files.mounts = mounts.iter().map(|it| (it.0.path.clone(), is_read_only(it.0))).collect();
+        files.unknown = pod.template.unknown_paths(pod.container(at), &pod.runs[at].environment.variables);
+        files
+    }
+
+    pub(super) fn write_at(&mut self, place: Option<Place>, path: &str, bytes: &[u8]) {
+        let is_virtual = ["/proc", "/dev"].iter().any(|folder| inside(path, folder).is_some());
+        if let Some(place) = place.filter(|&place| !is_virtual && !self.is_writable(place, path)) {
+            self.pod_gap(
+                place.0,
+                "A script writes outside of its volumes, although its root file system is read-only.",
+            );
+        }
+        if let Some((location, true)) = self.locate(place, path) {
+            self.write_location(place.map(|it| it.0), &location, bytes);
+        }
+    }
+
+    pub(super) fn copy_at(&mut self, place: Option<Place>, from: &str, to: &str) {
+        let bytes = self
+            .locate(place, from)
+            .and_then(|(location, _)| self.read_location(place.map(|it| it.0), &location));
+        bytes.iter().for_each(|bytes| self.write_at(place, to, bytes));
+    }
+
+    pub(super) fn remove_at(&mut self, place: Option<Place>, path: &str) {
+        if let Some((location, true)) = self.locate(place, path) {
+            self.remove_location(place.map(|it| it.0), &location, None);
+        }
+    }
+
+    /// Moves the files in a folder to where [`World::write_location`] puts them after `relink`.
+    fn move_files(&mut self, slot: usize, folder: &str, relink: impl FnOnce(&mut World)) {
+        let mut locations: Vec<String> = self.stored_files(slot).into_keys().collect();
+        locations.extend(self.cluster().slots[slot].memory.keys().cloned());
+        locations.retain(|location| inside(location, folder).is_some());
+        let files: Vec<_> =
+            locations.into_iter().filter_map(|it| Some((self.read_location(Some(slot), &it)?, it))).collect();
+        self.remove_location(Some(slot), folder, None);
+        relink(self);
+        files.iter().for_each(|(bytes, location)| self.write_location(Some(slot), location, bytes));
+    }
+
+    /// Gives a server its configuration, its data folder, and the other files that the configuration names.
+    pub(super) fn mount_for_server(
+        &mut self,
+        place: Place,
+        node: u32,
+        conf: &str,
+        conf_path: Option<&str>,
+        folder: &str,
+    ) {
+        let slot = place.0;
+        self.unlink_files(slot, node);
+        let data_is_own = self.procs[node as usize].kind.holds_data();
+        let data = self.locate(Some(place), folder).map(|it| it.0).filter(|_| data_is_own);
+        let mut links: Vec<Link> =
+            data.iter().map(|it| Link { path: String::new(), location: it.clone(), checksum: 0 }).collect();
+        if self.data_folder(node) != data {
+            if let Some(before) = self.data_folder(node) {
+                self.move_files(slot, &before, |world| world.set_links(node, &[]));
+            }
+            data.iter().for_each(|data| self.move_files(slot, data, |world| world.set_links(node, &links)));
+        }
+        let is_read_only = |path: &str| !self.is_writable(place, path);
+        let mut read_only_paths = Vec::from_iter((is_read_only(folder) && data_is_own).then(String::new));
+        read_only_paths.extend(conf_path.filter(|path| is_read_only(path)).map(|_| CONF_PATH.to_owned()));
+        let mut copies = vec![(CONF_PATH.to_owned(), conf_path.map(str::to_owned), Some(conf.to_owned()))];
+        let files = self.files_at(Some(place)).files;
+        for directive in ["aclfile", "cluster-config-file"] {
+            let Some(path) = values_of(conf, directive).last().filter(|path| path.starts_with('/')) else {
+                continue;
+            };
+            let text = files
+                .get(&join("/", &path))
+                .and_then(|file| if let File::Text(it) = file { Some(it.to_string()) } else { None });
+            read_only_paths.extend((!self.is_writable(place, &path)).then(|| path.clone()));
+            copies.push((path.clone(), Some(join("/", &path)), text));
+        }
+        self.change_disk(node, End::Conf, |disk, _| {
+            disk.read_only_paths = read_only_paths;
+            for (path, _, text) in &copies {
+                // This also creates the folder of a file that the server has yet to write.
+                disk.preload(path, text.as_deref().unwrap_or_default().as_bytes());
+                if text.is_none() {
+                    disk.delete(path);
+                }
+            }
+        });
+        for (path, source, text) in copies {
+            let location = source.and_then(|source| self.locate(Some(place), &source)).filter(|it| it.1);
+            let checksum = crc64(unmarked(text.unwrap_or_default().as_bytes()).as_bytes());
+            links.extend(location.map(|(location, _)| Link { path, location, checksum }));
+        }
+        self.set_links(node, &links);
+    }
+
+    fn unlink_files(&mut self, slot: usize, node: u32) {
+        self.sync_links(slot);
+        let mut links = self.links(node);
+        links.retain(|link| link.path.is_empty());
+        self.set_links(node, &links);
+    }
+
+    /// A container has ended. What it wrote outside of its volumes is gone.
+    pub(super) fn clear_container(&mut self, place @ (slot, _): Place) {
+        self.run(place).and_then(|run| run.node).into_iter().for_each(|node| self.unlink_files(slot, node));
+        if let Some(name) = self.pod(slot).map(|pod| pod.container(place.1).name.clone()) {
+            self.remove_location(Some(slot), &format!("{CONTAINERS}/{name}"), Some(End::Wiped));
+        }
+    }
+
+    /// A pod gets a sandbox, perhaps after a power loss. Only its volumes on a disk are left.
+    pub(super) fn clear_sandbox(&mut self, slot: usize) {
+        self.slot_nodes(slot).into_iter().for_each(|node| self.unlink_files(slot, node));
+        [CONTAINERS, MEMORY].iter().for_each(|root| self.remove_location(Some(slot), root, Some(End::Wiped)));
+    }
+
+    /// A pod is gone, and its `emptyDir` volumes with it.
+    pub(super) fn clear_pod(&mut self, slot: usize) {
+        self.clear_sandbox(slot);
+        self.remove_location(Some(slot), EMPTY_DIRS, Some(End::Wiped));
+    }
+
+    /// A pod runs on another machine than the one before it, so its `hostPath` volumes are empty.
+    pub(super) fn leave_machine(&mut self, slot: usize) {
+        self.remove_location(Some(slot), HOST, Some(End::Wiped));
+    }
+
+    /// The names of a slot's claims, each with its volume's location.
+    pub(super) fn claims_of(&self, slot: usize) -> Vec<(String, String)> {
+        let own = &self.cluster().slots[slot];
+        let claims = own.template.volumes.iter().filter_map(|volume| {
+            let name = match &volume.source {
+                Source::Claim(name) => name.clone(),
+                Source::ClaimTemplate => format!("{}-{}-{}", volume.name, own.workload, own.ordinal),
+                _ => return None,
+            };
+            Some((name, root_of(&own.template, &volume.name)?))
+        });
+        claims.collect()
+    }
+
+    /// Deletes the claims that wait for that, and that no pod uses.
+    pub(super) fn delete_doomed_claims(&mut self) {
+        for slot in 0..self.cluster().slots.len() {
+            for (name, location) in self.claims_of(slot) {
+                if self.pod(slot).is_none() && self.cluster_mut().doomed_claims.remove(&name) {
+                    self.remove_location(Some(slot), &location, Some(End::Wiped));
+                    self.cluster_mut().deleted_claims.insert(name);
+                }
+            }
+        }
+    }
+
+    /// Deletes the claims from `volumeClaimTemplates` of a pod that was scaled away.
+    pub(super) fn delete_own_claims(&mut self, slot: usize) {
+        let own = &self.cluster().slots[slot];
+        let suffix = format!("-{}-{}", own.workload, own.ordinal);
+        let names = self.claims_of(slot).into_iter().map(|it| it.0).filter(|name| name.ends_with(&suffix));
+        let names: Vec<String> = names.filter(|name| !self.cluster().deleted_claims.contains(name)).collect();
+        self.cluster_mut().doomed_claims.extend(names);
+        self.delete_doomed_claims();
+    }
+
+    /// A slot is about to lose its nodes, so the files of its claims move to memory.
+    pub(super) fn detach_claims(&mut self, slot: usize) {
+        for location in self.stored_files(slot).into_keys().filter(|it| inside(it, CLAIMS).is_some()) {
+            let bytes = self.read_location(Some(slot), &location).unwrap_or_default();
+            self.memory_of(Some(slot)).insert(location, bytes.into());
+        }
+    }
+
+    /// A slot has nodes again.
+    pub(super) fn attach_claims(&mut self, slot: usize) {
+        for (location, bytes) in std::mem::take(self.memory_of(Some(slot))) {
+            self.write_location(Some(slot), &location, &bytes);
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! A host's memory as the page and the audit see it, and the explanation of what went wrong.
+
+use crate::node::{ChildKind, Node};
+use crate::sim::model::machine::{Host, Overcommit};
+use crate::sim::world::World;
+use serde::{Deserialize, Serialize};
+
+/// The memory of a server's host, in bytes. While the server is down, it uses none.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MemoryView {
+    /// Keys, values and the empty server.
+    pub data_bytes: u64,
+    /// Pages that exist twice because of a child (copy-on-write).
+    pub copied_bytes: u64,
+    /// The backlog, and the buffers of clients, replicas and the AOF.
+    pub buffer_bytes: u64,
+    /// The total at which the OOM killer acts.
+    pub limit_bytes: Option<u64>,
+    /// The highest total since the host has had settings.
+    pub peak_bytes: u64,
+    /// Whether a child is running.
+    pub has_child: bool,
+    /// The last OOM kill, failed fork or failed allocation.
+    pub last: Option<MemoryEvent>,
+}
+
+impl MemoryView {
+    /// Data, copied pages and buffers together.
+    pub fn total_bytes(&self) -> u64 {
+        self.data_bytes + self.copied_bytes + self.buffer_bytes
+    }
+}
+
+/// What a lack of memory has caused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum MemoryEventKind {
+    /// The OOM killer has ended the server.
+    ServerKilled,
+    /// The OOM killer has ended its child.
+    ChildKilled,
+    /// The kernel has refused a fork.
+    ForkFailed,
+    /// The kernel has refused an allocation, so the server has aborted.
+    AllocationFailed,
+}
+
+/// A moment at which a host lacked memory.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MemoryEvent {
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// What happened.
+    pub kind: MemoryEventKind,
+    /// Whether a child was running, or was to be forked.
+    pub has_child: bool,
+    /// The memory in use. For a failed fork, that of the server.
+    pub needed_bytes: u64,
+    /// What happened and why, as a clause. Directives and commands stand between backticks.
+    pub text: String,
+    /// What prevents it, as a clause.
+    pub remedy: String,
+}
+
+/// The facts behind a [`MemoryEvent`].
+pub(super) struct Cause {
+    pub host: Host,
+    pub child: Option<ChildKind>,
+    pub needed_bytes: u64,
+}
+
+/// Bytes as `12.5 MB` or `64 GB`.
+fn amount(bytes: u64) -> String {
+    let (unit, name) = if bytes >= 1_000_000_000 { (1e9, "GB") } else { (1e6, "MB") };
+    format!("{}\u{a0}{name}", (bytes as f64 / unit * 10.0).round() / 10.0)
+}
+
+impl Cause {
+    /// Returns the text and the remedy.
+    fn explain(&self, node: &str, kind: MemoryEventKind) -> (String, &'static str) {
+        let work = self.child.map(|child| match child {
+            ChildKind::Save => "a background save",
+            ChildKind::Rewrite => "an AOF rewrite",
+            ChildKind::Sync => "a full sync",
+        });
+        let (needed, ram) = (amount(self.needed_bytes), amount(self.host.memory_bytes.unwrap_or(0)));
+        let promise =
+            format!("with `vm.overcommit_memory = 2`, the kernel commits only half of its {ram} of RAM");
+        let overcommit = "set `vm.overcommit_memory = 1`";
+        let victim = match kind {
+            MemoryEventKind::ServerKilled => node.to_owned(),
+            MemoryEventKind::ChildKilled => format!("{node}'s child process"),
+            MemoryEventKind::AllocationFailed => {
+                return (format!("{node} aborted because an allocation failed: {promise}"), overcommit);
+            }
+            MemoryEventKind::ForkFailed => {
+                let rule = match self.host.overcommit {
+                    Overcommit::Never => promise,
+                    _ => format!(
+                        "with `vm.overcommit_memory = 0`, a kernel before Linux 5.2 requires that much of its {ram} of RAM to be free"
+                    ),
+                };
+                let work = work.unwrap_or("a child");
+                return (
+                    format!(
+                        "{node} could not fork for {work}: the child may need another {needed}, and {rule}"
+                    ),
+                    overcommit,
+                );
+            }
+        };
+        let limit = self.host.usable_bytes();
+        let full = match limit == self.host.limit_bytes {
+            true => format!("its container's limit of {}", amount(limit.unwrap_or(0))),
+            false => format!("its host's {ram} of RAM"),
+        };
+        let (what, remedy) = match work {
+            Some(work) => (
+                format!("data, buffers and the pages copied during {work}"),
+                "leave room for copy-on-write, which can double the data: add memory, lower `maxmemory`, or use more shards",
+            ),
+            None => ("data and buffers".to_owned(), "add memory, or set `maxmemory` well below the limit"),
+        };
+        (format!("the OOM killer ended {victim}: {what} exceeded {full}"), remedy)
+    }
+}
+
+impl World {
+    /// The memory of a server's host. `None` for a Sentinel, and for a node without a line `host` in a simulation without a declared size.
+    pub fn memory_view(&self, node: &str) -> Option<MemoryView> {
+        let process = &self.procs[self.node_index(node)? as usize];
+        let machine = process.machine;
+        if !process.kind.holds_data() || (machine.host.is_none() && !self.has_declared_size()) {
+            return None;
+        }
+        let footprint = process.node().map(Node::footprint).unwrap_or_default();
+        let mut view = MemoryView {
+            data_bytes: footprint.data,
+            copied_bytes: footprint.copied,
+            buffer_bytes: footprint.buffers,
+            limit_bytes: machine.host.and_then(|host| host.usable_bytes()),
+            peak_bytes: 0,
+            has_child: footprint.child.is_some(),
+            last: process.memory.last.clone(),
+        };
+        view.peak_bytes = process.memory.peak_bytes.max(view.total_bytes());
+        Some(view)
+    }
+
+    /// The lack of memory that still affects a node: it is down because of it, or its last save, rewrite or full sync has failed.
+    pub fn memory_trouble(&self, node: u32) -> Option<&MemoryEvent> {
+        let process = self.procs.get(node as usize)?;
+        process.memory.last.as_ref().filter(|event| match event.kind {
+            MemoryEventKind::ServerKilled | MemoryEventKind::AllocationFailed => {
+                process.life.memory_words().is_some()
+            }
+            MemoryEventKind::ChildKilled | MemoryEventKind::ForkFailed => {
+                process.node().is_some_and(Node::lacked_memory)
+            }
+        })
+    }
+
+    pub(super) fn record_memory_event(&mut self, index: u32, kind: MemoryEventKind, cause: &Cause) {
+        let process = &mut self.procs[index as usize];
+        let (text, remedy) = cause.explain(&process.name, kind);
+        process.memory.last = Some(MemoryEvent {
+            at_us: self.s.now_us,
+            kind,
+            has_child: cause.child.is_some(),
+            needed_bytes: cause.needed_bytes,
+            text,
+            remedy: remedy.to_owned(),
+        });
+    }
+}

@@ -1,0 +1,238 @@
+//! A process on a host: its program, its life, its clock, its disk and its log.
+
+use crate::cluster::peers::Name;
+use crate::host::{ConnId, Input, LogLevel, OpId, Output};
+use crate::node::Node;
+use crate::sim::compat::setup::{NodeSetup, Setup};
+use crate::sim::machines::clock::Clock;
+use crate::sim::machines::disk::Disk;
+use crate::sim::machines::trace::Life;
+use crate::sim::model::fault::active::Restart;
+use crate::sim::model::machine::Machine;
+use crate::sim::processes::lookup::Lookup;
+use crate::sim::processes::memory::MemoryRecord;
+use crate::sim::processes::program::{ProgramKind, Running};
+use crate::sim::processes::startup::Source;
+use crate::sim::processes::supervisor::Supervision;
+use crate::sim::support::chunks::Chunks;
+use crate::version::Version;
+use serde::Serialize;
+use std::collections::VecDeque;
+use std::rc::Rc;
+use vitrine_collections::OrdMap;
+
+/// How many bytes of input are kept for a process that is at work before its kernel keeps what comes further.
+pub const PENDING_LEN_MAX: usize = 16 << 20;
+/// How many lines of its log a node's host keeps.
+pub const LOG_LINES_MAX: usize = 1000;
+
+/// A line of a node's log.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct LogLine {
+    /// Its number in this run, over all nodes.
+    pub number: u64,
+    /// When, in virtual microseconds.
+    pub at_us: u64,
+    /// What the node's wall clock showed, in microseconds since the Unix epoch.
+    pub wall_us: u64,
+    /// The process id.
+    pub pid: u32,
+    /// How serious.
+    pub level: LogLevel,
+    /// The text.
+    pub text: String,
+}
+
+#[derive(Clone)]
+pub(crate) struct Process {
+    pub name: String,
+    pub ip: String,
+    /// The port of the last redis.conf that it was started with.
+    pub port: u16,
+    pub bus_port: u16,
+    pub life: Life,
+    pub since_us: u64,
+    /// How often it was started.
+    pub starts: u32,
+    pub pid: u32,
+    pub kind: ProgramKind,
+    /// The version of its next start. `None` is the default version, while its configuration has never had a mark.
+    pub installed: Option<Version>,
+    /// The version of its image, if it is the container of a pod. It is installed only once a script starts the server.
+    pub image: Option<Version>,
+    pub machine: Machine,
+    pub memory: MemoryRecord,
+    /// What returns at each of its starts, if it is a container.
+    pub source: Option<Source>,
+    /// The versions that it was started as, each once.
+    pub started_as: Vec<Version>,
+    /// `None` while there is no process, and during its turn.
+    pub program: Option<Running>,
+    /// The node id that it last had in its cluster.
+    pub last_id: Option<Name>,
+    /// While somebody listens: how many outputs there were after each input of the turn that begins, and what caused the input.
+    pub turn_causes: Vec<(usize, u64)>,
+    pub clock: Clock,
+    pub disk: Disk,
+    /// When the timer in the queue goes off.
+    pub wake_at_us: Option<u64>,
+    /// What the kernel keeps for it while it is stopped, at work or waiting for its disk: inputs and what caused them.
+    pub pending: VecDeque<(Input, u64)>,
+    /// How many bytes of `pending` came from connections.
+    pub pending_len: usize,
+    /// Connections that are not read from until `pending` is empty, because that holds enough.
+    pub unread: Vec<ConnId>,
+    /// Connections that the process itself does not want to read from.
+    pub unwanted: OrdMap<ConnId, ()>,
+    /// How many times slower its processor is than [`Setup::cpu`](crate::sim::compat::setup::Setup::cpu) says; 0 and 1 change nothing.
+    pub cpu_slow_factor: u32,
+    /// Its processor is at work on a turn until then.
+    pub busy_until_us: u64,
+    /// The write that it is blocked in, in the middle of a turn.
+    pub blocked_on: Option<OpId>,
+    /// The DNS lookup that it is blocked in, in the middle of a turn.
+    pub lookup: Option<Box<Lookup>>,
+    /// What that turn asks for; it is carried out at the end of it.
+    pub held: Vec<Output>,
+    /// The record that caused it.
+    pub held_cause: u64,
+    /// When the event at the end of the turn comes, if there is one.
+    pub free_at_us: Option<u64>,
+    /// What a supervisor does when it has ended.
+    pub restart: Option<Restart>,
+    pub supervision: Supervision,
+    /// What ended its last process, where [`Life`] does not say it: words that follow its name.
+    pub ended_by: Option<&'static str>,
+    pub log: Chunks<LogLine>,
+    pub zone: Option<Rc<str>>,
+    /// It is a container of a pod, so the kubelet starts it.
+    pub is_pod: bool,
+    /// False if its container starts it with arguments only.
+    pub has_conf_file: bool,
+    /// Its machine was taken away.
+    pub removed: bool,
+    /// The seed of its next start, if that is not to be drawn.
+    pub next_seed: Option<u64>,
+}
+
+impl Process {
+    /// A node of a world, before its first start. Its disk is empty.
+    pub fn new(node: &NodeSetup, setup: &Setup) -> Process {
+        Process {
+            name: node.name.clone(),
+            ip: node.ip.clone(),
+            port: 0,
+            bus_port: 0,
+            life: Life::Exited { code: 0 },
+            since_us: 0,
+            starts: 0,
+            pid: 0,
+            kind: node.program(),
+            installed: Version::marked_in(&node.conf),
+            image: None,
+            machine: node.machine(),
+            memory: MemoryRecord::default(),
+            source: Source::of(&node.conf),
+            started_as: Vec::new(),
+            program: None,
+            last_id: None,
+            turn_causes: Vec::new(),
+            clock: Clock::new(0, setup.wall_us),
+            disk: Disk::new(setup.disk.clone()),
+            wake_at_us: None,
+            pending: Default::default(),
+            pending_len: 0,
+            unread: Vec::new(),
+            unwanted: Default::default(),
+            cpu_slow_factor: 1,
+            busy_until_us: 0,
+            blocked_on: None,
+            lookup: None,
+            held: Vec::new(),
+            held_cause: 0,
+            free_at_us: None,
+            restart: None,
+            supervision: Supervision::default(),
+            ended_by: None,
+            log: Default::default(),
+            zone: None,
+            is_pod: false,
+            has_conf_file: true,
+            removed: false,
+            next_seed: None,
+        }
+    }
+
+    /// The Redis server, if the process is there and is one.
+    pub fn node(&self) -> Option<&Node> {
+        self.shared_node().map(Rc::as_ref)
+    }
+
+    /// The Redis server as checkpoints share it.
+    pub fn shared_node(&self) -> Option<&Rc<Node>> {
+        self.program.as_ref()?.node()
+    }
+
+    /// The Redis server, to be changed.
+    pub fn node_mut(&mut self) -> Option<&mut Node> {
+        self.program.as_mut()?.node_mut()
+    }
+
+    /// Refuses what is about keys, slots or roles, if its program has none.
+    pub fn must_hold_data(&self) -> Result<(), String> {
+        self.kind.must_hold_data(&self.name)
+    }
+
+    /// The virtual instant at which its program wants to be woken.
+    pub fn due_us(&self) -> Option<u64> {
+        self.clock.virtual_us(self.program.as_ref()?.poll_timeout()?)
+    }
+
+    /// Its node id in its cluster, or the one that it had when it ran last.
+    pub fn cluster_id(&self) -> Option<Name> {
+        let cluster = self.node().and_then(|node| node.cluster());
+        cluster.map(|cluster| cluster.myself().name).or(self.last_id)
+    }
+
+    /// Returns true if a turn is under way at an instant: its processor is at work, or it is blocked in a write.
+    pub fn busy(&self, now_us: u64) -> bool {
+        now_us < self.busy_until_us || !self.held.is_empty() || self.blocked_on.is_some()
+    }
+
+    /// Returns true if the disk operation `op` is a write that blocks the program until it returns.
+    pub fn is_blocking_write(&self, op: OpId) -> bool {
+        self.node().is_some_and(|node| node.is_blocking_write(op))
+    }
+
+    /// Whether an input is one that it takes in even while it is stalled.
+    pub fn waits_for(&self, input: &Input) -> bool {
+        self.program.as_ref().is_some_and(|program| program.waits_for(input))
+    }
+
+    /// Whether it waits for its disk, or for another server, and does nothing else.
+    pub fn stalled(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.is_stalled())
+    }
+
+    /// Forgets everything that a process has in hand.
+    pub fn clear_work(&mut self) {
+        self.pending.clear();
+        self.pending_len = 0;
+        self.unread.clear();
+        self.turn_causes.clear();
+        self.unwanted.clear();
+        self.held.clear();
+        self.busy_until_us = 0;
+        self.blocked_on = None;
+        self.lookup = None;
+        self.free_at_us = None;
+        self.wake_at_us = None;
+    }
+
+    pub fn keep_log_line(&mut self, line: LogLine) {
+        if self.log.len() == LOG_LINES_MAX {
+            self.log.drop_first();
+        }
+        self.log.push(line);
+    }
+}

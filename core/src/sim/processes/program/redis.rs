@@ -1,0 +1,90 @@
+//! redis-server as a program of the simulator.
+
+use super::{Executable, Launch, Ports, Program, Running};
+use crate::config::Config;
+use crate::cost::CpuSpeed;
+use crate::host::{Input, Now, Output};
+use crate::node::{Node, NodeOptions};
+use crate::sim::compat::setup::CONF_PATH;
+use std::rc::Rc;
+
+pub(super) static EXECUTABLE: Executable = Executable { name: "redis-server", holds_data: true };
+
+pub(super) fn ports(conf: &str) -> Option<Ports> {
+    let config = Config::parse(conf).ok()?;
+    let bus = if config.cluster_enabled { u16::try_from(config.bus_port()).unwrap_or(0) } else { 0 };
+    Some(Ports { client: config.port, bus })
+}
+
+pub(super) fn start(
+    Launch { now, conf_text, has_conf_file, seed, pid, costs, standing, .. }: Launch<'_>,
+) -> Result<Running, String> {
+    // Every client here is on another host, so protected mode applies only where a redis.conf speaks of it.
+    let guarded = conf_text.lines().any(|line| {
+        let mut words = line.split_ascii_whitespace();
+        words.next().is_some_and(|word| word.eq_ignore_ascii_case("protected-mode"))
+    });
+    let options = NodeOptions {
+        conf_text,
+        conf_path: has_conf_file.then(|| CONF_PATH.to_string()),
+        seed,
+        pid,
+        executable: "/usr/bin/redis-server".to_string(),
+        os: "Linux 6.1.0 x86_64".to_string(),
+    };
+    let mut node = Node::new(now, options)?;
+    node.set_cpu_costs(costs);
+    if guarded {
+        node.guard();
+    }
+    if let Some(standing) = standing {
+        node.take_over_bus(standing);
+    }
+    Ok(Running::Redis(Rc::new(node)))
+}
+
+impl Program for Node {
+    fn handle(&mut self, now: Now, input: Input) {
+        Node::handle(self, now, input);
+    }
+
+    fn poll_output(&mut self, now: Now) -> Option<Output> {
+        Node::poll_output(self, now)
+    }
+
+    fn outputs_waiting(&self) -> usize {
+        Node::outputs_waiting(self)
+    }
+
+    fn poll_timeout(&self) -> Option<u64> {
+        Node::poll_timeout(self)
+    }
+
+    fn unshared(&self, other: Option<&Running>) -> usize {
+        let other = match other {
+            Some(Running::Redis(node) | Running::Sentinel(node)) => Some(&**node),
+            _ => None,
+        };
+        Node::unshared(self, other)
+    }
+
+    fn set_cpu_speed(&mut self, speed: CpuSpeed) {
+        Node::set_cpu_speed(self, speed);
+    }
+
+    fn take_cpu_us(&mut self) -> u64 {
+        Node::take_cpu_us(self)
+    }
+
+    fn is_stalled(&self) -> bool {
+        Node::is_stalled(self)
+    }
+
+    fn waits_for(&self, input: &Input) -> bool {
+        Node::waits_for(self, input)
+    }
+
+    fn works_on(&self) -> bool {
+        self.is_script_running()
+    }
+}

@@ -1,0 +1,124 @@
+//! Settings that return at every start of a container: its arguments, or a file that Redis cannot rewrite.
+//!
+//! A simulated node has only a writable configuration file. An import marks what returns (`sim::marks`). The host
+//! keeps the configuration that had the marks, and puts those settings back into the file whenever the process starts.
+
+use crate::sim::compat::marks::{self, Mark};
+use crate::sim::compat::setup::CONF_PATH;
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+use std::rc::Rc;
+
+/// How the marks start. [`WHOLE_FILE`] or the name of a directive follows, but never a value: that may be a secret.
+pub const MARK: &str = "# vitrine: at every start: ";
+/// The mark for a file that every start replaces, or that the server cannot write.
+pub const WHOLE_FILE: &str = "this file";
+/// A file that is written with this line replaces the container's arguments too.
+pub const ADOPTED: &str = "# vitrine: at every start: as edited";
+
+/// What a container starts from.
+#[derive(Clone)]
+pub(crate) struct Source {
+    /// The words of its marks.
+    marks: Rc<[String]>,
+    /// The configuration that the user wrote last.
+    file: Rc<str>,
+    /// The configuration with the values of the marked directives.
+    arguments: Rc<str>,
+}
+
+/// Returns the last line with a directive.
+fn last_line<'a>(conf: &'a str, directive: &str) -> Option<&'a str> {
+    let start = format!("{directive} ");
+    let fits = |line: &&str| line.get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(&start));
+    conf.lines().map(str::trim).rfind(fits)
+}
+
+/// Returns the words of a configuration's marks.
+pub(crate) fn marked_in(conf: &str) -> Vec<String> {
+    Mark::Startup.words(conf).flatten().map(str::to_owned).collect()
+}
+
+impl Source {
+    /// Returns the source of a node that is created with this configuration, if anything in it returns.
+    pub fn of(conf: &str) -> Option<Source> {
+        let marks = marked_in(conf);
+        let conf: Rc<str> = (!marks.is_empty()).then(|| conf.into())?;
+        Some(Source { marks: marks.into(), file: conf.clone(), arguments: conf })
+    }
+
+    fn is_whole_file(&self) -> bool {
+        self.marks.iter().any(|mark| mark == WHOLE_FILE)
+    }
+
+    /// Returns the configuration of the next start, with the marks of the file on the disk.
+    fn next_conf(&self, on_disk: &str) -> String {
+        let mut conf = if self.is_whole_file() { &*self.file } else { on_disk }.to_owned();
+        for directive in self.marks.iter() {
+            let line = last_line(&self.arguments, directive);
+            if let Some(line) = line.filter(|&it| last_line(&conf, directive) != Some(it)) {
+                conf.extend([if conf.ends_with('\n') { "" } else { "\n" }, line, "\n"]);
+            }
+        }
+        marks::copy(&conf, on_disk)
+    }
+}
+
+impl Process {
+    /// What returns at each of its starts.
+    pub fn startup_marks(&self) -> &[String] {
+        self.source.as_ref().map_or(&[], |source| &source.marks)
+    }
+
+    /// Takes the configuration file, which the user has just written, as the container's source.
+    pub fn keep_source(&mut self) {
+        let Some(source) = &mut self.source else { return };
+        source.file = String::from_utf8_lossy(&self.disk.read_file(CONF_PATH).unwrap_or_default()).into();
+        if source.file.contains(ADOPTED) {
+            source.arguments = source.file.clone();
+        }
+    }
+
+    /// Makes a configuration that comes with a restart replace the container's arguments.
+    pub fn replace_arguments(&mut self, conf: &str) {
+        self.source.iter_mut().for_each(|source| source.arguments = conf.into());
+    }
+}
+
+impl World {
+    /// Puts back the settings that return at every start of a node.
+    pub(crate) fn restore_settings(&mut self, index: u32) {
+        let Some(source) = &self.procs[index as usize].source else { return };
+        let on_disk = self.conf_on_disk(index);
+        let conf = source.next_conf(&on_disk);
+        if marks::strip(&conf).lines().ne(marks::strip(&on_disk).lines()) {
+            self.write_conf(index, &conf);
+        }
+    }
+
+    /// The configuration that an operator edits. Unlike the file on the disk, it lacks what a container has
+    /// rewritten and will forget.
+    #[doc(hidden)]
+    pub fn source_conf(&self, node: u32) -> String {
+        let on_disk = self.conf_on_disk(node);
+        match self.procs[node as usize].source.as_ref().filter(|source| source.is_whole_file()) {
+            Some(source) => marks::copy(&source.file, &on_disk),
+            None => on_disk,
+        }
+    }
+
+    /// What returns at every start of a node: the names of directives, and [`WHOLE_FILE`].
+    #[doc(hidden)]
+    pub fn startup_marks(&self, node: u32) -> Vec<&str> {
+        self.procs[node as usize].startup_marks().iter().map(String::as_str).collect()
+    }
+
+    /// Returns whether a node starts as a replica even after a failover has promoted it.
+    #[doc(hidden)]
+    pub fn returns_as_replica(&self, node: u32) -> bool {
+        let Some(source) = &self.procs[node as usize].source else { return false };
+        let conf = source.next_conf("");
+        let mut lines = ["replicaof", "slaveof"].into_iter().filter_map(|it| last_line(&conf, it));
+        lines.any(|line| !line.to_ascii_lowercase().ends_with("no one"))
+    }
+}

@@ -1,0 +1,174 @@
+//! Health checks: a connection over the node's loopback device, and a PING.
+
+use super::Health;
+use crate::host::{LogLevel, NetError};
+use crate::resp::{Decoder, Value, encode_command};
+use crate::sim::drivers::scenario::units::show_time;
+use crate::sim::machines::net::{Notice, Owner};
+use crate::sim::machines::queue::ConnRef;
+use crate::sim::model::machine::HealthCheck;
+use crate::sim::world::World;
+
+/// A check that waits for its reply.
+#[derive(Clone)]
+struct Probe {
+    conn: ConnRef,
+    decoder: Decoder,
+    /// Whether the next reply is that to AUTH.
+    logs_in: bool,
+}
+
+/// The checks of one process.
+#[derive(Clone)]
+pub(super) struct Checks {
+    settings: HealthCheck,
+    pub health: Health,
+    /// Consecutive failures that count.
+    pub failed: u32,
+    /// Why the last check failed, if it did.
+    pub failure: Option<String>,
+    /// When the next check begins, or the running one times out.
+    pub due_us: u64,
+    probe: Option<Probe>,
+    /// The trace record of the last failure that counts.
+    record: u64,
+}
+
+impl World {
+    fn checks(&mut self, index: u32) -> Option<&mut Checks> {
+        self.supervision(index).checks.as_deref_mut()
+    }
+
+    /// Starts over with the health check that a node has now, if its process is there.
+    pub(super) fn begin_checks(&mut self, index: u32) {
+        self.close_probe(index);
+        let (now_us, is_there) = (self.s.now_us, self.procs[index as usize].life.has_process());
+        let settings = self.supervisor_of(index).and_then(|it| it.check).filter(|_| is_there);
+        self.supervision(index).checks = settings.map(|settings| {
+            let (health, due_us) = (Health::Starting, now_us + settings.every_us);
+            Box::new(Checks { settings, health, failed: 0, failure: None, due_us, probe: None, record: 0 })
+        });
+    }
+
+    fn close_probe(&mut self, index: u32) {
+        if let Some(probe) = self.checks(index).and_then(|checks| checks.probe.take()) {
+            self.net.close(&mut self.s, probe.conn, 0, false);
+        }
+    }
+
+    /// Begins the next check, or ends the running one after its timeout.
+    pub(super) fn advance_check(&mut self, index: u32) {
+        let Some(checks) = self.checks(index) else { return };
+        let settings = checks.settings;
+        if checks.probe.is_some() {
+            return self.end_check(index, Err(format!("no reply within {}", show_time(settings.timeout_us))));
+        }
+        let password = self.password_for_check(index).filter(|_| settings.logs_in);
+        let mut bytes = Vec::new();
+        if let Some(password) = &password {
+            encode_command(&mut bytes, &[&b"AUTH"[..], password]);
+        }
+        encode_command(&mut bytes, &[b"PING"]);
+        let process = &self.procs[index as usize];
+        let conn = self.net.connect(&mut self.s, index, Owner::HealthCheck, &process.ip, process.port);
+        self.net.send(&mut self.s, conn, 0, bytes);
+        let due_us = self.s.now_us + settings.timeout_us;
+        if let Some(checks) = self.checks(index) {
+            checks.probe = Some(Probe { conn, decoder: Decoder::new(), logs_in: password.is_some() });
+            checks.due_us = due_us;
+        }
+    }
+
+    fn password_for_check(&self, index: u32) -> Option<Vec<u8>> {
+        self.node_at(index).or_else(|| self.sentinel_node(index))?.config().requirepass.clone()
+    }
+
+    /// The network tells a health check something about its connection.
+    pub(crate) fn health_check_event(&mut self, index: u32, notice: &Notice) {
+        let Some(Checks { settings, probe: Some(probe), .. }) = self.checks(index) else { return };
+        let outcome = match notice {
+            Notice::Data(bytes) => probe.take(bytes).map(|reply| judge(settings, &reply)),
+            Notice::Closed(NetError::Eof) => Some(Err("the server closed the connection".to_owned())),
+            Notice::Closed(error) => Some(Err(error.strerror().to_owned())),
+            Notice::Accepted { .. } | Notice::Connected { .. } | Notice::Sent(_) => None,
+        };
+        if let Some(outcome) = outcome {
+            self.end_check(index, outcome);
+            self.set_supervisor_timer(index);
+        }
+    }
+
+    fn end_check(&mut self, index: u32, outcome: Result<(), String>) {
+        self.close_probe(index);
+        let (now_us, started_us) = (self.s.now_us, self.supervision(index).started_us);
+        let Some(checks) = self.checks(index) else { return };
+        (checks.due_us, checks.failure) = (now_us + checks.settings.every_us, outcome.clone().err());
+        // The first check that passes ends the start period.
+        let is_starting =
+            checks.health == Health::Starting && now_us - started_us < checks.settings.start_period_us;
+        match outcome {
+            Ok(()) => {
+                (checks.failed, checks.record) = (0, 0);
+                if std::mem::replace(&mut checks.health, Health::Healthy) != Health::Healthy {
+                    self.supervisor_says(index, LogLevel::Notice, "the process is healthy");
+                }
+            }
+            Err(_) if is_starting => {}
+            Err(why) => self.count_failure(index, &why),
+        }
+    }
+
+    fn count_failure(&mut self, index: u32, why: &str) {
+        let Some(checks) = self.checks(index) else { return };
+        checks.failed = checks.failed.saturating_add(1);
+        let (failed, settings, before) = (checks.failed, checks.settings, checks.record);
+        // A process that stays unhealthy does not fill the log.
+        if failed > settings.failures {
+            return;
+        }
+        self.s.trace.cause = before;
+        let text = format!("{FAILED} ({failed} of {}): {why}", settings.failures);
+        let record = self.supervisor_says(index, LogLevel::Warning, &text);
+        let Some(checks) = self.checks(index) else { return };
+        checks.record = record;
+        if failed < settings.failures {
+            return;
+        }
+        checks.health = Health::Unhealthy;
+        if settings.restarts && self.supervision(index).stop.is_none() {
+            self.supervisor_says(index, LogLevel::Warning, "the process is unhealthy, sending SIGTERM");
+            self.terminate(index, true);
+        } else {
+            self.supervisor_says(index, LogLevel::Warning, "the process is unhealthy");
+        }
+    }
+}
+
+/// What the line of a failed check begins with.
+const FAILED: &str = "health check failed";
+
+/// Returns true if a line of a log tells of a failed check.
+pub(crate) fn is_failed_check(line: &str) -> bool {
+    line.strip_prefix(super::LOG_PREFIX).is_some_and(|text| text.starts_with(FAILED))
+}
+
+impl Probe {
+    /// Takes in bytes, and returns the reply to PING once it is there. redis-cli sends PING even if AUTH has failed.
+    fn take(&mut self, bytes: &[u8]) -> Option<Value> {
+        self.decoder.feed(bytes);
+        loop {
+            let reply = self.decoder.next().ok()??;
+            if !std::mem::take(&mut self.logs_in) {
+                return Some(reply);
+            }
+        }
+    }
+}
+
+/// `redis-cli ping` exits with 0 after any reply, unless it has the option `-e`.
+fn judge(settings: &HealthCheck, reply: &Value) -> Result<(), String> {
+    match reply {
+        Value::Error(error) if !settings.accepts_errors => Err(String::from_utf8_lossy(error).into_owned()),
+        _ => Ok(()),
+    }
+}

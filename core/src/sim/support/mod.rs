@@ -1,0 +1,5 @@
+//! Support.
+
+pub mod chunks;
+pub mod histogram;
+pub(crate) mod shared;

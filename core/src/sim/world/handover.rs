@@ -1,0 +1,174 @@
+//! What a node hands over to a real server that goes on in its place: its configuration, its users, its place in the cluster and
+//! its data, as they are in its memory at this instant. Nothing of the run changes.
+//!
+//! The memory counts and not the disk, because people expect the keys that they see. What a node without a process would know comes
+//! from its files, which a copy of it reads in a world of its own.
+
+use crate::config::{Config, REWRITE_SIGNATURE, rewrite_versioned};
+use crate::host::LogLevel;
+use crate::node::Node;
+use crate::persist::source::DatasetSource;
+use crate::sim::compat::setup::{CONF_PATH, NodeSetup, Setup};
+use crate::sim::compat::versions::marked;
+use crate::sim::machines::disk::DiskSetup;
+use crate::sim::machines::net::NetSetup;
+use crate::sim::processes::process::Process;
+use crate::sim::world::World;
+use crate::version::Version;
+
+/// How long a node may take to read its files, in virtual microseconds: it reads a gigabyte in less.
+const LOADING_US_MAX: u64 = 600_000_000;
+/// How often it is looked at meanwhile, in virtual microseconds.
+const LOOK_EVERY_US: u64 = 100_000;
+
+/// A node's state, to be written into files. It shares its memory with the node.
+#[derive(Clone)]
+pub struct Handover {
+    node: Node,
+    conf: String,
+}
+
+impl World {
+    /// What a node hands over at this instant. `wall_us` is what the clocks show where it goes on, in microseconds since the Unix epoch:
+    /// keys that expire keep the time that they have left.
+    ///
+    /// # Errors
+    /// There is no such node, or its process does not run and would not start from its files: the last line of its log.
+    pub fn hand_over(&self, name: &str, wall_us: u64) -> Result<Handover, String> {
+        let index = self.node_index(name).ok_or_else(|| format!("There is no node {name}."))? as usize;
+        let process = &self.procs[index];
+        process.must_hold_data()?;
+        let conf = process.disk.read_file(CONF_PATH).unwrap_or_default();
+        let conf = String::from_utf8_lossy(&conf).into_owned();
+        let mut node = match process.node() {
+            Some(node) if !node.loading() => Node::clone(node),
+            _ => from_files(process, &conf, process.clock.now(self.now_us()).wall_us)?,
+        };
+        // Another version may be installed for the next start.
+        let is_marked_so = Version::marked_in(&conf).unwrap_or_default() == node.version();
+        let conf = if is_marked_so { conf } else { marked(&conf, node.version()) };
+        let here_ms = process.clock.now(self.now_us()).wall_ms();
+        node.move_expiries(i64::try_from(wall_us / 1000).unwrap_or(i64::MAX).saturating_sub(here_ms));
+        Ok(Handover { node, conf })
+    }
+}
+
+/// The node that would start from the files on the disk of a process.
+fn from_files(process: &Process, conf: &str, wall_us: u64) -> Result<Node, String> {
+    let name = &process.name;
+    let files = process.disk.shares().into_iter().map(|file| file.path);
+    let files = files.filter_map(|path| Some((path.clone(), process.disk.read_file(&path)?))).collect();
+    let setup = Setup {
+        seed: 0,
+        wall_us,
+        // It continues a run, so a declared size adds no keys.
+        start_us: 1,
+        nodes: vec![NodeSetup { name: name.clone(), ip: process.ip.clone(), conf: conf.to_owned() }],
+        net: NetSetup::default(),
+        disk: DiskSetup::default(),
+        cpu: Default::default(),
+        formation: None,
+    };
+    let mut world = World::restore(setup, &[(name.clone(), files)].into(), wall_us)?;
+    while world.now_us() < LOADING_US_MAX {
+        world.run_for(LOOK_EVERY_US);
+        match world.node(name) {
+            Some(node) if !node.loading() => return Ok(node.clone()),
+            Some(_) => {}
+            None => break,
+        }
+    }
+    let log: Vec<_> = world.log_after(name, 0).filter(|line| line.level == LogLevel::Warning).collect();
+    Err(log.last().map_or_else(|| "it takes too long to read its files".to_owned(), |line| line.text.clone()))
+}
+
+impl Handover {
+    /// The version that wrote its files. [`Handover::redis_conf`] has its mark.
+    pub fn version(&self) -> Version {
+        self.node.version()
+    }
+
+    /// The configuration in force.
+    pub fn config(&self) -> &Config {
+        self.node.config()
+    }
+
+    /// Gives the default user another password, which replicas then send to their masters.
+    pub fn set_password(&mut self, password: &str) {
+        self.node.set_default_password(password);
+    }
+
+    /// Removes the rules that name a command which Redis 7.0 lacks, without allowing anybody more. Gives the users who had such rules.
+    pub fn drop_later_rules(&mut self) -> Vec<String> {
+        self.node.drop_later_acl_rules()
+    }
+
+    /// Whether the default user needs no password.
+    pub fn lets_everybody_in(&self) -> bool {
+        self.node.acl().default_user().needs_no_password
+    }
+
+    /// redis.conf as CONFIG REWRITE would leave it. Of the users, only those are named whom the rest of it does not imply.
+    pub fn redis_conf(&self) -> String {
+        let text =
+            rewrite_versioned(&self.conf, self.node.versioned_config(), &self.node.explicit_user_lines());
+        text.trim_end().trim_end_matches(REWRITE_SIGNATURE).to_owned() + "\n"
+    }
+
+    /// The file of users, if it has one.
+    pub fn acl_file(&self) -> Option<String> {
+        (!self.config().aclfile.is_empty()).then(|| self.node.acl().file())
+    }
+
+    /// What it knows of its cluster, if it is in one.
+    pub fn nodes_conf(&self) -> Option<String> {
+        self.node.cluster().map(|cluster| cluster.nodes_conf())
+    }
+
+    /// How many slots have a node, as far as it knows, if it is in a cluster.
+    pub fn slots_assigned(&self) -> Option<u32> {
+        self.node.cluster_glance().map(|view| view.slots_assigned)
+    }
+
+    /// Its data as a dump.rdb. It names no place in a replication stream: replicas begin with a full copy of what their master has.
+    pub fn dump(&self) -> DatasetSource {
+        self.node.export_rdb()
+    }
+
+    /// Its data as the base of an append-only file, in the form that `aof-use-rdb-preamble` asks for.
+    pub fn aof_base(&self) -> DatasetSource {
+        self.node.export_aof_base()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::model::fault::Target;
+    use crate::store::Object;
+
+    #[test]
+    fn what_expires_keeps_the_time_that_it_has_left() {
+        let mut setup = Setup::six_nodes(1);
+        setup.nodes.truncate(1);
+        setup.nodes[0].conf = "port 7001\n".into();
+        setup.formation = None;
+        let mut world = World::new(setup).unwrap();
+        world.run_for(1_000_000);
+        let terminal = world.terminal(Target::Node("A1".into())).unwrap();
+        for line in ["SET k v PX 60000", "HSET h f v", "HPEXPIRE h 60000 FIELDS 1 f"] {
+            world.type_line(terminal, line).unwrap();
+            world.run_for(100_000);
+        }
+        let later_ms = 1_000_000_000;
+        let now_us = world.setup().wall_us + world.now_us();
+        let db = |at_us: u64| world.hand_over("A1", at_us).unwrap().node.into_databases().swap_remove(0);
+        let (now, later) = (db(now_us), db(now_us + later_ms * 1000));
+        let field = |db: &crate::store::Db| match db.get(b"h") {
+            Some(Object::Hash(hash)) => hash.expire_at(b"f").unwrap(),
+            _ => panic!("the hash is there"),
+        };
+        assert_eq!(later.get_expire(b"k").unwrap() - now.get_expire(b"k").unwrap(), later_ms as i64);
+        assert_eq!(field(&later) - field(&now), later_ms as i64);
+    }
+}
